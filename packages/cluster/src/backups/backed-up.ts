@@ -15,6 +15,7 @@ export interface BackedUp {
   readonly claim: Pick<IPersistentVolumeClaim, 'spec'> & { readonly labels: Readonly<Record<string, string>> }
   /** Pods that take snapshots. */
   readonly backup: IPodTemplateSpec
+  readonly hasSnapshots: boolean
   /** Pods that run restic; only if there are copies outside the cluster. */
   readonly copies?: IPodTemplateSpec | undefined
   /** What these pods need, in the order to apply it. */
@@ -42,6 +43,7 @@ export function backedUpOf({ resources, workloads }: Rendered): readonly BackedU
         replicas: workload.replicas,
         claim: { spec: claim.spec, labels: spec?.selector.matchLabels ?? {} },
         backup,
+        hasSnapshots: backup.spec?.containers[0]?.command?.at(-1)?.endsWith('take-snapshots') ?? false,
         copies: (bodyOf(`v1/PodTemplate/${setName}-backup-copy`) as IPodTemplate | undefined)?.template,
         companions: resources.filter(({ id, component }) => {
           const { kind, name } = parseResourceId(id)

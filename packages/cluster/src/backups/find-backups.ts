@@ -72,26 +72,29 @@ export async function listCopies(place: Place, { component, setName, copies }: B
     .toSorted((one, other) => other.atMs - one.atMs)
 }
 
+/** Limits the backups to choose from. */
+export interface BackupChoice {
+  readonly sinceMs?: number | undefined
+  readonly atMs?: number | undefined
+  readonly from?: BackupPlace | undefined
+}
+
 /**
  * The newest usable backup of each claim that is not later than `atMs`. Snapshots are preferred, because they are
  * restored faster. Throws `CLUSTER_NO_BACKUP`.
  */
 export async function chooseBackups(
   place: Place,
-  options: {
-    readonly of: BackedUp
-    readonly claims: readonly string[]
-    readonly atMs?: number | undefined
-    readonly from?: BackupPlace | undefined
-    readonly signal: AbortSignal
-  },
+  options: BackupChoice & { readonly of: BackedUp; readonly claims: readonly string[]; readonly signal: AbortSignal },
 ): Promise<readonly FoundBackup[]> {
-  const { of, claims, atMs = Number.POSITIVE_INFINITY, from, signal } = options
+  const { of, claims, sinceMs = 0, atMs = Number.POSITIVE_INFINITY, from, signal } = options
   const found: FoundBackup[] = []
   for (const kind of ['snapshot', 'copy'] as const) {
     if ((from ?? kind) !== kind || (from === undefined && kind === 'copy' && !of.copies)) continue
     found.push(...(await (kind === 'snapshot' ? listSnapshots : listCopies)(place, of, signal)))
-    const usable = found.filter((backup) => backup.problem === undefined && backup.atMs <= atMs)
+    const usable = found.filter(
+      (backup) => backup.problem === undefined && backup.atMs >= sinceMs && backup.atMs <= atMs,
+    )
     const chosen = claims.flatMap((claim) => usable.find((backup) => backup.claim === claim) ?? [])
     if (chosen.length === claims.length) return chosen
   }

@@ -10,7 +10,7 @@ import { podsPath } from '../pods/component-pods.ts'
 import type { LivePod } from '../pods/stateful-set.ts'
 import type { Chosen } from './backed-up.ts'
 import { bindVolumes, claimsPath, keepVolume, type LiveClaim } from './bind-volumes.ts'
-import { type BackupPlace, chooseBackups, type FoundBackup } from './find-backups.ts'
+import { type BackupChoice, chooseBackups, type FoundBackup } from './find-backups.ts'
 import { runPod } from './run-pod.ts'
 
 interface RestoredVolume extends FoundBackup {
@@ -49,15 +49,13 @@ export async function lastRestore(options: RestoreOptions): Promise<Restore | un
 }
 
 /** Chooses the backups to restore. Changes nothing. Throws `CLUSTER_NO_BACKUP`. */
-export async function planRestore(
-  options: RestoreOptions & { readonly atMs?: number | undefined; readonly from?: BackupPlace | undefined },
-): Promise<Restore> {
-  const { place, of, atMs, from, signal } = options
+export async function planRestore(options: RestoreOptions & BackupChoice): Promise<Restore> {
+  const { place, of, signal } = options
   const { connection, namespace } = place
   const claims = of.ordinals.map((ordinal) => `data-${of.setName}-${ordinal}`)
   const path = `/apis/apps/v1/namespaces/${namespace}/statefulsets/${of.setName}`
   const [volumes, set] = await Promise.all([
-    chooseBackups(place, { of, claims, atMs, from, signal }),
+    chooseBackups(place, { ...options, claims }),
     readObject({ connection, path, signal }),
   ])
   const startedAtMs = connection.now()
@@ -99,7 +97,7 @@ async function fill(
   const dataSource = { apiGroup: 'snapshot.storage.k8s.io', kind: 'VolumeSnapshot', name: volume.id }
   const spec = {
     ...of.claim.spec,
-    ...(volume.from === 'snapshot' && { dataSource }),
+    dataSource: volume.from === 'snapshot' ? dataSource : undefined,
     resources: { requests: { storage: size } },
   }
   const made = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name, labels: of.claim.labels }, spec }

@@ -1,11 +1,12 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { IPod, IPodTemplateSpec, IVolume } from 'kubernetes-models/v1'
-import { createObject, requestDeletion } from '../api/live/collection.ts'
+import { createObject, patchObject, requestDeletion } from '../api/live/collection.ts'
 import { untilObject } from '../api/live/informer.ts'
 import { hasEnded, type Live } from '../api/live/live-object.ts'
 import { type Place, probeLabel } from '../api/ownership.ts'
 import { podsPath } from '../pods/component-pods.ts'
 import { podReadiness } from '../readiness/pod.ts'
+import type { BackedUp } from './backed-up.ts'
 
 /** Time for a volume to be created, a node to be found and an image to be pulled. */
 const startMs = 600_000
@@ -21,6 +22,24 @@ export interface PodRun {
   /** Runs there if possible, so that the volume is created near it. */
   readonly node?: string | undefined
   readonly signal: AbortSignal
+}
+
+/**
+ * Takes a backup as the schedule does. It counts as a run of the CronJob, which alerts and checks look at. `isQuick`
+ * leaves out the copies if there are snapshots, and does not count. Throws `CLUSTER_BACKUP_POD_FAILED`.
+ */
+export async function takeBackup(
+  place: Place,
+  { setName, backup: template }: BackedUp,
+  { isQuick, signal }: { readonly isQuick?: boolean; readonly signal: AbortSignal },
+): Promise<void> {
+  const { connection, namespace } = place
+  const name = `${setName}-backup`
+  await runPod(place, { name: `${name}-${Date.now().toString(36)}`, template, args: isQuick ? ['quick'] : [], signal })
+  if (isQuick) return
+  const status = { lastSuccessfulTime: new Date(connection.now()).toISOString() }
+  const path = `/apis/batch/v1/namespaces/${namespace}/cronjobs/${name}/status`
+  await patchObject(connection, path, { status }, { answers: [403, 404], signal })
 }
 
 /** Runs a pod to its end, deletes it and returns what it printed. Throws `CLUSTER_BACKUP_POD_FAILED`. */
@@ -73,8 +92,8 @@ function podOf({ name, template, command, args, data, node }: PodRun) {
       containers: [
         {
           ...container,
-          ...(command && { command }),
-          ...(args && { args }),
+          command: command ?? container?.command,
+          args: args ?? container?.args,
           volumeMounts: [
             ...(container?.volumeMounts ?? []).filter(isKept),
             ...(data ? [{ name: 'data', mountPath: '/data' }] : []),

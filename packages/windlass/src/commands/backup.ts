@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { backedUpOf, choose } from '@windlass/cluster/backups/backed-up'
 import { type FoundBackup, listCopies, listSnapshots } from '@windlass/cluster/backups/find-backups'
 import { replicaOf } from '@windlass/cluster/backups/restore'
-import { runPod } from '@windlass/cluster/backups/run-pod'
+import { takeBackup } from '@windlass/cluster/backups/run-pod'
 import { expectedRelease, readRecentReleases } from '@windlass/rollout/history'
 import { parseStack, type Stack } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
@@ -50,11 +50,10 @@ export async function backup(options: BackupFlags, context: CommandContext): Pro
   await using opened = await openBackups(options, context, 'backup')
   const { place, all, target } = opened
   const taken: { readonly component: string; readonly tookMs: number }[] = []
-  for (const { component, setName, backup: template } of choose(all, options.component)) {
+  for (const of of choose(all, options.component)) {
     const startedMs = Date.now()
-    const name = `${setName}-backup-${startedMs.toString(36)}`
-    await runPod(place, { name, template, signal: context.interruption.drain })
-    taken.push({ component, tookMs: Date.now() - startedMs })
+    await takeBackup(place, of, { signal: context.interruption.drain })
+    taken.push({ component: of.component, tookMs: Date.now() - startedMs })
   }
   return {
     exitCode: exitCode.done,

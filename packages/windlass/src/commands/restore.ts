@@ -11,7 +11,9 @@ import {
   restoredName,
   undoRestore,
 } from '@windlass/cluster/backups/restore'
+import { isCodedError } from '@windlass/errors/coded-error'
 import { withLock } from '@windlass/rollout/with-lock'
+import type { Rendered } from '@windlass/target/resource'
 import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
 import { agrees } from '../release/agrees.ts'
 import { commandWords } from '../release/command-words.ts'
@@ -23,6 +25,10 @@ import { verifyRunning } from './verify.ts'
 interface RestoreFlags extends BackupFlags {
   /** Milliseconds since the epoch. */
   readonly at?: number | undefined
+  /** Refuses backups from before this time. */
+  readonly sinceMs?: number | undefined
+  /** Starts the replicas as this release describes them. The caller deploys the rest of it, and verifies it. */
+  readonly startAs?: Rendered | undefined
   readonly from?: 'snapshot' | 'copy' | undefined
   readonly beside: boolean
   readonly undo: boolean
@@ -38,7 +44,11 @@ export async function restore(options: RestoreFlags, context: CommandContext): P
   await using opened = await openBackups(options, context, 'restore')
   const { target, place, isDeployed } = opened
   const { terminal, interruption } = context
-  const chosen = choose(opened.all, options.component)
+  const { sinceMs, from } = options
+  const chosen = choose(opened.all, options.component).map((of) => ({
+    ...of,
+    set: options.startAs?.resources.find(({ id }) => id === of.set.id) ?? of.set,
+  }))
   const say = (step: string) => void terminal.stderr.write(`${step}\n`)
   const windlass = (command: string) => commandWords(options, undefined, context).windlass(command)
   const result = await withLock({
@@ -55,7 +65,7 @@ export async function restore(options: RestoreFlags, context: CommandContext): P
         const last = await lastRestore(step)
         const isOpen = last !== undefined && last.state !== 'restored'
         if (isOpen) say(`${step.of.component}: continuing the restore of ${new Date(last.startedAtMs).toISOString()}`)
-        planned.push(isOpen ? last : await planRestore({ ...step, atMs: options.at, from: options.from }))
+        planned.push(isOpen ? last : await planRestore({ ...step, atMs: options.at, sinceMs, from }))
       }
       const lines = planned.flatMap((plan) => planLines(plan, place.connection.now()))
       if (options.dryRun) return done({ state: 'planned', restores: planned }, lines)
@@ -65,9 +75,7 @@ export async function restore(options: RestoreFlags, context: CommandContext): P
       if (isDeployed && !options.beside && !(await agrees(question, options.yes, context)))
         return { exitCode: exitCode.failed, data: { state: 'declined' }, lines: ['nothing was changed'] }
       const restored: Restore[] = []
-      for (const [index, plan] of planned.entries()) {
-        const step = steps[index] as RestoreOptions
-        const filled = await fillVolumes(step, plan)
+      for (const [step, filled] of await fillAll(steps, planned)) {
         if (options.beside) await target.records.remove({ name: `restore-of-${step.of.component}`, signal })
         restored.push(options.beside ? filled : await exchangeVolumes(step, filled))
       }
@@ -83,7 +91,7 @@ export async function restore(options: RestoreFlags, context: CommandContext): P
     )
   const words = `restore ${options.component ?? ''}`.trim()
   if (!isDeployed) return done({ state: 'restored', restores: result }, ['the data is restored; deploy the stack now'])
-  const verified = await verifyRunning(target, context)
+  const verified = options.startAs ? done({ restores: result }, []) : await verifyRunning(target, context)
   const replaced = volumes.flatMap(({ claim, id, replaced: had }) => (had ? [replacedName(claim, id)] : []))
   const kept =
     replaced.length === 0
@@ -93,6 +101,19 @@ export async function restore(options: RestoreFlags, context: CommandContext): P
           `to delete them: kubectl -n ${place.namespace} delete pvc ${replaced.join(' ')}`,
         ]
   return { ...verified, lines: [...verified.lines, ...kept] }
+}
+
+/** Reads every backup before any volume is exchanged. If one is damaged, the volumes from the others are deleted too. */
+async function fillAll(steps: readonly RestoreOptions[], planned: readonly Restore[]) {
+  const filled = new Map<RestoreOptions, Restore>()
+  try {
+    for (const [index, step] of steps.entries()) filled.set(step, await fillVolumes(step, planned[index] as Restore))
+  } catch (error) {
+    if (isCodedError(error, 'CLUSTER_BACKUP_POD_FAILED'))
+      for (const [step, { state }] of filled) if (state === 'filling') await undoRestore(step)
+    throw error
+  }
+  return filled
 }
 
 function done(data: unknown, lines: readonly string[]): CommandResult {

@@ -1,12 +1,16 @@
 import { lastDeployed, readHistory, rollbackDestination } from '@windlass/rollout/history'
+import { refuseObstacles } from '@windlass/rollout/plan'
 import { parseStack } from '@windlass/stack/stack'
-import type { CommandContext, CommandResult } from '../command.ts'
+import { type CommandContext, type CommandResult, usageError } from '../command.ts'
+import { commandWords } from '../release/command-words.ts'
 import { consensusPrecondition } from '../release/consensus-rules.ts'
 import { deployResult } from '../release/deploy-result.ts'
 import { deployRendered } from '../release/deploy-stack.ts'
+import { backupsFor, restoreOffer } from '../release/release-backups.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 import { chooseReporter } from '../reporters/choose-reporter.ts'
 import { sayTarget } from '../target/open-target.ts'
+import { restore } from './restore.ts'
 
 /** Rolls back to an earlier release, exactly as it was rendered then, in a new release. */
 export async function rollback(
@@ -15,6 +19,8 @@ export async function rollback(
     readonly dryRun: boolean
     /** Deletes every workload first but keeps its data, for releases that can no longer be changed step by step. */
     readonly emergency: boolean
+    /** Also returns to the data from before the releases that may have migrated it. */
+    readonly restore?: boolean
     readonly acceptConsensusRisk: boolean
     readonly forceConflicts: boolean
   },
@@ -27,8 +33,12 @@ export async function rollback(
   const destination =
     (emergency && number === undefined && lastDeployed(releases)) || rollbackDestination({ releases, damaged, number })
   sayTarget(target, context, 'rollback', `to release ${destination.number}`)
-  using reporter = await chooseReporter(context)
-  const result = await deployRendered(destination.rendered, {
+  const backups = await backupsFor(destination.number, target.records, signal)
+  if (options.restore && backups.length === 0)
+    throw usageError(`No release after ${destination.number} took a backup first.`, 'Roll back without --restore.')
+  const command = commandWords(options, undefined, context).windlass(`rollback ${destination.number} --restore`)
+  const offer = options.restore ? [] : restoreOffer(backups, command)
+  const wanted = {
     target,
     command: 'rollback',
     context,
@@ -36,14 +46,28 @@ export async function rollback(
     description: destination.description,
     environment: destination.environment,
     intent: { kind: 'rollback', to: destination.number },
-    emit: reporter.emit,
-    until: options.dryRun ? 'planned' : 'verified',
     recreate: emergency,
     accept: { consensusRisk: acceptConsensusRisk, conflicts: options.forceConflicts },
     preconditions:
       acceptConsensusRisk || destination.description === null
         ? []
         : [consensusPrecondition(parseStack(destination.description))],
-  })
-  return deployResult(result, target)
+  } as const
+  const { rendered } = destination
+  const restored: string[] = []
+  if (options.restore) {
+    // The data is only replaced if the rollback is not going to be refused.
+    refuseObstacles((await deployRendered(rendered, { ...wanted, emit: () => undefined, until: 'planned' })).plan)
+    for (const { component, sinceMs, atMs: at } of backups) {
+      const flags = { ...options, component, sinceMs, at, startAs: rendered, beside: false, undo: false, yes: true }
+      restored.push(...(await restore(flags, context)).lines)
+    }
+  }
+  using reporter = await chooseReporter(context)
+  const until = options.dryRun ? 'planned' : 'verified'
+  const { lines, ...result } = deployResult(
+    await deployRendered(rendered, { ...wanted, emit: reporter.emit, until }),
+    target,
+  )
+  return { ...result, data: { ...(result.data as object), backups }, lines: [...lines, ...restored, ...offer] }
 }

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
-import { expectedRelease, latestRelease, readUsableReleases } from '@windlass/rollout/history'
+import { currentRelease, expectedRelease, latestRelease, readUsableReleases } from '@windlass/rollout/history'
 import type { Intent } from '@windlass/rollout/plan'
 import type { DeployResult, Precondition, ProcedureOptions } from '@windlass/rollout/release-context'
 import { type RollOutOptions, rollOut, type WantedRelease } from '@windlass/rollout/roll-out'
@@ -11,8 +11,10 @@ import { chooseReporter } from '../reporters/choose-reporter.ts'
 import type { RolloutReporter } from '../reporters/rollout-reporter.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 import { kindPrecondition, permissionPrecondition } from './cluster-preconditions.ts'
+import { commandWords } from './command-words.ts'
 import { consensusPrecondition, keepRules } from './consensus-rules.ts'
 import { procedureOf } from './procedure.ts'
+import { backupFirst, backupsFor, restoreOffer } from './release-backups.ts'
 import { renderCharts } from './render-charts.ts'
 import { renderStack } from './render-stack.ts'
 import { stackFileHere } from './stack-file.ts'
@@ -21,7 +23,10 @@ import { stackFileHere } from './stack-file.ts'
 export interface DeployFlags {
   /** The stack file that is deployed. */
   readonly file?: string | undefined
+  readonly env?: string | undefined
   readonly dryRun?: boolean
+  /** Whether to back up data that the release may migrate. */
+  readonly backup?: boolean
   /** The only components to change. */
   readonly component?: readonly string[]
   /** Whether to verify that the applied release runs. */
@@ -61,7 +66,7 @@ export async function deployStack(options: {
   using reporter = await chooseReporter(context)
   let { meanwhile } = options
   const missing = intent.kind === 'deploy' && flags.component === undefined ? 'refuse' : 'keep'
-  return await deployRendered(await target.prepare(rendered, { missing, signal }), {
+  const result = await deployRendered(await target.prepare(rendered, { missing, signal }), {
     target,
     command,
     context,
@@ -77,7 +82,8 @@ export async function deployStack(options: {
     },
     until: flags.dryRun ? 'planned' : flags.wait === false ? 'applied' : 'verified',
     rollbackOnFailure: flags.rollback ?? true,
-    ...(flags.timeout !== undefined && { timeoutMs: flags.timeout * 1_000 }),
+    timeoutMs: flags.timeout === undefined ? undefined : flags.timeout * 1_000,
+    backup: flags.backup === false ? undefined : { stack, say: reporter.say },
     accept: {
       consensusRisk: acceptConsensusRisk,
       quorumLoss: flags.acceptQuorumLoss,
@@ -86,6 +92,12 @@ export async function deployStack(options: {
     },
     preconditions: [sameStackPrecondition(stack), ...(acceptConsensusRisk ? [] : [consensusPrecondition(stack)])],
   })
+  const former = currentRelease(releases)
+  if (former === undefined || !('evidence' in result)) return result
+  const taken = await backupsFor(former.number, target.records, signal).catch(() => [])
+  const { windlass } = commandWords({ file: file ?? flags.file, env: flags.env }, undefined, context)
+  const offer = restoreOffer(taken, windlass(`rollback ${former.number} --restore`))
+  return { ...result, release: { ...result.release, paragraph: [result.release.paragraph, ...offer].join('\n') } }
 }
 
 /**
@@ -101,9 +113,11 @@ export async function deployRendered(
     readonly emit: ProcedureOptions['emit']
     readonly command: string
     readonly context: CommandContext
+    /** Backs up the data that this stack may migrate, once nothing else refuses the release. */
+    readonly backup?: { readonly stack: Stack; readonly say: RolloutReporter['say'] } | undefined
   },
 ): Promise<DeployResult> {
-  const { target, command, context, environment, warnings = [], preconditions = [] } = options
+  const { target, command, context, environment, backup, warnings = [], preconditions = [] } = options
   const signal = context.interruption.drain
   const permitted = await target.leaveForeignBounds?.(rendered, signal)
   const missing: string[] = []
@@ -118,6 +132,7 @@ export async function deployRendered(
         ...preconditions,
         kindPrecondition(target, signal, report),
         permissionPrecondition(target, signal, report),
+        ...(backup ? [backupFirst({ ...backup, target, signal, isPlanned: !!report, say: report ?? backup.say })] : []),
       ],
     },
   )

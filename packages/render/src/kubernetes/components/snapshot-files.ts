@@ -115,6 +115,8 @@ function between(
 }
 
 const copySnapshots = [
+  '# A release that waits for its backup only needs the snapshots.',
+  '[ "$*" != quick ] || taken=',
   'for snapshot in $taken; do',
   `  set -- $(kubectl get "$snapshot" -o jsonpath='{.spec.source.persistentVolumeClaimName} {.metadata.name} {.status.creationTime}')`,
   `  copy "$1" "" "$2" "$(echo "$3" | tr TZ '  ' | sed 's/ $//')"`,

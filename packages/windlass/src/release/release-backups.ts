@@ -1,0 +1,94 @@
+import { backedUpOf } from '@windlass/cluster/backups/backed-up'
+import { listCopies, listSnapshots } from '@windlass/cluster/backups/find-backups'
+import { takeBackup } from '@windlass/cluster/backups/run-pod'
+import { CodedError, isCodedError } from '@windlass/errors/coded-error'
+import type { Plan } from '@windlass/rollout/plan'
+import type { Precondition } from '@windlass/rollout/release-context'
+import type { Stack } from '@windlass/stack/stack'
+import type { RecordStore } from '@windlass/target/target'
+import { z } from 'zod'
+import type { OpenedTarget } from '../target/opened-target.ts'
+
+const name = 'backups-before-releases'
+const keptBackups = 50
+
+/** `release` ran while it was taken, from the first replica at `sinceMs` to the last one at `atMs`. */
+const backupSchema = z.object({ component: z.string(), release: z.int(), sinceMs: z.number(), atMs: z.number() })
+const recordSchema = z.object({ version: z.literal(1), backups: z.array(backupSchema) })
+
+async function readBackups(records: RecordStore, signal: AbortSignal) {
+  return recordSchema.safeParse(await records.read({ name, signal })).data?.backups ?? []
+}
+
+/** For each component whose data a later release may have changed, the backup that still suits this release. */
+export async function backupsFor(release: number, records: RecordStore, signal: AbortSignal) {
+  const later = (await readBackups(records, signal)).filter((backup) => backup.release >= release)
+  const bestLast = later.toSorted((one, other) => other.release - one.release || one.atMs - other.atMs)
+  return [...new Map(bestLast.map((backup) => [backup.component, backup])).values()]
+}
+
+/** The components whose data a plan may change in a way that the running programs cannot read, each with the reason. */
+export function changedData({ components }: Stack, { operations }: Plan): ReadonlyMap<string, string> {
+  const reasons = operations.flatMap(({ kind, component: by, resource, safety }): [string, string][] => {
+    const component = components[by]
+    if (component?.kind === 'chain' && component.client !== 'windlass' && safety === 'needs-snapshot')
+      return [[by, 'its new client may convert the database']]
+    if (component?.kind !== 'job' || kind !== 'apply' || !resource.startsWith('batch/v1/Job/')) return []
+    const isTest = component.after.some((tested) => components[tested]?.kind !== 'database')
+    if (isTest && component.before.length === 0) return []
+    return [...component.needs, ...component.talksTo, ...component.after]
+      .filter((used) => components[used]?.kind !== 'chain')
+      .map((used) => [used, `${by} may migrate its data`])
+  })
+  return new Map(reasons)
+}
+
+/**
+ * Backs up what a release is about to migrate, as the running release describes it, and records that for a rollback.
+ * With `isPlanned` it only says so. Throws `WINDLASS_BACKUP_FAILED`.
+ */
+export function backupFirst(options: {
+  readonly stack: Stack
+  readonly target: Pick<OpenedTarget, 'place' | 'records'>
+  readonly isPlanned: boolean
+  readonly say: (line: string) => void
+  readonly signal: AbortSignal
+}): Precondition {
+  const { stack, target, isPlanned, say, signal } = options
+  const { place, records } = target
+  return async ({ plan, current }) => {
+    if (place === undefined || current === undefined || plan.obstacles.length > 0) return
+    const all = backedUpOf(current.rendered)
+    for (const [component, why] of changedData(stack, plan)) {
+      const of = all.find((found) => found.component === component)
+      const hasData = current.rendered.workloads.some(
+        (w) => w.component === component && /StatefulSet/.test(w.resource),
+      )
+      if (hasData) say(`${component} ${of ? 'is backed up first' : 'has no `backup` to return to'}: ${why}.`)
+      if (of === undefined || isPlanned) continue
+      await takeBackup(place, of, { isQuick: true, signal }).catch((cause: unknown) => {
+        if (!isCodedError(cause)) throw cause
+        throw new CodedError(
+          'WINDLASS_BACKUP_FAILED',
+          `Nothing was changed: ${component} has no backup. ${cause.message}`,
+          {
+            hint: 'Correct the cause, or pass --no-backup to go on without a backup.',
+            cause,
+          },
+        )
+      })
+      const found = await (of.hasSnapshots ? listSnapshots : listCopies)(place, of, signal)
+      const times = found.slice(0, of.replicas).map(({ atMs }) => atMs)
+      const taken = { component, release: current.number, sinceMs: Math.min(...times), atMs: Math.max(...times) }
+      const backups = [...(await readBackups(records, signal)), taken].slice(-keptBackups)
+      await records.write({ name, value: { version: 1, backups }, signal })
+    }
+  }
+}
+
+/** Says which data is newer than a release, and how `windlass` returns to its backups; empty if there are none. */
+export function restoreOffer(backups: readonly z.infer<typeof backupSchema>[], command: string): readonly string[] {
+  const taken = backups.map(({ component, atMs }) => `${component} (${new Date(atMs).toISOString()})`).join(', ')
+  const offer = `A later release may have migrated data. To restore its backup of ${taken}, without what was written since: ${command}`
+  return taken === '' ? [] : [offer]
+}
