@@ -1,8 +1,9 @@
 import { detectorMetrics } from '@windlass/contract/detector-metrics'
-import { redisExporterMetrics } from '@windlass/contract/foreign-metrics'
-import { select } from '../promql/select.ts'
-import { named, type Panel, perSecond, query, type Row, stat, sumBy, timeseries } from './panel.ts'
+import { redisExporterMetrics as redis } from '@windlass/contract/foreign-metrics'
+import { type Matcher, select } from '../promql/select.ts'
+import { type Panel, query, type Row, stat, timeseries } from './panel.ts'
 import { type PanelBounds, panelBounds } from './panel-bounds.ts'
+import { by, ofEachPod, rate, ratio, sumBy } from './queries.ts'
 import { resourcePanels, volumePanels } from './resource-panels.ts'
 import { claimNamesOf, podNamesOf, type Subjects } from './subject.ts'
 import { inNamespace, inPods } from './variables.ts'
@@ -24,42 +25,30 @@ export function cacheRows(subjects: Subjects): Row[] {
 
 function serverPanels(bounds: PanelBounds): Panel[] {
   return [
-    stat({
-      title: 'Up',
-      description: 'Whether each Redis answers. If none does, the stack continues without a cache, more slowly.',
+    stat('Up', 'Whether each Redis answers. If none does, the stack continues without a cache, more slowly.', {
       words: { 0: 'down', 1: 'up' },
       bounds: bounds.cacheUp,
       width: 8,
-      queries: [query(select(redisExporterMetrics.up, inPods), named)],
+      queries: [ofEachPod(redis.up)],
     }),
-    stat({
-      title: 'Connections',
-      description: 'Open connections of each Redis.',
-      width: 8,
-      queries: [query(select(redisExporterMetrics.connectedClients, inPods), named)],
-    }),
-    stat({
-      title: 'Connections rejected',
-      description: 'Connections per second rejected because of the connection limit.',
+    stat('Connections', 'Open connections of each Redis.', { width: 8, queries: [ofEachPod(redis.connectedClients)] }),
+    stat('Connections rejected', 'Connections per second rejected because of the connection limit.', {
       unit: 'cps',
       width: 8,
-      queries: [query(`sum (${perSecond(select(redisExporterMetrics.rejectedConnections, inPods))})`)],
+      queries: [query(`sum (${rate(redis.rejectedConnections)})`)],
     }),
   ]
 }
 
 /** Hit rate of the detectors' look-ups, and of those of all clients. */
 function usePanels({ namespace, detectors }: Subjects, bounds: PanelBounds): Panel[] {
-  const hits = perSecond(select(redisExporterMetrics.keyspaceHits, inPods))
-  const misses = perSecond(select(redisExporterMetrics.keyspaceMisses, inPods))
+  const hits = rate(redis.keyspaceHits)
+  const misses = rate(redis.keyspaceMisses)
   return [
     ...(detectors.length > 0 ? hitRatePanels(podNamesOf(namespace, detectors), bounds) : []),
-    timeseries({
-      title: 'Server hit rate',
-      description: 'Percentage of lookups by all clients that find their key.',
-      unit: 'percentunit',
+    timeseries('Server hit rate', 'Percentage of lookups by all clients that find their key.', {
       max: 1,
-      queries: [query(`${hits} / (${hits} + ${misses})`, named)],
+      queries: [ratio(['pod'], hits, `(${hits} + ${misses})`)],
     }),
   ]
 }
@@ -67,122 +56,82 @@ function usePanels({ namespace, detectors }: Subjects, bounds: PanelBounds): Pan
 /** Look-ups of the detectors, by kind of cached data. */
 function hitRatePanels(detectorPods: string, bounds: PanelBounds): Panel[] {
   const ofDetectors = { ...inNamespace, pod: { matches: detectorPods } } as const
-  const found = `sum by (cache) (rate(${select(detectorMetrics.cacheRequests, { ...ofDetectors, result: 'hit' })}[30m]))`
-  const answered = { ...ofDetectors, result: { matches: 'hit|miss' } } as const
-  const lookups = perSecond(select(detectorMetrics.cacheRequests, ofDetectors))
+  const inHalfAnHour = (result: Matcher) =>
+    `sum by (cache) (rate(${select(detectorMetrics.cacheRequests, { ...ofDetectors, result })}[30m]))`
+  const lookups = rate(detectorMetrics.cacheRequests, ofDetectors)
   return [
-    timeseries({
-      title: 'Hit rate',
-      description:
-        'Percentage of lookups answered by the cache over half an hour, by kind of data. 40 % or more is good; ' +
+    timeseries(
+      'Hit rate',
+      'Percentage of lookups answered by the cache over half an hour, by kind of data. 40 % or more is good; ' +
         'below 20 % the cache costs more than it saves.',
-      unit: 'percentunit',
-      max: 1,
-      bounds: bounds.hitRate,
-      queries: [
-        query(`${found} / sum by (cache) (rate(${select(detectorMetrics.cacheRequests, answered)}[30m]))`, {
-          labels: ['cache'],
-        }),
-      ],
-    }),
-    timeseries({
-      title: 'Lookups',
-      description:
-        'Cache lookups of the detectors per second, by kind of data and result; error means the cache was unreachable.',
-      unit: 'cps',
-      queries: [sumBy(['cache', 'result'], lookups)],
-    }),
+      {
+        max: 1,
+        bounds: bounds.hitRate,
+        queries: [ratio(['cache'], inHalfAnHour('hit'), inHalfAnHour({ matches: 'hit|miss' }))],
+      },
+    ),
+    timeseries(
+      'Lookups',
+      'Cache lookups of the detectors per second, by kind of data and result; error means the cache was unreachable.',
+      { unit: 'cps', queries: [sumBy(['cache', 'result'], lookups)] },
+    ),
   ]
 }
 
 function commandPanels(): Panel[] {
-  const commands = `sum by (cmd) (${perSecond(select(redisExporterMetrics.commands, inPods))})`
-  const seconds = `sum by (cmd) (${perSecond(select(redisExporterMetrics.commandSeconds, inPods))})`
+  const commands = `sum by (cmd) (${rate(redis.commands)})`
+  const seconds = `sum by (cmd) (${rate(redis.commandSeconds)})`
   return [
-    timeseries({
-      title: 'Commands',
-      description: 'Commands processed by each Redis per second.',
+    timeseries('Commands', 'Commands processed by each Redis per second.', {
       unit: 'cps',
-      queries: [query(perSecond(select(redisExporterMetrics.commandsProcessed, inPods)), named)],
+      queries: [by(['pod'], rate(redis.commandsProcessed))],
     }),
-    timeseries({
-      title: 'Command duration',
-      description: 'Average time that Redis spends on a command.',
+    timeseries('Command duration', 'Average time that Redis spends on a command.', {
       unit: 's',
-      queries: [query(`${seconds} / ${commands}`, { labels: ['cmd'] })],
+      queries: [by(['cmd'], `${seconds} / ${commands}`)],
     }),
   ]
 }
 
 function memoryPanels(): Panel[] {
-  const used = select(redisExporterMetrics.memoryUsed, inPods)
-  const most = select(redisExporterMetrics.memoryMax, inPods)
+  const used = select(redis.memoryUsed, inPods)
+  const most = select(redis.memoryMax, inPods)
   return [
-    timeseries({
-      title: 'Memory',
-      description: 'Memory used by each Redis, and the limit above which it evicts keys.',
+    timeseries('Memory', 'Memory used by each Redis, and the limit above which it evicts keys.', {
       unit: 'bytes',
-      queries: [query(used, { name: 'used', labels: ['pod'] }), query(most, { name: 'most', labels: ['pod'] })],
+      queries: [by(['pod'], used, 'used'), by(['pod'], most, 'most')],
     }),
-    timeseries({
-      title: 'Memory / limit',
-      description: 'Memory used, relative to the limit. Close to 100 %, Redis evicts keys early.',
-      unit: 'percentunit',
+    timeseries('Memory / limit', 'Memory used, relative to the limit. Close to 100 %, Redis evicts keys early.', {
       max: 1,
-      queries: [query(`${used} / ${most}`, named)],
+      queries: [ratio(['pod'], used, most)],
     }),
-    timeseries({
-      title: 'Fragmentation',
-      description:
-        'Resident memory per byte used. If Redis is large, a ratio far above 1.5 is memory lost to fragmentation.',
-      queries: [query(select(redisExporterMetrics.memoryFragmentation, inPods), named)],
-    }),
-    timeseries({
-      title: 'Keys',
-      description: 'Keys in each database.',
+    timeseries(
+      'Fragmentation',
+      'Resident memory per byte used. If Redis is large, a ratio far above 1.5 is memory lost to fragmentation.',
+      { queries: [ofEachPod(redis.memoryFragmentation)] },
+    ),
+    timeseries('Keys', 'Keys in each database.', {
       width: 12,
-      queries: [sumBy(['pod', 'db'], select(redisExporterMetrics.keys, inPods))],
+      queries: [sumBy(['pod', 'db'], select(redis.keys, inPods))],
     }),
-    timeseries({
-      title: 'Keys removed',
-      description: 'Keys removed per second: evicted because memory was full, or expired.',
+    timeseries('Keys removed', 'Keys removed per second: evicted because memory was full, or expired.', {
       unit: 'cps',
       width: 12,
-      queries: [
-        query(perSecond(select(redisExporterMetrics.evictedKeys, inPods)), {
-          name: 'evicted',
-          labels: ['pod'],
-        }),
-        query(perSecond(select(redisExporterMetrics.expiredKeys, inPods)), {
-          name: 'expired',
-          labels: ['pod'],
-        }),
-      ],
+      queries: [by(['pod'], rate(redis.evictedKeys), 'evicted'), by(['pod'], rate(redis.expiredKeys), 'expired')],
     }),
   ]
 }
 
 function persistencePanels(): Panel[] {
   return [
-    timeseries({
-      title: 'Writes to disk',
-      description: '1 if the last snapshot and the last append-only file write succeeded, otherwise 0.',
+    timeseries('Writes to disk', '1 if the last snapshot and the last append-only file write succeeded, otherwise 0.', {
       max: 1,
-      queries: [
-        query(select(redisExporterMetrics.snapshotSucceeded, inPods), { name: 'snapshot', labels: ['pod'] }),
-        query(select(redisExporterMetrics.logWriteSucceeded, inPods), { name: 'log', labels: ['pod'] }),
-      ],
+      queries: [ofEachPod(redis.snapshotSucceeded, 'snapshot'), ofEachPod(redis.logWriteSucceeded, 'log')],
     }),
-    timeseries({
-      title: 'Since the last snapshot',
-      description: 'Age of the last snapshot of each Redis.',
+    timeseries('Since the last snapshot', 'Age of the last snapshot of each Redis.', {
       unit: 's',
-      queries: [query(`time() - ${select(redisExporterMetrics.lastSnapshotTime, inPods)}`, named)],
+      queries: [by(['pod'], `time() - ${select(redis.lastSnapshotTime, inPods)}`)],
     }),
-    timeseries({
-      title: 'Replicas',
-      description: 'Connected replicas of each Redis.',
-      queries: [query(select(redisExporterMetrics.connectedReplicas, inPods), named)],
-    }),
+    timeseries('Replicas', 'Connected replicas of each Redis.', { queries: [ofEachPod(redis.connectedReplicas)] }),
   ]
 }

@@ -1,71 +1,56 @@
 import { nodeMetrics } from '@windlass/contract/node-metrics'
-import { bucketsOf, countOf, select } from '../promql/select.ts'
-import { named, noneSoFar, percentiles, perSecond, query, type Row, sumBy, timeseries } from './panel.ts'
+import { bucketsOf, select } from '../promql/select.ts'
+import { noneSoFar, query, type Row, timeseries } from './panel.ts'
 import type { PanelBounds } from './panel-bounds.ts'
+import { by, ofEachPod, percentile, percentiles, perMinute, perSecond, rate, share, sumBy } from './queries.ts'
 import { inPods } from './variables.ts'
 
-const perMinute = 60
-
 export function blocksRow(bounds: PanelBounds): Row {
+  const depths = `sum by (le) (rate(${bucketsOf(nodeMetrics.reorgDepth, inPods)}[1h]))`
   return {
     title: 'Blocks',
     panels: [
-      timeseries({
-        title: 'Height',
-        description: "Height of each node's head. If one line diverges, that node hangs or has forked.",
+      timeseries('Height', "Height of each node's head. If one line diverges, that node hangs or has forked.", {
         unit: 'none',
         fromZero: false,
-        queries: [query(select(nodeMetrics.chainHeight, inPods), named)],
+        queries: [ofEachPod(nodeMetrics.chainHeight)],
       }),
-      timeseries({
-        title: 'Block production',
-        description: 'Blocks per minute added to the chain, and mined by all nodes; forks waste the difference.',
-        unit: 'cpm',
-        queries: [
-          query(`max (deriv(${select(nodeMetrics.chainHeight, inPods)}[10m])) * ${perMinute}`, { name: 'chain' }),
-          query(`sum (${perSecond(select(nodeMetrics.blocksMined, inPods))}) * ${perMinute}`, {
-            name: 'mined',
-          }),
-        ],
-      }),
-      timeseries({
-        title: 'Since the last block',
-        description: "Age of each node's head.",
+      timeseries(
+        'Block production',
+        'Blocks per minute added to the chain, and mined by all nodes; forks waste the difference.',
+        {
+          unit: 'cpm',
+          queries: [
+            query(`max (deriv(${select(nodeMetrics.chainHeight, inPods)}[10m])) * 60`, { name: 'chain' }),
+            query(`sum (${rate(nodeMetrics.blocksMined)}) * 60`, { name: 'mined' }),
+          ],
+        },
+      ),
+      timeseries('Since the last block', "Age of each node's head.", {
         unit: 's',
         bounds: bounds.secondsSinceBlock,
-        queries: [query(`time() - ${select(nodeMetrics.headTimestamp, inPods)}`, named)],
+        queries: [by(['pod'], `time() - ${select(nodeMetrics.headTimestamp, inPods)}`)],
       }),
-      timeseries({
-        title: 'Mining difficulty',
-        description: 'Average number of hashes needed for a block.',
+      timeseries('Mining difficulty', 'Average number of hashes needed for a block.', {
         queries: [query(`max (${select(nodeMetrics.miningDifficulty, inPods)})`, { name: 'difficulty' })],
       }),
-      timeseries({
-        title: 'Hash rate',
-        description: 'Hashes computed per second by each node.',
+      timeseries('Hash rate', 'Hashes computed per second by each node.', {
         unit: 'Hs',
-        queries: [query(perSecond(select(nodeMetrics.hashes, inPods)), named)],
+        queries: [by(['pod'], rate(nodeMetrics.hashes))],
       }),
-      timeseries({
-        title: 'Reorganisations',
-        description: 'Reorganisations per hour, and the 99th percentile of the blocks that they dropped.',
-        queries: [
-          query(`increase(${select(nodeMetrics.reorgs, inPods)}[1h])`, named),
-          query(`histogram_quantile(0.99, sum by (le) (rate(${bucketsOf(nodeMetrics.reorgDepth, inPods)}[1h])))`, {
-            name: 'depth',
-          }),
-        ],
-      }),
-      timeseries({
-        title: 'Blocks imported',
-        description: 'Blocks accepted per minute by each node, by origin.',
-        unit: 'cpm',
+      timeseries(
+        'Reorganisations',
+        'Reorganisations per hour, and the 99th percentile of the blocks that they dropped.',
+        {
+          queries: [
+            by(['pod'], `increase(${select(nodeMetrics.reorgs, inPods)}[1h])`),
+            query(`histogram_quantile(0.99, ${depths})`, { name: 'depth' }),
+          ],
+        },
+      ),
+      timeseries('Blocks imported', 'Blocks accepted per minute by each node, by origin.', {
         width: 24,
-        queries: [
-          query(`sum by (pod, source) (${perSecond(select(nodeMetrics.blocksImported, inPods))}) * ${perMinute}`, {
-            labels: ['pod', 'source'],
-          }),
-        ],
+        queries: [perMinute(['pod', 'source'], nodeMetrics.blocksImported)],
       }),
     ],
   }
@@ -75,40 +60,25 @@ export function peersRow(bounds: PanelBounds): Row {
   return {
     title: 'Peers and synchronisation',
     panels: [
-      timeseries({
-        title: 'Connected peers',
-        description: 'Peers connected to each node.',
+      timeseries('Connected peers', 'Peers connected to each node.', {
         bounds: bounds.peers,
-        queries: [query(select(nodeMetrics.connectedPeers, inPods), named)],
+        queries: [ofEachPod(nodeMetrics.connectedPeers)],
       }),
-      timeseries({
-        title: 'Known peers',
-        description: 'Peers that each node knows to be reachable.',
-        queries: [query(select(nodeMetrics.knownPeers, inPods), named)],
+      timeseries('Known peers', 'Peers that each node knows to be reachable.', {
+        queries: [ofEachPod(nodeMetrics.knownPeers)],
       }),
-      timeseries({
-        title: 'Sync lag',
-        description: 'Blocks between the head of each node and the best head that a peer announced.',
+      timeseries('Sync lag', 'Blocks between the head of each node and the best head that a peer announced.', {
         bounds: bounds.syncLag,
-        queries: [query(select(nodeMetrics.syncLag, inPods), named)],
+        queries: [ofEachPod(nodeMetrics.syncLag)],
       }),
-      timeseries({
-        title: 'Incompatible peers',
-        description: "Peers whose chain contains a block that is invalid under the node's rules.",
+      timeseries('Incompatible peers', "Peers whose chain contains a block that is invalid under the node's rules.", {
         width: 12,
-        queries: [query(select(nodeMetrics.peersOnRefusedChain, inPods), named)],
+        queries: [ofEachPod(nodeMetrics.peersOnRefusedChain)],
       }),
-      timeseries({
-        title: 'Peers disconnected',
-        description: 'Peers per minute that each node disconnected, by reason.',
-        unit: 'cpm',
+      timeseries('Peers disconnected', 'Peers per minute that each node disconnected, by reason.', {
         whenEmpty: noneSoFar,
         width: 12,
-        queries: [
-          query(`sum by (reason) (${perSecond(select(nodeMetrics.peersRefused, inPods))}) * ${perMinute}`, {
-            labels: ['reason'],
-          }),
-        ],
+        queries: [perMinute(['reason'], nodeMetrics.peersRefused)],
       }),
     ],
   }
@@ -118,79 +88,54 @@ export function transactionsRow(bounds: PanelBounds): Row {
   return {
     title: 'Transactions',
     panels: [
-      timeseries({
-        title: 'Transaction rate',
-        description: 'Transactions per second in canonical blocks.',
+      timeseries('Transaction rate', 'Transactions per second in canonical blocks.', {
         unit: 'cps',
         width: 12,
-        queries: [query(perSecond(select(nodeMetrics.txProcessed, inPods)), named)],
+        queries: [by(['pod'], rate(nodeMetrics.txProcessed))],
       }),
-      timeseries({
-        title: 'Transaction pool',
-        description:
-          'Pending transactions. If the pool stays full while no transaction is included, block production is stuck.',
-        width: 12,
-        bounds: bounds.pool,
-        queries: [query(select(nodeMetrics.txPoolSize, inPods), named)],
-      }),
+      timeseries(
+        'Transaction pool',
+        'Pending transactions. If the pool stays full while no transaction is included, block production is stuck.',
+        { width: 12, bounds: bounds.pool, queries: [ofEachPod(nodeMetrics.txPoolSize)] },
+      ),
     ],
   }
 }
 
 export function rpcRow(): Row {
-  const seconds = perSecond(bucketsOf(nodeMetrics.rpcDuration, inPods))
-  const calls = perSecond(countOf(nodeMetrics.rpcDuration, inPods))
-  const errors = perSecond(select(nodeMetrics.rpcErrors, inPods))
-  const webSocketSeconds = perSecond(bucketsOf(nodeMetrics.webSocketDuration, inPods))
+  const calls = rate({ name: `${nodeMetrics.rpcDuration.name}_count` })
+  const errors = rate(nodeMetrics.rpcErrors)
+
   return {
     title: 'JSON-RPC and WebSocket',
     panels: [
-      timeseries({
-        title: 'Calls',
-        description: 'Calls per second over HTTP and WebSocket, by method.',
+      timeseries('Calls', 'Calls per second over HTTP and WebSocket, by method.', {
         unit: 'reqps',
         queries: [sumBy(['method'], calls)],
       }),
-      timeseries({
-        title: 'Latency',
-        description: 'Response time over HTTP and WebSocket: 50th, 95th and 99th percentile.',
-        unit: 's',
-        queries: percentiles(seconds),
+      timeseries('Latency', 'Response time over HTTP and WebSocket: 50th, 95th and 99th percentile.', {
+        queries: percentiles(nodeMetrics.rpcDuration),
       }),
-      timeseries({
-        title: 'Latency by method',
-        description: '95th percentile of the response time, by method.',
-        unit: 's',
-        queries: [query(`histogram_quantile(0.95, sum by (le, method) (${seconds}))`, { labels: ['method'] })],
+      timeseries('Latency by method', '95th percentile of the response time, by method.', {
+        queries: [percentile(95, nodeMetrics.rpcDuration, { labels: ['method'] })],
       }),
-      timeseries({
-        title: 'WebSocket latency',
-        description: 'Response time over WebSocket: 50th, 95th and 99th percentile.',
-        unit: 's',
+      timeseries('WebSocket latency', 'Response time over WebSocket: 50th, 95th and 99th percentile.', {
         width: 12,
-        queries: percentiles(webSocketSeconds),
+        queries: percentiles(nodeMetrics.webSocketDuration),
       }),
-      timeseries({
-        title: 'WebSocket connections',
-        description: 'Open connections, by node.',
+      timeseries('WebSocket connections', 'Open connections, by node.', {
         width: 12,
-        queries: [query(select(nodeMetrics.webSocketConnections, inPods), named)],
+        queries: [ofEachPod(nodeMetrics.webSocketConnections)],
       }),
-      timeseries({
-        title: 'Errors',
-        description: 'Percentage of calls answered with an error.',
-        unit: 'percentunit',
+      timeseries('Errors', 'Percentage of calls answered with an error.', {
         whenEmpty: noneSoFar,
         width: 12,
-        queries: [query(`sum (${errors}) / sum (${calls})`, { name: 'errors' })],
+        queries: [share('errors', errors, calls)],
       }),
-      timeseries({
-        title: 'Errors by code',
-        description: 'Errors per second, by method and code.',
-        unit: 'cps',
+      timeseries('Errors by code', 'Errors per second, by method and code.', {
         whenEmpty: noneSoFar,
         width: 12,
-        queries: [sumBy(['method', 'code'], errors)],
+        queries: [perSecond(['method', 'code'], nodeMetrics.rpcErrors)],
       }),
     ],
   }
@@ -198,31 +143,26 @@ export function rpcRow(): Row {
 
 /** Blocks and transactions that the nodes reject. */
 export function refusalsRow(bounds: PanelBounds): Row {
-  const refused = perSecond(select(nodeMetrics.validationErrors, inPods))
   return {
     title: 'Rejections',
     panels: [
-      timeseries({
-        title: 'Rejected',
-        description: 'Blocks and transactions that each node rejects per minute.',
-        unit: 'cpm',
+      timeseries('Rejected', 'Blocks and transactions that each node rejects per minute.', {
         whenEmpty: noneSoFar,
         bounds: bounds.validationErrors,
-        queries: [query(`sum by (pod) (${refused}) * ${perMinute}`, named)],
+        queries: [perMinute(['pod'], nodeMetrics.validationErrors)],
       }),
-      timeseries({
-        title: 'Rejected by reason',
-        description: 'Blocks and transactions rejected per minute, by reason.',
-        unit: 'cpm',
+      timeseries('Rejected by reason', 'Blocks and transactions rejected per minute, by reason.', {
         whenEmpty: noneSoFar,
-        queries: [query(`sum by (reason) (${refused}) * ${perMinute}`, { labels: ['reason'] })],
+        queries: [perMinute(['reason'], nodeMetrics.validationErrors)],
       }),
-      timeseries({
-        title: 'Invalid proofs of work in ten minutes',
-        description: 'Blocks rejected because of their proof of work or difficulty: a peer mines with different rules.',
-        bounds: bounds.consensusFailures,
-        queries: [query(`increase(${select(nodeMetrics.consensusFailures, inPods)}[10m])`, named)],
-      }),
+      timeseries(
+        'Invalid proofs of work in ten minutes',
+        'Blocks rejected because of their proof of work or difficulty: a peer mines with different rules.',
+        {
+          bounds: bounds.consensusFailures,
+          queries: [by(['pod'], `increase(${select(nodeMetrics.consensusFailures, inPods)}[10m])`)],
+        },
+      ),
     ],
   }
 }

@@ -1,26 +1,14 @@
 import { detectorMetrics } from '@windlass/contract/detector-metrics'
 import { kubeStateMetrics } from '@windlass/contract/foreign-metrics'
 import { nodeMetrics } from '@windlass/contract/node-metrics'
-import { bucketsOf, select } from '../promql/select.ts'
+import { select } from '../promql/select.ts'
 import { apiRoutes } from '../promql/series-labels.ts'
-import {
-  named,
-  noneSoFar,
-  type Panel,
-  percentiles,
-  perSecond,
-  query,
-  type Row,
-  stat,
-  sumBy,
-  timeseries,
-} from './panel.ts'
+import { noneSoFar, type Panel, query, type Row, stat, timeseries } from './panel.ts'
 import { type PanelBounds, panelBounds } from './panel-bounds.ts'
+import { by, ofEachPod, percentile, percentiles, perMinute, perSecond, rate, share, sumBy } from './queries.ts'
 import { processPanels, resourcePanels } from './resource-panels.ts'
 import { podNamesOf, type Subjects } from './subject.ts'
 import { inNamespace, inPods } from './variables.ts'
-
-const perMinute = 60
 
 /** Rows about the detector: transactions, anomalies, forecasts of the chain, API, anomaly buffer and resources. */
 export function detectorRows(subjects: Subjects): Row[] {
@@ -35,56 +23,35 @@ export function detectorRows(subjects: Subjects): Row[] {
 }
 
 function detectionPanels({ namespace, chains, detectors }: Subjects): Panel[] {
-  const scored = perSecond(select(detectorMetrics.transactionsProcessed, inPods))
-  const anomalies = perSecond(select(detectorMetrics.anomaliesDetected, inPods))
-  const seconds = perSecond(bucketsOf(detectorMetrics.streamProcessingDuration, inPods))
+  const scored = rate(detectorMetrics.transactionsProcessed)
+  const anomalies = rate(detectorMetrics.anomaliesDetected)
   const follows = detectors.some(({ component }) => component.sources.some(({ kind }) => kind === 'node'))
   return [
-    timeseries({
-      title: 'Transactions scored',
-      description: 'Transactions scored per second, by source.',
-      unit: 'cps',
-      queries: [sumBy(['source'], scored)],
+    timeseries('Transactions scored', 'Transactions scored per second, by source.', {
+      queries: [perSecond(['source'], detectorMetrics.transactionsProcessed)],
     }),
-    timeseries({
-      title: 'Anomalies',
-      description: 'Anomalies per minute, by severity.',
-      unit: 'cpm',
-      queries: [query(`sum by (severity) (${anomalies}) * ${perMinute}`, { labels: ['severity'] })],
+    timeseries('Anomalies', 'Anomalies per minute, by severity.', {
+      queries: [perMinute(['severity'], detectorMetrics.anomaliesDetected)],
     }),
-    timeseries({
-      title: 'Anomaly rate',
-      description:
-        'Percentage of transactions that are anomalies. A jump means an attack, or a model that no longer fits.',
-      unit: 'percentunit',
-      queries: [query(`sum (${anomalies}) / sum (${scored})`, { name: 'anomalies' })],
-    }),
-    timeseries({
-      title: 'Scoring time',
-      description: 'Time to score a block or batch: 50th, 95th and 99th percentile.',
-      unit: 's',
-      queries: percentiles(seconds),
+    timeseries(
+      'Anomaly rate',
+      'Percentage of transactions that are anomalies. A jump means an attack, or a model that no longer fits.',
+      { queries: [share('anomalies', anomalies, scored)] },
+    ),
+    timeseries('Scoring time', 'Time to score a block or batch: 50th, 95th and 99th percentile.', {
+      queries: percentiles(detectorMetrics.streamProcessingDuration),
     }),
     ...(follows ? [behindTheChain(podNamesOf(namespace, chains))] : []),
-    timeseries({
-      title: 'Failed reads',
-      description: 'Failed reads per minute, by source.',
-      unit: 'cpm',
+    timeseries('Failed reads', 'Failed reads per minute, by source.', {
       whenEmpty: noneSoFar,
-      queries: [
-        query(`sum by (source) (${perSecond(select(detectorMetrics.sourceErrors, inPods))}) * ${perMinute}`, {
-          labels: ['source'],
-        }),
-      ],
+      queries: [perMinute(['source'], detectorMetrics.sourceErrors)],
     }),
   ]
 }
 
 function behindTheChain(nodes: string): Panel {
   const height = `max (${select(nodeMetrics.chainHeight, { ...inNamespace, pod: { matches: nodes } })})`
-  return timeseries({
-    title: 'Blocks behind the chain',
-    description: 'Blocks between the head of the chain and the last block scored.',
+  return timeseries('Blocks behind the chain', 'Blocks between the head of the chain and the last block scored.', {
     queries: [query(`${height} - max (${select(detectorMetrics.sourceHeight, inPods)})`, { name: 'blocks' })],
   })
 }
@@ -97,58 +64,40 @@ function forecastPanels(): Panel[] {
     { title: 'Gas price', subject: 'Typical gas price in gwei', unit: 'short', metric: detectorMetrics.gasPrice },
   ] as const
   return panels.map(({ title, subject, unit, metric }) =>
-    timeseries({
-      title,
-      description: `${subject} in the latest five minutes, by source, with the lowest and highest value expected.`,
+    timeseries(title, `${subject} in the latest five minutes, by source, with the lowest and highest value expected.`, {
       unit,
-      queries: [query(`max by (source, value) (${select(metric, inPods)})`, { labels: ['source', 'value'] })],
+      queries: [by(['source', 'value'], `max by (source, value) (${select(metric, inPods)})`)],
     }),
   )
 }
 
 function apiPanels(bounds: PanelBounds): Panel[] {
   const requested = { ...inPods, ...apiRoutes } as const
-  const requests = perSecond(select(detectorMetrics.httpRequests, requested))
-  const failed = perSecond(select(detectorMetrics.httpRequests, { ...requested, status: { matches: '5..' } }))
-  const seconds = perSecond(bucketsOf(detectorMetrics.httpRequestDuration, requested))
+  const requests = rate(detectorMetrics.httpRequests, requested)
+  const failed = rate(detectorMetrics.httpRequests, { ...requested, status: { matches: '5..' } })
   return [
-    timeseries({
-      title: 'Requests',
-      description: 'Requests per second, by status.',
+    timeseries('Requests', 'Requests per second, by status.', {
       unit: 'reqps',
       queries: [sumBy(['status'], requests)],
     }),
-    timeseries({
-      title: 'Failed requests',
-      description: 'Percentage of requests answered with status 5xx.',
-      unit: 'percentunit',
+    timeseries('Failed requests', 'Percentage of requests answered with status 5xx.', {
       whenEmpty: noneSoFar,
       bounds: bounds.apiErrors,
-      queries: [query(`sum (${failed}) / sum (${requests})`, { name: 'failed' })],
+      queries: [share('failed', failed, requests)],
     }),
-    timeseries({
-      title: 'Latency',
-      description: 'Response time: 50th, 95th and 99th percentile; the threshold applies to the 95th.',
-      unit: 's',
+    timeseries('Latency', 'Response time: 50th, 95th and 99th percentile; the threshold applies to the 95th.', {
       bounds: bounds.apiLatency,
-      queries: percentiles(seconds),
+      queries: percentiles(detectorMetrics.httpRequestDuration, requested),
     }),
-    timeseries({
-      title: 'Requests by route',
-      description: 'Requests per second, by method and route.',
+    timeseries('Requests by route', 'Requests per second, by method and route.', {
       unit: 'reqps',
       width: 12,
       queries: [sumBy(['method', 'route'], requests)],
     }),
-    timeseries({
-      title: 'Latency by route',
-      description: '95th percentile of the response time, by route.',
-      unit: 's',
+    timeseries('Latency by route', '95th percentile of the response time, by route.', {
       width: 12,
       queries: [
-        query(`histogram_quantile(0.95, sum by (le, method, route) (${seconds}))`, {
-          labels: ['method', 'route'],
-        }),
+        percentile(95, detectorMetrics.httpRequestDuration, { labels: ['method', 'route'], matchers: requested }),
       ],
     }),
   ]
@@ -156,16 +105,12 @@ function apiPanels(bounds: PanelBounds): Panel[] {
 
 function bufferPanels(bounds: PanelBounds): Panel[] {
   return [
-    timeseries({
-      title: 'Buffered anomalies',
-      description: 'Anomalies in the buffer. When it is full, the oldest are dropped.',
+    timeseries('Buffered anomalies', 'Anomalies in the buffer. When it is full, the oldest are dropped.', {
       width: 12,
       bounds: bounds.buffer,
-      queries: [query(select(detectorMetrics.anomalyBufferSize, inPods), named)],
+      queries: [ofEachPod(detectorMetrics.anomalyBufferSize)],
     }),
-    timeseries({
-      title: 'Anomalies dropped in an hour',
-      description: 'By reason: expired, or the buffer was full.',
+    timeseries('Anomalies dropped in an hour', 'By reason: expired, or the buffer was full.', {
       whenEmpty: noneSoFar,
       width: 12,
       queries: [sumBy(['reason'], `increase(${select(detectorMetrics.anomalyBufferEvictions, inPods)}[1h])`)],
@@ -185,47 +130,35 @@ function lagRow(bounds: PanelBounds): Row {
   return {
     title: 'Lag',
     panels: [
-      stat({
-        title: 'Lag',
-        description: 'Lag of all consumers together, in messages.',
+      stat('Lag', 'Lag of all consumers together, in messages.', {
         width: 6,
         bounds: bounds.consumerLag,
         queries: [sumBy(['topic'], lag)],
       }),
-      stat({
-        title: 'Partitions assigned',
-        description: 'Partitions assigned to a consumer. If the topic has more, the others are not being read.',
-        width: 6,
-        queries: [query(`count by (topic) (${lag})`, { labels: ['topic'] })],
-      }),
-      stat({
-        title: 'Consumers ready',
-        description: 'Ready pods. Pods in excess of the partitions are idle.',
+      stat(
+        'Partitions assigned',
+        'Partitions assigned to a consumer. If the topic has more, the others are not being read.',
+        { width: 6, queries: [by(['topic'], `count by (topic) (${lag})`)] },
+      ),
+      stat('Consumers ready', 'Ready pods. Pods in excess of the partitions are idle.', {
         width: 6,
         queries: [query(`sum (${select(kubeStateMetrics.podReady, { ...inPods, condition: 'true' })})`)],
       }),
-      stat({
-        title: 'Dead letters in a day',
-        description: 'Messages that are not transactions and went to the dead-letter topic.',
+      stat('Dead letters in a day', 'Messages that are not transactions and went to the dead-letter topic.', {
         width: 6,
         whenEmpty: '0',
         queries: [query(`sum (increase(${select(detectorMetrics.deadLetters, inPods)}[1d]))`)],
       }),
-      timeseries({
-        title: 'Lag by topic',
-        description: 'Messages after the last committed offset.',
+      timeseries('Lag by topic', 'Messages after the last committed offset.', {
         bounds: bounds.consumerLag,
         queries: [sumBy(['topic'], lag)],
       }),
-      timeseries({
-        title: 'Lag by partition',
-        description:
-          'If a single partition falls behind, its consumer hangs or the partition gets more than its share of messages.',
-        queries: [query(lag, { labels: ['topic', 'partition'] })],
-      }),
-      timeseries({
-        title: 'Lag growth',
-        description: 'Change of the lag in messages per second; below zero, the consumers are catching up.',
+      timeseries(
+        'Lag by partition',
+        'If a single partition falls behind, its consumer hangs or the partition gets more than its share of messages.',
+        { queries: [by(['topic', 'partition'], lag)] },
+      ),
+      timeseries('Lag growth', 'Change of the lag in messages per second; below zero, the consumers are catching up.', {
         unit: 'cps',
         queries: [sumBy(['topic'], `deriv(${select(detectorMetrics.consumerLag, inPods)}[10m])`)],
       }),
@@ -234,46 +167,29 @@ function lagRow(bounds: PanelBounds): Row {
 }
 
 function workRow(): Row {
-  const seconds = perSecond(bucketsOf(detectorMetrics.streamProcessingDuration, inPods))
   return {
     title: 'Throughput',
     panels: [
-      timeseries({
-        title: 'Transactions scored',
-        description: 'Transactions scored per second by each consumer.',
-        unit: 'cps',
-        queries: [sumBy(['pod'], perSecond(select(detectorMetrics.transactionsProcessed, inPods)))],
+      timeseries('Transactions scored', 'Transactions scored per second by each consumer.', {
+        queries: [perSecond(['pod'], detectorMetrics.transactionsProcessed)],
       }),
-      timeseries({
-        title: 'Batch scoring time',
-        description: '95th percentile of the time to score a batch, by consumer.',
-        unit: 's',
-        queries: [query(`histogram_quantile(0.95, sum by (le, pod) (${seconds}))`, { labels: ['pod'] })],
+      timeseries('Batch scoring time', '95th percentile of the time to score a batch, by consumer.', {
+        queries: [percentile(95, detectorMetrics.streamProcessingDuration, { labels: ['pod'] })],
       }),
-      timeseries({
-        title: 'Dead letters',
-        description: 'Messages per second that are not transactions, by topic.',
-        unit: 'cps',
+      timeseries('Dead letters', 'Messages per second that are not transactions, by topic.', {
         whenEmpty: noneSoFar,
-        queries: [sumBy(['topic'], perSecond(select(detectorMetrics.deadLetters, inPods)))],
+        queries: [perSecond(['topic'], detectorMetrics.deadLetters)],
       }),
-      timeseries({
-        title: 'Corrected messages',
-        description: 'Corrections per second, such as a timestamp in milliseconds, by topic.',
-        unit: 'cps',
+      timeseries('Corrected messages', 'Corrections per second, such as a timestamp in milliseconds, by topic.', {
         whenEmpty: noneSoFar,
         width: 12,
-        queries: [sumBy(['topic'], perSecond(select(detectorMetrics.correctedMessages, inPods)))],
+        queries: [perSecond(['topic'], detectorMetrics.correctedMessages)],
       }),
-      timeseries({
-        title: 'Other messages',
-        description:
-          'Exported messages per second that contain a block, a log or another entity instead of a transaction.',
-        unit: 'cps',
-        whenEmpty: noneSoFar,
-        width: 12,
-        queries: [sumBy(['entity'], perSecond(select(detectorMetrics.otherMessages, inPods)))],
-      }),
+      timeseries(
+        'Other messages',
+        'Exported messages per second that contain a block, a log or another entity instead of a transaction.',
+        { whenEmpty: noneSoFar, width: 12, queries: [perSecond(['entity'], detectorMetrics.otherMessages)] },
+      ),
     ],
   }
 }

@@ -30,7 +30,7 @@ function timeseriesPanel(panel: Panel) {
           fillOpacity: 8,
           showPoints: 'never',
           spanNulls: false,
-          ...(fromZero && { axisSoftMin: 0 }),
+          axisSoftMin: fromZero ? 0 : undefined,
           thresholdsStyle: { mode: bounds === undefined ? 'off' : 'dashed' },
         },
       },
@@ -58,7 +58,7 @@ function statPanel(panel: Panel) {
       defaults: {
         ...valueFields(panel),
         color: { mode: 'thresholds' },
-        ...(words && { mappings: [{ type: 'value', options: wordOptions(words) }] }),
+        mappings: words && [{ type: 'value', options: wordOptions(words) }],
       },
       overrides: [],
     },
@@ -137,7 +137,7 @@ function refIdOf(index: number): string {
 }
 
 function valueFields({ unit, max, bounds, whenEmpty }: Panel) {
-  return { unit, ...(max !== undefined && { max }), noValue: whenEmpty, thresholds: thresholdsOf(bounds) }
+  return { unit, max, noValue: whenEmpty, thresholds: thresholdsOf(bounds) }
 }
 
 /** Columns of a dashboard. */

@@ -29,7 +29,7 @@ export interface Panel {
   /** In grid columns, of 24. */
   readonly width: number
   readonly height: number
-  /** Time series and single values have a unit, and may have bounds and a maximum. */
+  /** Time series and single values have a unit, by default that of their first query, and may have bounds and a maximum. */
   readonly unit?: Unit
   readonly bounds?: Bounds
   readonly max?: number
@@ -48,61 +48,48 @@ export interface Row {
   readonly panels: readonly Panel[]
 }
 
-/** The fields of a panel, of which the size has a default. */
-type Fields = Omit<Panel, 'type' | 'width' | 'height'> & Partial<Pick<Panel, 'width' | 'height'>>
-const usualValues = { unit: 'short', whenEmpty: 'no data' } as const
+/** The other fields of a panel, of which the size has a default. */
+type Settings = Omit<Panel, 'type' | 'title' | 'description' | 'width' | 'height'> &
+  Partial<Pick<Panel, 'width' | 'height'>>
+
+function panelOf(defaults: Pick<Panel, 'type' | 'width' | 'height' | 'fromZero'>) {
+  return (
+    ...given:
+      | [title: string, description: string, settings: Settings]
+      | [Settings & Pick<Panel, 'title' | 'description'>]
+  ): Panel => {
+    const fields = given.length === 1 ? given[0] : { title: given[0], description: given[1], ...given[2] }
+    return { unit: fields.queries[0]?.unit ?? 'short', whenEmpty: 'no data', ...defaults, ...fields }
+  }
+}
 
 /** Values over time, by default plain numbers in a third of the width. */
-export function timeseries(fields: Fields): Panel {
-  return { type: 'timeseries', width: 8, height: 8, fromZero: true, ...usualValues, ...fields }
-}
+export const timeseries = panelOf({ type: 'timeseries', width: 8, height: 8, fromZero: true })
 
 /** The last value, by default a plain number in a sixth of the width. */
-export function stat(fields: Fields): Panel {
-  return { type: 'stat', width: 4, height: 4, ...usualValues, ...fields }
-}
+export const stat = panelOf({ type: 'stat', width: 4, height: 4 })
 
 /** One line for each current series. */
-export function table(fields: Fields & Required<Pick<Panel, 'columns'>>): Panel {
-  return { type: 'table', width: 24, height: 7, ...fields }
-}
+export const table = panelOf({ type: 'table', width: 24, height: 7 })
 
 /** Log lines from Loki. */
-export function logs(fields: Fields): Panel {
-  return { type: 'logs', width: 24, height: 12, ...fields }
-}
+export const logs = panelOf({ type: 'logs', width: 24, height: 12 })
 
 /** A query of a panel to one of its data sources. */
-interface Query {
+export interface Query {
   readonly text: string
   /** Legend of each series, with labels as `{{pod}}`. */
   readonly legend: string
+  readonly unit?: Unit | undefined
 }
 
 /** Legend of series of which each pod has one. */
 export const named = { labels: ['pod'] } as const
 
-/** Growth of a counter per second, at the resolution of the panel. */
-export function perSecond(counter: string): string {
-  return `rate(${counter}[$__rate_interval])`
-}
-
-/** The sum of the series for each combination of these labels, which are also its legend. */
-export function sumBy(labels: readonly string[], series: string): Query {
-  return { text: `sum by (${labels.join(', ')}) (${series})`, legend: labels.map((label) => `{{${label}}}`).join(' ') }
-}
-
-/** The 50th, 95th and 99th percentile, from rates of the buckets of a histogram. */
-export function percentiles(buckets: string): Query[] {
-  return [0.5, 0.95, 0.99].map((quantile) =>
-    query(`histogram_quantile(${quantile}, sum by (le) (${buckets}))`, { name: `p${quantile * 100}` }),
-  )
-}
-
 /** A query whose legend is `name` followed by the values of `labels`. The series must have these labels. */
 export function query(
   expression: string,
-  legend: { readonly name?: string; readonly labels?: readonly string[] } = {},
+  legend: { readonly name?: string | undefined; readonly labels?: readonly string[] } = {},
 ): Query {
   const labels = (legend.labels ?? []).map((label) => `{{${label}}}`)
   return { text: expression, legend: [...(legend.name === undefined ? [] : [legend.name]), ...labels].join(' ') }
@@ -128,21 +115,17 @@ export function below(steps: Steps): Bounds {
 
 /** The bounds as Grafana threshold steps: each colour applies from its value up, and the first has no lower limit. */
 export function thresholdsOf(bounds: Bounds | undefined) {
-  return { mode: 'absolute', steps: stepsOf(bounds) }
-}
-
-function stepsOf(bounds: Bounds | undefined): readonly { readonly value: number | null; readonly color: string }[] {
   const { bad = 'above', warning, critical } = bounds ?? {}
   const marks = [
     ...(warning === undefined ? [] : [{ value: warning, color: 'orange' }]),
     ...(critical === undefined ? [] : [{ value: critical, color: 'red' }]),
   ]
-  if (bad === 'above') return [{ value: null, color: 'green' }, ...marks]
+  if (bad === 'above') return { mode: 'absolute', steps: [{ value: null, color: 'green' }, ...marks] }
   // Here each colour ends at its mark, and the next one starts there.
   const upwards = marks.toReversed()
-  const begins = [null, ...upwards.map(({ value }) => value)]
-  return [...upwards.map(({ color }) => color), 'green'].map((color, index) => ({
-    value: begins[index] ?? null,
-    color,
-  }))
+  const colors = [...upwards.map(({ color }) => color), 'green']
+  return {
+    mode: 'absolute',
+    steps: colors.map((color, index) => ({ value: upwards[index - 1]?.value ?? null, color })),
+  }
 }

@@ -20,10 +20,8 @@ export interface RenderedDashboard {
   readonly dashboard: ReturnType<typeof dashboardOf>
 }
 
-type Topic = 'overview' | 'chain' | 'detector' | 'cache' | 'consumers' | 'resources' | 'autoscaling'
-
 interface Drawing {
-  readonly topic: Topic
+  /** In lower case, it names the file and begins the uid. */
   readonly title: string
   readonly description: string
   readonly rows: readonly Row[]
@@ -42,60 +40,47 @@ export function renderDashboards(stack: Stack, namespace: string): RenderedDashb
   if (monitoring === undefined) return []
   const subjects = subjectsOf(stack, namespace, monitoring)
   const drawings = drawingsOf(subjects)
-  return drawings.map((drawing) => ({
-    uid: uidOf(subjects, drawing.topic),
-    title: titleOf(stack, drawing),
-    fileName: `${drawing.topic}.json`,
-    dashboard: dashboardOf(subjects, drawing, drawings),
-  }))
+  return drawings.map((drawing) => {
+    const dashboard = dashboardOf(subjects, drawing, drawings)
+    return { uid: dashboard.uid, title: dashboard.title, fileName: `${drawing.title.toLowerCase()}.json`, dashboard }
+  })
 }
 
 function drawingsOf(subjects: Subjects): Drawing[] {
   const { stack, namespace, chains, detectors, consumers, caches, autoscaled } = subjects
   const drawings: (Drawing | false)[] = [
-    {
-      topic: 'overview',
-      title: 'Overview',
-      description: 'Whether the stack works.',
-      rows: overviewRows(subjects),
-    },
+    { title: 'Overview', description: 'Whether the stack works.', rows: overviewRows(subjects) },
     chains.length > 0 && {
-      topic: 'chain',
       title: 'Chain',
       description: 'Nodes, blocks, peers, transactions and JSON-RPC.',
       rows: chainRows(subjects),
       pods: podNamesOf(namespace, chains),
     },
     detectors.length > 0 && {
-      topic: 'detector',
       title: 'Detector',
       description: 'Scored transactions, anomalies, the API and the buffer.',
       rows: detectorRows(subjects),
       pods: podNamesOf(namespace, detectors),
     },
     consumers.length > 0 && {
-      topic: 'consumers',
       title: 'Consumers',
       description: 'Lag, throughput and dead letters of the consumers.',
       rows: consumerRows(subjects),
       pods: podNamesOf(namespace, consumers),
     },
     caches.length > 0 && {
-      topic: 'cache',
       title: 'Cache',
       description: 'Redis: hits, memory, keys, persistence.',
       rows: cacheRows(subjects),
       pods: podNamesOf(namespace, caches),
     },
     {
-      topic: 'resources',
       title: 'Resources',
       description: 'Resource usage of every pod and volume, relative to requests and limits.',
       rows: resourceRows(subjects),
       pods: podsOfStack(namespace, stack.name).pod.matches,
     },
     autoscaled.length > 0 && {
-      topic: 'autoscaling',
       title: 'Autoscaling',
       description: 'Replicas, and the metrics that autoscalers use.',
       rows: autoscalingRows(subjects),
@@ -107,8 +92,8 @@ function drawingsOf(subjects: Subjects): Drawing[] {
 function dashboardOf(subjects: Subjects, drawing: Drawing, all: readonly Drawing[]) {
   const { stack } = subjects
   return {
-    uid: uidOf(subjects, drawing.topic),
-    title: titleOf(stack, drawing),
+    uid: uidOf(subjects, drawing),
+    title: `${stack.name} / ${drawing.title}`,
     description: drawing.description,
     tags: ['windlass', stack.name],
     timezone: 'browser',
@@ -121,14 +106,14 @@ function dashboardOf(subjects: Subjects, drawing: Drawing, all: readonly Drawing
     panels: placed(drawing.rows).map(drawn),
     templating: { list: variablesOf(subjects, drawing) },
     annotations: { list: [] },
-    links: all.filter(({ topic }) => topic !== drawing.topic).map((other) => linkTo(subjects, other)),
+    links: all.filter((other) => other !== drawing).map((other) => linkTo(subjects, other)),
   }
 }
 
-function variablesOf({ namespace, monitoring }: Subjects, { topic, pods }: Drawing) {
+function variablesOf({ namespace, monitoring }: Subjects, { title, pods }: Drawing) {
   return [
     datasourceVariable('prometheus'),
-    ...(topic === 'resources' && monitoring.loki !== undefined ? [datasourceVariable('loki')] : []),
+    ...(title === 'Resources' && monitoring.loki !== undefined ? [datasourceVariable('loki')] : []),
     namespaceVariable(namespace),
     ...(pods === undefined ? [] : [podVariable(pods)]),
   ]
@@ -139,7 +124,7 @@ function linkTo(subjects: Subjects, other: Drawing) {
     type: 'link',
     title: other.title,
     tooltip: other.description,
-    url: `/d/${uidOf(subjects, other.topic)}`,
+    url: `/d/${uidOf(subjects, other)}`,
     icon: 'dashboard',
     tags: [],
     asDropdown: false,
@@ -149,11 +134,7 @@ function linkTo(subjects: Subjects, other: Drawing) {
   }
 }
 
-function titleOf({ name }: Stack, { title }: Drawing): string {
-  return `${name} / ${title}`
-}
-
 /** Within the 40 characters that Grafana accepts, whatever the names. */
-function uidOf({ stack, namespace }: Subjects, topic: Topic): string {
-  return `${topic}-${digestOf([namespace, stack.name]).slice(0, 12)}`
+function uidOf({ stack, namespace }: Subjects, { title }: Drawing): string {
+  return `${title.toLowerCase()}-${digestOf([namespace, stack.name]).slice(0, 12)}`
 }

@@ -1,9 +1,10 @@
 import { kubeletMetrics, kubeStateMetrics } from '@windlass/contract/foreign-metrics'
 import { scalingTargets } from '../promql/custom-metrics.ts'
-import { select } from '../promql/select.ts'
+import { type Named, select } from '../promql/select.ts'
 import { claimsOf } from '../promql/series-labels.ts'
-import { above, below, logs, type Panel, perSecond, query, type Row, stat, sumBy, table, timeseries } from './panel.ts'
+import { above, below, logs, type Panel, query, type Row, stat, table, timeseries } from './panel.ts'
 import { panelBounds } from './panel-bounds.ts'
+import { by, rate, ratio, sumBy } from './queries.ts'
 import { inContainers, resourcePanels, volumePanels } from './resource-panels.ts'
 import { type Autoscaled, podNamesOf, type Subjects } from './subject.ts'
 import { inNamespace, inPods } from './variables.ts'
@@ -21,91 +22,69 @@ export function resourceRows(subjects: Subjects): Row[] {
 }
 
 function workloadPanels(stack: string): Panel[] {
-  const names = `${stack}-.+`
-  const deployments = { ...inNamespace, deployment: { matches: names } } as const
-  const statefulSets = { ...inNamespace, statefulset: { matches: names } } as const
+  const missing = (label: string, ...desiredAndAvailable: readonly Named[]) => {
+    const workloads = { ...inNamespace, [label]: { matches: `${stack}-.+` } }
+    return by(
+      [label],
+      desiredAndAvailable.map((metric) => `max by (${label}) (${select(metric, workloads)})`).join(' - '),
+    )
+  }
+  const reasons = (metric: Named) => query(`max by (pod, container, reason) (${select(metric, inPods)} > 0)`)
   return [
-    timeseries({
-      title: 'Replicas missing',
-      description: 'Desired replicas that are not available, by workload.',
+    timeseries('Replicas missing', 'Desired replicas that are not available, by workload.', {
       width: 12,
       queries: [
-        query(
-          `max by (deployment) (${select(kubeStateMetrics.deploymentReplicas, deployments)}) - max by (deployment) (${select(kubeStateMetrics.deploymentAvailableReplicas, deployments)})`,
-          { labels: ['deployment'] },
-        ),
-        query(
-          `max by (statefulset) (${select(kubeStateMetrics.statefulSetReplicas, statefulSets)}) - max by (statefulset) (${select(kubeStateMetrics.statefulSetReadyReplicas, statefulSets)})`,
-          { labels: ['statefulset'] },
-        ),
+        missing('deployment', kubeStateMetrics.deploymentReplicas, kubeStateMetrics.deploymentAvailableReplicas),
+        missing('statefulset', kubeStateMetrics.statefulSetReplicas, kubeStateMetrics.statefulSetReadyReplicas),
       ],
     }),
-    timeseries({
-      title: 'Pods by phase',
-      description: 'Pods that are pending, running, succeeded or failed.',
+    timeseries('Pods by phase', 'Pods that are pending, running, succeeded or failed.', {
       width: 12,
       queries: [sumBy(['phase'], select(kubeStateMetrics.podPhase, inPods))],
     }),
-    table({
-      title: 'Waiting containers',
-      description: 'Containers that are not running, and why.',
+    table('Waiting containers', 'Containers that are not running, and why.', {
       width: 12,
       columns: { pod: 'Pod', container: 'Container', reason: 'Reason' },
-      queries: [
-        query(`max by (pod, container, reason) (${select(kubeStateMetrics.containerWaitingReason, inPods)} > 0)`),
-      ],
+      queries: [reasons(kubeStateMetrics.containerWaitingReason)],
     }),
-    table({
-      title: 'Terminated containers',
-      description:
-        'Why running containers last terminated; OOMKilled means that a container exceeded its memory limit.',
-      width: 12,
-      columns: { pod: 'Pod', container: 'Container', reason: 'Reason' },
-      queries: [
-        query(
-          `max by (pod, container, reason) (${select(kubeStateMetrics.containerLastTerminatedReason, inPods)} > 0)`,
-        ),
-      ],
-    }),
+    table(
+      'Terminated containers',
+      'Why running containers last terminated; OOMKilled means that a container exceeded its memory limit.',
+      {
+        width: 12,
+        columns: { pod: 'Pod', container: 'Container', reason: 'Reason' },
+        queries: [reasons(kubeStateMetrics.containerLastTerminatedReason)],
+      },
+    ),
   ]
 }
 
 function requestPanels(): Panel[] {
   const requested = (resource: 'cpu' | 'memory') =>
     `sum by (pod) (${select(kubeStateMetrics.containerResourceRequests, { ...inPods, resource })})`
-  const cpu = `sum by (pod) (${perSecond(select(kubeletMetrics.containerCpuUsage, inContainers))})`
+  const cpu = `sum by (pod) (${rate(kubeletMetrics.containerCpuUsage, inContainers)})`
   const memory = `sum by (pod) (${select(kubeletMetrics.containerMemoryWorkingSet, inContainers)})`
   return [
-    timeseries({
-      title: 'CPU / request',
-      description:
-        'CPU usage of each pod, relative to its request. Far below 100 % the request is too high; above, it uses spare capacity.',
-      unit: 'percentunit',
-      queries: [query(`${cpu} / ${requested('cpu')}`, { labels: ['pod'] })],
-    }),
-    timeseries({
-      title: 'Memory / request',
-      description:
-        'Memory usage of each pod, relative to its request. Above 100 %, the pod is among the first to be evicted.',
-      unit: 'percentunit',
-      queries: [query(`${memory} / ${requested('memory')}`, { labels: ['pod'] })],
-    }),
+    timeseries(
+      'CPU / request',
+      'CPU usage of each pod, relative to its request. Far below 100 % the request is too high; above, it uses spare capacity.',
+      { queries: [ratio(['pod'], cpu, requested('cpu'))] },
+    ),
+    timeseries(
+      'Memory / request',
+      'Memory usage of each pod, relative to its request. Above 100 %, the pod is among the first to be evicted.',
+      { queries: [ratio(['pod'], memory, requested('memory'))] },
+    ),
   ]
 }
 
 function logPanels(): Panel[] {
   const lines = '{namespace="$namespace", pod=~"$pod"}'
   return [
-    logs({
-      title: 'Errors and warnings',
-      description: 'Log lines of the selected pods that contain an error or a warning, newest first.',
-      queries: [{ text: `${lines} |~ "(?i)(error|warn|fatal)"`, legend: '' }],
+    logs('Errors and warnings', 'Log lines of the selected pods that contain an error or a warning, newest first.', {
+      queries: [query(`${lines} |~ "(?i)(error|warn|fatal)"`)],
     }),
-    logs({
-      title: 'All lines',
-      description: 'Log lines of the selected pods, newest first.',
-      queries: [{ text: lines, legend: '' }],
-    }),
+    logs('All lines', 'Log lines of the selected pods, newest first.', { queries: [query(lines)] }),
   ]
 }
 
@@ -124,9 +103,7 @@ function replicaPanels(autoscaler: string): Panel[] {
   const most = select(kubeStateMetrics.autoscalerMaxReplicas, scope)
   const active = { ...scope, condition: 'ScalingActive', status: 'true' } as const
   return [
-    timeseries({
-      title: 'Replicas',
-      description: 'Current and desired replicas, between the minimum and the maximum.',
+    timeseries('Replicas', 'Current and desired replicas, between the minimum and the maximum.', {
       width: 16,
       queries: [
         query(`max (${current})`, { name: 'current' }),
@@ -135,16 +112,12 @@ function replicaPanels(autoscaler: string): Panel[] {
         query(`max (${most})`, { name: 'max' }),
       ],
     }),
-    stat({
-      title: 'Spare replicas',
-      description: 'Replicas that can still be added. At 0, additional load gets no additional replicas.',
+    stat('Spare replicas', 'Replicas that can still be added. At 0, additional load gets no additional replicas.', {
       height: 8,
       bounds: below({ warning: 1 }),
       queries: [query(`max (${most}) - max (${desired})`)],
     }),
-    stat({
-      title: 'Working',
-      description: 'Whether the autoscaler can read its metrics. If not, it does not scale.',
+    stat('Working', 'Whether the autoscaler can read its metrics. If not, it does not scale.', {
       height: 8,
       words: { 0: 'no', 1: 'yes' },
       bounds: below({ critical: 1 }),
@@ -161,13 +134,11 @@ function targetPanels(namespace: string, subject: Autoscaled): Panel[] {
     usagePanel(subject.objectName, 'cpu', autoscaling.cpuPercent),
     usagePanel(subject.objectName, 'memory', autoscaling.memoryPercent),
     ...scalingTargets(subject.component).map(({ metric: { name, series, perPod }, target }) =>
-      timeseries({
-        title: name,
-        description: 'Average over the pods as read by the autoscaler, its target, and the value of each pod.',
+      timeseries(name, 'Average over the pods as read by the autoscaler, its target, and the value of each pod.', {
         bounds: above({ warning: target }),
         queries: [
           ...readings(subject.objectName, name, 'average'),
-          query(`${perPod} by (pod) (${select(series, pods)})`, { labels: ['pod'] }),
+          by(['pod'], `${perPod} by (pod) (${select(series, pods)})`),
         ],
       }),
     ),
@@ -175,22 +146,16 @@ function targetPanels(namespace: string, subject: Autoscaled): Panel[] {
 }
 
 function usagePanel(autoscaler: string, resource: 'cpu' | 'memory', percent: number): Panel {
-  return timeseries({
-    title: resource === 'cpu' ? 'CPU / request' : 'Memory / request',
-    description: 'Usage in percent of the requests as read by the autoscaler, and its target.',
-    unit: 'percent',
-    bounds: above({ warning: percent }),
-    queries: readings(autoscaler, resource, 'utilization'),
-  })
+  return timeseries(
+    resource === 'cpu' ? 'CPU / request' : 'Memory / request',
+    'Usage in percent of the requests as read by the autoscaler, and its target.',
+    { unit: 'percent', bounds: above({ warning: percent }), queries: readings(autoscaler, resource, 'utilization') },
+  )
 }
 
 function readings(autoscaler: string, metric: string, type: 'average' | 'utilization') {
-  const scope = {
-    ...inNamespace,
-    horizontalpodautoscaler: autoscaler,
-    metric_name: metric,
-    metric_target_type: type,
-  } as const
+  const ofMetric = { metric_name: metric, metric_target_type: type }
+  const scope = { ...inNamespace, horizontalpodautoscaler: autoscaler, ...ofMetric }
   return [
     query(`max (${select(kubeStateMetrics.autoscalerReading, scope)})`, { name: 'read' }),
     query(`max (${select(kubeStateMetrics.autoscalerTarget, scope)})`, { name: 'target' }),

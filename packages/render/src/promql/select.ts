@@ -1,7 +1,7 @@
 /** Condition for a label: equal or not equal to a value, or matched by a regular expression for the whole value. */
 export type Matcher = string | { readonly not: string } | { readonly matches: string }
 
-type Matchers = Readonly<Record<string, Matcher | undefined>>
+export type Matchers = Readonly<Record<string, Matcher | undefined>>
 
 /** A metric that a catalogue of `contract` or a recording rule names. */
 export interface Named {
@@ -23,9 +23,4 @@ export function select({ name }: Named, matchers: Matchers = {}): string {
 /** The buckets of a histogram: counters with the label `le`. */
 export function bucketsOf(metric: Named, matchers?: Matchers): string {
   return select({ name: `${metric.name}_bucket` }, matchers)
-}
-
-/** The number of observations in a histogram. */
-export function countOf(metric: Named, matchers?: Matchers): string {
-  return select({ name: `${metric.name}_count` }, matchers)
 }
