@@ -114,7 +114,7 @@ async function recordKubernetes(): Promise<void> {
 async function recordKubeStateMetrics(): Promise<void> {
   const [port, ownPort] = [await freePort(), await freePort()]
   const resources = ['cronjobs', 'deployments', 'horizontalpodautoscalers', 'jobs', 'persistentvolumeclaims']
-  const more = ['poddisruptionbudgets', 'pods', 'resourcequotas', 'statefulsets']
+  const more = ['leases', 'poddisruptionbudgets', 'pods', 'resourcequotas', 'statefulsets']
   await using _ = start(process.env.KUBE_STATE_METRICS ?? 'kube-state-metrics', [
     ...['--host', '127.0.0.1', '--port', String(port)],
     ...['--telemetry-host', '127.0.0.1', '--telemetry-port', String(ownPort)],

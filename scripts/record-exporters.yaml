@@ -81,3 +81,8 @@ kind: Pod
 metadata: { name: broken, namespace: recorded }
 spec:
   containers: [{ name: broken, image: "debian:bookworm-slim", command: ["false"] }]
+---
+apiVersion: coordination.k8s.io/v1
+kind: Lease
+metadata: { name: drill, namespace: recorded }
+spec: { renewTime: "2026-01-01T00:00:00.000000Z" }

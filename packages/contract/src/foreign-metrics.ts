@@ -25,6 +25,9 @@ export const kubeStateMetrics = {
   autoscalerCondition: { name: 'kube_horizontalpodautoscaler_status_condition' },
   cronJobLastSuccess: { name: 'kube_cronjob_status_last_successful_time' },
   cronJobCreated: { name: 'kube_cronjob_created' },
+  jobStart: { name: 'kube_job_status_start_time' },
+  jobFailedPods: { name: 'kube_job_status_failed' },
+  leaseRenewed: { name: 'kube_lease_renew_time' },
 } as const
 
 /** Metrics of the kubelet and its cAdvisor that rules and panels use. Scraping a node adds the label `node`. */

@@ -1,12 +1,10 @@
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
-import { type Drill, drillPrefix } from '@windlass/target/drill'
-import type { Rendered } from '@windlass/target/resource'
+import { type Drill, drillPrefix, isGood } from '@windlass/target/drill'
 import type { Target } from '@windlass/target/target'
 import type { IStatefulSet } from 'kubernetes-models/apps/v1'
-import type { IConfigMap, ISecret } from 'kubernetes-models/v1'
-import { createObject, readObject, requestDeletion } from '../api/live/collection.ts'
+import { createObject, patchObject, readObject, requestDeletion } from '../api/live/collection.ts'
 import { untilGone, untilObject } from '../api/live/informer.ts'
-import { isReady, type Live, parseResourceId } from '../api/live/live-object.ts'
+import { isReady } from '../api/live/live-object.ts'
 import type { Place } from '../api/ownership.ts'
 import { podsPath } from '../pods/component-pods.ts'
 import { secretsOfPods } from '../pods/referenced.ts'
@@ -14,20 +12,20 @@ import type { LivePod } from '../pods/stateful-set.ts'
 import type { Chosen } from './backed-up.ts'
 import { bindVolumes } from './bind-volumes.ts'
 import type { BackupPlace } from './find-backups.ts'
-import { fillVolumes, lastRestore, planRestore, type Restore, type RestoreOptions, undoRestore } from './restore.ts'
+import { fillVolumes, lastRestore, planRestore, type RestoreOptions, undoRestore } from './restore.ts'
 
 export interface DrillOptions {
   readonly place: Place
   readonly target: Pick<Target, 'records' | 'apply'>
-  readonly rendered: Rendered
   readonly of: Chosen
+  /** Defaults to the copy outside, which the worst day depends on. */
   readonly from?: BackupPlace | undefined
   readonly allowedTookMs: number
   readonly allowedLostMs: number
   /** Command that must succeed in the restored replica. */
   readonly check?: readonly string[] | undefined
   /** Judges the restored replica once it runs, and returns what proves it. If omitted, it must become ready. */
-  readonly judge?: ((restored: Place, signal: AbortSignal) => Promise<string>) | undefined
+  readonly judge?: ((restored: Place, backupMs: number, signal: AbortSignal) => Promise<string>) | undefined
   readonly signal: AbortSignal
   readonly say: (step: string) => void
 }
@@ -40,7 +38,8 @@ const drillAnnotation = 'windlass.dev/drill-of'
  * result is recorded, and everything is deleted again, also what an interrupted drill left.
  */
 export async function drill(options: DrillOptions): Promise<Drill> {
-  const { place, target, of, from, signal, say } = options
+  const { place, target, of, allowedTookMs, allowedLostMs, signal, say } = options
+  const from = options.from ?? (of.copies ? 'copy' : 'snapshot')
   const { connection, namespace } = place
   const there: Place = { ...place, namespace: `${namespace}-drill` }
   const restoring: RestoreOptions = { place, target, of, purpose: 'drill', signal, say }
@@ -51,33 +50,42 @@ export async function drill(options: DrillOptions): Promise<Drill> {
   }
   await cleanUp(signal)
   const startedMs = connection.now()
-  const plan = await planRestore({ ...restoring, from })
-  const backup = plan.volumes[0] as Restore['volumes'][number]
-  const outcomeOf = (isProven: boolean, detail: string) => ({ isProven, detail, tookMs: connection.now() - startedMs })
-  let outcome: ReturnType<typeof outcomeOf>
+  let backupMs = startedMs
+  const resultOf = (isProven: boolean, detail: string): Drill => ({
+    ...{ component: of.component, atMs: startedMs, from, isProven, detail, allowedTookMs, allowedLostMs },
+    tookMs: connection.now() - startedMs,
+    lostMs: Math.max(0, startedMs - backupMs),
+  })
+  let result: Drill
   try {
-    const filled = await fillVolumes(restoring, plan)
+    const { volumes } = await fillVolumes(restoring, await planRestore({ ...restoring, from }))
+    backupMs = volumes[0]?.atMs ?? backupMs
     await createNamespace(options, there)
     const claim = `data-${of.setName}-0`
-    const bindings = filled.volumes.map(({ restored = '' }) => ({ claim, volume: restored, labels: of.claim.labels }))
+    const bindings = volumes.map(({ restored = '' }) => ({ claim, volume: restored, labels: of.claim.labels }))
     await bindVolumes(there, bindings, signal, 'Delete')
     say(`${of.component}: starting it in ${there.namespace}`)
     await start(options, there)
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(Math.max(options.allowedTookMs, 600_000))])
-    outcome = outcomeOf(true, await (options.judge ?? untilReady(options))(there, limit))
+    const limit = AbortSignal.any([signal, AbortSignal.timeout(Math.max(allowedTookMs, 600_000))])
+    result = resultOf(true, await (options.judge ?? untilReady(options))(there, backupMs, limit))
   } catch (error) {
     signal.throwIfAborted()
-    outcome = outcomeOf(false, isCodedError(error) ? error.message : 'it did not pass its checks in time')
+    result = resultOf(false, isCodedError(error) ? error.message : 'it did not pass its checks in time')
   } finally {
     await cleanUp(AbortSignal.any([connection.closed, AbortSignal.timeout(120_000)]))
   }
-  const result: Drill = {
-    ...{ component: of.component, atMs: startedMs, from: backup.from, ...outcome },
-    lostMs: Math.max(0, startedMs - backup.atMs),
-    ...{ allowedTookMs: options.allowedTookMs, allowedLostMs: options.allowedLostMs },
-  }
   await target.records.write({ name: `${drillPrefix}${of.component}`, value: result, signal })
+  await publish(options, isGood(result) ? startedMs : 1_000)
   return result
+}
+
+/** Prometheus cannot read records. It sees when a Lease was renewed: at the last drill, or long ago if that failed. */
+async function publish({ place, of, signal }: DrillOptions, provenAtMs: number): Promise<void> {
+  const path = `/apis/coordination.k8s.io/v1/namespaces/${place.namespace}/leases`
+  const name = `${of.setName}-backup-drill`
+  const spec = { renewTime: new Date(provenAtMs).toISOString().replace('Z', '000Z') }
+  await createObject(place.connection, path, { metadata: { name } }, { answers: [409], signal })
+  await patchObject(place.connection, `${path}/${name}`, { spec }, { signal })
 }
 
 /** Deletes the namespace of an earlier drill. Throws `CLUSTER_DRILL_FOREIGN` if the namespace is another's. */
@@ -108,27 +116,23 @@ async function createNamespace({ place, signal }: DrillOptions, { connection, na
 }
 
 /** Starts one replica as it is described, with the configuration and the secrets of the live one. */
-async function start({ place, rendered, of, check, signal }: DrillOptions, there: Place): Promise<void> {
+async function start({ place, of, check, signal }: DrillOptions, there: Place): Promise<void> {
   const { connection } = place
   const { spec, metadata } = of.set.body as IStatefulSet
   const template = spec?.template
-  const core = (kind: string, { namespace }: Place) => `/api/v1/namespaces/${namespace}/${kind}`
-  for (const { id, component, body } of rendered.resources) {
-    const { kind } = parseResourceId(id)
-    const path = { ConfigMap: 'configmaps', ServiceAccount: 'serviceaccounts' }[kind]
-    if (component !== of.component || path === undefined) continue
-    const object = body as IConfigMap
-    const copied = { ...object, metadata: { name: object.metadata?.name, labels: object.metadata?.labels } }
-    await createObject(connection, core(path, there), copied, { answers: [409], signal })
-  }
-  for (const name of secretsOfPods(template?.spec ? [{ spec: template.spec }] : [])) {
-    const secret = await readObject<Live<ISecret>>({ connection, path: `${core('secrets', place)}/${name}`, signal })
-    if (secret === undefined) continue
-    const { type, data } = secret
-    const copied = { apiVersion: 'v1', kind: 'Secret', metadata: { name }, type, data }
-    await createObject(connection, core('secrets', there), copied, { answers: [409], signal })
-  }
-  const [main, ...others] = template?.spec?.containers ?? []
+  const pod = template?.spec ?? { containers: [] }
+  const needed = [
+    ['serviceaccounts', [pod.serviceAccountName]],
+    ['configmaps', (pod.volumes ?? []).map(({ configMap }) => configMap?.name)],
+    ['secrets', secretsOfPods([{ spec: pod }])],
+  ] as const
+  for (const [kind, names] of needed)
+    for (const name of names.filter((one) => one !== undefined)) {
+      const path = ({ namespace }: Place) => `/api/v1/namespaces/${namespace}/${kind}`
+      const live = await readObject({ connection, path: `${path(place)}/${name}`, signal })
+      if (live) await createObject(connection, path(there), { ...live, metadata: { name } }, { answers: [409], signal })
+    }
+  const [main, ...others] = pod.containers
   const proof = check && { readinessProbe: { exec: { command: check }, periodSeconds: 2, timeoutSeconds: 30 } }
   const set = {
     apiVersion: 'apps/v1',
@@ -136,14 +140,14 @@ async function start({ place, rendered, of, check, signal }: DrillOptions, there
     metadata: { name: metadata?.name, labels: metadata?.labels },
     spec: {
       ...{ ...spec, replicas: 1, minReadySeconds: 0 },
-      template: { ...template, spec: { ...template?.spec, containers: [{ ...main, ...proof }, ...others] } },
+      template: { ...template, spec: { ...pod, containers: [{ ...main, ...proof }, ...others] } },
     },
   }
   await createObject(connection, `/apis/apps/v1/namespaces/${there.namespace}/statefulsets`, set, { signal })
 }
 
 function untilReady({ of, check }: DrillOptions) {
-  return async (there: Place, signal: AbortSignal): Promise<string> => {
+  return async (there: Place, _: number, signal: AbortSignal): Promise<string> => {
     const { connection } = there
     const name = `${of.setName}-0`
     const is = (pod: LivePod | undefined) => pod !== undefined && isReady(pod)

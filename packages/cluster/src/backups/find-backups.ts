@@ -22,6 +22,9 @@ export interface FoundBackup {
   readonly problem?: string | undefined
 }
 
+const incomplete = 'it is not complete'
+const newer = 'a newer version of Windlass wrote it'
+
 interface VolumeSnapshot extends LiveObject {
   readonly spec: { readonly source: { readonly persistentVolumeClaimName?: string } }
   readonly status?: {
@@ -49,7 +52,7 @@ export async function listSnapshots(place: Place, { component }: BackedUp, signa
       id: metadata.name,
       atMs: timeMs(status?.creationTime ?? metadata.creationTimestamp),
       size: status?.restoreSize,
-      problem: status?.readyToUse ? undefined : (status?.error?.message ?? 'it is not complete'),
+      problem: status?.readyToUse ? undefined : (status?.error?.message ?? incomplete),
     }),
   )
   return found.toSorted((one, other) => other.atMs - one.atMs)
@@ -64,10 +67,25 @@ export async function listCopies(place: Place, { component, setName, copies }: B
   const name = `${setName}-copies-${Date.now().toString(36)}`
   const said = await runPod(place, { name, template: copies, args: ['list'], signal })
   const json = said.split('\n').find((line) => line.startsWith('[')) ?? '[]'
-  const found = (JSON.parse(json) as readonly { id: string; time: string; hostname: string }[]).map(
-    ({ id, time, hostname }): FoundBackup => ({ claim: hostname, from: 'copy', id, atMs: Date.parse(time) }),
-  )
-  return found
+  const listed = JSON.parse(json) as readonly { id: string; time: string; hostname: string; tags: string[] }[]
+  const own = copies.spec?.containers[0]?.env?.find(({ name }) => name === 'COPIES_ENVIRONMENT')?.value
+  const problemOf = (id: string, tags: readonly string[]) => {
+    // The first copies had no tags with values.
+    const { format = '1', environment = own } = Object.fromEntries(tags.map((tag) => tag.split('=')))
+    if (listed.some((note) => note.tags.includes(`incomplete=${id.slice(0, 8)}`))) return incomplete
+    if (environment !== (own ?? environment)) return `it is of the environment ${environment}`
+    return format === '1' ? undefined : newer
+  }
+  return listed
+    .map(
+      ({ id, time, hostname: claim, tags }): FoundBackup => ({
+        claim,
+        from: 'copy',
+        id,
+        atMs: Date.parse(time),
+        problem: problemOf(id, tags),
+      }),
+    )
     .filter(({ claim }) => claim.startsWith(`data-${setName}-`))
     .toSorted((one, other) => other.atMs - one.atMs)
 }
@@ -91,15 +109,20 @@ export async function chooseBackups(
   const found: FoundBackup[] = []
   for (const kind of ['snapshot', 'copy'] as const) {
     if ((from ?? kind) !== kind || (from === undefined && kind === 'copy' && !of.copies)) continue
-    found.push(...(await (kind === 'snapshot' ? listSnapshots : listCopies)(place, of, signal)))
-    const usable = found.filter(
-      (backup) => backup.problem === undefined && backup.atMs >= sinceMs && backup.atMs <= atMs,
-    )
-    const chosen = claims.flatMap((claim) => usable.find((backup) => backup.claim === claim) ?? [])
-    if (chosen.length === claims.length) return chosen
+    const listed = await (kind === 'snapshot' ? listSnapshots : listCopies)(place, of, signal)
+    found.push(...listed.filter((one) => claims.includes(one.claim) && one.atMs >= sinceMs && one.atMs <= atMs))
+    // Passing over a complete backup of this release would silently lose data.
+    const whole = found.filter(({ problem }) => problem === undefined || problem === newer)
+    const chosen = claims.flatMap((claim) => whole.find((backup) => backup.claim === claim) ?? [])
+    if (chosen.length === claims.length && chosen.every(({ problem }) => problem === undefined)) return chosen
   }
-  const problem = found.find((backup) => backup.problem !== undefined)?.problem
-  throw new CodedError('CLUSTER_NO_BACKUP', `There is no usable backup of ${claims.join(', ')}. Nothing was changed.`, {
-    hint: `\`windlass backup list\` shows all backups${problem === undefined ? '' : `; the last snapshot failed: ${problem}`}.`,
-  })
+  const bad = found.find(({ problem }) => problem !== undefined)
+  const why = bad ? ` The ${bad.from} of ${new Date(bad.atMs).toISOString()} is refused: ${bad.problem}.` : ''
+  throw new CodedError(
+    'CLUSTER_NO_BACKUP',
+    `There is no usable backup of ${claims.join(', ')}.${why} Nothing was changed.`,
+    {
+      hint: '`windlass backup list` shows all backups; --at chooses an earlier one.',
+    },
+  )
 }

@@ -1,3 +1,4 @@
+import { drillText } from '@windlass/target/drill'
 import type { Survey } from '@windlass/target/survey'
 import { expectedRelease } from '../releases/history.ts'
 import type { ReleaseStatus } from '../releases/release.ts'
@@ -64,7 +65,7 @@ export function unseenHealth(atMs: number, why: string): ReleaseHealth {
 const notedCauses: ReadonlySet<Finding['cause']> = new Set(['volume-filling', 'machine-pressure', 'detector-impaired'])
 
 export function judgeHealth(snapshot: ReleaseSnapshot): ReleaseHealth {
-  const { atMs, releases, chains = [], endpoints, survey } = snapshot
+  const { atMs, releases, chains = [], drills = [], endpoints, survey } = snapshot
   const expected = releases && expectedRelease(releases)
   const findings = findProblems(snapshot)
   return {
@@ -83,6 +84,9 @@ export function judgeHealth(snapshot: ReleaseSnapshot): ReleaseHealth {
     notes: [
       ...findings.filter(({ cause }) => notedCauses.has(cause)).map(({ facts }) => facts),
       ...(expected ? unseenParts(snapshot) : []),
+      ...drills.map(
+        (one) => `${one.component}: ${drillText(one)}, on ${new Date(one.atMs).toISOString().slice(0, 10)}`,
+      ),
     ],
     areas: areasOf(snapshot),
     chains,

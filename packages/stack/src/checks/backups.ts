@@ -13,11 +13,12 @@ export const checkBackups = eachComponent(({ draft }) => {
 
 type DraftBackup = NonNullable<Extract<Draft, { readonly kind: 'database' }>['backup']>
 
-/** Only a service may have no volume. */
 function checkVolume(draft: Draft): readonly Finding[] {
-  if (draft.kind !== 'service' || draft.storage !== undefined) return []
-  const message = 'has nothing to back up, because the service has no volume'
-  return [{ path: ['backup'], at: 'key', message, hint: 'Add `storage`, or remove `backup`.' }]
+  const isForeign = draft.kind === 'broker' && draft.form !== 'brokers'
+  if (!isForeign && 'storage' in draft && draft.storage !== undefined) return []
+  const message = `has nothing to back up, because the ${draft.kind} has no volume${isForeign ? ' of the stack' : ''}`
+  const hint = `${isForeign ? 'Set `form: brokers`' : 'Add `storage`'}, or remove \`backup\`.`
+  return [{ path: ['backup'], at: 'key', message, hint }]
 }
 
 /** Paths of secrets are only made absolute where a component has its own. */

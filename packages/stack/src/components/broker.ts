@@ -1,6 +1,7 @@
 import { saslMechanismSchema } from '@windlass/contract/detector-config'
 import { tcpPortSchema } from '@windlass/contract/quantities'
 import { z } from 'zod'
+import { backupSchema } from './backup.ts'
 import { placementFields } from './placement.ts'
 import { secretSourceSchema } from './secret.ts'
 import {
@@ -59,6 +60,7 @@ export const brokerSchema = z
     ...workloadFields,
     resources: resourcesDefault({ cpu: '500m', memory: '2Gi' }, { cpu: '2', memory: '4Gi' }),
     storage: storageSchema.prefault({ size: '50Gi' }),
+    backup: backupSchema.optional(),
     probes: probesSchema.default({}),
   })
   .meta({ id: 'broker' })

@@ -37,9 +37,11 @@ export async function openBackups(flags: BackupFlags, context: CommandContext, c
     : (await loadWanted({ file: flags.file, env: flags.env }, context)).stack
   const rendered = release?.rendered ?? (await target.prepare(await renderStack(stack), { missing: 'refuse', signal }))
   const all = backedUpOf(rendered)
-  const namespace = rendered.resources.filter(({ id }) => id.startsWith('v1/Namespace/'))
+  const basics = rendered.resources.filter(({ id }) =>
+    /\/(Namespace|StorageClass|PersistentVolume|PriorityClass|NetworkPolicy)\//.test(id),
+  )
   // Copies are read from the namespace. A later deploy finds these objects and keeps them.
-  for (const resource of isDeployed ? [] : [...namespace, ...all.flatMap(({ companions }) => companions)])
+  for (const resource of isDeployed ? [] : [...basics, ...all.flatMap(({ companions }) => companions)])
     await target.apply({ resource, replicas: 'all', signal })
   const dispose = () => target[Symbol.asyncDispose]()
   return { target, place, rendered, isDeployed, stack, all, [Symbol.asyncDispose]: dispose }

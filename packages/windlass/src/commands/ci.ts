@@ -1,6 +1,6 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname, relative, resolve, sep } from 'node:path'
-import { renderGithubWorkflow } from '@windlass/render/workflow/render-github-workflow'
+import { renderDrillWorkflow, renderGithubWorkflow } from '@windlass/render/workflow/render-github-workflow'
 import { loadEveryStack } from '@windlass/stack/load-stack'
 import { invalidStack } from '@windlass/stack/problem'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
@@ -8,14 +8,15 @@ import { stackFiles } from '../release/text-file.ts'
 
 /** Generates a GitHub Actions workflow for a description and prints it, or writes it to `output`. */
 export async function ciGithub(
-  options: { readonly file: string; readonly output?: string },
+  options: { readonly file: string; readonly output?: string; readonly drill?: boolean },
   context: CommandContext,
 ): Promise<CommandResult> {
   const { file, output } = options
   const loaded = await loadEveryStack({ path: file, ...stackFiles, signal: context.interruption.drain })
   if (!loaded.ok) throw invalidStack(loaded.problems)
   const { stacks, ci } = loaded
-  const { workflow, text } = renderGithubWorkflow({ stacks, ci, file: repositoryPath(file, context.directory) })
+  const render = options.drill ? renderDrillWorkflow : renderGithubWorkflow
+  const { workflow, text } = render({ stacks, ci, file: repositoryPath(file, context.directory) })
   if (output === undefined) return { exitCode: exitCode.done, data: workflow, lines: [text.trimEnd()] }
   const path = resolve(context.directory, output)
   await mkdir(dirname(path), { recursive: true })

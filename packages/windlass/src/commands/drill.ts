@@ -3,11 +3,11 @@ import { type DrillOptions, drill as runDrill } from '@windlass/cluster/backups/
 import { createClusterTarget } from '@windlass/cluster/cluster-target'
 import { CodedError } from '@windlass/errors/coded-error'
 import { systemClock } from '@windlass/rollout/clock'
+import { callRpc } from '@windlass/rollout/replica-call'
 import { withLock } from '@windlass/rollout/with-lock'
-import type { Drill } from '@windlass/target/drill'
+import { type Drill, drillText, isGood } from '@windlass/target/drill'
 import type { Target } from '@windlass/target/target'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
-import { drillText, isGood } from '../release/drills.ts'
 import { procedureOf } from '../release/procedure.ts'
 import { type BackupFlags, openBackups } from './backup.ts'
 
@@ -17,7 +17,7 @@ export async function drill(
   context: CommandContext,
 ): Promise<CommandResult> {
   await using opened = await openBackups(options, context, 'drill')
-  const { target, place, rendered, stack, all } = opened
+  const { target, place, stack, all } = opened
   if (!opened.isDeployed)
     throw usageError('A drill needs a running release, with which it compares the restored data.', 'Deploy it first.')
   const { terminal, interruption } = context
@@ -32,7 +32,7 @@ export async function drill(
         const backup = component && 'backup' in component ? component.backup : undefined
         if (component === undefined || backup === undefined) continue
         const found = await runDrill({
-          ...{ place, target, rendered, from: options.from, signal, say },
+          ...{ place, target, from: options.from, signal, say },
           of: { ...of, ordinals: of.ordinals.slice(0, 1) },
           allowedTookMs: backup.recoveryTimeMinutes * 60_000,
           allowedLostMs: backup.recoveryPointHours * 3_600_000,
@@ -47,33 +47,37 @@ export async function drill(
   return {
     exitCode: drills.every(isGood) ? exitCode.done : exitCode.failed,
     data: { target: target.description, drills },
-    lines: drills.map((done) => `${done.component}: ${drillText(done)}; ${done.detail}`),
+    lines: drills.map((done) => `${done.component}: ${drillText(done)}${done.isProven ? `; ${done.detail}` : ''}`),
   }
 }
 
+/** Blocks of this last time before a backup may have been replaced since. */
+const unsettledMs = 60_000
+
 /** Compares the last restored block with the one that a live node has at that height. */
-function sameBlocks(component: string, live: Pick<Target, 'call'>): NonNullable<DrillOptions['judge']> {
-  return async (place, signal) => {
+function sameBlocks(component: string, live: Target): NonNullable<DrillOptions['judge']> {
+  return async (place, backupMs, signal) => {
     using restored = createClusterTarget(place)
-    const ask = async (target: Pick<Target, 'call'>, params: readonly unknown[]) => {
-      const body = JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'eth_getBlockByNumber', params })
-      const headers = { 'content-type': 'application/json' }
-      const request = { method: 'POST', path: '/', headers, body } as const
-      const reply = await target.call({ component, replica: 0, port: 'rpc', request, signal })
-      return (JSON.parse(reply.body) as { result: { number: string; hash: string } | null }).result
-    }
-    for (;;) {
-      const head = await ask(restored, ['latest', false]).catch(() => undefined)
-      signal.throwIfAborted()
-      if (head === undefined) {
+    /** Waits until the node answers. */
+    const blockOf = async (target: Target, number: string) => {
+      const calls = [{ method: 'eth_getBlockByNumber', params: [number, false] }]
+      for (;;) {
+        const answer = await callRpc({ target, clock: systemClock, signal, component, ordinal: 0, port: 'rpc', calls })
+        if (answer.state === 'answered')
+          return answer.results[0] as Record<'number' | 'hash' | 'timestamp', string> | null
         await systemClock.sleep({ ms: 500, signal })
-        continue
       }
-      const same = head && (await ask(live, [head.number, false]))
-      if (head && same?.hash === head.hash) return `block ${Number(head.number)} has the hash of the live chain`
-      throw new CodedError('WINDLASS_DRILL_OTHER_CHAIN', `block ${Number(head?.number)} differs from the live chain`, {
-        hint: 'Check which backup was restored, and `windlass diagnose` the live nodes.',
-      })
     }
+    let block = await blockOf(restored, 'latest')
+    while (block && Number(block.number) > 0) {
+      const height = Number(block.number)
+      if ((await blockOf(live, block.number))?.hash === block.hash)
+        return `block ${height} has the hash of the live chain`
+      if (Number(block.timestamp) * 1_000 < backupMs - unsettledMs) break
+      block = await blockOf(restored, `0x${(height - 1).toString(16)}`)
+    }
+    throw new CodedError('WINDLASS_DRILL_OTHER_CHAIN', 'the restored blocks are not those of the live chain', {
+      hint: 'Check which backup was restored, and `windlass diagnose` the live nodes.',
+    })
   }
 }

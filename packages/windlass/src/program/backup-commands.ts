@@ -1,4 +1,5 @@
 import { type Command, InvalidArgumentError, Option } from 'commander'
+import { onEveryCluster } from '../release/every-cluster.ts'
 import { type Run, running } from './shared-options.ts'
 
 /** Commands that back up the volumes of a release on a cluster, and restore them. */
@@ -7,7 +8,7 @@ export function addBackupCommands(program: Command, run: Run): void {
   const backup = running(program.command('backup'))
     .argument('[component]', 'only this component')
     .description('back up the volumes of a release on a cluster now')
-    .action(run(async () => (await import('../commands/backup.ts')).backup))
+    .action(run(async () => onEveryCluster((await import('../commands/backup.ts')).backup, 'reads')))
   // Options that the outer command has too are read by it, wherever they are.
   const inner = (name: string, execute: 'backupList' | 'backupPassword') =>
     running(backup.command(name))
@@ -36,7 +37,7 @@ export function addBackupCommands(program: Command, run: Run): void {
     .argument('[component]', 'only this component')
     .addOption(new Option('--from <place>', 'where to restore from').choices(['snapshot', 'copy']))
     .description('prove that backups can be restored, in a closed namespace of its own')
-    .action(run(async () => (await import('../commands/drill.ts')).drill))
+    .action(run(async () => onEveryCluster((await import('../commands/drill.ts')).drill, 'reads')))
 }
 
 function timeMs(text: string): number {

@@ -75,6 +75,7 @@ export function addDescribingCommands(program: Command, run: Run): void {
   ci.command('github')
     .argument('[file]', requiredStackFileText)
     .option('--output <file>', 'output file, such as .github/workflows/deploy.yml')
+    .option('--drill', 'instead, a workflow that runs drills every month', false)
     .description('print a GitHub Actions workflow that builds, deploys and verifies a stack')
     .action(run(async () => ofStackFile((await import('../commands/ci.ts')).ciGithub)))
 }

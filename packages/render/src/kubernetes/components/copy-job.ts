@@ -68,6 +68,7 @@ export function copyObjects(options: {
       env: [
         ...plainVariables({
           HOME: '/tmp',
+          COPIES_ENVIRONMENT: companion.stack.environment,
           RESTIC_REPOSITORY: repository,
           RESTIC_PASSWORD_FILE: `${secretDirectory}/password`,
         }),
@@ -123,7 +124,7 @@ function destinationOf(to: string): { repository: string; volumes: readonly IVol
 function script({ keep, appendOnly, hostKey }: Copies, host: string | undefined): string {
   const { days, weeks, months } = keep
   const ssh = `ssh -i /tmp/ssh-key -o UserKnownHostsFile=/tmp/known_hosts -o BatchMode=yes ${host} -s sftp || true`
-  const forget = `restic forget --host "$2" --group-by host --keep-within 2d --keep-daily ${days} --keep-weekly ${weeks} --keep-monthly ${months} --prune`
+  const forget = `restic forget --host "$2" --group-by host,tags --keep-within 2d --keep-daily ${days} --keep-weekly ${weeks} --keep-monthly ${months} --prune`
   return lines(
     ...(host === undefined
       ? ['restic() { command restic --no-cache "$@"; }']
@@ -146,10 +147,12 @@ function script({ keep, appendOnly, hostKey }: Copies, host: string | undefined)
     '  # Another backup may be running, or one that was killed has left its lock, which is stale after 30 minutes.',
     '  while [ -n "$(restic --no-lock list locks)" ]; do restic unlock; sleep 5; done',
     `  cd ${dataDirectory}`,
-    '  if ! restic backup --host "$2" --time "$3" --tag windlass --exclude lost+found . >/tmp/said; then',
-    '    # An incomplete copy must not be taken for a backup.',
+    '  tags="windlass,format=1,environment=$COPIES_ENVIRONMENT"',
+    '  if ! restic backup --host "$2" --time "$3" --tag "$tags" --exclude lost+found . >/tmp/said; then',
+    '    # An incomplete copy must not be taken for a backup. Where it cannot be deleted, a note says so.',
     "    partial=$(sed -n 's/^snapshot \\(.*\\) saved$/\\1/p' /tmp/said)",
-    '    [ -z "$partial" ] || restic forget "$partial"',
+    '    [ -z "$partial" ] || { restic forget "$partial"; ! restic cat snapshot "$partial" >/dev/null 2>&1; } ||',
+    '      echo incomplete | restic backup --stdin --tag "windlass,incomplete=$partial"',
     '    exit 1',
     '  fi',
     '  cat /tmp/said',

@@ -12,6 +12,7 @@ import { componentStorage } from '../objects/storage.ts'
 import { plainVariables, processVariables } from '../pods/main-container.ts'
 import { podTemplate } from '../pods/pod-template.ts'
 import { probeActions } from '../pods/probes.ts'
+import { backupObjects } from './backup.ts'
 import { brokerAccess, brokerAddresses, brokerKeys } from './broker/access.ts'
 import { cachePasswordKey, sentinelMasterName } from './cache/redis-files.ts'
 import { replicas } from './replicas.ts'
@@ -55,7 +56,13 @@ export function detectorObjects(given: ComponentContext<'detector'>): ComponentO
   const gates = detector.role === 'consumer' ? [] : [apiAnswers(detector)]
   const { objects, workload } = replicas({ context, template, storage, gates })
   return {
-    objects: [...serviceAccount(context, detector.pod.rights), ...config.objects, ...secrets.objects, ...objects],
+    objects: [
+      ...serviceAccount(context, detector.pod.rights),
+      ...config.objects,
+      ...secrets.objects,
+      ...objects,
+      ...backupObjects(context),
+    ],
     workload,
   }
 }

@@ -12,7 +12,7 @@ import { chainAlerts } from './alerts/chain-alerts.ts'
 import { detectorAlerts } from './alerts/detector-alerts.ts'
 import {
   autoscalerAtMaximum,
-  backupTooOld,
+  backupAlerts,
   cacheAlerts,
   targetDown,
   volumeAlerts,
@@ -105,7 +105,7 @@ function alertsOf(context: MonitoringContext, name: string, component: Component
     ...(component.kind !== 'chain' && component.kind !== 'cache' && metricsEndpoint(component)
       ? [targetDown(pods)]
       : []),
-    ...(backup ? [backupTooOld(namespace, `${objectName}-backup`, backup)] : []),
+    ...(backup ? backupAlerts(namespace, `${objectName}-backup`, backup) : []),
   ]
 }
 

@@ -10,6 +10,7 @@ import { disruptionBudget, job, replacedTogether, statefulSet } from '../../obje
 import { plainVariables } from '../../pods/main-container.ts'
 import { podTemplate } from '../../pods/pod-template.ts'
 import { probeActions } from '../../pods/probes.ts'
+import { backupObjects } from '../backup.ts'
 import { accessSecrets } from './access.ts'
 import { kafkaClassPath, kafkaDirectory, kafkaFiles, replicationFactor } from './kafka-files.ts'
 import { strimziObjects } from './strimzi.ts'
@@ -64,6 +65,7 @@ function kafkaObjects(context: ComponentContext<'broker'>): ComponentObjects {
       set,
       disruptionBudget(context, 'one'),
       ...topicJob(context),
+      ...backupObjects(context),
     ],
     workload: replacedTogether(context, set),
   }

@@ -5,6 +5,7 @@ import {
   prometheusMetrics,
   redisExporterMetrics,
 } from '@windlass/contract/foreign-metrics'
+import type { Backup } from '@windlass/stack/backup'
 import type { ComponentOf } from '@windlass/stack/component'
 import { recordedMetrics } from '../../../promql/recorded-metrics.ts'
 import { type Named, select } from '../../../promql/select.ts'
@@ -144,28 +145,44 @@ export function volumeAlerts(claims: Claims, daysUntilFull: number): readonly Al
   ]
 }
 
-/**
- * Alerts if the last backup is older than the data loss that is accepted. `cronJob` is the name of the CronJob that
- * makes it.
- */
-export function backupTooOld(
-  namespace: string,
-  cronJob: string,
-  backup: NonNullable<ComponentOf<'chain'>['backup']>,
-): Alert {
-  const scope = { namespace, cronjob: cronJob }
-  const succeeded = `max by (namespace, cronjob) (${select(kubeStateMetrics.cronJobLastSuccess, scope)})`
-  // Before the first success, the age of the backup counts from the creation of its CronJob.
-  const created = `max by (namespace, cronjob) (${select(kubeStateMetrics.cronJobCreated, scope)})`
-  return {
-    name: 'BackupTooOld',
-    expr: `time() - (${succeeded} or ${created}) > ${backup.recoveryPointHours * 3600}`,
+/** Alerts about backups that fail, are too old, or are not proven. `cronjob` is the name of the CronJob that makes them. */
+export function backupAlerts(namespace: string, cronjob: string, backup: Backup): readonly Alert[] {
+  const { cronJobLastSuccess, cronJobCreated, jobStart, jobFailedPods, leaseRenewed } = kubeStateMetrics
+  const ofCronJob = (metric: Named) => `max by (namespace, cronjob) (${select(metric, { namespace, cronjob })})`
+  // Before the first success, ages count from the creation of the CronJob.
+  const succeeded = `(${ofCronJob(cronJobLastSuccess)} or ${ofCronJob(cronJobCreated)})`
+  const runs = { namespace, job_name: { matches: `${cronjob}-[0-9]+` } }
+  const failed = `max by (namespace) (${select(jobStart, runs)} and on (job_name) ${select(jobFailedPods, runs)} > 0)`
+  const drilled = `max by (namespace) (${select(leaseRenewed, { namespace, lease: `${cronjob}-drill` })})`
+  const drill: Alert = {
+    name: 'BackupNotProven',
+    expr: `time() - (${drilled} or on (namespace) ${ofCronJob(cronJobCreated)}) > ${drillDays * 86_400}`,
     forMinutes: 10,
-    severity: 'critical',
-    summary: 'The last backup of {{ $labels.cronjob }} is {{ $value | humanizeDuration }} old',
-    description: `The recovery point objective is ${backup.recoveryPointHours} hours.`,
+    summary: `The last drill of ${cronjob} failed, or there was none for ${drillDays} days`,
+    description: 'It is not known whether the backups can be restored within their objectives.',
   }
+  return [
+    {
+      name: 'BackupTooOld',
+      expr: `time() - ${succeeded} > ${backup.recoveryPointHours * 3600}`,
+      forMinutes: 10,
+      severity: 'critical',
+      summary: 'The last backup of {{ $labels.cronjob }} is {{ $value | humanizeDuration }} old',
+      description: `The recovery point objective is ${backup.recoveryPointHours} hours.`,
+    },
+    {
+      name: 'BackupFailed',
+      expr: `${succeeded} < on (namespace) group_left () ${failed}`,
+      forMinutes: 10,
+      summary: 'The last run of {{ $labels.cronjob }} failed',
+      description: 'The destination may be full, a password wrong, or the snapshot class missing.',
+    },
+    ...(backup.method === 'archive' ? [] : [drill]),
+  ]
 }
+
+/** A month, and some days to repeat a drill that could not start. */
+const drillDays = 35
 
 export function cacheAlerts(pods: Pods, cache: ComponentOf<'cache'>): readonly Alert[] {
   const podsWhere = (condition: string) => `max by (namespace, pod) (${condition})`

@@ -40,6 +40,13 @@ const cronjob = { namespace, cronjob: 'demo-node-backup' }
 const lastSuccess = select(kubeStateMetrics.cronJobLastSuccess, cronjob)
 const created = select(kubeStateMetrics.cronJobCreated, cronjob)
 const ofBackup = { component: 'node', cronjob: 'demo-node-backup' }
+const run = { namespace, job_name: 'demo-node-backup-29000000' }
+const failedRun = {
+  [select(kubeStateMetrics.jobStart, run)]: '120x20',
+  [select(kubeStateMetrics.jobFailedPods, run)]: '1x20',
+}
+const drilled = select(kubeStateMetrics.leaseRenewed, { namespace, lease: 'demo-node-backup-drill' })
+const daysAgo = (days: number) => `${-days * 86_400}x20`
 
 /** Cases for a component with backups. */
 export const backupCases: readonly AlertCase[] = [
@@ -53,6 +60,22 @@ export const backupCases: readonly AlertCase[] = [
     // No backup has ever succeeded.
     fires: { series: { [created]: '0x90' }, atMinute: 71, labels: ofBackup },
     quiet: { series: { [created]: '0x90' }, atMinute: 69 },
+  },
+  {
+    alert: 'BackupFailed',
+    fires: { series: { ...failedRun, [created]: '0x20', [lastSuccess]: '60x20' }, atMinute: 11, labels: ofBackup },
+    quiet: { series: { ...failedRun, [created]: '0x20', [lastSuccess]: '60x4 300x15' }, atMinute: 11 },
+  },
+  {
+    alert: 'BackupNotProven',
+    fires: { series: { [created]: '0x20', [drilled]: daysAgo(36) }, atMinute: 11, labels: { component: 'node' } },
+    quiet: { series: { [created]: daysAgo(90), [drilled]: daysAgo(34) }, atMinute: 11 },
+  },
+  {
+    alert: 'BackupNotProven',
+    // There never was a drill.
+    fires: { series: { [created]: daysAgo(36) }, atMinute: 11, labels: ofBackup },
+    quiet: { series: { [created]: daysAgo(34) }, atMinute: 11 },
   },
 ]
 
