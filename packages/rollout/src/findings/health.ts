@@ -82,7 +82,9 @@ export function judgeHealth(snapshot: ReleaseSnapshot): ReleaseHealth {
       return { state, ...(component !== undefined && { component }), reason: facts, ...(isEffect && { isEffect }) }
     }),
     notes: [
-      ...findings.filter(({ cause }) => notedCauses.has(cause)).map(({ facts }) => facts),
+      ...findings
+        .filter(({ cause, state }) => notedCauses.has(cause) || (cause === 'not-seen' && state === 'healthy'))
+        .map(({ facts }) => facts),
       ...(expected ? unseenParts(snapshot) : []),
       ...drills.map(
         (one) => `${one.component}: ${drillText(one)}, on ${new Date(one.atMs).toISOString().slice(0, 10)}`,

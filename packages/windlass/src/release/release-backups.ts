@@ -70,7 +70,7 @@ export function backupFirst(options: {
         if (!isCodedError(cause)) throw cause
         throw new CodedError(
           'WINDLASS_BACKUP_FAILED',
-          `Nothing was changed: ${component} has no backup. ${cause.message}`,
+          `Nothing was changed: ${component} could not be backed up. ${cause.message}`,
           {
             hint: 'Correct the cause, or pass --no-backup to go on without a backup.',
             cause,
