@@ -64,6 +64,9 @@ environments:
       ghcr.io/example/windlass/node:0.1.0: "@sha256:f78b9d9e72d99ae7a3f7b6bfb17890ba60b463c0cc9ebe63fc9ae914d897edb2"
       alpine/k8s:1.34.2: "@sha256:c6d28d01bc53656341d6e9a3bf7f55ccc2ff699d4a6064e3fc1f300e1e6b6e80"
     preflight: { minNodes: 3, minNodeCpus: 4, minNodeMemoryGi: 8, minFreeStorageGi: 200 }
+    overrides:
+      components:
+        entry: { form: gateway } # nodes need no `rollout`: one with a new image must answer like an old one
 
   staging:
     target: { kubernetes: { context: staging, namespace: xai-blockchain-staging } }

@@ -81,7 +81,13 @@ export interface Trial {
   /** Whether a person decides about every step. */
   readonly confirm: boolean
   /** Port that answers JSON-RPC, the same in both versions. */
-  readonly rpcPort?: string
+  readonly rpcPort?: string | undefined
+  /** Prometheus queries for the counters of each version, which count instead of {@link counters} when a step is judged. */
+  readonly queries?: Readonly<Record<'old' | 'next', Readonly<Record<string, string>>>> | undefined
+  /** Contracts whose calls must not revert more often than before. */
+  readonly reverts?: { readonly chain: string; readonly contracts: readonly string[] } | undefined
+  /** Component whose critical alerts stop the release. */
+  readonly detector?: string | undefined
 }
 
 /** Pods outside the release, and the port that they answer on. */

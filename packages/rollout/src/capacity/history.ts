@@ -1,23 +1,13 @@
 import type { Rendered } from '@windlass/target/resource'
 import type { ContainerUse, Survey } from '@windlass/target/survey'
 import type { Target } from '@windlass/target/target'
-import { z } from 'zod'
+import { askPrometheus, type Series } from './ask-prometheus.ts'
 
-const prometheus = { labels: { 'app.kubernetes.io/name': 'prometheus' }, port: 9090 } as const
 const dayMs = 86_400_000
 /** Number of measurements over the whole time. */
 const points = 120
 /** Growth that fills something only later than this says nothing. */
 const horizonDays = 365
-
-const rangeSchema = z.object({
-  data: z.object({
-    result: z.array(
-      z.object({ metric: z.record(z.string(), z.string()), values: z.array(z.tuple([z.number(), z.coerce.number()])) }),
-    ),
-  }),
-})
-type Series = z.infer<typeof rangeSchema>['data']['result'][number]
 
 /**
  * Past surveys of a release out of Prometheus, oldest first, and `now` as the last one. Requests, limits and claims are
@@ -33,13 +23,8 @@ export async function pastSurveys(options: {
 }): Promise<readonly Survey[]> {
   const { target, rendered, namespace, now, sinceMs, signal } = options
   const stepSeconds = Math.max(60, Math.round(sinceMs / 1000 / points))
-  const read = async (query: string): Promise<readonly Series[]> => {
-    const range = { start: `${(now.atMs - sinceMs) / 1000}`, end: `${now.atMs / 1000}`, step: `${stepSeconds}` }
-    const path = `/api/v1/query_range?${new URLSearchParams({ query, ...range })}`
-    const pages = (await target.askPods?.({ pods: prometheus, path, signal })) ?? []
-    // A cluster may have several, of which only one watches this namespace.
-    return pages.map((page) => rangeSchema.parse(JSON.parse(page)).data.result).find((found) => found.length > 0) ?? []
-  }
+  const range = { start: `${(now.atMs - sinceMs) / 1000}`, end: `${now.atMs / 1000}`, step: `${stepSeconds}` }
+  const read = (query: string) => askPrometheus(target, { query, ...range }, signal)
   const of = `{namespace="${namespace}",container!="",container!="POD"}`
   const claims = `{namespace="${namespace}"}`
   const [cpu, memory, capacity, available] = await Promise.all([

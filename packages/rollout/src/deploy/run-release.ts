@@ -38,6 +38,7 @@ export async function runRelease(run: ReleaseRun, timeoutMs: number | undefined)
   const removals = plan.operations.filter(isLast)
   const ran = await runPlan({
     ...part,
+    numbers: { next: run.release.number, old: run.fallback?.release.number ?? run.release.number - 1 },
     plan: { ...plan, operations: plan.operations.filter((operation) => !isLast(operation)) },
   })
   lost.throwIfAborted()

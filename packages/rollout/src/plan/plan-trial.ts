@@ -57,13 +57,16 @@ export function planTrial(
     after = added.map(({ id }) => id)
   }
   const apply = (version: Resource, name: string, reason: string): Operation => {
-    const id = `apply:${version.id}:${name}`
+    // Several trials may divide the same route.
+    const id = `apply:${version.id}:${component}:${name}`
     const shared = { ...operationOn(version, after), component, phase: 'traffic', reason }
     return { ...shared, id, kind: 'apply', replicas: 'all', version }
   }
   const gate = (spec: TrialGate, reason: string) => add(trialGate({ workload, trial, spec, reason, after }))
 
   if (reached < 0 && !isAt(route)) add(apply(route, 'before', `all requests go to ${workload.component}`))
+  if (reached < 0 && (trial.reverts || trial.detector))
+    gate({ kind: 'baseline', trial: { ...rest, component } }, `the chain must be known before ${component} starts`)
   add(
     ...next.map((one) =>
       apply(one, 'trial', `${one.id.split('/').slice(-2).join(' ')} is created for the new version`),
@@ -76,8 +79,10 @@ export function planTrial(
   }
   for (const { percent, route: divided } of steps.slice(Math.max(0, reached))) {
     add(apply(divided, `${percent}`, `${percent} % of requests go to ${component}`))
+    // The old version stays for its time only once the new one gets everything.
+    const keepMs = percent === 100 ? trial.keepMs : 0
     gate(
-      { kind: 'traffic', percent, trial: { ...rest, component } },
+      { kind: 'traffic', percent, trial: { ...rest, component, keepMs } },
       `${component} must serve ${percent} % of requests well`,
     )
   }

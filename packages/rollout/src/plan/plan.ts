@@ -73,6 +73,8 @@ const trialGateSchema = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('trial-ready'), digest: z.string(), replicas: z.int() }),
   /** A replica with the new version answers the same JSON-RPC calls as one with the old version. */
   z.strictObject({ kind: z.literal('same-answers'), port: z.string(), old: replicaSchema, next: replicaSchema }),
+  /** The chain and the detector that can stop a trial have been read, so that its steps see what is new. */
+  z.strictObject({ kind: z.literal('baseline'), trial: z.custom<Omit<Trial, 'steps'>>() }),
   /** A version gets no more requests, so that it can stop: ingress controllers need some seconds to follow a change. */
   z.strictObject({
     kind: z.literal('unused'),

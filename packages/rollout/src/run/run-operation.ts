@@ -3,12 +3,13 @@ import type { Target } from '@windlass/target/target'
 import type { GateReport, Verdict } from '../gates/verdict.ts'
 import type { Clock } from '../plan/clock.ts'
 import type { Operation, OperationOf, Plan } from '../plan/plan.ts'
-import { runAnyGate } from '../traffic/trial-gates.ts'
+import { type ReleaseNumbers, runAnyGate } from '../traffic/trial-gates.ts'
 import { type ChangeOperation, changeWaits } from './operation-waits.ts'
 import { replacementDecisions } from './replacement-decision.ts'
 
 export interface OperationContext {
   readonly plan: Plan
+  readonly numbers?: ReleaseNumbers | undefined
   readonly target: Target
   readonly clock: Clock
   /** Aborts observing and waiting, but no change. */
@@ -147,8 +148,8 @@ async function reporting<Result>(
 }
 
 async function passGate(operation: OperationOf<'gate'>, context: OperationContext): Promise<OperationResult> {
-  const { target, clock, plan, stopSignal: signal } = context
-  for await (const report of runAnyGate({ target, clock, signal, rendered: plan.rendered, operation })) {
+  const { target, clock, plan, numbers, stopSignal: signal } = context
+  for await (const report of runAnyGate({ target, clock, signal, numbers, rendered: plan.rendered, operation })) {
     if (report.state === 'pass') return { state: 'done', report }
     context.report(report)
     const { state, reason: detail, excuse, condition } = report

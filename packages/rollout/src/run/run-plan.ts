@@ -2,6 +2,7 @@ import { describeError } from '@windlass/errors/describe-error'
 import type { Target } from '@windlass/target/target'
 import { type Clock, withDeadline } from '../plan/clock.ts'
 import type { Operation, Plan } from '../plan/plan.ts'
+import type { ReleaseNumbers } from '../traffic/trial-gates.ts'
 import { type Deadlines, deadlineMs, defaultDeadlines } from './deadlines.ts'
 import type { Emit, Failure, Stage } from './rollout-event.ts'
 import { type OperationProgress, type OperationResult, runOperation } from './run-operation.ts'
@@ -17,6 +18,8 @@ export interface OperationJournal {
 
 export interface RunPlanOptions {
   readonly plan: Plan
+  /** Only a plan that has them can try new versions. */
+  readonly numbers?: ReleaseNumbers
   readonly stage: Stage
   readonly target: Target
   readonly clock: Clock
@@ -177,7 +180,7 @@ class Walk {
   }
 
   async #doWithinTime(operation: Operation, halted: AbortSignal): Promise<Outcome> {
-    const { plan, target, clock, emit, deadlines, lost = this.#never } = this.#options
+    const { plan, numbers, target, clock, emit, deadlines, lost = this.#never } = this.#options
     const covered = this.#coveredLater(operation)
     if (covered) return { state: 'skipped', reason: covered }
 
@@ -211,14 +214,14 @@ class Walk {
       signal: this.#cutShortBy(operation, { halted, lost }),
       isAdvancing: () => operation.kind === 'gate' && this.#provisioning.has(operation.resource),
       task: (abandonSignal, renew) => {
-        const stopSignal = AbortSignal.any([halted, abandonSignal])
+        const signals = { stopSignal: AbortSignal.any([halted, abandonSignal]), abandonSignal }
         return runOperation(operation, {
           plan,
+          numbers,
           target,
           clock,
-          stopSignal,
-          abandonSignal,
-          report: (progress) => report(progress, renew),
+          ...signals,
+          report: (now) => report(now, renew),
         })
       },
     })

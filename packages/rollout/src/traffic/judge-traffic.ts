@@ -1,12 +1,7 @@
 import type { Trial } from '@windlass/target/resource'
 import type { GateReport } from '../gates/verdict.ts'
+import type { TrafficDecision } from './decision.ts'
 import type { RequestCounts, VersionCounts } from './request-counts.ts'
-
-/** What a person has decided about the current step. */
-interface Decision {
-  readonly answer: 'promote' | 'abort'
-  readonly by: string
-}
 
 /** Failures that chance explains in fewer than one of 10,000 looks: a step looks hundreds of times. */
 const certainDeviations = 4
@@ -17,8 +12,8 @@ const slowerTimes = 2
 const slowerSeconds = 0.05
 
 /**
- * Judges a step by what has been counted since it began. Fails as soon as the new version certainly fails more often, and
- * when the time is over while it is slower, without enough requests, or without the answer of a person.
+ * Judges a step by what has been counted since it began. Fails as soon as the new version certainly fails more often or the
+ * chain shows harm, and when the time is over while it is slower, without enough requests, or without the answer of a person.
  */
 export function judgeTraffic(options: {
   readonly percent: number
@@ -26,34 +21,52 @@ export function judgeTraffic(options: {
   readonly counts: VersionCounts
   /** `release 8`, `release 7` */
   readonly names: { readonly next: string; readonly old: string }
-  readonly decision: Decision | undefined
-  readonly elapsedMs: number
-  readonly endsAt: string
+  readonly decision: TrafficDecision | undefined
+  /** What has happened on the chain. */
+  readonly harm: string | undefined
+  /** What could not be read this time: then only a person lets the step pass. */
+  readonly problems: readonly string[]
+  readonly startedMs: number
+  readonly nowMs: number
 }): GateReport {
-  const { percent, trial, counts, names, decision, elapsedMs, endsAt } = options
+  const { percent, trial, counts, names, decision, harm, problems, startedMs, nowMs } = options
   const { old, next } = counts
-  const failures = ({ failed, requests }: RequestCounts) => `${grouped(failed)} of ${grouped(requests)}`
-  const shares = `${percent} % of requests go to ${names.next}: ${failures(next)} failed (${names.old}: ${failures(old)})`
-  const back = `all requests go back to ${names.old}`
-  const stop = (why: string): GateReport => ({ state: 'fail', reason: `${shares}${why}` })
-  if (decision?.answer === 'abort') return stop(`; stopped by ${decision.by}`)
-  if (failsMore(next, old)) return stop('')
+  const shares = `${percent} % of requests go to ${names.next}: ${failuresText(next)} failed (${names.old}: ${failuresText(old)})`
   const enough = next.requests >= trial.requests
-  const slow = enough && isSlower(next, old) ? `; an answer takes ${millis(next)} ms instead of ${millis(old)} ms` : ''
-  if (decision !== undefined) return { state: 'pass', reason: `${shares}; promoted by ${decision.by}` }
-  const goes = enough && slow === '' && !trial.confirm
-  if (goes && elapsedMs >= trial.keepMs) return { state: 'pass', reason: shares }
+  const slow = enough && isSlower(next, old) ? [`an answer takes ${millis(next)} ms instead of ${millis(old)} ms`] : []
+  const doubts = [...slow, ...problems]
+  const report = (state: GateReport['state'], ...why: readonly string[]) => ({
+    state,
+    reason: [shares, ...why].join('; '),
+  })
+  if (decision?.answer === 'abort') return report('fail', `stopped by ${decision.by}`)
+  if (harm !== undefined) return report('fail', harm)
+  if (failsMore(next, old)) return report('fail')
+  if (decision !== undefined) return report('pass', `promoted by ${decision.by}`)
+  const goes = enough && doubts.length === 0 && !trial.confirm
+  const endsMs = startedMs + trial.keepMs + (goes ? 0 : trial.stepMs)
   const wanted = `${grouped(trial.requests)} requests`
-  if (elapsedMs >= trial.stepMs + trial.keepMs)
-    return stop(slow || (enough ? '; nobody has promoted it in time' : `; a judgement takes ${wanted}`))
+  if (nowMs >= endsMs) {
+    if (goes) return report('pass')
+    const lacks = trial.confirm ? 'it was not promoted in time' : `a judgement takes ${wanted}`
+    return report('fail', ...(doubts.length > 0 ? doubts : [lacks]))
+  }
+  const endsAt = `${new Date(endsMs).toISOString().slice(11, 16)} UTC`
   const waits = goes
     ? `${names.old} stays until ${endsAt}, or until \`windlass promote\`; \`windlass abort\` goes back to it`
-    : `waits for ${enough ? '' : `${wanted} or `}\`windlass promote\`; without, ${back} at ${endsAt}`
-  return { state: 'waiting', reason: `${shares}${slow}; ${waits}` }
+    : `waits for ${enough || trial.confirm ? '' : `${wanted} or `}\`windlass promote\`; without, all requests go back to ${names.old} at ${endsAt}`
+  return report('waiting', ...doubts, waits)
+}
+
+type Failures = Pick<RequestCounts, 'requests' | 'failed'>
+
+/** `31 of 1,204` */
+export function failuresText({ failed, requests }: Failures): string {
+  return `${grouped(failed)} of ${grouped(requests)}`
 }
 
 /** Whether more of the new requests fail than chance explains (two-proportion z-test, one-sided). */
-function failsMore(next: RequestCounts, old: RequestCounts): boolean {
+export function failsMore(next: Failures, old: Failures): boolean {
   if (next.failed < fewestFailures) return false
   if (old.requests === 0) return next.failed / next.requests > 0.01
   const common = (next.failed + old.failed) / (next.requests + old.requests)

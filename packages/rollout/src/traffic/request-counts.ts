@@ -1,5 +1,6 @@
 import type { Trial } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
+import { askPrometheus } from '../capacity/ask-prometheus.ts'
 
 /** Requests to one version, as an ingress controller counts them. */
 export interface RequestCounts {
@@ -19,12 +20,22 @@ export interface VersionCounts {
 /** Metrics of Traefik, with the labels `code` and `service`. */
 const metric = /^traefik_service_(requests_total|request_duration_seconds_sum)\{(.*)\} (\S+)$/gm
 
-/** Reads the counters of each pod of the ingress controller, by its place in the answer. */
+/** Reads the counters of each pod of the ingress controller, by its place in the answer; or those of the queries. */
 export async function readCounts(
   target: Target,
-  { counters }: Pick<Trial, 'counters'>,
+  { counters, queries }: Pick<Trial, 'counters' | 'queries'>,
   signal: AbortSignal,
 ): Promise<readonly VersionCounts[]> {
+  const total = async (query: string | undefined) => {
+    const series = query === undefined ? [] : await askPrometheus(target, { query }, signal)
+    return series.reduce((sum, { value }) => sum + (value?.[1] ?? 0), 0)
+  }
+  const queried = async ({ requests, failed, seconds }: Readonly<Record<string, string>>): Promise<RequestCounts> => ({
+    requests: await total(requests),
+    failed: await total(failed),
+    seconds: await total(seconds),
+  })
+  if (queries) return [{ old: await queried(queries.old), next: await queried(queries.next) }]
   const pages = (await target.askPods?.({ pods: counters.pods, path: '/metrics', signal })) ?? []
   return pages.map((page) => ({ old: countsIn(page, counters.old), next: countsIn(page, counters.next) }))
 }

@@ -5,23 +5,35 @@ import { runGate } from '../gates/run-gate.ts'
 import type { GateReport } from '../gates/verdict.ts'
 import type { TargetContext } from '../plan/clock.ts'
 import type { OperationOf, TrialGate } from '../plan/plan.ts'
-import { readDecision, releaseNumbers } from './decision.ts'
+import { readDecision, writeStep } from './decision.ts'
 import { judgeTraffic } from './judge-traffic.ts'
 import { type RequestCounts, readCounts, type VersionCounts } from './request-counts.ts'
 import { sameAnswers } from './same-answers.ts'
+import { harmWatch, takeBaseline } from './watch-chain.ts'
 
 type AnyGate = OperationOf<'gate'>
 type GateOf<Kind extends TrialGate['kind']> = AnyGate & { readonly gate: Extract<TrialGate, { kind: Kind }> }
+
+/** The number of the release that is being made, and of the one that it replaces. */
+export interface ReleaseNumbers {
+  readonly next: number
+  readonly old: number
+}
+
+type Context = TargetContext & { readonly rendered: Rendered }
 
 const lookMs = 2_000
 const standstillMs = 4_000
 const longestUseMs = 40_000
 
-/** Runs the gate of any operation, whether it judges a component or a trial, and yields its reports. */
+/**
+ * Runs the gate of any operation, whether it judges a component or a trial, and yields its reports. The gates that keep
+ * records yield nothing without `numbers`: only the command that makes the release runs them.
+ */
 export function runAnyGate(
-  context: TargetContext & { readonly rendered: Rendered; readonly operation: AnyGate },
-): AsyncIterable<GateReport> {
-  const { operation } = context
+  context: Context & { readonly operation: AnyGate; readonly numbers?: ReleaseNumbers | undefined },
+): AsyncIterable<GateReport> | readonly never[] {
+  const { operation, numbers } = context
   const { gate } = operation
   switch (gate.kind) {
     case 'trial-ready':
@@ -29,7 +41,9 @@ export function runAnyGate(
     case 'same-answers':
       return sameAnswers(context, gate)
     case 'traffic':
-      return trafficServed(context, { ...operation, gate })
+      return numbers ? trafficServed(context, { ...operation, gate }, numbers) : []
+    case 'baseline':
+      return numbers ? baselineTaken({ ...context, ...gate.trial }) : []
     case 'unused':
       return versionUnused(context, gate)
     default:
@@ -49,7 +63,7 @@ async function* trialReady(
   }
 }
 
-/** Passes once the counters of a version stand still, or after a while: somebody may keep choosing it by its header. */
+/** Passes once the counters of a version stand still, or after a while: a tester may keep choosing it by its header. */
 async function* versionUnused(
   { target, clock, signal }: TargetContext,
   { version, trial }: Extract<TrialGate, { kind: 'unused' }>,
@@ -68,34 +82,59 @@ async function* versionUnused(
   yield { state: 'pass', reason: 'it gets no more requests' }
 }
 
-/** Counts the requests to both versions since the step began, and listens to `promote` and `abort`. */
-async function* trafficServed(
-  { target, clock, signal }: TargetContext,
-  { id: gate, gate: { percent, trial } }: GateOf<'traffic'>,
-): AsyncGenerator<GateReport> {
-  const stored = { records: target.records, signal }
-  const numbers = await releaseNumbers(stored)
-  const names = { next: `release ${numbers.next}`, old: `release ${numbers.old}` }
-  const startedMs = clock.nowMs()
-  const endsAt = `${new Date(startedMs + (trial.keepMs || trial.stepMs)).toISOString().slice(11, 16)} UTC`
-  let first: readonly VersionCounts[] | undefined
-  let now: readonly VersionCounts[] = []
+async function* baselineTaken(watch: Parameters<typeof takeBaseline>[0]): AsyncGenerator<GateReport> {
+  const { clock, signal } = watch
   while (!signal.aborted) {
-    let problem = ''
-    try {
-      now = await readCounts(target, trial, signal)
-      first ??= now
-    } catch (error) {
+    yield await takeBaseline(watch).then(
+      (): GateReport => ({ state: 'pass', reason: 'what happens from now on can stop the release' }),
+      (error): GateReport => ({ state: 'waiting', reason: describeError(error).message }),
+    )
+    await clock.sleep({ ms: lookMs, signal })
+  }
+}
+
+/** Counts the requests to both versions since the step began, watches the chain, and listens to `promote` and `abort`. */
+async function* trafficServed(
+  context: Context,
+  { id: gate, component, gate: { percent, trial } }: GateOf<'traffic'>,
+  numbers: ReleaseNumbers,
+): AsyncGenerator<GateReport> {
+  const { target, clock, signal } = context
+  const stored = { records: target.records, signal }
+  const step = { release: numbers.next, gate, component, percent }
+  const names = { next: `release ${numbers.next}`, old: `release ${numbers.old}` }
+  const lookForHarm = harmWatch({ ...context, ...trial })
+  const startedMs = clock.nowMs()
+  let first: readonly VersionCounts[] | undefined
+  let now: readonly VersionCounts[] | undefined
+  while (!signal.aborted) {
+    const problems: string[] = []
+    const noting = (what: string) => (error: unknown) => {
       signal.throwIfAborted()
-      problem = `; the requests cannot be counted: ${describeError(error).message}`
+      return void problems.push(`${what}: ${describeError(error).message}`)
     }
+    now = (await readCounts(target, trial, signal).catch(noting('the requests cannot be counted'))) ?? now
+    first ??= now
     // The old version gets no requests any more once the new one gets all: then its earlier ones are the measure.
     const before = percent === 100 ? first?.map(({ next }) => ({ next, old: none })) : first
-    const counts = { old: since('old', before ?? now, now), next: since('next', before ?? now, now) }
-    const decision = await readDecision(stored, { release: numbers.next, gate })
-    const elapsedMs = clock.nowMs() - startedMs
-    const report = judgeTraffic({ percent, trial, counts, names, decision, elapsedMs, endsAt })
-    yield { ...report, reason: `${report.reason}${problem}` }
+    const counts = { old: since('old', before, now), next: since('next', before, now) }
+    const harm = await lookForHarm().catch(noting('the chain cannot be watched'))
+    const decision = await readDecision(stored, step).catch(noting('decisions cannot be read'))
+    const report = judgeTraffic({
+      percent,
+      trial,
+      counts,
+      names,
+      decision,
+      harm,
+      problems,
+      startedMs,
+      nowMs: clock.nowMs(),
+    })
+    const isOver = report.state === 'fail' || (report.state === 'pass' && percent === 100)
+    // It only informs others, and is written again at the next look.
+    await writeStep(stored, isOver ? null : { ...step, reason: report.reason }).catch(() => undefined)
+    yield report
     await clock.sleep({ ms: lookMs, signal })
   }
 }
@@ -105,8 +144,8 @@ const none: RequestCounts = { requests: 0, failed: 0, seconds: 0 }
 /** Sums over all pods. A pod that has restarted counts from zero again. */
 function since(
   version: keyof VersionCounts,
-  before: readonly VersionCounts[],
-  now: readonly VersionCounts[],
+  before: readonly VersionCounts[] = [],
+  now: readonly VersionCounts[] = [],
 ): RequestCounts {
   return now.reduce((sum, pod, index) => {
     const last = pod[version]

@@ -1,11 +1,12 @@
 import type { Rendered, Resource, Trial } from '@windlass/target/resource'
+import type { CallOptions } from '@windlass/target/target'
 import { describe, expect, it } from 'vitest'
 import { goodBody, simulatedResource } from '../../testing/simulated-body.ts'
 import { workload } from '../../testing/simulated-release.ts'
 import { SimulatedTarget } from '../../testing/simulated-target.ts'
 import { rollOutWith, type Simulation, simulate } from '../../testing/simulation.ts'
 import type { RolloutEvent } from '../run/rollout-event.ts'
-import { waitingTrial, writeDecision } from './decision.ts'
+import { readStep, writeDecision } from './decision.ts'
 
 const { signal } = new AbortController()
 const perSecond = 100
@@ -117,17 +118,99 @@ describe('a new version that is tried first', () => {
       waits.push(event.verdict.reason)
       const command = new SimulatedTarget(world)
       void releases().then(async (all) => {
-        const current = all.at(-1)
-        const waiting = waitingTrial(current?.operations ?? [], world.observe().resources)
-        if (waiting === undefined || current === undefined) return
-        const decision = { release: current.number, gate: waiting.gate, answer, by: 'a test' }
-        await writeDecision({ records: command.records, signal }, decision)
+        const stored = { records: command.records, signal }
+        const step = await readStep(stored, all.at(-1))
+        if (step !== undefined) await writeDecision(stored, { ...step, answer, by: 'a test' })
       })
     }
     const { state } = await deploy(release(2, { confirm: true }), { emit })
     expect(state).toBe(answer === 'promote' ? 'deployed' : 'rolled-back')
     expect(shares).toEqual(answer === 'promote' ? [0, 5, 50, 100, 0] : [0, 5, 0])
     expect(waits[0]).toMatch(/; without, all requests go back to release 1 at \d\d:\d\d UTC$/)
+  })
+
+  it('is judged by Prometheus queries, if it has any, although the ingress controller sees no failure', async () => {
+    const { deploy, target, clock } = await running()
+    const rates: Readonly<Record<string, number>> = { 'old all': 95, 'next all': 5, 'next failed': 1 }
+    const askPods = async ({ path }: { readonly path: string }) => {
+      const rate = rates[new URL(path, 'http://prometheus').searchParams.get('query') ?? '']
+      const result =
+        rate === undefined ? [] : [{ metric: {}, value: [0, `${rate * Math.floor(clock.nowMs() / 1000)}`] }]
+      return [JSON.stringify({ data: { result } })]
+    }
+    const of = (version: string) => ({ requests: `${version} all`, failed: `${version} failed` })
+    const queries = { old: of('old'), next: of('next') }
+    const result = await deploy(release(2, { queries }), { target: Object.assign(target, { askPods }) })
+    expect(result).toMatchObject({
+      state: 'rolled-back',
+      release: { paragraph: expect.stringContaining('release 2: 6 of 30 failed (release 1: 0 of 570)') },
+    })
+  })
+
+  describe('and the chain', () => {
+    const contract = `0x${'aB'.repeat(20)}`
+    const reverts = { chain: 'node', contracts: [contract] }
+
+    /** A block each second with ten calls of the contract, of which one reverts, and some of another that all do. */
+    async function deployed(more: Partial<Trial>, isHarmful: 'harmful' | 'harmless' | 'silent later') {
+      const { deploy, target, clock, shares } = await running()
+      const beganMs = clock.nowMs()
+      const head = () => 500 + Math.floor((clock.nowMs() - beganMs) / 1000)
+      let harmedFrom = Number.POSITIVE_INFINITY
+      const answer = ({ id, method, params }: { id: number; method: string; params: string[] }) => {
+        const reverted = Number(params[0]) > harmedFrom ? 5 : 1
+        const calls = Array.from({ length: 10 }, (_, index) => ({
+          to: contract,
+          status: index < reverted ? '0x0' : '0x1',
+        }))
+        const others = Number(params[0]) > 500 ? [{ to: `0x${'1'.repeat(40)}`, status: '0x0' }] : []
+        return { id, result: method === 'eth_blockNumber' ? `0x${head().toString(16)}` : [...calls, ...others] }
+      }
+      const call = async ({ request: { body } }: CallOptions) => {
+        if (shares.includes(50) && isHarmful === 'silent later') throw new Error('connection refused')
+        if (shares.includes(50) && isHarmful === 'harmful') harmedFrom = Math.min(harmedFrom, head())
+        const alerts = `anomalies_detected_total{severity="critical"} ${harmedFrom <= head() ? 8 : 7}`
+        const low = `anomalies_detected_total{severity="low"} ${head()}`
+        return { status: 200, body: body ? JSON.stringify(JSON.parse(body).map(answer)) : `${low}\n${alerts}\n` }
+      }
+      const result = await deploy(release(2, { requests: 2_000, ...more }), { target: Object.assign(target, { call }) })
+      return { ...(result as { state: string; release: { paragraph?: string } }), shares }
+    }
+
+    it('goes on while calls revert as often as before, and no critical alert is new', async () => {
+      expect(await deployed({ reverts, detector: 'api' }, 'harmless')).toMatchObject({ state: 'deployed' })
+    })
+
+    it.each([
+      [
+        { reverts },
+        'harmful',
+        /; \d+ of [\d,]+ calls of 0x(ab){20} reverted since block \d+ \(before the release: 100 of 1,000\)\./,
+      ],
+      [{ detector: 'api' }, 'harmful', /; api has raised 2 critical alerts since the release began\./],
+      [{ reverts }, 'silent later', /; the chain cannot be watched: no replica of node answers eth_blockNumber/],
+    ] as const)('is stopped by %j if it is %s', async (more, harm, why) => {
+      const { state, release, shares } = await deployed(more, harm)
+      expect([state, shares]).toEqual(['rolled-back', [0, 5, 50, 0]])
+      expect(release.paragraph).toMatch(why)
+    })
+  })
+
+  it('is tried after another one that divides the same route', async () => {
+    const { deploy } = await running()
+    const withShop = (version: number): Rendered => {
+      const { resources, workloads } = release(version)
+      const renamed = JSON.parse(
+        JSON.stringify({ resources, workloads }).replaceAll(/"(sim\/)?api/g, '"$1shop'),
+      ) as Rendered
+      const own = renamed.resources.filter(({ id }) => id !== 'sim/route')
+      const counted = renamed.workloads.map((one) => ({ ...one, trial: { ...(one.trial as Trial), requests: 0 } }))
+      return { resources: [...resources, ...own], workloads: [...workloads, ...counted] }
+    }
+    await deploy(withShop(1))
+    const { state, plan } = await deploy(withShop(2))
+    expect(plan.operations.filter((one) => one.kind === 'gate' && one.gate.kind === 'traffic')).toHaveLength(6)
+    expect(state).toBe('deployed')
   })
 
   it('gets everything at once in a blue-green release, while the old one stays for its time', async () => {

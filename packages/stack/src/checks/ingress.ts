@@ -111,20 +111,17 @@ function checkClass(path: Path, { form, class: name }: IngressDraft): readonly F
 
 function checkBalancing(path: Path, { form, controller, balancing }: IngressDraft): readonly Finding[] {
   const unknown = { path: [...path, 'balancing'], at: 'value' as const }
-  if (form === 'gateway' && balancing !== undefined && balancing !== 'round-robin')
+  const hasObjects = controller?.kind === 'traefik' && controller.middlewares !== false
+  if (form === 'gateway' && !hasObjects && balancing !== undefined && balancing !== 'round-robin')
     return [
-      {
-        ...unknown,
-        message: 'is not supported by the Gateway API',
-        hint: 'Use `form: ingress`, or keep round-robin.',
-      },
+      { ...unknown, message: 'is not supported by the Gateway API', hint: 'Use `form: ingress`, or keep round-robin.' },
     ]
   if (balancing !== 'ewma' || controller?.kind !== 'traefik' || controller.middlewares !== false) return []
   const message = 'needs an IngressRoute, but `controller.middlewares` says that the cluster has no objects of Traefik'
   return [{ ...unknown, message, hint: 'Use round-robin or sticky.' }]
 }
 
-type ServiceDraft = Extract<Draft, { kind: 'service' }>
+type ServiceDraft = Extract<Draft, { kind: 'service' | 'detector' }>
 
 interface Rule {
   /** Field of the strategy that breaks it, if it is a single one. */
@@ -139,15 +136,21 @@ const mostRules = 16
 
 /** Reports new versions that cannot run beside the old one, or whose traffic cannot be divided or counted. */
 const checkStrategies = eachComponent(({ draft, system, name }) => {
-  if (draft.kind !== 'service' || draft.rollout?.strategy === undefined) return []
+  if (!('rollout' in draft) || draft.rollout?.strategy === undefined) return []
   const route = routeRules(system, name).find(({ isBroken }) => isBroken)
-  const rules = [...ownRules(draft), ...(route ? [route] : []), ...dataRules(system, draft)]
+  const rules = [
+    ...ownRules(draft),
+    ...(route ? [route] : []),
+    ...dataRules(system, draft),
+    ...watchRules(system, draft),
+  ]
   return rules
     .filter(({ isBroken }) => isBroken)
     .map(({ key, message, hint }) => ({ path: ['rollout', ...(key ? [key] : [])], at: 'key' as const, message, hint }))
 })
 
-function ownRules({ rollout, storage }: ServiceDraft): readonly Rule[] {
+function ownRules(draft: ServiceDraft): readonly Rule[] {
+  const { rollout, storage } = draft
   const { strategy = 'canary', steps } = rollout ?? {}
   return [
     {
@@ -166,6 +169,31 @@ function ownRules({ rollout, storage }: ServiceDraft): readonly Rule[] {
       isBroken: storage !== undefined,
       message: 'needs replicas without volumes, because both versions run at the same time',
       hint: 'Keep the data in a database, or remove `rollout`: replicas are then replaced one by one.',
+    },
+    {
+      isBroken: draft.kind === 'detector' && draft.role !== 'api',
+      message: 'needs `role: api`, because both versions would read the sources and raise every alert',
+      hint: 'Leave the sources to a second detector with `role: consumer`, or remove `rollout`.',
+    },
+  ]
+}
+
+/** What stops a release must be part of it. */
+function watchRules({ drafts }: System, { rollout }: ServiceDraft): readonly Rule[] {
+  const { reverts, detector } = rollout ?? {}
+  const alerting = drafts.get(detector ?? '')
+  return [
+    {
+      key: 'reverts',
+      isBroken: reverts?.chain !== undefined && drafts.get(reverts.chain)?.kind !== 'chain',
+      message: `names \`${reverts?.chain}\`, which is not a chain of this environment`,
+      hint: 'Use a component of kind chain.',
+    },
+    {
+      key: 'detector',
+      isBroken: detector !== undefined && (alerting?.kind !== 'detector' || alerting.role === 'api'),
+      message: `names \`${detector}\`, which is not a detector that reads sources in this environment`,
+      hint: 'Use a detector with the role `all` or `consumer`.',
     },
   ]
 }

@@ -11,6 +11,7 @@ import { detectorAutoscalingSchema } from './autoscaling.ts'
 import { describedSettings } from './described-settings.ts'
 import { secretNameSchema } from './name.ts'
 import { placementFields } from './placement.ts'
+import { strategySchema } from './strategy.ts'
 import {
   frontSchema,
   imageSchema,
@@ -116,6 +117,7 @@ export const detectorSchema = z
       .prefault({}),
     front: frontSchema.prefault({}),
     autoscaling: detectorAutoscalingSchema.optional(),
+    rollout: strategySchema.optional(),
     ...workloadFields,
     resources: resourcesDefault({ cpu: '250m', memory: '512Mi' }, { cpu: '1', memory: '2Gi' }),
     storage: storageSchema.optional(),

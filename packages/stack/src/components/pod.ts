@@ -76,6 +76,14 @@ export const podSchema = z
       .record(nameSchema, containerPathSchema)
       .default({ tmp: '/tmp' })
       .describe('Writable directories besides the volume, by name; everything else is read-only'),
+    preStopSeconds: z
+      .int()
+      .min(1)
+      .max(600)
+      .optional()
+      .describe(
+        'Time to serve on while proxies learn that the pod stops; defaults to 5, behind an ingress outside tests to 20',
+      ),
     drainSeconds: z.int().min(1).max(daySeconds).default(30).describe('Time to shut down before the process is killed'),
     startupSeconds: z.int().min(1).max(daySeconds).default(300).describe('Time to start before the process is killed'),
     spread: z

@@ -1,7 +1,10 @@
+import { addressSchema } from '@windlass/contract/quantities'
 import { z } from 'zod'
 
 /** Steps of a canary that names none, in percent. */
-const defaultSteps: readonly number[] = [5, 25, 50]
+const defaultSteps = [5, 25, 50]
+
+const querySchema = z.string().includes('$service', 'expected `$service`, which stands for the Service of each version')
 
 /** How a new version gets its traffic, if not all at once. */
 export const strategySchema = z
@@ -32,12 +35,32 @@ export const strategySchema = z
       .string()
       .optional()
       .describe('Port that answers JSON-RPC: both versions must give the same answers before the new one serves'),
+    queries: z
+      .strictObject({
+        requests: querySchema.describe('Counter of all requests'),
+        failed: querySchema.describe('Counter of the failed ones'),
+        seconds: querySchema.optional().describe('Counter of the time that the answers took'),
+      })
+      .optional()
+      .describe('Prometheus queries that compare the versions instead of the counters of the ingress controller'),
+    reverts: z
+      .strictObject({
+        chain: z.string().describe('Name of the chain'),
+        contracts: z.array(addressSchema).min(1).describe('Addresses of the contracts'),
+      })
+      .optional()
+      .describe('Stops the release if calls of these contracts revert more often than before it'),
+    detector: z.string().optional().describe('Name of a detector whose critical alerts stop the release'),
   })
   .meta({ id: 'rollout', description: 'How a new version gets its traffic' })
 
 export type Strategy = z.infer<typeof strategySchema>
 
-/** The shares of requests that the new version gets one after another, in percent: at last it serves everything. */
-export function sharesOf({ strategy, steps }: Strategy): readonly number[] {
-  return strategy === 'canary' ? [...(steps ?? defaultSteps), 100] : [100]
+/**
+ * The shares of requests that the new version gets one after another, in percent: at last it serves everything. At 0 only
+ * testers reach it.
+ */
+export function sharesOf({ strategy, steps = defaultSteps, confirm }: Strategy): readonly number[] {
+  if (strategy === 'canary') return [...steps, 100]
+  return confirm ? [0, 100] : [100]
 }

@@ -101,7 +101,7 @@ it('The XAI chain has the expected settings', async () => {
     },
     backup: { method: 'snapshot' },
   })
-  expect(components['entry']).toMatchObject({ kind: 'ingress', rateLimitPerSecond: 100, form: 'ingress' })
+  expect(components['entry']).toMatchObject({ kind: 'ingress', rateLimitPerSecond: 100, form: 'gateway' })
 })
 
 it('The anomaly detection has the expected settings', async () => {

@@ -1,7 +1,7 @@
 import { readRecentReleases } from '@windlass/rollout/history'
-import { waitingTrial, writeDecision } from '@windlass/rollout/traffic-decision'
+import { readStep, writeDecision } from '@windlass/rollout/traffic-decision'
 import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
-import { procedureOf } from '../release/procedure.ts'
+import { currentUser } from '../release/confirmations.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 
 /** Lets a new version that is being tried go on to its next share of the requests. */
@@ -20,28 +20,22 @@ async function decide(
   await using target = await openRunningTarget(options, context, answer)
   const stored = { records: target.records, signal: context.interruption.drain }
   const release = (await readRecentReleases(stored)).at(-1)
-  const { resources } = await target.observe({ isQuick: true, signal: stored.signal })
-  const waiting = release?.status === 'running' ? waitingTrial(release.operations, resources) : undefined
-  const data = { target: target.description, release: release?.number, answer }
-  if (release === undefined || waiting === undefined)
+  const step = await readStep(stored, release)
+  const { component, percent } = step ?? {}
+  const data = { target: target.description, release: release?.number, answer, component, percent }
+  if (step === undefined)
     return { exitCode: exitCode.failed, data, lines: ['No new version is being tried: there is nothing to decide.'] }
-  const { component, percent } = waiting
   if ((await target.lock.inspect({ signal: stored.signal })) === undefined) {
     const lines = [
-      `The command of release ${release.number} was killed, and ${percent} % of requests still go to ${component}.`,
+      `The command of release ${step.release} was killed at ${percent} % of requests, and ${component} keeps its share.`,
       'Deploy again to continue, or use `windlass rollback` to go back.',
     ]
-    return { exitCode: exitCode.failed, data: { ...data, component, percent }, lines }
+    return { exitCode: exitCode.failed, data, lines }
   }
-  const by = procedureOf(answer, target, context, { emit: () => undefined }).holder.replace(/^.* by | \(.*$/g, '')
-  await writeDecision(stored, { release: release.number, gate: waiting.gate, answer, by })
+  await writeDecision(stored, { release: step.release, gate: step.gate, answer, by: currentUser() })
   const effect =
     answer === 'promote'
       ? `goes on from ${percent} % of requests to its next step`
       : `stops at ${percent} % of requests, and all go back to the old version`
-  return {
-    exitCode: exitCode.done,
-    data: { ...data, component, percent },
-    lines: [`release ${release.number} ${effect}`],
-  }
+  return { exitCode: exitCode.done, data, lines: [`release ${step.release} ${effect}`] }
 }

@@ -26,6 +26,11 @@ interface Stored {
   readonly signal: AbortSignal
 }
 
+/** `sam on build-3` */
+export function currentUser(): string {
+  return `${userInfo().username} on ${hostname()}`
+}
+
 /** By the id of their check; unreadable ones have to be given again. */
 export async function readConfirmations({ records, signal }: Stored): Promise<ReadonlyMap<string, Confirmation>> {
   const stored = z.array(confirmationSchema).safeParse(await records.read({ name: record, signal }))
@@ -40,7 +45,7 @@ export async function recordConfirmations(
 ): Promise<void> {
   if (checks.length === 0) return
   const { days, ...rest } = given
-  const by = `${userInfo().username} on ${hostname()}`
+  const by = currentUser()
   const added = checks.map((check) => [check, { check, by, ...rest, expiresAtMs: given.atMs + days * dayMs }] as const)
   const value = [...new Map([...(await readConfirmations(stored)), ...added]).values()]
   await stored.records.write({ name: record, value, signal: stored.signal })

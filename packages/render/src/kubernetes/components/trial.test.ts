@@ -3,6 +3,7 @@ import type { ITraefikService } from '@kubernetes-models/traefik/traefik.io/v1al
 import type { IDeployment } from 'kubernetes-models/apps/v1'
 import type { IService } from 'kubernetes-models/v1'
 import { describe, expect, it } from 'vitest'
+import { podTemplateOf } from '../../object/demand.ts'
 import { renderKubernetes, renderObjects } from '../render-kubernetes.ts'
 import { stackOf } from '../testing/stack-of.ts'
 
@@ -53,8 +54,56 @@ describe('a service whose new versions are tried first', () => {
     const weights = divided.map((body) =>
       (body as ITraefikService).spec?.weighted?.services?.map(({ weight }) => weight),
     )
-    expect(weights).toEqual([[95, 5], [50, 50], undefined])
+    expect(weights).toEqual([[95, 5], [50, 50], [100]])
     expect(rules[0]?.[1]).toMatchObject({ matches: [{ headers: [{ name: 'x-release', value: 'new' }] }] })
+  })
+
+  it('keeps clients on their version with a cookie that the next release does not know', () => {
+    const cookiesOf = (image: string) => {
+      const described = components({ strategy: 'canary' })
+      const changed = stackOf({ ...described, api: { ...described['api'], image } } as typeof described)
+      const dividers = renderKubernetes({ stack: changed }).resources.filter(({ id }) =>
+        id.includes('/TraefikService/'),
+      )
+      return dividers.map(({ body }) => (body as ITraefikService).spec.weighted?.sticky?.cookie?.name)
+    }
+    expect(new Set(cookiesOf('api:1')).size).toBe(1)
+    expect(cookiesOf('api:2')[0]).not.toBe(cookiesOf('api:1')[0])
+  })
+
+  it('shares no object with another component that is tried behind the same route', () => {
+    const described = components({ strategy: 'canary' })
+    const routes = ['api', 'shop'].map((component) => ({ path: `/${component}`, component, port: 'http' }))
+    const both = { ...described, shop: described['api'], entry: { ...described['entry'], routes, balancing: 'sticky' } }
+    const rendered = renderKubernetes({ stack: stackOf(both as typeof described) })
+    const ids = rendered.resources.map(({ id }) => id)
+    expect(ids).toEqual([...new Set(ids)])
+    const routed = rendered.workloads
+      .flatMap(({ trial }) => trial?.steps ?? [])
+      .map(({ route }) => route.body as IHTTPRoute)
+    const backends = routed.flatMap(({ spec }) => spec?.rules ?? []).flatMap(({ backendRefs = [] }) => backendRefs)
+    expect(backends).toHaveLength(2 * 4 * 4)
+    for (const { name } of backends) {
+      const found = rendered.resources.filter(({ id }) => id.endsWith(`/TraefikService/${name}`))
+      const services = found.flatMap(({ body }) => (body as ITraefikService).spec.weighted?.services ?? [])
+      expect(new Set(services.map(({ sticky }) => sticky?.cookie?.name)), name).toEqual(new Set(['windlass-replica']))
+    }
+  })
+
+  it.each([
+    ['production', 20],
+    ['test', 5],
+  ] as const)('serves on in %s for %i s while the ingress controller learns that a pod stops', (tier, seconds) => {
+    const waits = renderObjects({ stack: { ...stack, tier } }).flatMap(({ component, object }) => {
+      const spec = podTemplateOf(object)?.spec
+      return spec
+        ? [[component, spec.containers[0]?.lifecycle?.preStop?.sleep?.seconds, spec.terminationGracePeriodSeconds]]
+        : []
+    })
+    expect(waits).toEqual([
+      ['store', 5, 35],
+      ['api', seconds, seconds + 30],
+    ])
   })
 
   it('is rendered for other tools as without a `rollout`, but for the quota', () => {

@@ -1,15 +1,14 @@
 import type { IHTTPRoute, IHTTPRouteRule } from '@kubernetes-models/gateway-api/gateway.networking.k8s.io/v1'
-import type { ITraefikService } from '@kubernetes-models/traefik/traefik.io/v1alpha1'
 import type { ComponentOf } from '@windlass/stack/component'
 import type { Stack } from '@windlass/stack/stack'
 import { type Strategy, sharesOf } from '@windlass/stack/strategy'
 import { digestOf } from '@windlass/target/canonical-json'
-import type { Rendered, Resource, Trial, Workload } from '@windlass/target/resource'
+import type { Rendered, Resource, Trial } from '@windlass/target/resource'
 import type { IDeployment } from 'kubernetes-models/apps/v1'
 import { labelsOf, namespaceOf, objectNameOf } from '../../object/context.ts'
 import { type KubernetesObject, type Manifest, resourceId } from '../../object/object.ts'
-import { portsOf } from '../../object/ports.ts'
-import { serviceOf } from '../../object/service-names.ts'
+import { type ServicePort, serviceOf } from '../../object/service-names.ts'
+import { balancer, balancerRef } from '../ingress/gateway-form.ts'
 
 const nameLabel = 'app.kubernetes.io/name'
 const suffix = '-next'
@@ -17,171 +16,169 @@ const suffix = '-next'
 /** Port on which the pods of Traefik export their metrics, as its Helm chart sets it. */
 const metricsPort = 9100
 
+/** A component with a `rollout`, and the only ingress that leads to it: `check` refuses any other form. */
 interface Tried {
   readonly stack: Stack
   readonly name: string
-  readonly service: ComponentOf<'service'>
+  readonly component: ComponentOf<'service' | 'detector'>
   readonly strategy: Strategy
+  /** Of the new version. It has no autoscaler, and at last gets all requests. */
+  readonly replicas: number
+  readonly entry: string
+  readonly ingress: ComponentOf<'ingress'>
+}
+
+function triedIn(stack: Stack): readonly Tried[] {
+  const named = Object.entries(stack.components)
+  return named.flatMap(([name, component]) => {
+    if (!('rollout' in component) || component.rollout === undefined) return []
+    const replicas = component.autoscaling?.maxReplicas ?? component.replicas
+    const tried = { stack, name, component, strategy: component.rollout, replicas }
+    return named.flatMap(([entry, ingress]) =>
+      ingress.kind === 'ingress' && ingress.routes.some((route) => route.component === name)
+        ? [{ ...tried, entry, ingress }]
+        : [],
+    )
+  })
 }
 
 /**
- * Adds what a new version of a service with a `rollout` needs to run beside the old one: a second Deployment and Service
+ * Adds what a new version of a component with a `rollout` needs to run beside the old one: a second Deployment and Service
  * `NAME-next` with the same connections, and the route of its ingress with the weights of each step.
  */
 export function withTrials(stack: Stack, rendered: Rendered): Rendered {
-  return Object.entries(stack.components).reduce<Rendered>((all, [name, service]) => {
-    if (service.kind !== 'service' || service.rollout === undefined) return all
-    return withTrial({ stack, name, service, strategy: service.rollout }, all)
-  }, rendered)
+  return triedIn(stack).reduce((all, tried) => withTrial(tried, all), rendered)
 }
 
 /** The Deployments among `objects` once more, as they exist while new versions are tried: the quota needs room for them. */
 export function triedDeployments(stack: Stack, objects: readonly KubernetesObject[]): readonly KubernetesObject[] {
-  return Object.entries(stack.components).flatMap(([name, service]) => {
-    if (service.kind !== 'service' || service.rollout === undefined) return []
-    return objects
-      .filter(({ kind, metadata }) => kind === 'Deployment' && metadata.name === objectNameOf(stack, name))
-      .map((object) => ({
-        ...object,
-        metadata: { name: `${object.metadata.name}${suffix}` },
-        spec: { ...(object as Manifest<IDeployment>).spec, replicas: service.replicas },
-      }))
-  })
+  return triedIn(stack).flatMap((tried) =>
+    objects
+      .filter(({ kind, metadata }) => kind === 'Deployment' && metadata.name === objectNameOf(stack, tried.name))
+      .map((object) => copyOf(tried, object)),
+  )
 }
 
 function withTrial(tried: Tried, rendered: Rendered): Rendered {
-  const {
-    name,
-    strategy,
-    service: { replicas },
-  } = tried
+  const { stack, name, strategy, replicas, entry } = tried
   const workload = rendered.workloads.find(({ component }) => component === name)
-  const deployment = rendered.resources.find(({ id }) => id === workload?.resource)
-  const divided = dividedRoute(tried, rendered)
-  if (workload === undefined || deployment === undefined || divided === undefined) return rendered
+  const route = rendered.resources.find(({ id }) => id.endsWith(`/HTTPRoute/${objectNameOf(stack, entry)}`))
+  if (workload === undefined || route === undefined) return rendered
+  const component = `${name}${suffix}`
   const copies = rendered.resources
-    .filter(({ id, body }) => id === workload.resource || isConnection(tried, body as KubernetesObject))
-    .map((resource) => copyOf(tried, resource, workload))
+    .filter(
+      ({ id, body, trialOf }) =>
+        id === workload.resource || (!trialOf && isConnection(tried, body as KubernetesObject)),
+    )
+    .map(({ body }) => copyOf(tried, body as KubernetesObject))
+  const added = [...copies, ...dividers(tried, digestOf(copies))].map((body): Resource => {
+    const owner = { component, phase: tried.component.phase, needs: [], trialOf: workload.resource }
+    return { id: resourceId(body), ...owner, digest: digestOf(body), body }
+  })
+  const { requests, confirm, rpcPort, reverts, detector, queries } = strategy
   const trial: Trial = {
-    component: `${name}${suffix}`,
+    component,
     resource: `${workload.resource}${suffix}`,
     replicas,
-    steps: sharesOf(strategy).map((percent) => ({ percent, route: dividing(tried, divided, percent) })),
-    counters: divided.counters,
-    requests: strategy.requests,
+    steps: sharesOf(strategy).map((percent) => ({ percent, route: dividing(tried, route, percent) })),
+    counters: countersOf(tried),
     stepMs: strategy.minutes * 60_000,
     keepMs: strategy.strategy === 'blue-green' ? strategy.keepMinutes * 60_000 : 0,
-    confirm: strategy.confirm,
-    ...(strategy.rpcPort !== undefined && { rpcPort: strategy.rpcPort }),
+    queries: queries && { old: queriesOf(tried, ''), next: queriesOf(tried, suffix) },
+    ...{ requests, confirm, rpcPort, reverts, detector },
   }
   return {
-    resources: [...rendered.resources, ...copies, ...dividers(tried, workload, divided)],
+    resources: [...rendered.resources, ...added],
     workloads: rendered.workloads.map((one) => (one === workload ? { ...one, trial } : one)),
   }
 }
 
-/** Whether an object leads to the pods of the service, or allows their connections. */
-function isConnection({ stack, name }: Tried, { kind, metadata, ...rest }: KubernetesObject): boolean {
-  if (kind === 'NetworkPolicy') return JSON.stringify(rest).includes(`"${nameLabel}":"${name}"`)
-  return kind === 'Service' && metadata.name === frontOf(stack, name)
+/** Whether an object leads to the pods of the component, or allows their connections. */
+function isConnection(tried: Tried, { kind, metadata, ...rest }: KubernetesObject): boolean {
+  if (kind === 'NetworkPolicy') return JSON.stringify(rest).includes(`"${nameLabel}":"${tried.name}"`)
+  return kind === 'Service' && metadata.name === frontsOf(tried)[0]?.name
 }
 
-function frontOf(stack: Stack, name: string): string | undefined {
-  const [port] = portsOf(stack.components[name] as ComponentOf<'service'>)
-  return port && serviceOf(stack, name, port.name).name
+/** The ports of the Service that the ingress leads to, each with its name. */
+function frontsOf({ stack, name, ingress }: Tried) {
+  const ports = new Set(ingress.routes.flatMap(({ component, port }) => (component === name ? [port] : [])))
+  return [...ports].map((portName) => ({ ...serviceOf(stack, name, portName), portName }))
 }
 
 /** The same object for the pods of the new version, which have another name. */
-function copyOf({ name, service: { replicas } }: Tried, resource: Resource, workload: Workload): Resource {
-  const text = JSON.stringify(resource.body).replaceAll(`"${nameLabel}":"${name}"`, `"${nameLabel}":"${name}${suffix}"`)
+function copyOf({ name, replicas }: Tried, original: KubernetesObject): KubernetesObject {
+  const text = JSON.stringify(original).replaceAll(`"${nameLabel}":"${name}"`, `"${nameLabel}":"${name}${suffix}"`)
   const { metadata, ...object } = JSON.parse(text) as Manifest<IDeployment>
-  const { annotations: _, ...named } = { ...metadata, name: `${metadata.name}${suffix}` }
-  const spec = resource.id === workload.resource ? { ...object.spec, replicas } : object.spec
-  const body = { ...object, metadata: named, spec }
-  const owner = { component: `${name}${suffix}`, trialOf: workload.resource }
-  return { ...resource, ...owner, id: resourceId(body), digest: digestOf(body), body }
+  // One policy may name several components that have a `rollout`.
+  const ending = original.kind === 'NetworkPolicy' ? `-for-${name}${suffix}` : suffix
+  const { annotations: _, ...named } = { ...metadata, name: `${metadata.name}${ending}` }
+  const copy = {
+    ...object,
+    metadata: named,
+    spec: original.kind === 'Deployment' ? { ...object.spec, replicas } : object.spec,
+  }
+  return copy
 }
 
-interface Divided {
-  readonly route: Resource
-  readonly service: string
-  /** Ports of the Service that the route leads to. */
-  readonly ports: readonly number[]
-  readonly counters: Trial['counters']
-}
-
-/** The only route that leads to the service, and where its requests are counted. `check` refuses any other form. */
-function dividedRoute({ stack, name, service: component }: Tried, { resources }: Rendered): Divided | undefined {
-  const service = frontOf(stack, name)
-  const route = resources.find(({ body }) => rulesTo(body, service).length > 0)
-  const ingress = route && stack.components[route.component]
-  if (service === undefined || route === undefined || ingress?.kind !== 'ingress') return undefined
-  const backends = rulesTo(route.body, service).flatMap(({ backendRefs = [] }) => backendRefs)
-  const ports = [...new Set(backends.flatMap(({ port }) => port ?? []))]
-  // Traefik counts requests through its own objects and those through an HTTPRoute under different labels.
+/** Traefik counts requests through its own objects and those through an HTTPRoute under different labels. */
+function countersOf(tried: Tried): Trial['counters'] {
   const labelsFor = (version: string) =>
-    ports.flatMap((port) => {
-      const start = `${namespaceOf(stack)}-${service}${version}`
-      const named = portsOf(component).filter((one) => serviceOf(stack, name, one.name).port === port)
-      return [`${start}-${port}@kubernetescrd`, ...named.map((one) => `${start}-${one.name}-${port}@kubernetesgateway`)]
+    frontsOf(tried).flatMap(({ name, port, portName }) => {
+      const start = `${namespaceOf(tried.stack)}-${name}${version}`
+      return [`${start}-${port}@kubernetescrd`, `${start}-${portName}-${port}@kubernetesgateway`]
     })
-  const { namespace, labels = { [nameLabel]: 'traefik' } } = ingress.controller
-  const pods = { namespace, labels, port: metricsPort }
-  return { route, service, ports, counters: { pods, old: labelsFor(''), next: labelsFor(suffix) } }
+  const { namespace, labels = { [nameLabel]: 'traefik' } } = tried.ingress.controller
+  return { pods: { namespace, labels, port: metricsPort }, old: labelsFor(''), next: labelsFor(suffix) }
 }
 
-/** The rules of an HTTPRoute that lead to a Service; none for any other object. */
-function rulesTo(body: unknown, service: string | undefined): readonly IHTTPRouteRule[] {
-  const { kind, spec } = body as Manifest<IHTTPRoute>
-  const rules = kind === 'HTTPRoute' ? (spec?.rules ?? []) : []
-  return rules.filter(({ backendRefs = [] }) => backendRefs.some((backend) => backend.name === service))
+function queriesOf(tried: Tried, version: string): Readonly<Record<string, string>> {
+  const filled = (query = '') =>
+    query
+      .replaceAll('$service', `${frontsOf(tried)[0]?.name}${version}`)
+      .replaceAll('$namespace', namespaceOf(tried.stack))
+  return Object.fromEntries(Object.entries(tried.strategy.queries ?? {}).map(([name, query]) => [name, filled(query)]))
 }
 
-/** The objects that divide the requests to each port, with a cookie that keeps a client on its version. */
-function dividers(
-  { stack, name, strategy }: Tried,
-  workload: Workload,
-  { service, ports }: Divided,
-): readonly Resource[] {
-  const owner = { component: `${name}${suffix}`, phase: 'application', needs: [], trialOf: workload.resource } as const
-  const shares = sharesOf(strategy).filter((percent) => percent < 100)
-  const all = shares.flatMap((percent) => ports.map((port) => ({ percent, port })))
-  return all.map(({ percent, port }): Resource => {
-    const weighted = {
-      sticky: { cookie: { name: `${service}-release`, httpOnly: true, sameSite: 'lax' as const } },
-      services: [
+/**
+ * The objects that divide the requests to each port, with a cookie that keeps a client on its version. Its name has the
+ * digest of the new version: at the end of the last release, every client had the cookie for the new one.
+ */
+function dividers(tried: Tried, digest: string): readonly KubernetesObject[] {
+  const { stack, name, component, strategy, ingress } = tried
+  const shared = { namespace: namespaceOf(stack), labels: labelsOf(stack, `${name}${suffix}`, component.kind) }
+  return sharesOf(strategy).flatMap((percent) =>
+    frontsOf(tried).map(({ name: service, port }) => {
+      // A version without a share is left out, so that no cookie keeps a client on it.
+      const services = [
         { name: service, port, weight: 100 - percent },
         { name: `${service}${suffix}`, port, weight: percent },
-      ],
-    }
-    const labels = labelsOf(stack, owner.component, 'service')
-    const metadata = { name: dividerName(service, percent, port), namespace: namespaceOf(stack), labels }
-    const version = { apiVersion: 'traefik.io/v1alpha1', kind: 'TraefikService' } as const
-    const body: Manifest<ITraefikService> = { ...version, metadata, spec: { weighted } }
-    return { id: resourceId(body), ...owner, digest: digestOf(body), body }
-  })
+      ].filter(({ weight }) => weight > 0)
+      const sticky = {
+        cookie: { name: `${service}-release-${digest.slice(0, 8)}`, httpOnly: true, sameSite: 'lax' as const },
+      }
+      return balancer(ingress, { name: dividerName({ name: service, port }, percent), ...shared }, { sticky, services })
+    }),
+  )
 }
 
-function dividerName(service: string, percent: number, port: number | undefined): string {
-  return `${service}${suffix}-${percent}-${port}`
+function dividerName({ name, port }: ServicePort, percent: number): string {
+  return `${name}${suffix}-${percent}-${port}`
 }
 
 /** The route with this share of the requests for the new version, and with one rule for testers of each version. */
-function dividing({ strategy }: Tried, { route, service }: Divided, percent: number): Resource {
+function dividing({ stack, name, strategy, ingress }: Tried, route: Resource, percent: number): Resource {
   const { spec, ...object } = route.body as Manifest<IHTTPRoute>
-  const own = rulesTo(route.body, service)
-  const rules = (spec?.rules ?? []).flatMap((rule): readonly IHTTPRouteRule[] => {
-    const [old] = rule.backendRefs ?? []
-    if (old === undefined || !own.includes(rule)) return [rule]
-    const next = { ...old, name: `${service}${suffix}` }
-    const chosen = (value: string, backend: typeof old): IHTTPRouteRule => ({
-      ...rule,
-      matches: (rule.matches ?? []).map((match) => ({ ...match, headers: [{ name: strategy.header, value }] })),
-      backendRefs: [backend],
-    })
-    // With all requests, no cookie may keep a client on the old version.
-    const divider = { group: 'traefik.io', kind: 'TraefikService', name: dividerName(service, percent, old.port) }
-    return [{ ...rule, backendRefs: [percent === 100 ? next : divider] }, chosen('new', next), chosen('old', old)]
+  const rules = (spec?.rules ?? []).flatMap((rule, index): readonly IHTTPRouteRule[] => {
+    const described = ingress.routes[index]
+    if (described?.component !== name) return [rule]
+    const divider = (share: number) => [balancerRef(dividerName(serviceOf(stack, name, described.port), share))]
+    const matching = (value: string) =>
+      (rule.matches ?? []).map((match) => ({ ...match, headers: [{ name: strategy.header, value }] }))
+    return [
+      { ...rule, backendRefs: divider(percent) },
+      { ...rule, matches: matching('new'), backendRefs: divider(100) },
+      { ...rule, matches: matching('old') },
+    ]
   })
   const body = { ...object, spec: { ...spec, rules } }
   return { ...route, digest: digestOf(body), body }

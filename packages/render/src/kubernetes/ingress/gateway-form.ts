@@ -1,12 +1,15 @@
 import type {
   IGateway,
+  IHTTPBackendRef,
   IHTTPRoute,
   IHTTPRouteFilter,
   IHTTPRouteRule,
 } from '@kubernetes-models/gateway-api/gateway.networking.k8s.io/v1'
+import type { ITraefikService } from '@kubernetes-models/traefik/traefik.io/v1alpha1'
 import type { ComponentOf } from '@windlass/stack/component'
 import type { ComponentContext } from '../../object/context.ts'
 import type { KubernetesObject, Manifest } from '../../object/object.ts'
+import type { ServicePort } from '../../object/service-names.ts'
 import {
   certificateObjects,
   certificateOf,
@@ -15,6 +18,7 @@ import {
   type Route,
   routesOf,
 } from './ingress-settings.ts'
+import { stickyCookie } from './sticky-cookie.ts'
 import { trafficMiddlewares } from './traefik-middlewares.ts'
 
 /** Ports of the listeners. For Traefik, these are the ports that its process listens on behind its Service. */
@@ -39,7 +43,14 @@ export function gatewayObjects(
   const { objectName, component: ingress } = context
   const middlewares = trafficMiddlewares(context, secret)
   const filters = filtersOf(ingress, middlewares)
-  const rules = routesOf(context).map((route) => ruleOf(route, filters))
+  const routes = routesOf(context)
+  const { namespace, labels } = context
+  const isBalanced = ingress.balancing !== 'round-robin'
+  const balancerName = ({ name, port }: ServicePort) => `${objectName}-${name}-${port}`
+  const services = new Map(isBalanced ? routes.map(({ service }) => [balancerName(service), service]) : [])
+  const rules = routes.map((route) =>
+    ruleOf(route, filters, isBalanced ? balancerRef(balancerName(route.service)) : route.service),
+  )
   const isSecure = ingress.tls !== undefined
   const chunks = Array.from({ length: Math.ceil(rules.length / maxRules) }, (_, index) =>
     rules.slice(index * maxRules, (index + 1) * maxRules),
@@ -48,6 +59,7 @@ export function gatewayObjects(
     ...certificateObjects(context),
     gateway(context),
     ...middlewares,
+    ...[...services].map(([name, service]) => balancer(ingress, { name, namespace, labels }, { services: [service] })),
     ...chunks.map((chunk, index) =>
       httpRoute(context, {
         name: index === 0 ? objectName : `${objectName}-${index + 1}`,
@@ -59,6 +71,26 @@ export function gatewayObjects(
       ? [httpRoute(context, { name: `${objectName}-redirect`, listener: 'http', rules: [redirectRule] })]
       : []),
   ]
+}
+
+const balancings = {
+  'round-robin': {},
+  ewma: { strategy: 'leasttime' },
+  sticky: { sticky: { cookie: { name: stickyCookie.name, maxAge: stickyCookie.maxAgeSeconds, httpOnly: true } } },
+} as const
+
+/** Traefik's object that chooses one of the Services and one of its replicas: an HTTPRoute has no cookies for that. */
+export function balancer(
+  { balancing }: ComponentOf<'ingress'>,
+  metadata: KubernetesObject['metadata'],
+  { services = [], ...rest }: NonNullable<ITraefikService['spec']['weighted']>,
+): Manifest<ITraefikService> {
+  const weighted = { ...rest, services: services.map((service) => ({ ...service, ...balancings[balancing] })) }
+  return { apiVersion: 'traefik.io/v1alpha1', kind: 'TraefikService', metadata, spec: { weighted } }
+}
+
+export function balancerRef(name: string): IHTTPBackendRef {
+  return { group: 'traefik.io', kind: 'TraefikService', name }
 }
 
 function gateway(context: ComponentContext<'ingress'>): Manifest<IGateway> {
@@ -111,11 +143,11 @@ const redirectRule: IHTTPRouteRule = {
   filters: [{ type: 'RequestRedirect', requestRedirect: { scheme: 'https', statusCode: 301 } }],
 }
 
-function ruleOf(route: Route, filters: readonly IHTTPRouteFilter[]): IHTTPRouteRule {
+function ruleOf(route: Route, filters: readonly IHTTPRouteFilter[], backend: IHTTPBackendRef): IHTTPRouteRule {
   return {
     matches: [{ path: { type: 'PathPrefix', value: route.path } }],
     ...(filters.length > 0 && { filters: [...filters] }),
-    backendRefs: [{ name: route.service.name, port: route.service.port }],
+    backendRefs: [{ ...backend }],
     // Zero disables the timeout: a WebSocket is one request for as long as it is open.
     ...(route.isWebSocket && { timeouts: { request: '0s' } }),
   }

@@ -13,6 +13,7 @@ export function serviceMonitors(context: ComponentContext<'monitoring'>): readon
     .flatMap(([name, component]) => {
       const endpoint = metricsEndpoint(component)
       if (endpoint === undefined) return []
+      const isCompared = 'rollout' in component && component.rollout?.queries !== undefined
       return {
         apiVersion: 'monitoring.coreos.com/v1',
         kind: 'ServiceMonitor',
@@ -30,7 +31,7 @@ export function serviceMonitors(context: ComponentContext<'monitoring'>): readon
                   // Several Services lead to the same pods. Only one of them is kept, so that each pod is scraped once.
                   action: 'keep',
                   sourceLabels: ['__meta_kubernetes_service_name'],
-                  regex: serviceOf(stack, name, endpoint.port).name,
+                  regex: `${serviceOf(stack, name, endpoint.port).name}${isCompared ? '(-next)?' : ''}`,
                 },
               ],
             },

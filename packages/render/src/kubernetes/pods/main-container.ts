@@ -35,7 +35,7 @@ export function mainContainer(container: MainContainer, pod: Pod, mounts: PodVol
     ...(env.length > 0 && { env: [...new Map(env.map((variable) => [variable.name, variable])).values()] }),
     ...(ports.length > 0 && { ports: ports.map((port) => ({ name: port.name, containerPort: port.port })) }),
     ...(probes !== undefined && containerProbes(probes, pod.startupSeconds)),
-    ...(ports.length > 0 && { lifecycle: { preStop: { sleep: { seconds: preStopSeconds } } } }),
+    ...(ports.length > 0 && { lifecycle: { preStop: { sleep: { seconds: pod.preStopSeconds ?? preStopSeconds } } } }),
     resources: resourcesOf(container.resources),
     securityContext: containerSecurity,
     ...(mounts.length > 0 && { volumeMounts: [...mounts] }),

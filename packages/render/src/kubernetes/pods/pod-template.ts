@@ -46,7 +46,8 @@ export function podTemplate(options: {
   readonly volumes: readonly PodVolumes[]
   readonly restartPolicy?: 'Never' | 'OnFailure'
 }): IPodTemplateSpec & { readonly spec: IPodSpec } {
-  const { context, pod, container, companions = [], storage, volumes, restartPolicy } = options
+  const { context, container, companions = [], storage, volumes, restartPolicy } = options
+  const pod = { ...options.pod, preStopSeconds: options.pod.preStopSeconds ?? usualPreStopSeconds(context) }
   const mesh = meshPodMetadata(context.stack.mesh)
   const annotations = {
     'kubectl.kubernetes.io/default-container': container.name,
@@ -73,13 +74,19 @@ export function podTemplate(options: {
       ...(restartPolicy !== undefined && { restartPolicy }),
       ...nodeChoice(pod, affinity),
       ...apart,
-      terminationGracePeriodSeconds: preStopSeconds + pod.drainSeconds,
+      terminationGracePeriodSeconds: pod.preStopSeconds + pod.drainSeconds,
       securityContext: podSecurity(pod.user),
       ...(sidecars.length > 0 && { initContainers: [...sidecars] }),
       containers: [mainContainer(container, pod, mounts), ...companions],
       volumes: [scratch, ...volumes].flatMap((part) => part.volumes),
     },
   }
+}
+
+/** A busy ingress controller keeps sending requests to a pod for much longer than the proxy of a node does. */
+function usualPreStopSeconds({ stack: { components, tier }, name }: ObjectContext): number {
+  const routes = Object.values(components).flatMap((one) => (one.kind === 'ingress' ? one.routes : []))
+  return tier !== 'test' && routes.some(({ component }) => component === name) ? 20 : preStopSeconds
 }
 
 /** Sidecars as init containers that keep running: they start before the main container and stop after it. */
