@@ -35,6 +35,10 @@ export const questionSchemas = {
     /** Of the plan that was shown: another one is refused. */
     plan: z.string().optional(),
   }),
+  /** About the step of a trial that the page showed: a later one is not promoted by it. */
+  decide: z.strictObject({ release: releaseNumber, gate: z.string(), answer: z.enum(['promote', 'abort']) }),
+  /** The last restore drill of each component. */
+  drills: z.strictObject({}),
   /** How a wallet reaches the chains of this machine. */
   access: z.strictObject({}),
   label: z.strictObject({
@@ -45,17 +49,24 @@ export const questionSchemas = {
   }),
 } as const
 
-type Questions = { readonly [Name in keyof typeof questionSchemas]: z.infer<(typeof questionSchemas)[Name]> }
+interface Results {
+  readonly search: Found
+  readonly logs: readonly string[]
+  readonly release: ReleaseDetail
+  readonly comparison: Comparison
+  readonly plan: PlannedChange
+  readonly run: null
+  readonly decide: null
+  readonly drills: readonly { component: string; atMs: number; isGood: boolean; text: string }[]
+  readonly access: readonly ChainAccess[]
+  readonly label: null
+}
 
-export interface Answers {
-  readonly search: { readonly question: Questions['search']; readonly answer: Found }
-  readonly logs: { readonly question: Questions['logs']; readonly answer: readonly string[] }
-  readonly release: { readonly question: Questions['release']; readonly answer: ReleaseDetail }
-  readonly comparison: { readonly question: Questions['comparison']; readonly answer: Comparison }
-  readonly plan: { readonly question: Questions['plan']; readonly answer: PlannedChange }
-  readonly run: { readonly question: Questions['run']; readonly answer: null }
-  readonly access: { readonly question: Questions['access']; readonly answer: readonly ChainAccess[] }
-  readonly label: { readonly question: Questions['label']; readonly answer: null }
+export type Answers = {
+  readonly [Name in keyof Results]: {
+    readonly question: z.infer<(typeof questionSchemas)[Name]>
+    readonly answer: Results[Name]
+  }
 }
 
 /** A chain of this machine, for wallets and libraries. */

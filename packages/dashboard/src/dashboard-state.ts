@@ -93,6 +93,8 @@ export interface Rollout {
   readonly startedAtMs: number
   readonly finishedAtMs?: number | undefined
   readonly stages: readonly Stage[]
+  /** Set while a new version gets a share of the requests, and a person may decide about it. */
+  readonly step?: { readonly gate: string; readonly component: string; readonly reason: string } | undefined
   /** Why it did not end as wanted. */
   readonly failure?:
     | {

@@ -239,6 +239,42 @@ test('says of a rollback that runs that it is one, also above its steps', async 
   })
 })
 
+test('promotes and aborts the step that it shows, if it may change the release', async () => {
+  const { page } = browser
+  const step = { gate: 'at 5', component: 'api-next', reason: '5 % of requests go to release 9' }
+  const rollout: Rollout = { ...failedRollout, state: 'running', failure: undefined, step }
+  const overview = await simulatedSource(typical).live.overview(new AbortController().signal)
+  const given: unknown[] = []
+  const decide = async (decision: unknown) => {
+    given.push(decision)
+    return null
+  }
+  const allowing = (allowsChanges: boolean): DashboardSource => {
+    const { live, answers } = simulatedSource(typical, { rollout, overview: { ...overview, allowsChanges } })
+    return { live, answers: { ...answers, decide } }
+  }
+  await withPage(allowing(true), async () => {
+    await page.getByText(step.reason).waitFor()
+    expect(await barriers('all')).toEqual([])
+    for (const name of ['Promote', 'Abort']) {
+      await page.getByRole('button', { name }).click()
+      await page.getByRole('button', { name, pressed: true }).waitFor()
+    }
+  })
+  expect(given).toEqual(['promote', 'abort'].map((answer) => ({ release: 9, gate: 'at 5', answer })))
+  await withPage(allowing(false), async () => {
+    expect(await page.getByRole('button', { name: 'Promote' }).isDisabled()).toBe(true)
+  })
+})
+
+test('shows the last restore drills', async () => {
+  await withPage(simulatedSource(typical), async () => {
+    const drills = browser.page.getByRole('region', { name: 'Restore drills' }).getByRole('listitem')
+    await drills.filter({ hasText: 'node restored in 4 min 2 s' }).getByRole('img', { name: 'fine' }).waitFor()
+    await drills.filter({ hasText: 'could not be restored' }).getByRole('img', { name: 'failed' }).waitFor()
+  })
+})
+
 test('does not call a detector silent before its release has started it', async () => {
   const { live } = simulatedSource(typical)
   const { signal } = new AbortController()

@@ -124,6 +124,14 @@ export function simulatedSource(amounts: Amounts, state: Partial<DashboardState>
           accounts: [{ address: hashOf('account', 40), privateKey: hashOf('key') }],
         },
       ],
+      drills: async () =>
+        amounts.releases === 0
+          ? []
+          : [
+              { component: 'node', atMs: startMs, isGood: true, text: 'restored in 4 min 2 s of 1 h 0 min allowed' },
+              { component: 'cache', atMs: startMs, isGood: false, text: 'the copy could not be restored' },
+            ],
+      decide: refuse,
       run: refuse,
       label: refuse,
     },

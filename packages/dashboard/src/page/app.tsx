@@ -6,23 +6,19 @@ import { type Headline, headlineOf, placeOf } from './overview/headline.ts'
 import { OverviewView } from './overview/overview-view.tsx'
 import { Mark } from './parts/mark.tsx'
 import { ReleasesView } from './releases/releases-view.tsx'
-import { linkTo, type Route, useRoute, type View, views } from './route.ts'
+import { linkTo, type Route, useRoute, views } from './route.ts'
 import { SearchBox } from './search-box.tsx'
 import { useTabIcon } from './tab-icon.ts'
 import { listText } from './words.ts'
 
-const titles: Readonly<Record<View, string>> = {
-  overview: 'Overview',
-  chain: 'Chain',
-  detector: 'Detector',
-  releases: 'Releases',
-}
+const titles = { overview: 'Overview', chain: 'Chain', detector: 'Detector', releases: 'Releases' }
 
 export function App() {
   const live = useServerState()
   const route = useRoute()
   const { overview, task } = live.state
-  const headline = headlineNow(live)
+  const headline: Headline =
+    live.lostAtMs === undefined ? headlineOf(live) : { tone: 'bad', sentence: 'No connection.' }
   useTabIcon(headline, overview?.stack && placeOf(overview.stack))
   return (
     <LiveContext.Provider value={live}>
@@ -54,11 +50,6 @@ export function App() {
       )}
     </LiveContext.Provider>
   )
-}
-
-function headlineNow(live: Live): Headline {
-  if (live.lostAtMs !== undefined) return { tone: 'bad', sentence: 'No connection.' }
-  return headlineOf(live)
 }
 
 function CurrentView({ route: { view, rest } }: { readonly route: Route }) {

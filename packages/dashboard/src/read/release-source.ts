@@ -1,5 +1,6 @@
 import { logText } from '@windlass/contract/log-text'
 import { readRelease } from '@windlass/rollout/history'
+import { writeDecision } from '@windlass/rollout/traffic-decision'
 import type { Stack } from '@windlass/stack/stack'
 import type { Target } from '@windlass/target/target'
 import type { Answers, DashboardSource } from '../answers.ts'
@@ -23,7 +24,7 @@ export interface PageActions {
   refuseUnlessAllowed(): void
 }
 
-/** More would not fit into anybody's view, and `windlass logs` has them. */
+/** More would not fit into a dialog, and `windlass logs` has them. */
 const logLines = 500
 
 /** Reads what the page shows from a target: the history, what runs, the chains and the detectors. */
@@ -34,7 +35,9 @@ export function releaseSource(options: {
   readonly allowsChanges: boolean
   readonly actions: PageActions
   readonly askDetector: AskDetector
-  readonly access: DashboardSource['answers']['access']
+  readonly answers: Pick<DashboardSource['answers'], 'access' | 'drills'>
+  /** Who has started the page: `sam on build-3` */
+  readonly user: string
   readonly words: Words
   readonly signal: AbortSignal
 }): DashboardSource {
@@ -68,7 +71,13 @@ export function releaseSource(options: {
         const read = async (number: number) => (await readRelease({ records, number, signal })).release
         return compareReleases(...(await Promise.all([read(from), read(to)])))
       },
-      access: options.access,
+      ...options.answers,
+      // Not an action, of which only one runs at a time: the deploy that waits may be one.
+      async decide(decision, signal) {
+        actions.refuseUnlessAllowed()
+        await writeDecision({ records, signal }, { ...decision, by: options.user })
+        return null
+      },
       plan: (action) => actions.plan(action),
       async run({ action, plan }) {
         await actions.start(action, plan)

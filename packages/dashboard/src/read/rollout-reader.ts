@@ -3,6 +3,7 @@ import { readRelease } from '@windlass/rollout/history'
 import { operationWaits } from '@windlass/rollout/operation-waits'
 import type { Operation, Plan } from '@windlass/rollout/plan'
 import type { Release } from '@windlass/rollout/release'
+import { readStep } from '@windlass/rollout/traffic-decision'
 import type { Verdict } from '@windlass/rollout/verdict'
 import type { Target } from '@windlass/target/target'
 import { z } from 'zod'
@@ -43,7 +44,7 @@ export class RolloutReader {
     const canRollBack = releases.some((one) => one.status === 'deployed')
     const rollout = rolloutOf({ ...found, verdicts: this.#waits.verdicts(), words: this.#words, canRollBack })
     if (release.status !== 'running') this.#ended = { release, rollout }
-    return rollout
+    return { ...rollout, step: holder && (await readStep({ records, signal }, release)) }
   }
 
   #follow(records: ReleaseRecords, releases: readonly Release[], signal: AbortSignal): void {

@@ -1,34 +1,38 @@
 import type { ComponentChildren } from 'preact'
-import { useEffect, useId, useRef, useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import type { Action, PlannedChange } from '../../answers.ts'
 import { ask, type Refusal, useAnswer } from '../ask.ts'
 import { useLive } from '../live-state.ts'
+import { DialogButton } from '../parts/dialog-button.tsx'
 import { ReadOnly } from '../parts/panel.tsx'
 import { Refused, Waiting } from '../parts/waiting.tsx'
 import { PlannedComponents } from '../releases/planned-components.tsx'
 import { numberText } from '../words.ts'
 
-const titles: Readonly<Record<Action['kind'], string>> = {
-  rollback: 'Roll back',
-  scale: 'Scale',
-  deploy: 'Deploy',
-  verify: 'Verify',
-  diagnose: 'Diagnose',
-}
-
+const titles = { rollback: 'Roll back', scale: 'Scale', deploy: 'Deploy', verify: 'Verify', diagnose: 'Diagnose' }
 const mostReplicas = 1_000
 
-/** Shows what an action would do, and does it when that is confirmed. */
-function ActionDialog(options: { readonly action: Action; readonly close: () => void }) {
-  const [action, setAction] = useState(options.action)
-  const [isNumber, setIsNumber] = useState(true)
-  const dialog = useRef<HTMLDialogElement>(null)
-  const id = useId()
-  useEffect(() => dialog.current?.showModal(), [])
-  const close = () => dialog.current?.close()
+interface Opened {
+  readonly action: Action
+  readonly close: () => void
+}
+
+/** Opens the plan of an action, from which it can be started. `label` is its name for screen readers. */
+export function ActionButton(options: { action: Action; label?: string; children: ComponentChildren }) {
+  const { action, label, children } = options
   return (
-    <dialog ref={dialog} aria-labelledby={id} onClose={options.close}>
-      <h2 id={id}>{titles[action.kind]}</h2>
+    <DialogButton text={children} label={label} title={titles[action.kind]}>
+      {(close) => <ActionForm action={action} close={close} />}
+    </DialogButton>
+  )
+}
+
+/** Shows what an action would do, and does it when that is confirmed. */
+function ActionForm({ action: first, close }: Opened) {
+  const [action, setAction] = useState(first)
+  const [isNumber, setIsNumber] = useState(true)
+  return (
+    <>
       {action.kind === 'scale' && (
         <label>
           Replicas of {action.component}{' '}
@@ -58,11 +62,11 @@ function ActionDialog(options: { readonly action: Action; readonly close: () => 
           </div>
         </>
       )}
-    </dialog>
+    </>
   )
 }
 
-function Planned(options: { readonly action: Action; readonly close: () => void }) {
+function Planned(options: Opened) {
   const [newest] = useLive().state.releases ?? []
   const [plannedFor, setPlannedFor] = useState(newest)
   const isChanged = newest?.number !== plannedFor?.number || newest?.status !== plannedFor?.status
@@ -83,21 +87,6 @@ function Planned(options: { readonly action: Action; readonly close: () => void 
         </div>
       )}
       <Plan key={`${plannedFor?.number} ${plannedFor?.status}`} {...options} isOutdated={isOutdated} />
-    </>
-  )
-}
-
-function Plan(options: { readonly action: Action; readonly close: () => void; readonly isOutdated: boolean }) {
-  const { action, close, isOutdated } = options
-  const asked = useAnswer('plan', action)
-  return (
-    <>
-      <Waiting asked={asked}>{(plan) => <PlanText plan={plan} />}</Waiting>
-      <Start
-        action={action}
-        plan={asked.state === 'answered' && !isOutdated ? asked.answer : undefined}
-        close={close}
-      />
     </>
   )
 }
@@ -134,12 +123,9 @@ function PlanText({ plan }: { readonly plan: PlannedChange }) {
   )
 }
 
-function Start(options: {
-  readonly action: Action
-  readonly plan: PlannedChange | undefined
-  readonly close: () => void
-}) {
-  const { action, plan, close } = options
+function Plan({ action, close, isOutdated }: Opened & { readonly isOutdated: boolean }) {
+  const asked = useAnswer('plan', action)
+  const plan = asked.state === 'answered' && !isOutdated ? asked.answer : undefined
   const { overview, task } = useLive().state
   const [refusal, setRefusal] = useState<Refusal>()
   const isAllowed = overview?.allowsChanges === true || action.kind === 'diagnose'
@@ -156,7 +142,8 @@ function Start(options: {
   }
   return (
     <>
-      {refusal !== undefined && <Refused refusal={refusal} />}
+      <Waiting asked={asked}>{(answer) => <PlanText plan={answer} />}</Waiting>
+      <Refused refusal={refusal} />
       {!isAllowed && <ReadOnly />}
       {isBusy && <p class="faint">Something else is running: {task.what}.</p>}
       <div class="buttons">
@@ -167,25 +154,6 @@ function Start(options: {
           Close
         </button>
       </div>
-    </>
-  )
-}
-
-/** Opens the plan of an action, from which it can be started. */
-export function ActionButton(options: {
-  readonly action: Action
-  /** Full name for screen readers, if the visible text is too short without its surroundings. */
-  readonly label?: string
-  readonly children: ComponentChildren
-}) {
-  const { action, label, children } = options
-  const [isOpen, setOpen] = useState(false)
-  return (
-    <>
-      <button type="button" aria-label={label} onClick={() => setOpen(true)}>
-        {children}
-      </button>
-      {isOpen && <ActionDialog action={action} close={() => setOpen(false)} />}
     </>
   )
 }

@@ -1,8 +1,7 @@
 import { useState } from 'preact/hooks'
 import type { Task } from '../../dashboard-state.ts'
+import { Elapsed } from '../parts/ago.tsx'
 import { Mark } from '../parts/mark.tsx'
-import { useNow } from '../parts/now.ts'
-import { durationText } from '../words.ts'
 
 /** The last action that was started from the page, and its result until that is closed. */
 export function TaskNotice({ task }: { readonly task: Task }) {
@@ -26,13 +25,5 @@ export function TaskNotice({ task }: { readonly task: Task }) {
       </header>
       {outcome !== undefined && <pre>{outcome.lines.join('\n')}</pre>}
     </section>
-  )
-}
-
-function Elapsed({ sinceMs }: { readonly sinceMs: number }) {
-  return (
-    <span class="faint" aria-live="off">
-      {durationText(Math.max(0, useNow() - sinceMs))}
-    </span>
   )
 }

@@ -4,7 +4,8 @@ import { Ago } from '../parts/ago.tsx'
 import { Hash } from '../parts/hash.tsx'
 import { LineChart } from '../parts/line-chart.tsx'
 import { Mark } from '../parts/mark.tsx'
-import { Panel } from '../parts/panel.tsx'
+import { Columns, Panel } from '../parts/panel.tsx'
+import { Pending } from '../parts/waiting.tsx'
 import { linkTo } from '../route.ts'
 import { numberText } from '../words.ts'
 import { BlockGrid } from './block-grid.tsx'
@@ -66,15 +67,7 @@ function ChainPanels({ chain }: { readonly chain: Chain }) {
       </Panel>
       <Panel title="Nodes" aside={component}>
         <table>
-          <thead>
-            <tr>
-              <th scope="col">Node</th>
-              <th scope="col">Height</th>
-              <th scope="col">Peers</th>
-              <th scope="col">Pool</th>
-              <th scope="col">Activity</th>
-            </tr>
-          </thead>
+          <Columns names={['Node', 'Height', 'Peers', 'Pool', 'Activity']} />
           <tbody>
             {nodes.map((node) => (
               <NodeRow key={node.name} node={node} isOnly={nodes.length === 1} />
@@ -88,17 +81,7 @@ function ChainPanels({ chain }: { readonly chain: Chain }) {
       </Panel>
       <Panel title="Latest blocks" aside={component}>
         <table>
-          <thead>
-            <tr>
-              <th scope="col">Height</th>
-              <th scope="col">When</th>
-              <th scope="col">Transactions</th>
-              <th scope="col">Full</th>
-              <th scope="col" class="detail">
-                Made by
-              </th>
-            </tr>
-          </thead>
+          <Columns names={['Height', 'When', 'Transactions', 'Full', 'Made by']} details={['Made by']} />
           <tbody>
             {blocks.slice(0, 12).map(({ hash, height, atMs, transactions: count, fullness, miner }) => (
               <tr key={hash}>
@@ -155,11 +138,7 @@ export function ChainView({ wanted }: { readonly wanted: string | undefined }) {
     <div class="view">
       <h1 class="title">Chain</h1>
       {wanted !== undefined && <FoundPanel key={wanted} text={wanted} />}
-      {chains === undefined && (
-        <p class="faint" role="status">
-          Asking the nodes …
-        </p>
-      )}
+      {chains === undefined && <Pending>Asking the nodes</Pending>}
       {chains?.length === 0 && <p class="faint">This release has no chain.</p>}
       {chains?.map((chain) => (
         <ChainPanels key={chain.component} chain={chain} />

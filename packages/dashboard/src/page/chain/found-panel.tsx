@@ -12,12 +12,7 @@ import { amountText, countText, listText, numberText } from '../words.ts'
 import { hashAt, newestBlocks, replacementOf } from './chain-findings.ts'
 import { TransactionTable } from './transaction-table.tsx'
 
-const titles: Readonly<Record<Found['kind'], string>> = {
-  nothing: 'Nothing found',
-  block: 'Block',
-  transaction: 'Transaction',
-  address: 'Address',
-}
+const titles = { nothing: 'Nothing found', block: 'Block', transaction: 'Transaction', address: 'Address' }
 
 /** The block, transaction or address that was searched for, kept up to date. */
 export function FoundPanel({ text }: { readonly text: string }) {
@@ -66,7 +61,7 @@ function BlockFacts({ block, chain }: { readonly block: BlockDetail; readonly ch
         facts={{
           Height: numberText(height),
           When: <Ago atMs={atMs} />,
-          ...(chain && isLatest(chain, height) && { 'Held by': <Holders chain={chain} height={height} hash={hash} /> }),
+          'Held by': chain && isLatest(chain, height) && <Holders chain={chain} height={height} hash={hash} />,
           'Made by': <Hash hash={miner} />,
           'Parent block': <Hash hash={parent} />,
           Gas: `${numberText(BigInt(gasUsed))} of ${numberText(BigInt(gasLimit))}`,
@@ -100,29 +95,23 @@ function TransactionFacts(options: { readonly transaction: TransactionDetail; re
   const { transaction, chain } = options
   const { from, to, valueWei, height, nonce, gasPriceWei, input, inputBytes, receipt, atMs } = transaction
   const top = topOf(chain)
+  const outcome = receipt?.isSuccessful ? 'succeeded' : `failed${receipt?.reason ? `: ${receipt.reason}` : ''}`
   return (
     <>
       <Facts
         facts={{
-          State:
-            receipt === undefined ? (
-              'waits in the pool'
-            ) : receipt.isSuccessful ? (
-              <span class="good">succeeded</span>
-            ) : (
-              <span class="bad">failed{receipt.reason !== undefined && `: ${receipt.reason}`}</span>
-            ),
-          ...(atMs !== undefined && { When: <Ago atMs={atMs} /> }),
-          ...(height !== null && { Block: <a href={linkTo('chain', height)}>{numberText(height)}</a> }),
-          ...(height !== null && top >= height && { Confirmations: numberText(top - height + 1) }),
+          State: receipt ? <span class={receipt.isSuccessful ? 'good' : 'bad'}>{outcome}</span> : 'waits in the pool',
+          When: atMs !== undefined && <Ago atMs={atMs} />,
+          Block: height !== null && <a href={linkTo('chain', height)}>{numberText(height)}</a>,
+          Confirmations: height !== null && top >= height && numberText(top - height + 1),
           From: <Hash hash={from} />,
           To: to === null ? 'creates a contract' : <Hash hash={to} />,
-          ...(receipt?.contract !== undefined && { Contract: <Hash hash={receipt.contract} /> }),
+          Contract: receipt?.contract && <Hash hash={receipt.contract} />,
           Amount: amountText(valueWei),
-          ...(receipt && { Fee: `${amountText(receipt.feeWei)} for ${numberText(BigInt(receipt.gasUsed))} gas` }),
+          Fee: receipt && `${amountText(receipt.feeWei)} for ${numberText(BigInt(receipt.gasUsed))} gas`,
           'Gas price': amountText(gasPriceWei),
           Nonce: numberText(nonce),
-          ...(receipt && { Events: numberText(receipt.events) }),
+          Events: receipt && numberText(receipt.events),
         }}
       />
       {inputBytes > 0 && (

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks'
 import type { TransactionRow } from '../../answers.ts'
 import { Hash } from '../parts/hash.tsx'
+import { Columns } from '../parts/panel.tsx'
 import { linkTo } from '../route.ts'
 import { amountText, numberText } from '../words.ts'
 
@@ -10,6 +11,7 @@ const pageSize = 20
 /** Transactions, page by page: of one block, or with `subject` of an address. */
 export function TransactionTable(options: {
   readonly transactions: readonly TransactionRow[]
+  /** In lower case. */
   readonly subject?: string
 }) {
   const { transactions, subject } = options
@@ -17,30 +19,19 @@ export function TransactionTable(options: {
   const first = page * pageSize
   const last = Math.min(transactions.length, first + pageSize)
   if (transactions.length === 0) return null
+  const party = (address: string) => (address.toLowerCase() === subject ? 'this address' : <Hash hash={address} />)
   return (
     <>
       <table>
-        <thead>
-          <tr>
-            <th scope="col">Transaction</th>
-            <th scope="col">From</th>
-            <th scope="col">To</th>
-            <th scope="col">Amount</th>
-            {subject !== undefined && (
-              <th scope="col" class="detail">
-                Block
-              </th>
-            )}
-          </tr>
-        </thead>
+        <Columns names={['Transaction', 'From', 'To', 'Amount', ...(subject ? ['Block'] : [])]} details={['Block']} />
         <tbody>
           {transactions.slice(first, last).map(({ hash, from, to, valueWei, height }) => (
             <tr key={hash}>
               <td>
                 <Hash hash={hash} />
               </td>
-              <td>{isSame(from, subject) ? 'this address' : <Hash hash={from} />}</td>
-              <td>{to === null ? 'new contract' : isSame(to, subject) ? 'this address' : <Hash hash={to} />}</td>
+              <td>{party(from)}</td>
+              <td>{to === null ? 'new contract' : party(to)}</td>
               <td>{amountText(valueWei)}</td>
               {subject !== undefined && (
                 <td class="detail">
@@ -66,8 +57,4 @@ export function TransactionTable(options: {
       )}
     </>
   )
-}
-
-function isSame(address: string, subject: string | undefined): boolean {
-  return address.toLowerCase() === subject?.toLowerCase()
 }

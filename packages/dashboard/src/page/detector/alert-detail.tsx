@@ -31,7 +31,7 @@ export function AlertDetail({ alert, component }: { readonly alert: Alert; reado
           Amount: amountText(valueWei),
           'Found by': detector,
           Score: score.toFixed(2),
-          ...(source !== undefined && { Source: source }),
+          Source: source,
         }}
       />
       <Verdict alert={alert} component={component} />
@@ -106,14 +106,20 @@ function Verdict({ alert, component }: { readonly alert: Alert; readonly compone
   const allowsChanges = useLive().state.overview?.allowsChanges === true
   const [refusal, setRefusal] = useState<Refusal>()
   const [note, setNote] = useState('')
-  const say = (verdict: 'attack' | 'benign', button: HTMLElement) => {
-    // The alert leaves the list of those to be judged, with the button.
-    const list = button.closest<HTMLElement>('.alerts')
-    setRefusal(undefined)
-    const why = note.trim()
-    ask('label', { component, hash, label: verdict, note: why !== '' ? why : undefined }).then(
-      () => list?.focus(),
-      setRefusal,
+  const button = (verdict: 'attack' | 'benign', text: string) => {
+    const say = ({ currentTarget }: { readonly currentTarget: HTMLElement }) => {
+      // The alert leaves the list of those to be judged, with the button.
+      const list = currentTarget.closest<HTMLElement>('.alerts')
+      setRefusal(undefined)
+      ask('label', { component, hash, label: verdict, note: note.trim() || undefined }).then(
+        () => list?.focus(),
+        setRefusal,
+      )
+    }
+    return (
+      <button type="button" disabled={!allowsChanges} aria-pressed={label === verdict} onClick={say}>
+        {text}
+      </button>
     )
   }
   return (
@@ -129,25 +135,11 @@ function Verdict({ alert, component }: { readonly alert: Alert; readonly compone
         onInput={({ currentTarget }) => setNote(currentTarget.value)}
       />
       <div class="buttons">
-        <button
-          type="button"
-          disabled={!allowsChanges}
-          aria-pressed={label === 'attack'}
-          onClick={({ currentTarget }) => say('attack', currentTarget)}
-        >
-          Confirm: an attack
-        </button>
-        <button
-          type="button"
-          disabled={!allowsChanges}
-          aria-pressed={label === 'benign'}
-          onClick={({ currentTarget }) => say('benign', currentTarget)}
-        >
-          Dismiss: harmless
-        </button>
+        {button('attack', 'Confirm: an attack')}
+        {button('benign', 'Dismiss: harmless')}
       </div>
       {!allowsChanges && <ReadOnly />}
-      {refusal !== undefined && <Refused refusal={refusal} />}
+      <Refused refusal={refusal} />
     </fieldset>
   )
 }

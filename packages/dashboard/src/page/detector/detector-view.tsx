@@ -4,7 +4,8 @@ import type { Alert, Detector } from '../../dashboard-state.ts'
 import { useLive } from '../live-state.ts'
 import { Ago } from '../parts/ago.tsx'
 import { LineChart } from '../parts/line-chart.tsx'
-import { Facts, Panel } from '../parts/panel.tsx'
+import { Columns, Facts, Panel } from '../parts/panel.tsx'
+import { Pending } from '../parts/waiting.tsx'
 import { countText, numberText } from '../words.ts'
 import { AlertItem } from './alert-item.tsx'
 
@@ -14,11 +15,7 @@ export function DetectorView() {
   return (
     <div class="view">
       <h1 class="title">Detector</h1>
-      {detectors === undefined && (
-        <p class="faint" role="status">
-          Asking the detector …
-        </p>
-      )}
+      {detectors === undefined && <Pending>Asking the detector</Pending>}
       {detectors?.length === 0 && <p class="faint">This release has no detector.</p>}
       {detectors?.map(({ silence, ...detector }) => (
         <Fragment key={detector.component}>
@@ -74,14 +71,7 @@ function DetectorPanels({ detector }: { readonly detector: Detector }) {
           />
         </figure>
         <table>
-          <thead>
-            <tr>
-              <th scope="col">Source</th>
-              <th scope="col">State</th>
-              <th scope="col">Scored</th>
-              <th scope="col">Behind</th>
-            </tr>
-          </thead>
+          <Columns names={['Source', 'State', 'Scored', 'Behind']} />
           <tbody>
             {sources.map(({ name, phase, transactionsScored: count, lag, error }) => (
               <tr key={name}>

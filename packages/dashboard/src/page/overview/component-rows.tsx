@@ -7,18 +7,8 @@ import { Mark, type Tone, UseBar } from '../parts/mark.tsx'
 import { bytesText, countText, cpuText } from '../words.ts'
 import { LogButton } from './log-button.tsx'
 
-const tones: Readonly<Record<Replica['state'], Tone>> = {
-  ready: 'good',
-  progressing: 'busy',
-  failed: 'bad',
-  unknown: 'warn',
-}
-
-const words: Readonly<Record<Exclude<Replica['state'], 'ready'>, string>> = {
-  progressing: 'not ready yet',
-  failed: 'failed',
-  unknown: 'unknown',
-}
+const tones = { ready: 'good', progressing: 'busy', failed: 'bad', unknown: 'warn' } as const
+const words = { progressing: 'not ready yet', failed: 'failed', unknown: 'unknown' }
 
 /** Replicas that serve, of those wanted: during an update there may be more. */
 export function readyReplicas({ wanted, replicas }: Component): number {

@@ -1,6 +1,6 @@
 import { useMemo, useState } from 'preact/hooks'
 import type { Component } from '../../dashboard-state.ts'
-import { Panel } from '../parts/panel.tsx'
+import { Columns, Panel } from '../parts/panel.tsx'
 import { countText, numberText } from '../words.ts'
 import { ComponentRows, isWhole } from './component-rows.tsx'
 
@@ -43,23 +43,7 @@ export function ComponentsPanel(options: {
         </label>
       )}
       <table class="components">
-        <thead>
-          <tr>
-            <th scope="col">Component</th>
-            <th scope="col">Ready</th>
-            <th scope="col" class="detail">
-              Restarts
-            </th>
-            <th scope="col" class="detail">
-              CPU
-            </th>
-            <th scope="col">Memory</th>
-            <th scope="col" class="detail">
-              Release
-            </th>
-            <td />
-          </tr>
-        </thead>
+        <Columns names={['Component', 'Ready', 'Restarts', 'CPU', 'Memory', 'Release', '']} />
         {[...Map.groupBy(shown, ({ phase }) => phase)].map(([phase, those]) => (
           <tbody key={phase}>
             <tr class="group">

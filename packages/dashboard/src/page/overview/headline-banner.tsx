@@ -1,10 +1,9 @@
 import type { Overview, Reason } from '../../dashboard-state.ts'
 import { ActionButton } from '../actions/action-dialog.tsx'
 import { useLive } from '../live-state.ts'
-import { Mark, type Tone } from '../parts/mark.tsx'
+import { Mark, MarkedItem } from '../parts/mark.tsx'
 import { headlineOf, placeOf } from './headline.ts'
 
-const tones: Readonly<Record<Reason['state'], Tone>> = { degraded: 'warn', unhealthy: 'bad', unknown: 'warn' }
 /** Of a large release with a lost machine, hundreds of reasons say the same. */
 const shownReasons = 8
 
@@ -50,13 +49,9 @@ export function HeadlineBanner({ overview }: { readonly overview: Overview }) {
           <summary>What was checked</summary>
           <ul class="reasons">
             {checks.map(({ name, isGood, detail }) => (
-              <li key={name}>
-                <Mark tone={isGood ? 'good' : 'warn'} />
-                <span class="text">
-                  <strong>{name} </strong>
-                  {detail}
-                </span>
-              </li>
+              <MarkedItem key={name} tone={isGood ? 'good' : 'warn'} name={name}>
+                {detail}
+              </MarkedItem>
             ))}
           </ul>
         </details>
@@ -75,14 +70,11 @@ export function HeadlineBanner({ overview }: { readonly overview: Overview }) {
 function ReasonList({ reasons }: { readonly reasons: readonly Reason[] }) {
   return (
     <ul class="reasons">
-      {reasons.map(({ state, component, reason }) => (
-        <li key={`${component} ${reason}`}>
-          <Mark tone={tones[state]} label={state} />
-          <span class="text">
-            {component !== undefined && !reason.includes(component) && <strong>{component} </strong>}
-            {reason}
-          </span>
-        </li>
+      {reasons.map(({ state, component = '', reason }) => (
+        <MarkedItem key={`${component} ${reason}`} tone={state === 'unhealthy' ? 'bad' : 'warn'} label={state}>
+          {!reason.includes(component) && <strong>{component} </strong>}
+          {reason}
+        </MarkedItem>
       ))}
     </ul>
   )

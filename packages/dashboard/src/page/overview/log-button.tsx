@@ -1,5 +1,6 @@
-import { useEffect, useId, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { useAnswer } from '../ask.ts'
+import { DialogButton } from '../parts/dialog-button.tsx'
 import { useNow } from '../parts/now.ts'
 import { Waiting } from '../parts/waiting.tsx'
 import { countText } from '../words.ts'
@@ -12,31 +13,24 @@ interface Place {
 
 /** Opens the log of one replica. */
 export function LogButton(place: Place) {
-  const [isOpen, setOpen] = useState(false)
+  const title = `Log of ${place.name}`
   return (
-    <>
-      <button type="button" aria-label={`Log of ${place.name}`} onClick={() => setOpen(true)}>
-        Log
-      </button>
-      {isOpen && <LogDialog {...place} close={() => setOpen(false)} />}
-    </>
+    <DialogButton text="Log" label={title} title={title} class="log">
+      {(close) => <Log {...place} close={close} />}
+    </DialogButton>
   )
 }
 
 const readEveryMs = 2_000
 
 /** The latest lines of a replica, which follow it for as long as the dialog is open. */
-function LogDialog({ component, replica, name, close }: Place & { readonly close: () => void }) {
+function Log({ component, replica, close }: Place & { readonly close: () => void }) {
   const [previous, setPrevious] = useState(false)
   const [wanted, setWanted] = useState('')
-  const dialog = useRef<HTMLDialogElement>(null)
-  const id = useId()
-  useEffect(() => dialog.current?.showModal(), [])
   const turn = Math.floor(useNow() / readEveryMs)
   const asked = useAnswer('logs', { component, replica, previous }, () => (previous ? undefined : `${turn}`))
   return (
-    <dialog ref={dialog} class="log" aria-labelledby={id} onClose={close}>
-      <h2 id={id}>Log of {name}</h2>
+    <>
       <div class="buttons">
         <input
           type="search"
@@ -48,12 +42,12 @@ function LogDialog({ component, replica, name, close }: Place & { readonly close
         <label>
           <input type="checkbox" checked={previous} onChange={() => setPrevious(!previous)} /> previous run
         </label>
-        <button type="button" onClick={() => dialog.current?.close()}>
+        <button type="button" onClick={close}>
           Close
         </button>
       </div>
       <Waiting asked={asked}>{(lines) => <Lines lines={lines} wanted={wanted} />}</Waiting>
-    </dialog>
+    </>
   )
 }
 
@@ -80,9 +74,7 @@ function Lines({ lines, wanted }: { readonly lines: readonly string[]; readonly 
         {shown.join('\n')}
       </pre>
       <p class="faint">
-        {text === ''
-          ? `The latest ${countText(lines.length, 'line')}`
-          : `${shown.length} of the latest ${countText(lines.length, 'line')}`}
+        {text === '' ? 'The' : `${shown.length} of the`} latest {countText(lines.length, 'line')}
       </p>
     </>
   )

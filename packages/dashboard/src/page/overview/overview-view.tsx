@@ -5,8 +5,10 @@ import { AlertItem } from '../detector/alert-item.tsx'
 import { useLive } from '../live-state.ts'
 import { Mark } from '../parts/mark.tsx'
 import { Panel } from '../parts/panel.tsx'
+import { Pending } from '../parts/waiting.tsx'
 import { linkTo } from '../route.ts'
 import { ComponentsPanel } from './components-panel.tsx'
+import { DrillsPanel } from './drills-panel.tsx'
 import { HeadlineBanner } from './headline-banner.tsx'
 import { RolloutPanel } from './rollout-panel.tsx'
 import { WalletPanels } from './wallet-panels.tsx'
@@ -17,62 +19,50 @@ const shownNodes = 8
 /** Everything at a glance; the other views have the details. */
 export function OverviewView() {
   const { overview, rollout, chains = [], detectors = [] } = useLive().state
-  if (overview === undefined)
-    return (
-      <p class="faint" role="status">
-        Loading the release …
-      </p>
-    )
+  if (overview === undefined) return <Pending>Loading the release</Pending>
   const isNew = rollout != null && rollout.state !== 'succeeded'
   return (
     <div class="view">
       <HeadlineBanner overview={overview} />
       {isNew && <RolloutPanel rollout={rollout} />}
       {chains.length + detectors.length > 0 && (
-        <ChainsAndAlerts chains={chains} detectors={detectors} isChanging={overview.isChanging === true} />
+        <div class="side">
+          {chains.map((chain) => (
+            <ChainPanel key={chain.component} chain={chain} isOnly={chains.length === 1} />
+          ))}
+          {detectors.map((detector) => (
+            <AlertsPanel key={detector.component} detector={detector} isOnly={detectors.length === 1} />
+          ))}
+        </div>
       )}
       {overview.components.length > 0 && (
         <ComponentsPanel components={overview.components} isRead={overview.state !== 'reading'} />
       )}
+      <DrillsPanel />
       {chains.length > 0 && overview.isChanging !== true && <WalletPanels />}
       {rollout != null && !isNew && <RolloutPanel rollout={rollout} />}
     </div>
   )
 }
 
-function ChainsAndAlerts(options: {
-  readonly chains: readonly Chain[]
-  readonly detectors: readonly Detector[]
-  readonly isChanging: boolean
-}) {
-  const { chains, detectors, isChanging } = options
+function AlertsPanel({ detector, isOnly }: { readonly detector: Detector; readonly isOnly: boolean }) {
+  const { component, alerts, silence, alertsProblem: problem = silence } = detector
+  const isStarting = useLive().state.overview?.isChanging === true && problem !== undefined && problem === silence
   return (
-    <div class="side">
-      {chains.map((chain) => (
-        <ChainPanel key={chain.component} chain={chain} isOnly={chains.length === 1} />
-      ))}
-      {detectors.map(({ silence, alertsProblem: problem = silence, ...detector }) => (
-        <Panel
-          key={detector.component}
-          title={detectors.length === 1 ? 'Alerts' : `Alerts of ${detector.component}`}
-          about="The detector reads every transaction. These look like an attack or are very unusual."
-          aside={<a href={linkTo('detector')}>All alerts</a>}
-        >
-          {problem !== undefined &&
-            (isChanging && problem === silence ? (
-              <p class="faint">The detector does not answer yet.</p>
-            ) : (
-              <p class="notice warn text">{problem}</p>
-            ))}
-          {problem === undefined && detector.alerts.length === 0 && <p class="faint">No alert yet.</p>}
-          <ul class="alerts" tabIndex={-1} aria-label="Alerts">
-            {detector.alerts.slice(0, shownAlerts).map((alert) => (
-              <AlertItem key={alert.hash} alert={alert} component={detector.component} />
-            ))}
-          </ul>
-        </Panel>
-      ))}
-    </div>
+    <Panel
+      title={isOnly ? 'Alerts' : `Alerts of ${component}`}
+      about="The detector reads every transaction. These look like an attack or are very unusual."
+      aside={<a href={linkTo('detector')}>All alerts</a>}
+    >
+      {isStarting && <p class="faint">The detector does not answer yet.</p>}
+      {!isStarting && problem !== undefined && <p class="notice warn text">{problem}</p>}
+      {problem === undefined && alerts.length === 0 && <p class="faint">No alert yet.</p>}
+      <ul class="alerts" tabIndex={-1} aria-label="Alerts">
+        {alerts.slice(0, shownAlerts).map((alert) => (
+          <AlertItem key={alert.hash} alert={alert} component={component} />
+        ))}
+      </ul>
+    </Panel>
   )
 }
 

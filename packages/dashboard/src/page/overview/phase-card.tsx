@@ -65,21 +65,13 @@ function ComponentItem({ component }: { readonly component: ComponentProgress })
   )
 }
 
-const kinds: Readonly<Record<OperationProgress['kind'], string>> = {
-  apply: 'apply',
-  'replace-replica': 'replace',
-  gate: 'gate',
-  remove: 'remove',
-  'grow-volumes': 'grow',
-}
-
 function OperationItem({ step, operation }: { readonly step: number; readonly operation: OperationProgress }) {
   const { kind, reason, state, waiting } = operation
   return (
     <li class={state}>
       <Mark tone={tones[state]} label={state} />
       <span class="text">
-        <span class="faint">{step}</span> <span class="gate">{kinds[kind]}</span> {reason}
+        <span class="faint">{step}</span> <span class="gate">{kind.split('-')[0]}</span> {reason}
         {state === 'waiting' && ' '}
         {waiting !== undefined && <span class={state === 'waiting' ? 'faint' : 'wait'}>{inLines(waiting)}</span>}
       </span>

@@ -1,8 +1,8 @@
 import type { Rollout, Stage } from '../../dashboard-state.ts'
-import { Ago } from '../parts/ago.tsx'
+import { StepNotice } from '../actions/step-notice.tsx'
+import { Ago, Elapsed } from '../parts/ago.tsx'
 import { Mark, type Tone } from '../parts/mark.tsx'
-import { useNow } from '../parts/now.ts'
-import { Panel, StepList } from '../parts/panel.tsx'
+import { Panel } from '../parts/panel.tsx'
 import { linkTo } from '../route.ts'
 import { durationText } from '../words.ts'
 import { hasRollback } from './headline.ts'
@@ -18,7 +18,7 @@ const endings: Readonly<Record<Exclude<Rollout['state'], 'running'>, { readonly 
 
 /** The newest release: its phases while it is made, the cause and the next steps after a failure. */
 export function RolloutPanel({ rollout }: { readonly rollout: Rollout }) {
-  const { release, by, state, failure, stages } = rollout
+  const { release, by, state, failure, stages, step } = rollout
   const isRunning = state === 'running'
   const running = hasRollback(rollout) ? 'is being rolled back' : 'is being rolled out'
   return (
@@ -28,6 +28,7 @@ export function RolloutPanel({ rollout }: { readonly rollout: Rollout }) {
       aside={<RolloutSummary rollout={rollout} />}
     >
       {isRunning && <p class="about">Started by {by}. Each phase must work before the next begins.</p>}
+      {step !== undefined && <StepNotice key={step.gate} release={release} step={step} />}
       {failure !== undefined && <FailureNotice failure={failure} release={release} />}
       {isRunning ? (
         <Stages stages={stages} />
@@ -50,10 +51,6 @@ export function RolloutSummary({ rollout }: { readonly rollout: Rollout }) {
       {finishedAtMs !== undefined && ` · took ${durationText(finishedAtMs - startedAtMs)}`}
     </>
   )
-}
-
-function Elapsed({ sinceMs }: { readonly sinceMs: number }) {
-  return <>for {durationText(Math.max(0, useNow() - sinceMs))}</>
 }
 
 export function Stages({ stages }: { readonly stages: readonly Stage[] }) {
@@ -97,7 +94,14 @@ export function FailureNotice(options: {
       {steps.length > 0 && (
         <>
           <h3>Next steps</h3>
-          <StepList steps={steps} />
+          <ul class="steps">
+            {steps.map(({ what, command }) => (
+              <li key={what}>
+                {what}
+                {command !== undefined && <code>{command}</code>}
+              </li>
+            ))}
+          </ul>
         </>
       )}
     </div>

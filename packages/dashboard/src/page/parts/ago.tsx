@@ -1,4 +1,4 @@
-import { ageText } from '../words.ts'
+import { ageText, durationText } from '../words.ts'
 import { useNow } from './now.ts'
 
 /** How long ago something was: `5 min ago`; the exact time when pointed at. */
@@ -10,6 +10,11 @@ export function Ago({ atMs }: { readonly atMs: number }) {
 /** For how long something has been so: `for 5 min` */
 export function Age({ sinceMs }: { readonly sinceMs: number }) {
   return <Moment atMs={sinceMs} text={`for ${ageText(useNow() - sinceMs)}`} />
+}
+
+/** The same to the second, for what is being watched: `for 3 min 12 s`. Screen readers do not read every change. */
+export function Elapsed({ sinceMs }: { readonly sinceMs: number }) {
+  return <span aria-live="off">for {durationText(Math.max(0, useNow() - sinceMs))}</span>
 }
 
 function Moment({ atMs, text }: { readonly atMs: number; readonly text: string }) {

@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact'
 import type { Use } from '../../dashboard-state.ts'
 
 const signs = {
@@ -17,6 +18,21 @@ export function Mark({ tone, label }: { readonly tone: Tone; readonly label?: st
     <span class={`mark ${tone}`} role="img" aria-label={label ?? says}>
       {sign}
     </span>
+  )
+}
+
+/** An item of a list with its state, and the name of what it is about. */
+export function MarkedItem(
+  options: Parameters<typeof Mark>[0] & { name?: string | undefined; children: ComponentChildren },
+) {
+  return (
+    <li>
+      <Mark {...options} />
+      <span class="text">
+        {options.name !== undefined && <strong>{options.name} </strong>}
+        {options.children}
+      </span>
+    </li>
   )
 }
 

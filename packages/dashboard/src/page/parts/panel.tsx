@@ -1,6 +1,5 @@
 import type { ComponentChildren } from 'preact'
 import { useId } from 'preact/hooks'
-import type { NextStep } from '../../dashboard-state.ts'
 
 /** A titled part of the page. */
 export function Panel(options: {
@@ -25,11 +24,12 @@ export function Panel(options: {
   )
 }
 
-/** Names with their values. */
+/** Names with their values; those without a value are left out. */
 export function Facts({ facts }: { readonly facts: Readonly<Record<string, ComponentChildren>> }) {
+  const known = Object.entries(facts).filter(([, value]) => value !== undefined && value !== false)
   return (
     <dl class="facts">
-      {Object.entries(facts).map(([name, value]) => (
+      {known.map(([name, value]) => (
         <div key={name}>
           <dt>{name}</dt>
           <dd>{value}</dd>
@@ -39,17 +39,18 @@ export function Facts({ facts }: { readonly facts: Readonly<Record<string, Compo
   )
 }
 
-/** Steps to take, each with its command if it has one. */
-export function StepList({ steps }: { readonly steps: readonly NextStep[] }) {
+/** The head of a table. A phone has no room for the columns in `details`. */
+export function Columns({ names, details = [] }: { readonly names: readonly string[]; readonly details?: string[] }) {
   return (
-    <ul class="steps">
-      {steps.map(({ what, command }) => (
-        <li key={what}>
-          {what}
-          {command !== undefined && <code>{command}</code>}
-        </li>
-      ))}
-    </ul>
+    <thead>
+      <tr>
+        {names.map((name) => (
+          <th key={name} scope="col" class={details.includes(name) ? 'detail' : ''}>
+            {name || <span class="hidden">Actions</span>}
+          </th>
+        ))}
+      </tr>
+    </thead>
   )
 }
 

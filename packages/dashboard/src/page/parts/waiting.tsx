@@ -7,17 +7,21 @@ export function Waiting<Answer>(options: {
   readonly children: (answer: Answer) => ComponentChildren
 }) {
   const { asked, children } = options
-  if (asked.state === 'asking')
-    return (
-      <p class="faint" role="status">
-        Loading …
-      </p>
-    )
+  if (asked.state === 'asking') return <Pending>Loading</Pending>
   if (asked.state === 'refused') return <Refused refusal={asked.refusal} />
   return <>{children(asked.answer)}</>
 }
 
-export function Refused({ refusal }: { readonly refusal: Refusal }) {
+export function Pending({ children }: { readonly children: string }) {
+  return (
+    <p class="faint" role="status">
+      {children} …
+    </p>
+  )
+}
+
+export function Refused({ refusal }: { readonly refusal: Refusal | undefined }) {
+  if (refusal === undefined) return null
   return (
     <div class="notice bad" role="alert">
       <p class="text">{refusal.message}</p>

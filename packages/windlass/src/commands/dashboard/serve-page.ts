@@ -7,6 +7,8 @@ import type { Stack } from '@windlass/stack/stack'
 import type { CommandContext } from '../../command.ts'
 import { callDetector } from '../../release/call-detector.ts'
 import { commandWords } from '../../release/command-words.ts'
+import { currentUser } from '../../release/confirmations.ts'
+import { drillText, isGood, readDrills } from '../../release/drills.ts'
 import { nextSteps } from '../../release/next-steps.ts'
 import { runningStack } from '../../release/wanted-stack.ts'
 import type { OpenedTarget } from '../../target/opened-target.ts'
@@ -49,12 +51,16 @@ export async function servePage(options: {
       const headers = { ...authorization, 'content-type': 'application/json' }
       return callDetector({ target, component, signal: ended, request: { ...request, headers } })
     },
-    async access(_, ended) {
-      const running = isLocal ? await runningStack(target.records, ended) : undefined
-      return running
-        ? (await nextSteps(running, (await target.observe({ signal: ended })).resources, ended)).chains
-        : []
+    answers: {
+      async access(_, ended) {
+        const running = isLocal ? await runningStack(target.records, ended) : undefined
+        if (running === undefined) return []
+        return (await nextSteps(running, (await target.observe({ signal: ended })).resources, ended)).chains
+      },
+      drills: async (_, ended) =>
+        (await readDrills(target.records, ended)).map((one) => ({ ...one, isGood: isGood(one), text: drillText(one) })),
     },
+    user: currentUser(),
     words,
     signal,
   })
