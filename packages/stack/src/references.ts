@@ -103,9 +103,9 @@ interface NamedSecret {
 }
 
 /** Keys that hold a single secret, in addition to the map `secrets`. */
-const singleSecrets = ['password', 'ca', 'keys', 'signers', 'basicAuth'] as const
+const singleSecrets = ['password', 'ca', 'keys', 'signers', 'basicAuth', 'reference', 'slashingHistory'] as const
 
-interface Holder extends Partial<Readonly<Record<(typeof singleSecrets)[number], SecretSource | undefined>>> {
+interface Holder extends Partial<Readonly<Record<(typeof singleSecrets)[number], SecretSource | string | undefined>>> {
   readonly kind: string
   readonly secrets?: Readonly<Record<string, SecretSource>> | undefined
 }
@@ -114,7 +114,7 @@ interface Holder extends Partial<Readonly<Record<(typeof singleSecrets)[number],
 export function secretsOf(holder: Holder): readonly NamedSecret[] {
   const single = singleSecrets.flatMap((key) => {
     const source = holder[key]
-    return source === undefined ? [] : [{ path: [key], source }]
+    return typeof source === 'object' ? [{ path: [key], source }] : []
   })
   const named = Object.entries(holder.secrets ?? {}).map(([name, source]) => ({ path: ['secrets', name], source }))
   return [...named, ...single]
