@@ -24,6 +24,7 @@ export function addChangingCommands(program: Command, run: Run): void {
     .option('--dry-run', 'only show the plan', false)
     .option('--wait <boolean>', 'false: return after applying, without verification', trueOrFalse, true)
     .option('--no-rollback', 'do not roll back a failed release')
+    .option('--no-backup', 'do not back up data that the release may migrate')
     .option('--timeout <seconds>', 'time limit for the deploy', positiveNumber)
     .action(run(async () => onEveryCluster((await import('../commands/deploy.ts')).deploy, 'changes')))
 
@@ -48,6 +49,7 @@ export function addChangingCommands(program: Command, run: Run): void {
       .option('--write <file>', 'also write the change to this stack file')
       .option('--dry-run', 'only show the plan', false)
       .option('--no-rollback', 'do not roll back a failed release')
+      .option('--no-backup', 'do not back up data that the release may migrate')
   setting(set.command('image').argument('<component>').argument('<image>'))
     .description('set the image of a component, or its program on this machine')
     .action(run(async () => (await import('../commands/set.ts')).setImage))
@@ -62,6 +64,7 @@ export function addChangingCommands(program: Command, run: Run): void {
   forcing(riskingConsensus(running(program.command('rollback'))))
     .argument('[release]', 'release number to roll back to (default: the last good one)', wholeNumber)
     .option('--dry-run', 'only show the plan', false)
+    .option('--restore', 'also restore the backups from before later migrations; newer data is set aside', false)
     .option('--emergency', 'delete and recreate all workloads; nothing serves meanwhile', false)
     .description('roll back to an earlier release, verified like a deploy')
     .action(run(async () => onEveryCluster((await import('../commands/rollback.ts')).rollback, 'changes')))
