@@ -98,6 +98,19 @@ const clusterSchema = z.strictObject({
   overrides: overridesSchema.describe('Changes in this cluster, merged after those of the environment'),
 })
 
+export const failoverSchema = z
+  .strictObject({
+    everywhere: z
+      .array(nameSchema)
+      .default([])
+      .describe('Components that run in every cluster, as chains do: databases that replicate by themselves'),
+    guard: z
+      .boolean()
+      .default(true)
+      .describe('Replicas with copies start only if the copies do not name another cluster as the active one'),
+  })
+  .describe('Makes the first cluster the active one, and the others standbys that `windlass failover` starts')
+
 export const environmentSchema = z.strictObject({
   target: targetIn(placeSchema.partial({ context: true })),
   clusters: z
@@ -107,6 +120,7 @@ export const environmentSchema = z.strictObject({
     .describe(
       'Clusters that the environment spans. A release goes to one after the other, each verified before the next',
     ),
+  failover: failoverSchema.optional(),
   tier: tierSchema
     .optional()
     .describe("How strict the checks are; defaults to the environment's name if it is a tier, otherwise to production"),

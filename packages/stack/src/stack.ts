@@ -2,7 +2,15 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { z } from 'zod'
 import { componentSchema } from './component.ts'
 import { nameSchema } from './components/name.ts'
-import { meshSchema, preflightSchema, quotaSchema, targetSchema, tierSchema, timeoutsSchema } from './environment.ts'
+import {
+  failoverSchema,
+  meshSchema,
+  preflightSchema,
+  quotaSchema,
+  targetSchema,
+  tierSchema,
+  timeoutsSchema,
+} from './environment.ts'
 
 /** The nodes of each chain in the other clusters of an environment, and how to reach those of a cluster. */
 const elsewhereSchema = z.record(
@@ -22,6 +30,8 @@ export const stackSchema = z.strictObject({
   /** Where other clusters reach this one. */
   domain: z.string().optional(),
   elsewhere: elsewhereSchema.optional(),
+  /** `active` is the cluster that runs all components; the others are standbys. */
+  failover: failoverSchema.extend({ active: nameSchema }).optional(),
   target: targetSchema,
   tier: tierSchema.default('production'),
   mesh: meshSchema,

@@ -26,6 +26,7 @@ import { chartObjects, manifestObjects } from './components/manifests.ts'
 import { monitoringObjects } from './components/monitoring.ts'
 import { databaseObjects, jobObjects, serviceObjects } from './components/program.ts'
 import { triedDeployments, withTrials } from './components/trial.ts'
+import { asStandby, monitoredStack, withFailover } from './failover.ts'
 import { programOrder } from './hook-order.ts'
 import { ingressObjects } from './ingress/ingress-objects.ts'
 import { namespaceBounds, namespaceObject } from './namespace-objects.ts'
@@ -123,14 +124,15 @@ function renderedComponents(described: Stack): readonly RenderedComponent[] {
   const components = Object.entries(stack.components)
     .toSorted(([a, one], [b, other]) => phases.indexOf(one.phase) - phases.indexOf(other.phase) || (a < b ? -1 : 1))
     .map(([name, component]): RenderedComponent => {
-      const { objects, switched, workload } = renderComponent({ stack, namespace, name, component })
+      const seen = component.kind === 'monitoring' ? monitoredStack(stack, described) : stack
+      const { objects, switched, workload } = renderComponent({ stack: seen, namespace, name, component })
       return {
         name,
         phase: component.phase,
         needs: component.needs,
-        objects: adjustObjects(name, component, [...policiesOf(name), ...objects]),
-        ...(switched && { switched }),
-        ...(workload && { workload: { ...workload, ...turnoverOf(component) } }),
+        objects: adjustObjects(name, component, [...policiesOf(name), ...withFailover(described, name, objects)]),
+        switched,
+        workload: workload && { ...workload, ...turnoverOf(component) },
       }
     })
   const objects = components.flatMap((component) => component.objects)
@@ -147,7 +149,8 @@ function renderedComponents(described: Stack): readonly RenderedComponent[] {
   }
   refuseTwice([shared, ...components])
   refuseLongNames([shared, ...components])
-  return [shared, ...components]
+  // A standby has the quota of all components, so that a failover finds room.
+  return [shared, ...components.map((component) => asStandby(described, component))]
 }
 
 function turnoverOf(component: Component): Pick<Workload, 'turnoverMs'> {

@@ -15,7 +15,7 @@ export interface RunningRelease {
 interface RenderedComponent {
   readonly name: string
   readonly objects: readonly KubernetesObject[]
-  readonly workload?: { readonly resource: string }
+  readonly workload?: { readonly resource: string } | undefined
 }
 
 /** An object whose pods restart, or run again, if it changes. */

@@ -37,9 +37,9 @@ export interface ComponentObjects {
    * Ids of Services to switch to the new pods only once all pods are replaced: the old pods lack what the Services now
    * point to.
    */
-  readonly switched?: readonly string[]
+  readonly switched?: readonly string[] | undefined
   /** Undefined if nothing runs, as for an ingress or monitoring. */
-  readonly workload?: Omit<Workload, 'component'>
+  readonly workload?: Omit<Workload, 'component'> | undefined
 }
 
 /** The context of one component of a stack that runs in `namespace`. */

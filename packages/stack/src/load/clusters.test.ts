@@ -77,3 +77,68 @@ test.each([
   expect(loaded).toMatchObject({ ok: false })
   expect(loaded.ok ? [] : loaded.problems.map((problem) => problem.message)).toContain(message)
 })
+
+const copies = (to: string) =>
+  `{ method: snapshot, copies: { to: '${to}', password: { from: env, variable: COPIES_PASSWORD } } }`
+const withStandby = (components: string, failover = '{}') => `name: shop
+components:
+${components}
+environments:
+  test:
+    target: { kubernetes: { namespace: shop } }
+    clusters: { eu: { domain: eu.example.org }, us: { domain: us.example.org } }
+    failover: ${failover}
+`
+const database = (name: string, rest = '') =>
+  `  ${name}: { kind: database, image: 'db:1', ports: { sql: 5432 }, ${rest} }`
+
+test('the first cluster is active; what runs in every cluster has its own copies in each', async () => {
+  const backup = `backup: ${copies('s3:https://example.org/shop')}`
+  const text = withStandby(`${database('orders', backup)}\n${database('search', backup)}`, '{ everywhere: [search] }')
+  expect(await load(text, 'test/us')).toMatchObject({
+    stack: {
+      failover: { active: 'eu' },
+      components: {
+        orders: { backup: { copies: { to: 's3:https://example.org/shop' } } },
+        search: { backup: { copies: { to: 's3:https://example.org/shop/us' } } },
+      },
+    },
+  })
+})
+
+test.each([
+  [withStandby(database('db')), 'components.db', 'would start without its data after a failover'],
+  [
+    withStandby(database('db', `backup: ${copies('claim:vault')}`)),
+    'components.db',
+    'its copies are lost with the cluster',
+  ],
+  [
+    withStandby(database('db'), '{ everywhere: [bd] }'),
+    'environments.test.failover.everywhere[0]',
+    'there is no component named `bd`',
+  ],
+  [
+    withStandby(
+      `${database('db', 'needs: [api]')}\n  api: { kind: service, phase: infrastructure, image: 'api:1', ports: { http: 80 } }`,
+      '{ everywhere: [db] }',
+    ),
+    'components.db',
+    'runs in every cluster, but needs `api`, which runs only in the active one',
+  ],
+  [
+    withStandby("  node: { kind: chain, image: 'node:1', keys: { from: file, path: keys } }"),
+    'components.node.keys',
+    'eu and us would use the same keys',
+  ],
+  [
+    withStandby(database('db'))
+      .replace(/ {4}clusters:.*\n/, '')
+      .replace('{ namespace', '{ context: eu, namespace'),
+    'environments.test.failover',
+    'needs a second cluster',
+  ],
+])('check reports what would go wrong between clusters: %#', async (text, path, message) => {
+  const { problems } = await checkStack({ path: 'stack.yaml', readFile: async () => text })
+  expect(problems).toContainEqual(expect.objectContaining({ path, message }))
+})

@@ -12,8 +12,8 @@ import { inFileOrder, isError, type Problem } from '../problem.ts'
 import { imageRepository, imagesOf } from '../references.ts'
 import { schemaFindings } from '../schema-findings.ts'
 import type { Stack } from '../stack.ts'
+import { clusterFindings, inCluster, nodesElsewhere } from './clusters.ts'
 import { environmentComponents } from './environment-components.ts'
-import { nodesElsewhere } from './nodes-elsewhere.ts'
 import { clustersOf, overridePaths, type Place, parsePlace, placeOf } from './place.ts'
 import { resolveComponents } from './resolve.ts'
 import { moduleSource, type Source } from './source.ts'
@@ -169,41 +169,39 @@ function assemble(options: Surroundings & { readonly source: Source; readonly en
   const elsewhere = nodesElsewhere(source.value, place)
   const built = builtRepositories(source.value)
   const { settings, target } = parsePlace(written, place)
+  const name = String(valueAt(source.value, ['name']))
+  const tier = tierOf(environment, settings?.tier)
   const { components, findings } = resolveComponents({
-    stack: String(valueAt(source.value, ['name'])),
+    stack: name,
     environment,
     elsewhere,
     // An invalid target is reported by itself; the rest is then checked for any target.
     target,
-    tier: tierOf(environment, settings?.tier),
+    tier,
     images: settings?.images ?? {},
     mayLackDigest: (image) => built.has(imageRepository(image)),
     components: merged.components,
     directory,
     exists,
   })
+  let stack: Stack | undefined
+  if (settings !== undefined && target !== undefined) {
+    const { mesh, quota, preflight, timeouts } = settings
+    stack = { name, environment, target, tier, mesh, quota, preflight, ...(timeouts && { timeouts }), components }
+    if (cluster !== undefined) stack = inCluster({ ...stack, cluster, elsewhere }, settings)
+  }
   const problems = inFileOrder([
     ...source.problems,
     ...[
       ...frame,
       ...environmentFindings(source.value, options.environment),
       ...overridePaths(place).flatMap((path) => overrideFindings(source.value, path)),
-      ...findings.map((finding) => ({ ...finding, path: merged.placeOf(finding.path) })),
+      ...[...findings, ...(stack ? clusterFindings(source.value, stack) : [])].map((finding) =>
+        finding.path[0] === 'components' ? { ...finding, path: merged.placeOf(finding.path) } : finding,
+      ),
     ].map((finding) => problemOf(finding, source)),
   ])
-  if (problems.some(isError) || settings === undefined || target === undefined) return { problems }
-  const { mesh, quota, preflight, timeouts } = settings
-  const name = String(valueAt(source.value, ['name']))
-  const tier = tierOf(environment, settings.tier)
-  const stack = {
-    ...{
-      name,
-      environment,
-      ...(cluster !== undefined && { cluster, domain: settings.clusters?.[cluster]?.domain, elsewhere }),
-    },
-    ...{ target, tier, mesh, quota, preflight, ...(timeouts && { timeouts }), components },
-  }
-  return { stack, problems }
+  return stack === undefined || problems.some(isError) ? { problems } : { stack, problems }
 }
 
 /** Reports components at the top of the description. */

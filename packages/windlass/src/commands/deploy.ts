@@ -1,6 +1,7 @@
 import type { Stack } from '@windlass/stack/stack'
 import { pinImages, takeComponents } from '@windlass/stack/with-components'
 import type { CommandContext, CommandResult } from '../command.ts'
+import { withRole } from '../release/clusters.ts'
 import { deployResult } from '../release/deploy-result.ts'
 import { type DeployFlags, deployStack } from '../release/deploy-stack.ts'
 import { stackFiles } from '../release/text-file.ts'
@@ -26,7 +27,8 @@ export async function deploy(
   const command = options.dryRun === true ? 'plan' : 'deploy'
   sayTarget(target, context, command, options.file ?? wanted.stack.name)
   sayWarnings(wanted.warnings, context)
-  const stack = await describedBy({ stack: wanted.stack, flags: options, target, context })
+  const described = await describedBy({ stack: wanted.stack, flags: options, target, context })
+  const stack = await withRole({ stack: described, target }, options, context)
   const result = await deployStack({ stack, target, command, intent: { kind: 'deploy' }, flags: options, context })
   return deployResult(result, target)
 }

@@ -1,6 +1,6 @@
 import { readCapabilities } from '@windlass/cluster/capabilities'
 import { type PreflightOptions, runPreflight } from '@windlass/cluster/preflight'
-import type { Component } from '@windlass/stack/component'
+import { keepsData } from '@windlass/stack/failover'
 import type { Stack } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
 import { renderCharts } from '../release/render-charts.ts'
@@ -45,7 +45,8 @@ export async function preflight(options: PreflightFlags, context: CommandContext
   }
 }
 
-function mirrorOf(text: string): { readonly host: string; readonly url: string } {
+/** Parses a value of `--mirror`. */
+export function mirrorOf(text: string): { readonly host: string; readonly url: string } {
   const [, host, url] = /^([^=]+)=(https?:\/\/\S+)$/.exec(text) ?? []
   if (host !== undefined && url !== undefined) return { host, url }
   throw usageError(
@@ -59,19 +60,4 @@ export function keptData({ components }: Stack): PreflightOptions['keptData'] {
   return Object.entries(components).flatMap(([name, component]) =>
     keepsData(component) ? [{ component: name, backup: 'backup' in component ? component.backup : undefined }] : [],
   )
-}
-
-function keepsData(component: Component): boolean {
-  switch (component.kind) {
-    case 'chain':
-    case 'database':
-      return true
-    case 'service':
-      return component.storage !== undefined
-    case 'cache':
-      // Data that may be evicted at any time is also stored elsewhere.
-      return component.config.persistence && component.config.eviction === 'noeviction'
-    default:
-      return false
-  }
 }

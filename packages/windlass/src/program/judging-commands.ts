@@ -1,4 +1,5 @@
 import { type Command, Option } from 'commander'
+import { exitCode } from '../command.ts'
 import { onEveryCluster } from '../release/every-cluster.ts'
 import {
   collect,
@@ -22,7 +23,7 @@ export function addJudgingCommands(program: Command, run: Run): void {
   running(program.command('verify'))
     .option('--timeout <seconds>', 'time limit for all gates together', positiveNumber)
     .description('verify the running release: run all of its gates again')
-    .action(run(async () => onEveryCluster((await import('../commands/verify.ts')).verify, 'reads')))
+    .action(run(async () => onEveryCluster((await import('../commands/verify.ts')).verify, 'reads', exitCode.failed)))
 
   running(program.command('capacity'))
     .addOption(

@@ -1,4 +1,5 @@
 import type { Command } from 'commander'
+import { exitCode } from '../command.ts'
 import { onEveryCluster } from '../release/every-cluster.ts'
 import {
   collect,
@@ -19,7 +20,7 @@ export function addWatchingCommands(program: Command, run: Run): void {
     .option('--env <name>', 'environment of the stack file')
     .option('--mirror <host=url>', 'mirror of a registry, * for all; may be repeated', collect)
     .description('check whether a stack can run on its cluster, without changing anything')
-    .action(run(async () => ofStackFile((await import('../commands/preflight.ts')).preflight)))
+    .action(run(async () => onEveryCluster(ofStackFile((await import('../commands/preflight.ts')).preflight), 'reads')))
 
   running(program.command('status'))
     .option('-w, --watch', 'keep it up to date until Ctrl-C', false)
@@ -30,7 +31,9 @@ export function addWatchingCommands(program: Command, run: Run): void {
     .description('report the health of the release: exit 0 healthy, 1 degraded or unknown, 2 unhealthy')
     .option('--timeout <seconds>', 'time limit for the checks', positiveNumber, 20)
     .option('-v, --verbose', 'show every part of the release and the usage of each component', false)
-    .action(run(async () => onEveryCluster((await import('../commands/health.ts')).health, 'reads')))
+    .action(
+      run(async () => onEveryCluster((await import('../commands/health.ts')).health, 'reads', exitCode.unhealthy)),
+    )
 
   running(program.command('dashboard'))
     .option('--port <port>', 'local port, 0 for a free one', wholeNumber, 0)

@@ -1,4 +1,5 @@
 import type { Component, ComponentOf } from '@windlass/stack/component'
+import { moves } from '@windlass/stack/failover'
 import type { Stack } from '@windlass/stack/stack'
 import { objectNameOf } from '../../object/context.ts'
 import { type ComponentPort, portsOf } from '../../object/ports.ts'
@@ -124,8 +125,12 @@ function backupEdges(stack: Stack, name: string, component: PodComponent): reado
   const backup = 'backup' in component ? component.backup : undefined
   if (backup === undefined) return []
   const from = companionPodsOf(stack, name, 'backup')
-  if (backup.method !== 'archive')
-    return [anyKubernetesApiEdge(from), ...(backup.copies ? copiesEdges(from, backup.copies.to) : [])]
+  if (backup.method !== 'archive') {
+    // The guard of a replica reads the copies.
+    const readers = stack.failover?.guard && moves(stack, name) ? [from, podsOf(stack, name)] : [from]
+    const { copies } = backup
+    return [anyKubernetesApiEdge(from), ...readers.flatMap((pods) => (copies ? copiesEdges(pods, copies.to) : []))]
+  }
   // A node streams its chain and state on its metrics port.
   const snapshots = component.kind === 'chain' ? tcp(component.ports.metrics) : []
   const ports = [...portsFor(component, 'clients'), ...snapshots]

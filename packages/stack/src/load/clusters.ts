@@ -1,0 +1,132 @@
+import { chainSchema } from '../components/chain.ts'
+import type { Environment } from '../environment.ts'
+import { copiesOf, keepsData, moves } from '../failover.ts'
+import { alternatives, type Finding } from '../finding.ts'
+import { isRecord, type Path, recordAt, valueAt } from '../path.ts'
+import type { Elsewhere, Stack } from '../stack.ts'
+import { environmentComponents } from './environment-components.ts'
+import { clustersOf, type Place } from './place.ts'
+
+/** The nodes that each chain has in the other clusters of the environment; undefined if it has no others. */
+export function nodesElsewhere(description: unknown, place: Place): Elsewhere | undefined {
+  const { environment, cluster } = place
+  if (cluster === undefined) return undefined
+  const others = clustersOf(description, environment).filter((other) => other !== cluster)
+  const chains = Object.entries(recordAt(description, ['components'])).filter(
+    ([, component]) => isRecord(component) && component['kind'] === 'chain',
+  )
+  return Object.fromEntries(
+    chains.map(([name]) => {
+      const present = others.flatMap((other) => {
+        const { components } = environmentComponents(description, { environment, cluster: other })
+        const chain = chainSchema.safeParse(components[name]).data
+        if (chain === undefined || chain.enabled === false) return []
+        const domain = valueAt(description, ['environments', environment, 'clusters', other, 'domain'])
+        return [
+          { cluster: other, nodes: chain.replicas, peer: peerAt(domain, name, chain.loadBalancers.publicP2pPort) },
+        ]
+      })
+      return [name, present]
+    }),
+  )
+}
+
+function peerAt(domain: unknown, component: string, port: number): string | undefined {
+  if (typeof domain !== 'string') return undefined
+  return /^[\d.]+$/.test(domain) ? `/ip4/${domain}/tcp/${port}` : `/dns4/${component}.${domain}/tcp/${port}`
+}
+
+/**
+ * Completes the stack of one of several clusters. A component that runs in all of them has other data in each, and so a
+ * place of its own for the copies.
+ */
+export function inCluster(
+  stack: Stack & { readonly cluster: string },
+  { clusters = {}, failover }: Environment,
+): Stack {
+  const { cluster } = stack
+  const [active = cluster] = Object.keys(clusters)
+  const components = structuredClone(stack.components)
+  const placed = {
+    ...stack,
+    components,
+    domain: clusters[cluster]?.domain,
+    failover: failover && { ...failover, active },
+  }
+  for (const [name, component] of Object.entries(components)) {
+    const copies = copiesOf(component)
+    if (copies !== undefined && !moves(placed, name)) copies.to += `/${cluster}`
+  }
+  return placed
+}
+
+/** Reports what goes wrong between the clusters of an environment, or in a failover from one to another. */
+export function clusterFindings(description: unknown, stack: Stack): readonly Finding[] {
+  const path = ['environments', stack.environment, 'failover']
+  if (stack.cluster === undefined) {
+    const hint = 'List the `clusters` of the environment; the first is the active one.'
+    return valueAt(description, path) === undefined
+      ? []
+      : [{ path, at: 'key', message: 'needs a second cluster', hint }]
+  }
+  const names = Object.keys(recordAt(description, ['components']))
+  const unknown = (stack.failover?.everywhere ?? []).flatMap((name, index): Finding[] => {
+    const message = `there is no component named \`${name}\``
+    const finding = { path: [...path, 'everywhere', index], message, hint: 'Use the name of a component in this file.' }
+    return names.includes(name) ? [] : [{ ...finding, ...alternatives(name, names) }]
+  })
+  return [...unknown, ...sharedKeys(description, stack), ...(stack.failover ? unmovable(stack) : [])]
+}
+
+/** Fields that say with which keys a component signs or identifies itself. */
+const keyFields = ['keys', 'signers', 'publicKeys']
+
+/** Reports keys that an earlier cluster has, too. A Secret that exists is another one in each cluster. */
+function sharedKeys(description: unknown, { environment, cluster, components }: Stack): readonly Finding[] {
+  const clusters = clustersOf(description, environment)
+  const written = (of: string | undefined) =>
+    environmentComponents(description, { environment, cluster: of }).components
+  const own = written(cluster)
+  return clusters.slice(0, clusters.indexOf(cluster ?? '')).flatMap((other) => {
+    const theirs = written(other)
+    const running = Object.keys(components).filter((name) => valueAt(theirs, [name, 'enabled']) !== false)
+    const paths = running.flatMap((name) => keyFields.map((field) => [name, field]))
+    const keysAt = (of: unknown, path: Path) =>
+      [valueAt(of, path) ?? []]
+        .flat()
+        .flatMap((key) => (valueAt(key, ['from']) === 'existing' ? [] : JSON.stringify(key)))
+    return paths
+      .filter((path) => keysAt(own, path).some((key) => keysAt(theirs, path).includes(key)))
+      .map((path) => ({
+        path: ['components', ...path],
+        at: 'key',
+        message: `${other} and ${cluster} would use the same keys`,
+        hint: `Give each cluster its own under \`clusters.${cluster}.overrides\`, or disable the component there.`,
+      }))
+  })
+}
+
+/** Reports components that would lack their data or what they need. */
+function unmovable(stack: Stack): readonly Finding[] {
+  const remedy = 'list it under `failover.everywhere`'
+  return Object.entries(stack.components).flatMap(([name, component]): readonly Finding[] => {
+    const place = { path: ['components', name], at: 'key' } as const
+    if (!moves(stack, name))
+      return component.needs
+        .filter((need) => moves(stack, need))
+        .map((need) => ({
+          ...place,
+          message: `runs in every cluster, but needs \`${need}\`, which runs only in the active one`,
+          hint: `Use \`talksTo\` for \`${need}\`, or ${remedy}.`,
+        }))
+    const to = copiesOf(component)?.to
+    if (to?.startsWith('claim:')) {
+      const hint = 'Keep them on S3, SFTP or a REST server that every cluster reaches.'
+      return [{ ...place, message: 'its copies are lost with the cluster', hint }]
+    }
+    if (to !== undefined || !keepsData(component)) return []
+    const severity = stack.tier === 'production' ? 'error' : 'warning'
+    const hint = `Give its \`backup\` \`copies\`, or ${remedy} if it replicates by itself.`
+    return [{ ...place, severity, message: 'would start without its data after a failover', hint }]
+  })
+}

@@ -1,0 +1,245 @@
+import { lastRestore } from '@windlass/cluster/backups/restore'
+import { type CheckResult, fails } from '@windlass/cluster/check-result'
+import { withLock } from '@windlass/rollout/with-lock'
+import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
+import { agrees } from '../release/agrees.ts'
+import {
+  type Cluster,
+  type Clusters,
+  openClusters,
+  type Roles,
+  readRoles,
+  silentCluster,
+  withActive,
+  writeRoles,
+} from '../release/clusters.ts'
+import { compareChains } from '../release/compare-clusters.ts'
+import { deployResult } from '../release/deploy-result.ts'
+import { deployStack } from '../release/deploy-stack.ts'
+import { fence, markedCluster, type Steps, takeOver } from '../release/move-data.ts'
+import { procedureOf } from '../release/procedure.ts'
+import type { RunningFlags } from '../release/running-release.ts'
+import { type ActiveForm, activeForm, checkCopies, checkPlace, checkVersions } from '../release/standby.ts'
+import { runningStack } from '../release/wanted-stack.ts'
+import { checkLines } from '../reporters/check-lines.ts'
+import { durationText } from '../reporters/duration-text.ts'
+import { sayTarget } from '../target/open-target.ts'
+import { mirrorOf } from './preflight.ts'
+
+interface StandbyFlags extends RunningFlags {
+  readonly mirror?: readonly string[]
+}
+
+interface FailoverFlags extends StandbyFlags {
+  readonly to: string
+  /** Clusters that a person knows to be off. */
+  readonly lost?: readonly string[]
+  /** Milliseconds since the epoch. */
+  readonly at?: number | undefined
+  readonly yes: boolean
+}
+
+async function openStandbys({ file, env = '' }: RunningFlags, context: CommandContext) {
+  const clusters = await openClusters({ file, environment: env }, context)
+  const { roles, silent } = clusters
+  if (roles !== undefined) return { ...clusters, roles }
+  await clusters[Symbol.asyncDispose]()
+  for (const [name, reason] of silent) throw silentCluster(name, reason, 'No cluster that answers has a release.')
+  throw usageError(
+    `No standby is deployed for ${env === '' ? 'this machine' : env}.`,
+    'Pass --env with an environment that has `clusters` and `failover`, and deploy it first.',
+  )
+}
+
+/** Checks whether each standby could take over now. Changes nothing. */
+export async function standby(options: StandbyFlags, context: CommandContext): Promise<CommandResult> {
+  await using clusters = await openStandbys(options, context)
+  const { answering, silent, roles } = clusters
+  const signal = context.interruption.drain
+  const active = answering.find(({ name }) => name === roles.active)
+  const running = active && (await runningStack(active.target.records, signal))
+  const found = new Map<string, readonly CheckResult[]>()
+  for (const [name, reason] of silent) found.set(name, [{ id: 'api', title: 'API server', ...fails(reason) }])
+  for (const cluster of answering.filter((other) => other !== active)) {
+    const form = await activeForm(cluster, signal)
+    found.set(cluster.name, [
+      ...(await checkCopies(form, signal)),
+      ...(await compareChains([cluster, ...(active ? [active] : [])], signal)),
+      ...(running ? [checkVersions(form, running)] : []),
+      ...(await checkPlace(form, (options.mirror ?? []).map(mirrorOf), context)),
+    ])
+  }
+  // Other warnings are about what could not be checked.
+  const isReady = ({ id, state }: CheckResult) => state === 'pass' || (state === 'warn' && !behindIds.includes(id))
+  const unready = [...found].flatMap(([name, checks]) => (checks.every(isReady) ? [] : [name]))
+  return {
+    exitCode: unready.length === 0 ? exitCode.done : exitCode.failed,
+    data: { active: roles.active, unready, clusters: Object.fromEntries(found) },
+    lines: [
+      ...[...found].flatMap(([name, checks]) => [name, ...checkLines(checks).slice(0, -1)]),
+      `${roles.active} is active; ${unready.length === 0 ? 'every standby is ready' : `not ready: ${unready.join(', ')}`}`,
+    ],
+  }
+}
+
+const behindIds = ['copies', 'chain', 'versions']
+
+/**
+ * Makes a cluster the active one: stops the others, moves the data, and starts its release. Every step can be repeated,
+ * so the same command continues an interrupted failover, and makes a standby of a cluster that has returned.
+ */
+export async function failover(options: FailoverFlags, context: CommandContext): Promise<CommandResult> {
+  const startedMs = Date.now()
+  await using clusters = await openStandbys(options, context)
+  const signal = context.interruption.drain
+  const say = (step: string) => void context.terminal.stderr.write(`${step}\n`)
+  const next = await activeForm(destinationOf(clusters, options), signal)
+  sayTarget(next.target, context, 'failover', `to ${next.name}`)
+  const roles = await wantedRoles(clusters.roles, next, options, signal)
+  const { active, moving } = roles
+  const isMoved = moving !== undefined && active !== next.name
+  if (isMoved && clusters.roles.moving?.to !== next.name) {
+    const checks = [
+      ...(await checkCopies(next, signal)),
+      // After a loss nothing is left to protect, and every minute counts.
+      ...(moving.isLost ? [] : await checkPlace(next, (options.mirror ?? []).map(mirrorOf), context)),
+    ]
+    if (checks.length > 0) say(checkLines(checks).slice(0, -1).join('\n'))
+    if (checks.some(({ state }) => state === 'fail'))
+      return unchanged('refused', checks, `${next.name} is not ready to take over; nothing was changed`)
+    const how = moving.isLost ? `What ${active} saved after these copies is lost.` : `Nothing serves meanwhile.`
+    if (!(await agrees(`Move everything from ${active} to ${next.name}? ${how}`, options.yes, context)))
+      return unchanged('declined', checks, 'nothing was changed')
+  }
+  await withLocks(clusters.answering, context, signal, (locked) =>
+    move({ clusters, next, roles, flags: options }, { signal: locked, say }),
+  )
+  const started = await deployRole(next, next.name, context)
+  const tookMs = Date.now() - startedMs
+  const releases = new Map([[next.name, started]])
+  for (const other of clusters.answering.filter(({ name }) => name !== next.name && !options.lost?.includes(name)))
+    if (!signal.aborted) releases.set(other.name, await deployRole(other, next.name, context))
+  const data = isMoved ? await restoredData(next, moving.startedAtMs, signal) : []
+  const chains = await compareChains(clusters.answering, signal)
+  const failed = [...releases.values()].find((release) => release.exitCode !== exitCode.done)
+  const again = `windlass failover --to ${next.name}`
+  return {
+    exitCode: failed?.exitCode ?? exitCode.done,
+    data: { state: failed ? 'failed' : 'active', from: active, to: next.name, tookMs, data, chains },
+    lines: [
+      ...[...releases].flatMap(([name, { lines }]) => lines.map((line, index) => (index ? line : `${name}: ${line}`))),
+      ...data.map(lossText),
+      ...chains.map(({ title, detail }) => `${title}: ${detail}`),
+      ...(options.lost ?? []).map((name) => `${name}: its later blocks are lost; once it answers, run \`${again}\``),
+      failed
+        ? `not finished: correct the cause, and run \`${again}\``
+        : `${next.name} is active after ${durationText(tookMs)}`,
+    ],
+  }
+}
+
+function unchanged(state: string, checks: readonly CheckResult[], line: string): CommandResult {
+  return { exitCode: exitCode.failed, data: { state, checks }, lines: [line] }
+}
+
+/** Throws unless every cluster answers, or a person has said that it is off. */
+function destinationOf({ answering, silent }: Clusters, { to, lost = [] }: FailoverFlags): Cluster {
+  const names = [...answering.map(({ name }) => name), ...silent.keys()]
+  const unknown = [to, ...lost].find((name) => !names.includes(name))
+  if (unknown !== undefined) throw usageError(`There is no cluster ${unknown}.`, `Choose one of ${names.join(', ')}.`)
+  const next = answering.find(({ name }) => name === to && !lost.includes(name))
+  if (next === undefined) throw silentCluster(to, silent.get(to) ?? 'it is lost.', 'Choose another one with --to.')
+  for (const [name, reason] of silent)
+    if (!lost.includes(name))
+      throw silentCluster(
+        name,
+        reason,
+        `It may still serve and write. Make sure that it is off, then add --lost ${name}.`,
+      )
+  return next
+}
+
+/** The record of this failover: that of an interrupted one, a new one, or no failover if `next` has the newest data. */
+async function wantedRoles(known: Roles, next: ActiveForm, flags: FailoverFlags, signal: AbortSignal): Promise<Roles> {
+  // A cluster that was lost still believes that it is active.
+  const isBelieved = known.moving === undefined && known.active === next.name
+  const active = (isBelieved && (await markedCluster(next, signal))) || known.active
+  if (isBelieved && active === next.name) return known
+  const open = known.moving?.to === next.name ? known.moving : undefined
+  const isLost = (open?.isLost ?? false) || (flags.lost?.includes(active) ?? false)
+  const moving = { to: next.name, startedAtMs: open?.startedAtMs ?? Date.now(), isLost }
+  return { version: 1, number: known.number + 1, active, moving }
+}
+
+/** Fences all other clusters, and moves the data to the next one. From then on, the records name it as the active one. */
+async function move(
+  plan: {
+    readonly clusters: Clusters
+    readonly next: ActiveForm
+    readonly roles: Roles
+    readonly flags: FailoverFlags
+  },
+  steps: Steps,
+): Promise<void> {
+  const { clusters, next, roles, flags } = plan
+  const { active, moving, number } = roles
+  const record = (value: Roles) =>
+    Promise.all(clusters.answering.map(({ target }) => writeRoles(target, value, steps.signal)))
+  for (const { target, roles: before } of clusters.answering)
+    if ((await readRoles(target, steps.signal))?.number !== before?.number)
+      throw usageError('Another failover was made meanwhile; this one changed nothing.', 'See `windlass health`.')
+  await record(roles)
+  for (const other of clusters.answering.filter(({ name }) => name !== next.name)) {
+    const isSaved = other.name === active && !moving?.isLost
+    const last = isSaved ? await activeForm(other, steps.signal) : undefined
+    await fence(other, { ...steps, last, isLost: flags.lost?.includes(other.name) ?? false })
+  }
+  if (moving === undefined) return
+  const restore = active === next.name ? undefined : { id: moving.startedAtMs.toString(36), atMs: flags.at }
+  // A cluster that returns may still have the replicas of its time as the active one.
+  if (restore) await fence(next, { ...steps, last: undefined, isLost: false })
+  await takeOver(next, { ...steps, restore })
+  await record({ version: 1, number: number + 1, active: next.name })
+}
+
+function withLocks(
+  [first, ...rest]: readonly Cluster[],
+  context: CommandContext,
+  signal: AbortSignal,
+  task: (signal: AbortSignal) => Promise<void>,
+): Promise<void> {
+  if (first === undefined) return task(signal)
+  const procedure = procedureOf('failover', first.target, context, { emit: () => undefined })
+  return withLock({ ...procedure, task: (lost) => withLocks(rest, context, AbortSignal.any([signal, lost]), task) })
+}
+
+/** Deploys the release of a cluster again, in its new role. A rollback would give it the former one. */
+async function deployRole(cluster: Omit<Cluster, 'roles'>, active: string, context: CommandContext) {
+  const { target } = cluster
+  const released = await runningStack(target.records, context.interruption.drain)
+  const result = await deployStack({
+    stack: withActive(released ?? cluster.stack, active),
+    target,
+    command: 'failover',
+    intent: { kind: 'set', change: `the active cluster to ${active}` },
+    flags: { rollback: false, backup: false, acceptStalledNetwork: true },
+    context,
+  })
+  return deployResult(result, target)
+}
+
+/** The time of the data that each component has got, and how long before the failover that was. */
+function restoredData({ place, target, copied }: ActiveForm, startedAtMs: number, signal: AbortSignal) {
+  const restored = copied.map(async (of) => {
+    const restore = await lastRestore({ place, target, of, purpose: 'restore', signal, say: () => undefined })
+    const atMs = Math.min(...(restore?.volumes ?? []).map((volume) => volume.atMs))
+    // The time of a copy is in whole seconds.
+    return { component: of.component, atMs, lostMs: Math.max(0, startedAtMs - atMs - 1_000) }
+  })
+  return Promise.all(restored)
+}
+
+function lossText({ component, atMs, lostMs }: Awaited<ReturnType<typeof restoredData>>[number]): string {
+  const lost = `what was saved later is lost, up to ${durationText(lostMs)}`
+  return `${component}: has the data of ${new Date(atMs).toISOString()}; ${lostMs > 0 ? lost : 'its clients had stopped by then'}`
+}

@@ -1,0 +1,142 @@
+import { CodedError } from '@windlass/errors/coded-error'
+import { describeError } from '@windlass/errors/describe-error'
+import type { Precondition } from '@windlass/rollout/release-context'
+import { withLock } from '@windlass/rollout/with-lock'
+import { clustersIn } from '@windlass/stack/load-stack'
+import { parseStack, type Stack, stackSchema } from '@windlass/stack/stack'
+import type { Target } from '@windlass/target/target'
+import { z } from 'zod'
+import type { CommandContext } from '../command.ts'
+import { openTarget } from '../target/open-target.ts'
+import type { OpenedTarget } from '../target/opened-target.ts'
+import { procedureOf } from './procedure.ts'
+import { requiredStackFile } from './stack-file.ts'
+import { stackFiles } from './text-file.ts'
+import { loadWanted } from './wanted-stack.ts'
+
+/** Which cluster is active. Every cluster keeps this record, and the one with the highest number counts. */
+const rolesSchema = z.object({
+  version: z.literal(1),
+  number: z.int(),
+  /** The cluster with the newest data. */
+  active: z.string(),
+  /** A failover that has not moved the data yet. `isLost`: the active cluster takes no last backup. */
+  moving: z.object({ to: z.string(), startedAtMs: z.number(), isLost: z.boolean() }).optional(),
+})
+
+export type Roles = z.infer<typeof rolesSchema>
+
+const record = 'roles'
+
+/** A cluster that needs longer to answer does not count. */
+const answerMs = 15_000
+
+export interface Cluster {
+  readonly name: string
+  /** As the file describes it. */
+  readonly stack: Stack
+  readonly target: OpenedTarget
+  readonly roles: Roles | undefined
+}
+
+/** The clusters of an environment. */
+export interface Clusters extends AsyncDisposable {
+  readonly answering: readonly Cluster[]
+  /** Why each of the others does not answer, by name. */
+  readonly silent: ReadonlyMap<string, string>
+  /** The newest record; undefined if the environment has no standbys, or was never deployed. */
+  readonly roles: Roles | undefined
+}
+
+/** Asks all clusters of an environment at once for their records. */
+export async function openClusters(
+  { file, environment }: { readonly file: string | undefined; readonly environment: string },
+  context: CommandContext,
+): Promise<Clusters> {
+  const { drain } = context.interruption
+  const path = requiredStackFile(file, context)
+  const stacks = new Map<string, Stack>()
+  for (const name of await clustersIn({ path, ...stackFiles, signal: drain }, environment))
+    stacks.set(name, (await loadWanted({ file: path, env: `${environment}/${name}` }, context)).stack)
+  const opened = new AsyncDisposableStack()
+  const silent = new Map<string, string>()
+  const limit = AbortSignal.timeout(answerMs)
+  const asked = [...stacks].map(async ([name, stack]): Promise<readonly Cluster[]> => {
+    try {
+      const target = opened.use(await openTarget(stack, context))
+      return [{ name, stack, target, roles: await readRoles(target, AbortSignal.any([drain, limit])) }]
+    } catch (error) {
+      silent.set(name, limit.aborted ? `no answer within ${answerMs / 1000} s.` : describeError(error).message)
+      return []
+    }
+  })
+  const answering = (await Promise.all(asked)).flat()
+  const [roles] = answering.flatMap((cluster) => cluster.roles ?? []).toSorted((a, b) => b.number - a.number)
+  return { answering, silent, roles, [Symbol.asyncDispose]: () => opened.disposeAsync() }
+}
+
+export async function readRoles({ records }: Target, signal: AbortSignal): Promise<Roles | undefined> {
+  return rolesSchema.optional().parse(await records.read({ name: record, signal }))
+}
+
+export function writeRoles({ records }: Target, value: Roles, signal: AbortSignal): Promise<void> {
+  return records.write({ name: record, value, signal })
+}
+
+/** `stack` as it is while `active` is the active cluster. */
+export function withActive(stack: Stack, active: string): Stack {
+  // In the order of a stored one, so that a deploy after a failover finds the same description.
+  return parseStack({ ...stack, failover: stack.failover && { ...stack.failover, active } })
+}
+
+/**
+ * The stack of a file with the role that its cluster has now. Unless it is a dry run, that cluster records the roles, so
+ * that it knows them when the others do not answer. Throws `WINDLASS_FAILOVER_OPEN` and `WINDLASS_CLUSTER_SILENT`.
+ */
+export async function withRole(
+  { stack, target }: Pick<Cluster, 'stack' | 'target'>,
+  { file, dryRun }: { readonly file: string | undefined; readonly dryRun?: boolean },
+  context: CommandContext,
+): Promise<Stack> {
+  if (stack.failover === undefined) return stack
+  await using clusters = await openClusters({ file, environment: stack.environment }, context)
+  for (const [name, reason] of clusters.silent)
+    if (clusters.roles === undefined || name === stack.cluster)
+      throw silentCluster(name, reason, 'Its record says which cluster is active. Try again once it answers.')
+  const roles = clusters.roles ?? { version: 1, number: 0, active: stack.failover.active }
+  refuseOpenFailover(roles)
+  const task = async (signal: AbortSignal) => {
+    if (((await readRoles(target, signal))?.number ?? -1) < roles.number) await writeRoles(target, roles, signal)
+  }
+  if (!dryRun) await withLock({ ...procedureOf('deploy', target, context, { emit: () => undefined }), task })
+  return withActive(stack, roles.active)
+}
+
+/** Refuses a release that was made while another cluster was active, as one that a rollback returns to may be. */
+export function rolePrecondition(description: unknown, target: Target, signal: AbortSignal): Precondition {
+  return async () => {
+    const { active } = stackSchema.safeParse(description).data?.failover ?? {}
+    const roles = active === undefined ? undefined : await readRoles(target, signal)
+    if (roles === undefined) return
+    refuseOpenFailover(roles)
+    if (roles.active === active) return
+    throw new CodedError(
+      'WINDLASS_OTHER_ACTIVE',
+      `That release has ${active} as the active cluster, not ${roles.active}.`,
+      {
+        hint: 'Deploy the stack file of that version instead. Only `windlass failover` changes the active cluster.',
+      },
+    )
+  }
+}
+
+function refuseOpenFailover({ active, moving }: Roles): void {
+  if (moving === undefined) return
+  throw new CodedError('WINDLASS_FAILOVER_OPEN', `The failover from ${active} to ${moving.to} is not finished.`, {
+    hint: `Finish it with \`windlass failover --to ${moving.to}\`, or go back with \`--to ${active}\`.`,
+  })
+}
+
+export function silentCluster(name: string, reason: string, hint: string): CodedError {
+  return new CodedError('WINDLASS_CLUSTER_SILENT', `The cluster ${name} does not answer: ${reason}`, { hint })
+}

@@ -1,0 +1,91 @@
+import { backedUpOf, type Chosen, choose } from '@windlass/cluster/backups/backed-up'
+import { listCopies } from '@windlass/cluster/backups/find-backups'
+import { type CheckResult, fails, type Outcome, passes, warns } from '@windlass/cluster/check-result'
+import { type PreflightOptions, runPreflight } from '@windlass/cluster/preflight'
+import { describeError } from '@windlass/errors/describe-error'
+import { expectedRelease, readRecentReleases } from '@windlass/rollout/history'
+import { moves } from '@windlass/stack/failover'
+import { imagesOf } from '@windlass/stack/references'
+import type { Stack } from '@windlass/stack/stack'
+import type { Rendered } from '@windlass/target/resource'
+import { type CommandContext, usageError } from '../command.ts'
+import { durationText } from '../reporters/duration-text.ts'
+import { secretPlaces } from '../target/open-kubernetes.ts'
+import type { OpenedTarget } from '../target/opened-target.ts'
+import { type Cluster, withActive } from './clusters.ts'
+import { renderStack } from './render-stack.ts'
+import { releasedStack } from './wanted-stack.ts'
+
+/** A cluster with its release as it is, or would be, while it is the active one. */
+export interface ActiveForm extends Omit<Cluster, 'roles'> {
+  readonly place: NonNullable<OpenedTarget['place']>
+  readonly rendered: Rendered
+  /** The components whose data moves through their copies. */
+  readonly copied: readonly Chosen[]
+}
+
+/** Begins with the release of the cluster and the secrets that it has, so that a failover needs nothing but access. */
+export async function activeForm({ name, target }: Cluster, signal: AbortSignal): Promise<ActiveForm> {
+  const { place, records } = target
+  const released = await releasedStack(records, signal)
+  if (place === undefined || released.failover === undefined)
+    throw usageError(`The release in ${name} was made without \`failover\`.`, 'Deploy the stack file there first.')
+  const stack = withActive(released, name)
+  const running = expectedRelease(await readRecentReleases({ records, signal }))
+  const rendered = await target.prepare(await renderStack(stack, running), { missing: 'keep', signal })
+  const moving = backedUpOf(rendered).filter(({ component, copies }) => copies && moves(stack, component))
+  return { name, stack, target, place, rendered, copied: moving.length === 0 ? [] : choose(moving, undefined) }
+}
+
+/** Whether the cluster has the images, secrets, volumes and room that it needs; other checks only if they fail. */
+export async function checkPlace(
+  { stack, place, rendered }: ActiveForm,
+  mirrors: PreflightOptions['mirrors'],
+  context: CommandContext,
+): Promise<readonly CheckResult[]> {
+  const { preflight: thresholds, tier } = stack
+  const [secrets, signal] = [secretPlaces(context), context.interruption.drain]
+  const checks = await runPreflight({ place, rendered, thresholds, tier, keptData: [], secrets, mirrors, signal })
+  return checks.filter(({ id, state }) => state === 'fail' || ['images', 'secrets', 'storage', 'room'].includes(id))
+}
+
+/** How far each component is behind: the cluster reads the copies itself, as it will in a failover. */
+export function checkCopies(
+  { stack, place, copied }: ActiveForm,
+  signal: AbortSignal,
+): Promise<readonly CheckResult[]> {
+  const judge = async (of: Chosen): Promise<Outcome> => {
+    const copies = (await listCopies(place, of, signal)).filter(({ problem }) => problem === undefined)
+    const newest = of.ordinals.map((ordinal) => copies.find(({ claim }) => claim === `data-${of.setName}-${ordinal}`))
+    const remedy = `See why with \`windlass backup ${of.component}\` in the active cluster.`
+    if (newest.includes(undefined)) return fails('There is no copy of its data.', remedy)
+    const ageMs = Math.max(0, ...newest.map((copy) => place.connection.now() - (copy?.atMs ?? 0)))
+    const component = stack.components[of.component]
+    const allowedMs = ((component && 'backup' in component && component.backup?.recoveryPointHours) || 0) * 3_600_000
+    const behind = `${durationText(ageMs)} behind, of ${durationText(allowedMs)} allowed`
+    return ageMs > allowedMs ? warns(behind, remedy) : passes(behind)
+  }
+  const judged = copied.map(async (of) => {
+    const outcome = await judge(of).catch((error: unknown) => fails(describeError(error).message))
+    signal.throwIfAborted()
+    return { id: 'copies', title: of.component, component: of.component, ...outcome }
+  })
+  return Promise.all(judged)
+}
+
+/** Whether a standby would start the programs that run in the active cluster. */
+export function checkVersions({ stack }: ActiveForm, active: Stack): CheckResult {
+  // Each region may have its own registry.
+  const versions = ({ components }: Stack, name: string) =>
+    imagesOf(components[name] ?? {})
+      .map(({ image }) => image.replace(/.*\//, ''))
+      .join()
+  const other = Object.keys(active.components).filter(
+    (name) => moves(active, name) && versions(active, name) !== versions(stack, name),
+  )
+  const outcome =
+    other.length === 0
+      ? passes('The same images as in the active cluster.')
+      : warns(`Other images than in the active cluster: ${other.join(', ')}.`, 'Deploy the same version here.')
+  return { id: 'versions', title: 'Release', ...outcome }
+}
