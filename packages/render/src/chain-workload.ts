@@ -35,7 +35,7 @@ export function chainWorkload(
       { kind: 'replicas-ready' },
       {
         kind: 'chain',
-        ...(isEthereum(chain) && { source: 'ethereum' as const }),
+        ...(isEthereum(chain) && { source: 'ethereum' as const, reference: chain.reference }),
         rpcPort: 'rpc',
         metricsPort: 'metrics',
         minPeers,

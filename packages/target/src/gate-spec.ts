@@ -9,10 +9,18 @@ export type GateSpec =
   /** The detector has scored transactions. */
   | { readonly kind: 'detector-scores'; readonly port: string; readonly minTransactions: number }
 
+/** A URL of JSON-RPC, or where a command finds one that contains a secret. */
+export type ReferenceAddress =
+  | string
+  | { readonly from: 'env'; readonly variable: string }
+  | { readonly from: 'file'; readonly path: string }
+
 export interface ChainGateSpec {
   readonly kind: 'chain'
   /** Whom to ask for the state of a node: both clients of an Ethereum node, or Windlass's own node if omitted. */
   readonly source?: 'ethereum'
+  /** A node of another operator, with which the nodes are compared. */
+  readonly reference?: ReferenceAddress | undefined
   /** Named port that answers JSON-RPC. */
   readonly rpcPort: string
   /** Named port that answers health and metrics. */

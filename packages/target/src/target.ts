@@ -1,4 +1,5 @@
 import type { FieldOwner } from './difference.ts'
+import type { ReferenceAddress } from './gate-spec.ts'
 import type { Observation } from './observation.ts'
 import type { AppliedResource, PodChoice, Resource } from './resource.ts'
 import type { Survey, SurveyPart } from './survey.ts'
@@ -87,6 +88,9 @@ export interface Target {
   }): Promise<void>
 
   call(options: CallOptions): Promise<CallReply>
+
+  /** Calls a node of another operator. Errors never contain its address. */
+  callReference?(address: ReferenceAddress, request: CallRequest, signal: AbortSignal): Promise<CallReply>
 
   /**
    * Reads a page of running pods outside the release, such as the metrics of the ingress controller, in the order of

@@ -49,7 +49,7 @@ export function nodeFindings(chain: ObservedChain, suspects: readonly number[] =
       return { cause: 'behind', facts: `${name} does not keep up: ${where}` }
     }
     if (compareChains(node, nodes) !== 'agrees')
-      return { cause: 'diverged', facts: `${name} has other blocks than the other nodes` }
+      return { cause: 'diverged', facts: `${name} has other blocks than ${node.reference ? 'the reference node' : 'the other nodes'}` }
     const behind = isStalled ? undefined : behindNetwork(node, spec)
     return behind === undefined ? undefined : { cause: 'behind', facts: behind }
   }
@@ -67,6 +67,9 @@ export function nodeFindings(chain: ObservedChain, suspects: readonly number[] =
     ...ofNodes,
     ...unseenFindings(component, unseen),
     ...finalityFindings(chain),
+    ...(facts.uncompared
+      ? [{ cause: 'not-seen', state: 'healthy', component, facts: `${component} was ${facts.uncompared}` } as const]
+      : []),
     ...(chain.unknownForks ?? []).map(
       (facts) => ({ cause: 'forked', state: 'degraded', component, facts, likely }) as const,
     ),

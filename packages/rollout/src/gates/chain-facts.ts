@@ -2,7 +2,7 @@ import type { AnyNodeStatus } from '@windlass/contract/node-status'
 import type { ChainGateSpec } from '@windlass/target/gate-spec'
 import { z } from 'zod'
 import type { TargetContext } from '../plan/clock.ts'
-import { askEthereumNode } from './nodes/ethereum-node.ts'
+import { askEthereumNode, quantitySchema } from './nodes/ethereum-node.ts'
 import type { NodeReport } from './nodes/node-report.ts'
 import { askWindlassNode } from './nodes/windlass-node.ts'
 import { callRpc } from './replica-call.ts'
@@ -15,6 +15,8 @@ export type NodeFacts = { readonly ordinal: number; readonly name: string } & (
   | (Extract<NodeReport, { state: 'answers' }> & {
       /** Canonical hashes of the node at the heights that were compared. */
       readonly hashes: Readonly<Record<number, string>>
+      /** How it compares with the reference node; omitted if it was not compared. */
+      readonly reference?: { readonly lagBlocks: number; readonly isSameChain: boolean } | undefined
     })
 )
 
@@ -26,6 +28,8 @@ export interface ChainFacts {
   readonly nodes: readonly NodeFacts[]
   /** The lowest head; omitted if no node answers. */
   readonly commonHeight?: number | undefined
+  /** Why the nodes were not compared with their reference node, in words. */
+  readonly uncompared?: string | undefined
 }
 
 interface ChainFactsOptions extends TargetContext {
@@ -53,14 +57,18 @@ export async function collectChainFacts(options: ChainFactsOptions): Promise<Cha
   // Nodes of Ethereum mostly have the same head, which proves that they have the same chain.
   const isOneHead = spec.source === 'ethereum' && new Set(tips).size === 1
   const nodes = await Promise.all(
-    asked.map(async (node) => {
+    asked.map(async (node): Promise<NodeFacts> => {
       if (node.state === 'silent') return node
       if (isOneHead) return { ...node, hashes: { [node.status.height]: node.status.headHash } }
-      return withHashes({ ...options, node, heights })
+      const { ordinal, name } = node
+      const found = await hashesAt({ ...options, ordinal, port: spec.rpcPort }, heights)
+      if (found.state !== 'silent') return { ...node, hashes: found.hashes }
+      return { state: 'silent', ordinal, name, reason: `its JSON-RPC does not answer: ${found.reason}` }
     }),
   )
   const heads = nodes.flatMap((node) => (node.state === 'answers' ? [node.status.height] : []))
-  return { atMs: options.clock.nowMs(), nodes, commonHeight: heads.length > 0 ? Math.min(...heads) : undefined }
+  const compared = await withReference(options, nodes)
+  return { atMs: options.clock.nowMs(), ...compared, commonHeight: heads.length > 0 ? Math.min(...heads) : undefined }
 }
 
 export function answeringNodes(facts: ChainFacts): AnsweringNode[] {
@@ -75,25 +83,54 @@ function comparedHeights(status: AnyNodeStatus): number[] {
 
 const blockSchema = z.object({ hash: z.string() })
 
-async function withHashes(
-  options: ChainFactsOptions & { readonly node: AnsweringNode; readonly heights: readonly number[] },
-): Promise<NodeFacts> {
-  const { spec, node, heights } = options
+async function hashesAt(asked: Omit<Parameters<typeof callRpc>[0], 'calls'>, heights: readonly number[]) {
   const calls = heights.map((height) => ({
     method: 'eth_getBlockByNumber',
     params: [`0x${height.toString(16)}`, false],
   }))
-  const answers = await callRpc({ ...options, ordinal: node.ordinal, port: spec.rpcPort, calls })
-  if (answers.state === 'silent') {
-    const { ordinal, name } = node
-    return { state: 'silent', ordinal, name, reason: `its JSON-RPC does not answer: ${answers.reason}` }
-  }
+  const answers = await callRpc({ ...asked, calls })
+  if (answers.state === 'silent') return answers
   const hashes: Record<number, string> = {}
   for (const [index, height] of heights.entries()) {
     const block = blockSchema.safeParse(answers.results[index])
     if (block.success) hashes[height] = block.data.hash
   }
-  return { ...node, hashes }
+  return { state: answers.state, hashes }
+}
+
+const headSchema = z.tuple([quantitySchema, quantitySchema])
+
+/** Compares each node with the reference node, one block below the lower of both heads: newer ones may still compete. */
+async function withReference(
+  options: ChainFactsOptions,
+  nodes: readonly NodeFacts[],
+): Promise<Pick<ChainFacts, 'nodes' | 'uncompared'>> {
+  const { reference, rpcPort: port, maxLagBlocks } = options.spec
+  const statuses = nodes.flatMap((node) => (node.state === 'answers' ? node.status : []))
+  if (reference === undefined || statuses.length === 0) return { nodes }
+  const without = (reason: string) => ({ nodes, uncompared: `not compared with the reference node: ${reason}` })
+  const other = { ...options, reference, port, ordinal: 0 }
+  const calls = ['eth_chainId', 'eth_blockNumber'].map((method) => ({ method, params: [] }))
+  const answer = await callRpc({ ...other, calls })
+  if (answer.state === 'silent') return without(answer.reason)
+  const [chainId, head] = headSchema.safeParse(answer.results).data ?? []
+  if (head === undefined) return without('it answers with an error')
+  if (statuses.every((status) => status.chainId !== chainId)) return without(`it follows the chain ${chainId}`)
+  const behind = Math.max(...statuses.map(({ height }) => height)) - head
+  if (behind > maxLagBlocks) return without(`it is ${behind} blocks behind`)
+  const heightOf = ({ height }: AnyNodeStatus) => Math.max(0, Math.min(height, head) - 1)
+  const theirs = await hashesAt(other, [...new Set(statuses.map(heightOf))])
+  if (theirs.state === 'silent') return without(theirs.reason)
+  if (statuses.some((status) => !theirs.hashes[heightOf(status)])) return without('it lacks the compared blocks')
+  const compared = nodes.map(async (node): Promise<NodeFacts> => {
+    if (node.state === 'silent') return node
+    const height = heightOf(node.status)
+    const own = await hashesAt({ ...options, port, ordinal: node.ordinal }, [height])
+    const hash = own.state === 'silent' ? undefined : own.hashes[height]
+    const lagBlocks = Math.max(0, head - node.status.height)
+    return { ...node, reference: hash ? { lagBlocks, isSameChain: hash === theirs.hashes[height] } : undefined }
+  })
+  return { nodes: await Promise.all(compared) }
 }
 
 /** State that a gate has derived from the facts since it started. Plain data, updated by `followChain`. */

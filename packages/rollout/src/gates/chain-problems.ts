@@ -50,6 +50,8 @@ function onOneChain(facts: ChainFacts): boolean {
   if (nodes.length === 0 || nodes.length < Math.min(2, facts.nodes.length)) return false
   // In its first sync an execution client keeps its old head for hours, while the network advances.
   if (nodes.every(({ status }) => status.beacon?.isUnverified)) return false
+  // Nodes that a reference node has left behind are stuck by themselves.
+  if (nodes.every(({ reference }) => reference?.lagBlocks)) return false
   return nodes.every((node) => compareChains(node, nodes) === 'agrees')
 }
 
@@ -93,13 +95,15 @@ export function longSyncOf(node: AnsweringNode, { latest, nodes }: ChainProgress
 }
 
 /**
- * Why an Ethereum node does not follow its network yet, by the words of its consensus client: if all nodes of a stack
- * are behind, their heads do not show it.
+ * Why an Ethereum node does not follow its network yet, by the words of its consensus client and of the reference node:
+ * if all nodes of a stack are behind, their heads do not show it.
  */
-export function behindNetwork({ name, status }: AnsweringNode, spec: ChainGateSpec): string | undefined {
+export function behindNetwork({ name, status, reference }: AnsweringNode, spec: ChainGateSpec): string | undefined {
   const { distanceSlots = 0, isUnverified = false, missingBlocks = 0 } = status.beacon ?? {}
   if (missingBlocks > spec.maxLagBlocks)
     return `${name} is at ${status.height} and has yet to fetch ${missingBlocks.toLocaleString('en')} blocks`
+  if (reference && reference.lagBlocks > spec.maxLagBlocks)
+    return `${name} is at ${status.height}, ${reference.lagBlocks} blocks behind the reference node`
   if (distanceSlots > spec.maxLagBlocks)
     return `${name} is at ${status.height}, ${distanceSlots} slots behind its network`
   return isUnverified ? `the execution client of ${name} has not verified the newest blocks` : undefined

@@ -67,17 +67,17 @@ export function judgeChain(options: {
   readonly turnoverMs?: number | undefined
 }): GateReport {
   const { progress, spec, scope } = options
-  const facts = chainGateFacts(progress.latest)
-  const stall = findStall(progress, spec)
-  if (stall && options.stalledNetwork === 'fail')
-    return { state: 'fail', reason: `${describeStall(stall)}; no node is at fault`, facts, excuse: 'stalled-network' }
-  if (scope.kind === 'network') return { ...judgeNetwork(progress, spec), facts }
   const syncs = new Map(
     answeringNodes(progress.latest).flatMap((node): [number, string][] => {
       const sync = longSyncOf(node, progress)
       return sync === undefined ? [] : [[node.ordinal, sync]]
     }),
   )
+  const facts = chainGateFacts(progress.latest, [...syncs.values()].concat(progress.latest.uncompared ?? []))
+  const stall = findStall(progress, spec)
+  if (stall && options.stalledNetwork === 'fail')
+    return { state: 'fail', reason: `${describeStall(stall)}; no node is at fault`, facts, excuse: 'stalled-network' }
+  if (scope.kind === 'network') return { ...judgeNetwork(progress, spec), facts }
   const worst = judgeNodes({ ...options, stalled: stall !== undefined, syncs })
   if (worst.state !== 'pass') return { ...worst, facts }
   if (syncs.size > 0) return { state: 'pass', reason: [...syncs.values()].join('; '), facts }
@@ -123,6 +123,8 @@ function judgeNodes(
 function judgeNetwork(progress: ChainProgress, spec: ChainGateSpec): Verdict {
   const nodes = answeringNodes(progress.latest)
   if (nodes.length === 0) return { state: 'unknown', reason: 'no node answers' }
+  if (nodes.every(({ reference }) => reference?.lagBlocks))
+    return { state: 'pass', reason: 'the reference node has newer blocks' }
   if (nodes.every(({ status }) => (status.beacon?.missingBlocks ?? 0) > spec.maxLagBlocks))
     return { state: 'pass', reason: 'no node has reached the network yet' }
   const height = progress.bestHeight ?? 0
@@ -133,7 +135,7 @@ function judgeNetwork(progress: ChainProgress, spec: ChainGateSpec): Verdict {
   return { state: 'waiting', reason: `no block since height ${height} yet` }
 }
 
-function chainGateFacts(facts: ChainFacts): GateFacts {
+function chainGateFacts(facts: ChainFacts, remarks: readonly string[]): GateFacts {
   const best = Math.max(0, ...answeringNodes(facts).map((node) => node.status.height))
   const agreed = agreement(facts)
   return {
@@ -145,6 +147,7 @@ function chainGateFacts(facts: ChainFacts): GateFacts {
     }),
     ...(facts.commonHeight !== undefined && { commonHeight: facts.commonHeight }),
     ...(agreed && { commonHeight: agreed.height, commonHash: agreed.hash }),
+    ...(remarks.length > 0 && { remarks }),
   }
 }
 

@@ -1,4 +1,5 @@
 import { isCodedError } from '@windlass/errors/coded-error'
+import type { ReferenceAddress } from '@windlass/target/gate-spec'
 import type { CallReply, CallRequest } from '@windlass/target/target'
 import { z } from 'zod'
 import { type TargetContext, withDeadline } from '../plan/clock.ts'
@@ -30,11 +31,13 @@ export async function callReplica(
     readonly ordinal: number
     readonly port: string
     readonly request: CallRequest
+    /** Calls this node of another operator instead. */
+    readonly reference?: ReferenceAddress | undefined
     /** Time limit, if it differs from the default. */
     readonly callMs?: number | undefined
   },
 ): Promise<ReplicaReply> {
-  const { target, clock, signal, component, ordinal, port, request, callMs: ms = callTimeoutMs } = options
+  const { target, clock, signal, component, ordinal, port, request, reference, callMs: ms = callTimeoutMs } = options
   let isConnecting = false
   const onConnecting = (is: boolean) => {
     isConnecting = is
@@ -50,7 +53,9 @@ export async function callReplica(
       ms,
       signal,
       task: (callSignal) =>
-        target.call({ component, replica: ordinal, port, request, onConnecting, signal: callSignal }),
+        reference === undefined
+          ? target.call({ component, replica: ordinal, port, request, onConnecting, signal: callSignal })
+          : (target.callReference?.(reference, request, callSignal) ?? Promise.reject('this target cannot call it')),
     })
     if (result.state === 'expired')
       return silent(`no ${isConnecting ? 'connection' : 'answer'} within ${ms / 1000} s`, isConnecting)

@@ -31,7 +31,7 @@ function forkDepthBlocks({ status }: AnsweringNode): number {
 }
 
 /**
- * Whether a node is on the same chain as the others.
+ * Whether a node is on the same chain as the others. A reference node counts more than they do: they may share a fault.
  *
  * Compares the highest few heights at which at least half of the others have a block too. `diverges` means different
  * blocks at all of them: deeper than nodes differ while two blocks of the same height compete.
@@ -40,6 +40,7 @@ export function compareChains(
   node: AnsweringNode,
   nodes: readonly AnsweringNode[],
 ): 'agrees' | 'diverges' | 'undecided' {
+  if (node.reference) return node.reference.isSameChain ? 'agrees' : 'diverges'
   const others = nodes.filter((other) => other.ordinal !== node.ordinal)
   if (others.length === 0) return 'agrees'
   const depth = forkDepthBlocks(node)
@@ -82,13 +83,13 @@ export function judgeSameHash(options: {
     const height = Math.max(0, Math.min(...nodes.map((other) => other.status.height)) - forkDepthBlocks(node))
     return {
       state: 'fail',
-      reason: `${node.name} is on a different chain than the other nodes, at least from height ${height} on`,
+      reason: `${node.name} is on a different chain than ${node.reference ? 'the reference node' : 'the other nodes'}, at least from height ${height} on`,
     }
   }
   const apart = judged.filter((node) => compareChains(node, nodes) !== 'agrees')
   if (apart.length === 0) return { state: 'pass', reason: 'one chain' }
   return {
     state: 'waiting',
-    reason: `${apart.map((node) => node.name).join(', ')} has different blocks than the others`,
+    reason: `${apart.map((node) => node.name).join(', ')} has different blocks than ${apart[0]?.reference ? 'the reference node' : 'the others'}`,
   }
 }

@@ -21,6 +21,8 @@ export type GateFacts =
       readonly commonHeight?: number
       /** Hash that all nodes have at the common height; omitted while they differ. */
       readonly commonHash?: string
+      /** What a pass does not include, in words: a long sync, or a reference node that could not be asked. */
+      readonly remarks?: readonly string[]
     }
   | { readonly kind: 'detector'; readonly scoredTransactions: number; readonly wanted: number }
 

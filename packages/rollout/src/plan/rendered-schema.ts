@@ -1,10 +1,11 @@
-import type { GateSpec } from '@windlass/target/gate-spec'
+import type { GateSpec, ReferenceAddress } from '@windlass/target/gate-spec'
 import { phases, type Rendered, type Trial } from '@windlass/target/resource'
 import { z } from 'zod'
 
 const chainGateSchema = z.strictObject({
   kind: z.literal('chain'),
   source: z.literal('ethereum').exactOptional(),
+  reference: z.custom<ReferenceAddress>().optional(),
   rpcPort: z.string(),
   metricsPort: z.string(),
   minPeers: z.int().min(0),

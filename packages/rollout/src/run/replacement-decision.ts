@@ -1,5 +1,5 @@
 import type { Observation, ObservedReplica } from '@windlass/target/observation'
-import { collectChainFacts } from '../gates/chain-facts.ts'
+import { collectChainFacts, type NodeFacts } from '../gates/chain-facts.ts'
 import { whyNotServing } from '../gates/chain-problems.ts'
 import type { TargetContext } from '../plan/clock.ts'
 import type { OperationOf, Plan } from '../plan/plan.ts'
@@ -106,12 +106,17 @@ async function silenceAmong(
   },
 ): Promise<string | undefined> {
   const { plan, operation, replicas } = options
-  const { component, resource, quorum } = operation
+  const { component, resource, quorum, ordinal } = operation
   const gates = plan.rendered.workloads.find((workload) => workload.resource === resource)?.gates ?? []
   const chain = gates.find((gate) => gate.kind === 'chain')
   if (chain === undefined || replicas.length === 0) return undefined
-  const facts = await collectChainFacts({ ...options, component, spec: chain, replicas })
-  const silent = facts.nodes.flatMap((node) => whyNotServing(node, facts, chain) ?? [])
+  const own = chain.source === 'ethereum' ? [{ ordinal, name: '' }] : []
+  const facts = await collectChainFacts({ ...options, component, spec: chain, replicas: [...replicas, ...own] })
+  const isOwn = (node: NodeFacts) => node.ordinal === ordinal
+  // Clients of Ethereum count as ready on a wrong chain. Replacing such a node interrupts nothing, and may be the remedy.
+  if (facts.nodes.some((node) => isOwn(node) && node.state === 'answers' && whyNotServing(node, facts, chain)))
+    return undefined
+  const silent = facts.nodes.flatMap((node) => (isOwn(node) ? [] : (whyNotServing(node, facts, chain) ?? [])))
   const answering = replicas.length - silent.length
   if (answering >= quorum) return undefined
   return `${answering} of ${quorum} other replicas that must serve answer; ${silent.join('; ')}`

@@ -3,6 +3,7 @@ import { consensusRulesSchema } from '@windlass/contract/consensus-rules'
 import { addressSchema, tcpPortSchema } from '@windlass/contract/quantities'
 import { z } from 'zod'
 import { objectNameSchema, variablesSchema } from './name.ts'
+import { secretSourceSchema } from './secret.ts'
 import { resourcesDefault } from './workload.ts'
 
 /** Images and ports of the execution clients, as their projects publish them. */
@@ -84,6 +85,9 @@ const beaconSchema = z
 
 type Fields = Readonly<Record<string, unknown>>
 
+/** Commands call a reference node themselves, so they cannot use the secrets of a cluster. */
+const [fromVariable, fromFile] = secretSourceSchema.options
+
 /** What only nodes with clients of Ethereum have. */
 export const ethereumFields = {
   client: z
@@ -95,6 +99,10 @@ export const ethereumFields = {
     .optional()
     .describe('Ethereum network: mainnet, hoodi, sepolia, or the chainId, slotSeconds and files of a private one'),
   beacon: beaconSchema.optional(),
+  reference: z
+    .union([z.url({ protocol: /^https?$/ }), fromVariable, fromFile])
+    .optional()
+    .describe('JSON-RPC of another operator, to compare blocks with: a URL, or the variable or file with a secret one'),
   args: z.array(z.string()).optional().describe('Further arguments of an execution client; they take precedence'),
 }
 
@@ -109,7 +117,7 @@ export function checkClients(chain: Fields, context: z.RefinementCtx): void {
   const refuse = (key: string, message: string) => context.addIssue({ code: 'custom', path: [key], message })
   if (chain['build'] !== undefined) refuse('build', 'is not supported for the nodes of a chain')
   if (chain['client'] === 'windlass') {
-    for (const key of ['network', 'beacon', 'args', 'run'])
+    for (const key of ['network', 'beacon', 'reference', 'args', 'run'])
       if (chain[key] !== undefined) refuse(key, 'needs an execution client of Ethereum, such as client: geth')
     return
   }

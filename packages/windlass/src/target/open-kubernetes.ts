@@ -8,6 +8,7 @@ import type { Deadlines } from '@windlass/rollout/deadlines'
 import { isPlaceholder } from '@windlass/stack/placeholder'
 import type { Stack } from '@windlass/stack/stack'
 import { type CommandContext, usageError } from '../command.ts'
+import { referenceCaller } from './call-reference.ts'
 import { deadlinesOf, type OpenedTarget, type Timeouts } from './opened-target.ts'
 
 /**
@@ -37,6 +38,7 @@ export async function openKubernetes(
     ...target,
     deadlines: { ...deadlines, ...deadlinesOf(timeouts) },
     prepare: (rendered, options) => target.prepare(rendered, { ...options, places: secretPlaces(context) }),
+    callReference: referenceCaller(context.environment),
     capabilities: (signal) => readCapabilities(connection, signal),
     place: { connection, namespace, stack },
     apiRequests: () => connection.requests,

@@ -3,6 +3,7 @@ import { fileURLToPath } from 'node:url'
 import { CodedError } from '@windlass/errors/coded-error'
 import { createLocalTarget, type LocalTarget } from '@windlass/local/local-target'
 import type { CommandContext } from '../command.ts'
+import { referenceCaller } from './call-reference.ts'
 import { deadlinesOf, type OpenedTarget, type Timeouts } from './opened-target.ts'
 
 /** Names in the `imports` of package.json; the bundled package maps them to other files. */
@@ -25,6 +26,7 @@ export function openLocal(context: CommandContext, timeouts: Timeouts = {}): Loc
   return {
     ...target,
     deadlines: deadlinesOf(timeouts),
+    callReference: referenceCaller(environment),
     forget: (options) => target.deleteHome(options),
   }
 }

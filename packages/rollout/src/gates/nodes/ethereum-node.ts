@@ -5,7 +5,7 @@ import type { AskNode } from './node-report.ts'
 /** Named port of the beacon API. */
 const beaconPort = 'beacon'
 
-const quantitySchema = z
+export const quantitySchema = z
   .string()
   .regex(/^0x[0-9a-f]+$/)
   .transform(Number)
