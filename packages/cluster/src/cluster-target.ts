@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import { CodedError } from '@windlass/errors/coded-error'
+import type { NodeTask, Signer } from '@windlass/target/ethereum-operations'
 import type { PodChoice, Rendered, Resource } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import type { IPod } from 'kubernetes-models/v1'
@@ -17,6 +18,7 @@ import { SilentKinds } from './api/live/silent-kinds.ts'
 import type { Place } from './api/ownership.ts'
 import { applyResource } from './change/apply/apply-resource.ts'
 import { growVolumes } from './change/apply/claim-sizes.ts'
+import { listSigners, runTask } from './change/ethereum-operations.ts'
 import { removeResource } from './change/remove/remove-resource.ts'
 import { replaceReplica, Turns } from './change/replace/replace-replica.ts'
 import { Mirror } from './observe/mirror.ts'
@@ -68,6 +70,8 @@ export interface ClusterTarget extends Target, Disposable {
   foreignBounds(resources: readonly BoundResource[], signal: AbortSignal): Promise<ForeignBounds>
   /** Deletes what is left after everything was removed with its data: the history and the inventory of kinds. */
   forget(options: { readonly signal: AbortSignal }): Promise<void>
+  signers(signal: AbortSignal): Promise<readonly Signer[]>
+  runTask(task: NodeTask): Promise<string>
   /** Forwards a port of this host to a port of a ready replica; see `forwardPort`. */
   forward(options: ForwardOptions): AsyncIterable<ForwardEvent>
 }
@@ -137,6 +141,8 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
     async replaceReplica(request) {
       await replaceReplica(context, request).finally(() => mirror.renew(parseResourceId(request.id).kind))
     },
+    signers: (signal) => listSigners(place, signal),
+    runTask: (task) => runTask(place, task),
     call: (request) => caller.call(request),
     askPods: (request) => askPods(place, request),
     logs: (request) => readLogs(place, request),

@@ -1,12 +1,16 @@
 import { homedir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import { deleteOwn } from '@windlass/contract/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
+import type { NodeTask } from '@windlass/target/ethereum-operations'
 import type { Collision } from '@windlass/target/observation'
 import type { Rendered, Resource } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import { callReplica } from './call-replica.ts'
 import { evidenceOf } from './evidence.ts'
 import { createFileRecords } from './file-records.ts'
+import { readFileIfPresent, writeFileAtomic } from './files/atomic-file.ts'
 import { type Home, homeAt } from './files/home.ts'
 import { createLeaseLock } from './lease-lock.ts'
 import { readLogs } from './logs/read-logs.ts'
@@ -66,6 +70,8 @@ export interface LocalTarget extends Target, AsyncDisposable {
     readonly ordinal: number
     readonly signal: AbortSignal
   }): Promise<void>
+  /** Restarts an Ethereum node with a task, and returns its result: the task's first word, exit code and last lines. */
+  runTask(task: NodeTask): Promise<string>
   /** Kills every process at once, the supervisor included; data and records stay. */
   kill(): void
   /** Deletes data, records and everything else in the home. Throws `LOCAL_STILL_RUNNING` if something runs. */
@@ -167,6 +173,17 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
     replaceReplica: ({ id, ordinal, signal }) => untilStarted(wantReplaced(home, id, ordinal), id, signal),
 
     restartReplica: ({ id, ordinal, signal }) => untilStarted(wantRestarted(home, id, ordinal), id, signal),
+
+    async runTask({ id, ordinal, name, text, signal }) {
+      const file = join(home.data, name, 'task')
+      writeFileAtomic(file, `${text}\n`, { durable: true })
+      await untilStarted(wantRestarted(home, id, ordinal), id, signal)
+      for (;;) {
+        const result = readFileIfPresent(`${file}.result`)
+        if (result?.startsWith(`${text.split(' ')[0]} `)) return result
+        await delay(500, undefined, { signal })
+      }
+    },
 
     call: (request) => callReplica(home, request),
 

@@ -10,6 +10,8 @@ export interface ClientArguments {
   readonly privateNetwork: string
   /** Prepares the data directory for a private network, before each start. */
   readonly init?: string
+  /** Deletes old data while the client is stopped; the first word is its program in the image. */
+  readonly prune?: string
   /** Needed to sync from genesis, without a checkpoint. */
   readonly fromGenesis?: string
 }
@@ -22,6 +24,7 @@ export const executionArguments = {
     publicNetwork: '--{network}',
     privateNetwork: '--networkid={chainId} --nat=extip:{address} --nodekeyhex={key} --bootnodes={peers}',
     init: 'init --datadir={data}/execution {files}/genesis.json',
+    prune: 'geth prune-history --datadir={data}/execution --{network}',
   },
   reth: {
     always: `node --datadir={data}/execution --full --log.file.max-files=0 --port={p2p} --discovery.port={p2p}
@@ -29,6 +32,7 @@ export const executionArguments = {
       --authrpc.port={engine} --authrpc.jwtsecret={data}/jwt.hex --metrics={listen}:{metrics}`,
     publicNetwork: '--chain={network}',
     privateNetwork: `--chain={files}/genesis.json --nat=extip:{address} --p2p-secret-key-hex={key} --bootnodes={peers}`,
+    prune: 'reth prune --datadir={data}/execution --chain={network} --chain={files}/genesis.json',
   },
   besu: {
     always: `--data-path={data}/execution --p2p-port={p2p} --host-allowlist={hosts}
@@ -51,11 +55,29 @@ export const executionArguments = {
   custom: { always: '', publicNetwork: '', privateNetwork: '' },
 } as const satisfies Readonly<Record<string, ClientArguments>>
 
-/** Validators with a remote signer. Protection against a second process with the same keys is always on. */
+const lodestarHistory = `--dataDir={data} --beaconNodes={node} --file={history}
+  --network={networkOrDev} --paramsFile={files}/config.yaml`
+
+/** How validators with keystores start in their image, and move their history. */
+export const historyArguments = {
+  lodestar: {
+    entry: ['node', './packages/cli/bin/lodestar'],
+    import: `validator slashing-protection import ${lodestarHistory}`,
+    export: `validator slashing-protection export ${lodestarHistory}`,
+  },
+  teku: {
+    entry: ['/opt/teku/bin/teku'],
+    import: 'slashing-protection import --data-path={data} --from={history}',
+    export: 'slashing-protection export --data-path={data} --to={history}',
+  },
+} as const
+
+/** Validators with a remote signer or keystores. Protection against a second process with the same keys is always on. */
 export const validatorArguments = {
   lodestar: {
     always: `validator --dataDir={data} --beaconNodes={nodes} --suggestedFeeRecipient={feeRecipient}
       --externalSigner.url={signer} --externalSigner.pubkeys={keys} --doppelgangerProtectionEnabled
+      --importKeystores={keystores} --importKeystoresPassword={password}
       --metrics --metrics.address={listen} --metrics.port={metrics}`,
     publicNetwork: '--network={network}',
     privateNetwork: '--network=dev --paramsFile={files}/config.yaml',
@@ -72,6 +94,7 @@ export const validatorArguments = {
     always: `validator-client --data-base-path={data} --beacon-node-api-endpoints={nodes}
       --validators-proposer-default-fee-recipient={feeRecipient} --validators-external-signer-url={signer}
       --validators-external-signer-public-keys={keys} --doppelganger-detection-enabled=true
+      --validator-keys={keystores}:{keystores}
       --metrics-enabled=true --metrics-interface={listen} --metrics-port={metrics} --metrics-host-allowlist={hosts}`,
     publicNetwork: '--network={network}',
     privateNetwork: '--network={files}/config.yaml',

@@ -16,11 +16,37 @@ export function isEthereum(chain: Chain): chain is EthereumChain {
   return chain.client !== 'windlass'
 }
 
+export const networkDirectory = '/etc/windlass/network'
+
+/** The volume with the files of a private network, in a cluster. */
+export function networkFiles(configMap: string | undefined) {
+  return {
+    volumes: configMap ? [{ name: 'network', configMap: { name: configMap } }] : [],
+    mounts: configMap ? [{ name: 'network', mountPath: networkDirectory, readOnly: true }] : [],
+  }
+}
+
 /** The named ports of both clients, those for callers first. */
 export function ethereumPorts({ ports: { rpc, ws, metrics, p2p }, beacon: { ports } }: EthereumChain) {
   const { engine, api: beacon, p2p: peers, metrics: ofBeacon } = ports
   return { rpc, ws, beacon, p2p, 'beacon-p2p': peers, engine, metrics, 'beacon-metrics': ofBeacon }
 }
+
+/**
+ * Prepares the data directory `$1` of a node. It gets the secret that both clients share, which never leaves it. Then the
+ * task in the file `$2` is done, once: its id, `resync` or `prune`, and further arguments. The remaining arguments prune.
+ */
+export const prepareNode = `
+data=$1 task=$2; shift 2
+[ -s "$data/jwt.hex" ] || (umask 077; od -An -N32 -tx1 /dev/urandom | tr -d ' \\n' >"$data/jwt.hex")
+[ -s "$task" ] || exit 0
+read -r id kind words <"$task"
+if ! grep -qs "^$id " "$data/task.done"; then
+  set -f
+  if [ "$kind" = resync ]; then rm -rf "$data/execution" "$data/consensus"; else "$@" $words; fi >"$data/task.log" 2>&1
+  echo "$id $?" >"$data/task.done"
+fi
+{ cat "$data/task.done"; tail -n 3 "$data/task.log"; } >"\${TASK_RESULT:-$data/task.result}"`
 
 /** What the arguments of clients refer to, apart from what the description says. */
 interface Surroundings {
@@ -40,6 +66,8 @@ interface ClientCommand {
   readonly args: readonly string[]
   /** Arguments of a run of the execution client that prepares its data directory. */
   readonly init?: readonly string[]
+  /** Program and arguments that prune it; empty if the client has none. */
+  readonly prune: readonly string[]
 }
 
 /** The arguments of both clients of a node. Those of the description replace others of the same name. */
@@ -64,6 +92,7 @@ export function ethereumCommands(
   const commandOf = (client: ClientArguments, own: readonly string[]): ClientCommand => ({
     program: client.program,
     args: clientArguments(client, values, own),
+    prune: filled(client.prune, values),
     ...(client.init && !isPublic && { init: filled(client.init, values) }),
   })
   return {
@@ -85,7 +114,7 @@ export function clientArguments(client: ClientArguments, values: Values, own: re
   return [...usual.filter((word) => !replaced.has(flagOf(word))), ...own]
 }
 
-function filled(text = '', values: Values): readonly string[] {
+export function filled(text = '', values: Values): readonly string[] {
   return text.split(/\s+/).flatMap((word) => {
     const isKnown = [...word.matchAll(/\{([\w-]+)\}/g)].every(([, key = '']) => values[key] !== undefined)
     return word !== '' && isKnown ? [word.replaceAll(/\{([\w-]+)\}/g, (_, key) => values[key] ?? '')] : []

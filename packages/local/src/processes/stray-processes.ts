@@ -1,7 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
+import { type Signer, validatorKeysVariable } from '@windlass/target/ethereum-operations'
 import { dataDirectoryVariable } from '../files/data-directory.ts'
-import type { Home } from '../files/home.ts'
+import { type Home, homeAt } from '../files/home.ts'
 import { groupOf, identifyProcess, type ProcessIdentity } from './process-identity.ts'
 
 /**
@@ -12,22 +13,38 @@ import { groupOf, identifyProcess, type ProcessIdentity } from './process-identi
  * there, a stray process that holds a port is reported when the port is needed.
  */
 export function findStrays(home: Home, known: ReadonlySet<number>): ProcessIdentity[] {
-  if (process.platform !== 'linux') return []
-  return readdirSync('/proc')
-    .filter((name) => /^\d+$/.test(name))
-    .map(Number)
+  return processIds()
     .filter((pid) => homeOfProcess(pid) === home.root && !known.has(groupOf(pid) ?? pid))
     .map(identifyProcess)
     .filter((identity) => identity !== undefined)
 }
 
+/** The validators of all homes on this machine, as far as the user may see them; only on Linux. */
+export function findSigners(home: string | undefined): Signer[] {
+  return processIds().flatMap((pid) => {
+    const keys = variableOf(pid, validatorKeysVariable)?.split(' ')
+    const root = keys && homeOfProcess(pid)
+    if (keys === undefined || root === undefined) return []
+    const replica = basename(variableOf(pid, dataDirectoryVariable) ?? '')
+    const component = home && root === homeAt(home).root ? replica.replace(/-\d+$/, '') : undefined
+    return { name: `${replica} in ${root}`, component, keys }
+  })
+}
+
+function processIds(): number[] {
+  return process.platform === 'linux' ? readdirSync('/proc').map(Number).filter(Number.isInteger) : []
+}
+
 /** Root of the home whose data directory a process, or the one that started it, was given; only on Linux. */
 export function homeOfProcess(pid: number): string | undefined {
+  const directory = dirname(variableOf(pid, dataDirectoryVariable) ?? '')
+  return basename(directory) === 'data' ? dirname(directory) : undefined
+}
+
+function variableOf(pid: number, name: string): string | undefined {
   try {
     const variables = readFileSync(`/proc/${pid}/environ`, 'utf8').split('\0')
-    const given = variables.find((variable) => variable.startsWith(`${dataDirectoryVariable}=`))
-    const directory = given === undefined ? '' : dirname(given.slice(dataDirectoryVariable.length + 1))
-    return basename(directory) === 'data' ? dirname(directory) : undefined
+    return variables.find((variable) => variable.startsWith(`${name}=`))?.slice(name.length + 1)
   } catch {
     // The process has ended or belongs to another user.
     return undefined

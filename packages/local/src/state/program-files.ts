@@ -73,7 +73,8 @@ function pythonModules(text: string): readonly string[] {
 }
 
 function isFile(path: string): boolean {
-  return statSync(path, { throwIfNoEntry: false })?.isFile() === true
+  // `statSync` throws for an argument that cannot be a path, such as a script.
+  return existsSync(path) && statSync(path).isFile()
 }
 
 /** A digest of the program's files; `undefined` if it has none of its own, for example `redis-server`. */

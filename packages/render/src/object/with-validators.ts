@@ -1,11 +1,16 @@
+import { variableOfKey } from '@windlass/contract/process-environment'
 import type { Component, ComponentOf } from '@windlass/stack/component'
 import { localPort } from '@windlass/stack/replicas'
+import type { SecretSource } from '@windlass/stack/secret'
 import type { Stack } from '@windlass/stack/stack'
-import { validatorArguments } from '../ethereum-clients.ts'
-import { clientArguments } from '../ethereum-commands.ts'
+import { validatorKeysVariable } from '@windlass/target/ethereum-operations'
+import { historyArguments, validatorArguments } from '../ethereum-clients.ts'
+import { clientArguments, filled, networkDirectory, networkFiles } from '../ethereum-commands.ts'
 import { unrenderable } from '../unrenderable.ts'
 import { objectNameOf } from './context.ts'
 import { headlessServiceOf } from './service-names.ts'
+
+type Validator = ComponentOf<'validator'>
 
 /**
  * Replaces validators by databases, which have what they need: one process with a fixed name and its own volume, whose
@@ -15,47 +20,115 @@ import { headlessServiceOf } from './service-names.ts'
 export function withValidators(stack: Stack): Stack {
   const components = Object.entries(stack.components).map(([name, component]): [string, Component] => [
     name,
-    component.kind === 'validator' ? databaseOf(stack, name, component) : component,
+    component.kind === 'validator' ? programOf(stack, name, component) : component,
   ])
   return { ...stack, components: Object.fromEntries(components) }
 }
 
-function databaseOf(stack: Stack, name: string, validator: ComponentOf<'validator'>): ComponentOf<'database'> {
-  const { client, node, publicKeys, remoteSigner, feeRecipient, args, ports, ...shared } = validator
+const dataVariable = variableOfKey('dataDir')
+const data = `$(${dataVariable})`
+const exported = 'slashing-history.json'
+
+function programOf(stack: Stack, name: string, validator: Validator): ComponentOf<'database' | 'job'> {
+  const { client, node, publicKeys, remoteSigner, keys, password, slashingHistory, signing, feeRecipient, ...shared } =
+    validator
   const chain = stack.components[node]
   if (chain?.kind !== 'chain' || chain.beacon === undefined || chain.network === undefined)
     throw unrenderable(name, `\`${node}\` is not a chain with a consensus client`)
   const { network, replicas, beacon } = chain
   const isLocal = stack.target === 'local'
+  const own = typeof network === 'string' ? undefined : network
   const values = {
-    data: isLocal ? '$(WINDLASS_DATA_DIR)' : '/data',
+    data,
     // The client itself prefers those that are in sync.
     nodes: Array.from({ length: replicas }, (_, ordinal) => addressOf(ordinal)).join(','),
-    signer: remoteSigner,
-    keys: publicKeys.join(','),
+    node: addressOf(0),
+    ...(keys
+      ? { keystores: `${data}/keystores`, password: '$(PASSWORD_FILE)' }
+      : { signer: remoteSigner, keys: publicKeys.join(',') }),
     feeRecipient,
     listen: isLocal ? '127.0.0.1' : '0.0.0.0',
     hosts: isLocal ? undefined : '*',
-    metrics: String(ports.metrics),
-    ...(typeof network === 'string' ? { network } : { files: network.files }),
+    metrics: String(shared.ports.metrics),
+    network: own ? undefined : String(network),
+    networkOrDev: own ? 'dev' : String(network),
+    files: own && (isLocal ? own.files : networkDirectory),
   }
-  return {
+  const { volumes, mounts: volumeMounts } = networkFiles(own?.configMap)
+  const patch = (container: object, pod: object = {}) => ({
+    kind: 'StatefulSet',
+    merge: { spec: { template: { spec: { ...pod, containers: [{ name, ...container }] } } } },
+  })
+  const database: ComponentOf<'database'> = {
     ...shared,
     kind: 'database',
     // Hundreds of keys would be too long for one argument.
-    args: clientArguments(validatorArguments[client], values, args).flatMap((word) => {
-      const [flag, keys = ''] = word.split('=')
-      return keys === values.keys ? publicKeys.map((key) => `${flag}=${key}`) : word
+    args: clientArguments(validatorArguments[client], values, shared.args).flatMap((word) => {
+      const [flag, value] = word.split('=')
+      return value === publicKeys.join(',') ? publicKeys.map((key) => `${flag}=${key}`) : word
     }),
-    ports,
+    env: { ...shared.env, [dataVariable]: '/data', [validatorKeysVariable]: signing ? publicKeys.join(' ') : '' },
+    patches: [patch({ volumeMounts }, { volumes }), ...shared.patches],
     dataPath: '/data',
-    metrics: { port: 'metrics', path: '/metrics' },
+    metrics: signing ? { port: 'metrics', path: '/metrics' } : undefined,
     talksTo: [...new Set([...shared.talksTo, node])],
     probes: {},
   }
+  if (keys === undefined || password === undefined || client === 'prysm') return database
+
+  const history = historyArguments[client]
+  const entry = shared.run ?? shared.pod.command ?? history.entry
+  const move = (words: string, file: string) => quoted([...entry, ...filled(words, { ...values, history: file })])
+  const script = signing
+    ? [placeKeystores, slashingHistory ? move(history.import, '$(SLASHING_HISTORY_FILE)') : '', 'exec "$@"']
+    : [move(history.export, `${data}/export.json`), publishHistory, isLocal ? '' : 'trap exit TERM; sleep 999d & wait']
+  const keystores = publicKeys.map((key, index) => [`keystore-${index}`, keystoreIn(keys, `${key}.json`)])
+  const scripted = {
+    ...database,
+    run: isLocal ? ['sh'] : undefined,
+    pod: { ...shared.pod, command: ['sh'] },
+    args: ['-ec', script.join('\n'), name, ...entry, ...database.args],
+    secrets: { ...shared.secrets, ...(slashingHistory && { 'slashing-history': slashingHistory }) },
+  }
+  if (signing) return { ...scripted, secrets: { ...scripted.secrets, ...Object.fromEntries(keystores), password } }
+  // A release is done once the history is written.
+  if (isLocal) return { ...scripted, kind: 'job', config: {}, before: [], after: [], retries: 0, deadlineSeconds: 600 }
+  const readinessProbe = { tcpSocket: null, exec: { command: ['test', '-s', `/data/${exported}`] } }
+  const stopped = patch({ startupProbe: null, livenessProbe: null, readinessProbe })
+  return { ...scripted, patches: [...scripted.patches, stopped] }
 
   function addressOf(ordinal: number): string {
     if (isLocal) return `http://127.0.0.1:${localPort(beacon?.ports.api ?? 0, ordinal)}`
     return `http://${objectNameOf(stack, node)}-${ordinal}.${headlessServiceOf(stack, node)}:${beacon?.ports.api}`
   }
+}
+
+/**
+ * Copies the keystores, because clients write locks beside them; Teku wants a password beside each. An exported history
+ * is deleted: from now on it would be incomplete.
+ */
+const placeKeystores = `keystores=$${dataVariable}/keystores number=0
+rm -rf "$keystores" "$${dataVariable}/${exported}"
+mkdir -m 700 "$keystores"
+for key in $${validatorKeysVariable}; do
+  file=$(printenv "KEYSTORE_\${number}_FILE") number=$((number + 1))
+  grep -q "\${key#0x}" "$file" || { echo "the keystore $key.json belongs to another key" >&2; exit 1; }
+  cp "$file" "$keystores/$key.json"
+  ln -s "$PASSWORD_FILE" "$keystores/$key.txt"
+done`
+
+const publishHistory = `cd "$${dataVariable}"
+rm -rf keystores
+mv export.json ${exported}
+echo "it does not sign; its history is in $PWD/${exported}"`
+
+function keystoreIn(source: SecretSource, file: string): SecretSource {
+  if (source.from === 'file') return { ...source, path: `${source.path}/${file}` }
+  if (source.from === 'external') return { ...source, key: `${source.key}/${file}` }
+  return source.from === 'existing' ? { ...source, key: file } : source
+}
+
+/** A command of a shell, in which `$(NAME)` stands for a variable, as in arguments. */
+function quoted(words: readonly string[]): string {
+  return words.map((word) => `'${word.replaceAll("'", "'\\''").replaceAll(/\$\((\w+)\)/g, `'"$$$1"'`)}'`).join(' ')
 }

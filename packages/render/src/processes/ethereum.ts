@@ -1,7 +1,7 @@
 import { variableOfKey } from '@windlass/contract/process-environment'
 import { localPort } from '@windlass/stack/replicas'
 import type { ProcessSet } from '@windlass/target/process-set'
-import { type EthereumChain, ethereumCommands, ethereumPorts } from '../ethereum-commands.ts'
+import { type EthereumChain, ethereumCommands, ethereumPorts, prepareNode } from '../ethereum-commands.ts'
 import { joinPeers } from '../join-peers.ts'
 import { unrenderable } from '../unrenderable.ts'
 import { portVariable } from '../variable-names.ts'
@@ -12,8 +12,6 @@ import { loopback, processSet } from './process-set.ts'
  * is stopped, and the node starts again. The programs are separated by `::`.
  */
 const runNode = `
-secret=$WINDLASS_DATA_DIR/jwt.hex
-[ -s "$secret" ] || (umask 077; od -An -N32 -tx1 /dev/urandom | tr -d ' \\n' >"$secret")
 stopped=
 trap 'stopped=1' TERM
 while [ $# -gt 0 ]; do
@@ -29,6 +27,7 @@ wait
 exit $code`
 
 const variable = (name: string) => `$(${name})`
+const data = variable('WINDLASS_DATA_DIR')
 const ordinalVariable = variableOfKey('ordinal')
 
 /** The nodes of an Ethereum chain. Both clients of a node are one process group, so that they are replaced together. */
@@ -43,7 +42,7 @@ export function ethereumProcesses(name: string, chain: EthereumChain): ProcessSe
     Array.from({ length: replicas }, (_, other) => tell(other))
   const { execution, consensus } = ethereumCommands(name, chain, {
     port: (port) => variable(portVariable(port)),
-    values: { data: variable('WINDLASS_DATA_DIR'), files, address: loopback, listen: loopback, hosts: undefined },
+    values: { data, files, address: loopback, listen: loopback, hosts: undefined },
     ordinal: variable(ordinalVariable),
     nodes: isPrivate ? eachNode((other) => `${loopback}:${localPort(ports.p2p, other)}`) : [],
   })
@@ -52,6 +51,7 @@ export function ethereumProcesses(name: string, chain: EthereumChain): ProcessSe
   const run = chain.run ?? [chain.client]
   const runBeacon = beacon.run ?? [beacon.client]
   const programs = [
+    ['first', 'sh', '-c', prepareNode, name, data, `${data}/task`, ...run, ...execution.prune.slice(1)],
     ...(execution.init ? [['first', ...run, ...execution.init]] : []),
     [...run, ...execution.args],
     [...runBeacon, ...consensus.args],

@@ -86,11 +86,15 @@ export const checkDevelopmentAccounts = eachComponent(({ draft, system }) => {
 })
 
 /** Reports a key that two validators would sign with, which costs the deposit, and validators without a node to ask. */
-export const checkValidators: Check = ({ drafts }) => {
+export const checkValidators: Check = ({ drafts, elsewhere }) => {
   const holders = new Map<string, string>()
   return [...drafts].flatMap(([name, draft]): readonly Finding[] => {
     if (draft.kind !== 'validator') return []
     const path = ['components', name]
+    if (Object.values(elsewhere).flat().length > 0) {
+      const message = 'could sign in each cluster of this environment: a key that signs in two places is punished'
+      return [{ path, at: 'key', message, hint: 'Run it in an environment with one cluster.' }]
+    }
     const node = draft.node === undefined ? undefined : drafts.get(draft.node)
     const isAsked = draft.node === undefined || (node?.kind === 'chain' && node.beacon !== undefined)
     const twice = (draft.publicKeys ?? []).flatMap((key, index): readonly Finding[] => {

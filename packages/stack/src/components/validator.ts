@@ -1,6 +1,7 @@
 import { addressSchema, tcpPortSchema } from '@windlass/contract/quantities'
 import { z } from 'zod'
 import { placementFields } from './placement.ts'
+import { secretSourceSchema } from './secret.ts'
 import { imageSchema, localFields, resourcesDefault, storageSchema, workloadFields } from './workload.ts'
 
 const publicKeySchema = z
@@ -20,12 +21,32 @@ export const validatorSchema = z
     publicKeys: z
       .array(publicKeySchema)
       .min(1)
+      .max(1000)
       .describe('Public keys of its validators; a key that signs in two places is punished'),
-    remoteSigner: z.url().describe('Signer that has the private keys, such as Web3Signer'),
+    remoteSigner: z.url().optional().describe('Signer that has the private keys, such as Web3Signer'),
+    keys: secretSourceSchema
+      .optional()
+      .describe('Instead of a signer: keystores, named PUBLIC_KEY.json; with `from: file`, the path of a directory'),
+    password: secretSourceSchema.optional().describe('Password of the keystores'),
+    slashingHistory: secretSourceSchema
+      .optional()
+      .describe('What the keystores signed elsewhere (EIP-3076); added to its history before each start'),
+    signing: z.boolean().default(true).describe('false stops it and exports its history, so that its keystores can move'),
     feeRecipient: addressSchema.describe('Address that receives the fees of proposed blocks'),
     ports: z.strictObject({ metrics: tcpPortSchema.default(5064) }).prefault({}),
     ...workloadFields,
     resources: resourcesDefault({ cpu: '100m', memory: '512Mi' }, { cpu: '1', memory: '2Gi' }),
     storage: storageSchema.prefault({ size: '5Gi' }).describe('Volume with the history that prevents slashing'),
+  })
+  .superRefine((validator, context) => {
+    const refuse = (key: string, message: string) => context.addIssue({ code: 'custom', path: [key], message })
+    const { client, remoteSigner, keys, password, slashingHistory, signing } = validator
+    if (remoteSigner !== undefined) {
+      for (const [key, isSet] of Object.entries({ keys, password, slashingHistory, signing: !signing }))
+        if (isSet) refuse(key, 'is for keystores: a remote signer has the keys and their history')
+    } else if (client === 'prysm') refuse('remoteSigner', 'is missing: keystores need lodestar or teku')
+    else if (keys === undefined) refuse('keys', 'is missing: a validator needs keystores or a `remoteSigner`')
+    else if (keys.from === 'env' || keys.from === 'literal') refuse('keys', 'expected from: file, existing or external')
+    else if (password === undefined) refuse('password', 'is missing')
   })
   .meta({ id: 'validator' })

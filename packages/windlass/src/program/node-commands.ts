@@ -1,9 +1,20 @@
 import { type Command, Option } from 'commander'
-import { collect, positiveCount, type Run, wholeNumber } from './shared-options.ts'
+import { collect, positiveCount, type Run, running, wholeNumber } from './shared-options.ts'
 
 /** Commands that run a chain node by hand, or work on its data directory. */
 export function addNodeCommands(program: Command, run: Run): void {
   program.commandsGroup('Chain node:')
+  const task = (name: 'resync' | 'prune') =>
+    running(program.command(name))
+      .argument('<replica>', 'one node of Ethereum: node-1')
+      .option('--accept-quorum-loss', 'stop it even if too few others serve', false)
+      .option('--yes', 'do not ask for confirmation', false)
+      .action(run(async () => (await import('../commands/node-task.ts')).nodeTask(name)))
+  task('resync').description('delete the chain of one Ethereum node, and let it sync again')
+  task('prune')
+    .argument('[arguments...]', 'for the client, after --: --history.chain=postmerge')
+    .description('stop one Ethereum node, let its client delete old blocks, and start it again')
+
   const node = program.command('node').description('run a chain node by hand, or work on its data')
 
   node

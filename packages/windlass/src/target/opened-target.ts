@@ -34,6 +34,9 @@ export interface OpenedTarget extends Target, AsyncDisposable {
   readonly capabilities?: (signal: AbortSignal) => Promise<Capabilities>
   /** Stops a replica and starts it again; only on this machine. */
   readonly restartReplica?: LocalTarget['restartReplica']
+  readonly runTask: LocalTarget['runTask']
+  /** The validators in a cluster. */
+  readonly signers?: ClusterTarget['signers']
   /** The namespace that the release runs in; only for clusters. */
   readonly place?: { readonly connection: Connection; readonly namespace: string; readonly stack: string }
   /** Number of requests so far; only for targets with an API server. */

@@ -2,7 +2,7 @@ import { variableOfKey } from '@windlass/contract/process-environment'
 import type { INetworkPolicy } from 'kubernetes-models/networking.k8s.io/v1'
 import type { IContainer, IEnvVar, IService } from 'kubernetes-models/v1'
 import { chainWorkload } from '../../chain-workload.ts'
-import { type EthereumChain, ethereumCommands, ethereumPorts } from '../../ethereum-commands.ts'
+import { type EthereumChain, ethereumCommands, ethereumPorts, networkDirectory, networkFiles, prepareNode } from '../../ethereum-commands.ts'
 import { joinPeers } from '../../join-peers.ts'
 import type { ComponentContext, ComponentObjects } from '../../object/context.ts'
 import { type Manifest, resourceId } from '../../object/object.ts'
@@ -20,11 +20,7 @@ import { probeActions } from '../pods/probes.ts'
 import { backupObjects } from './backup.ts'
 
 const dataDirectory = '/data'
-const networkDirectory = '/etc/windlass/network'
-const secretFile = `${dataDirectory}/jwt.hex`
-
-/** The secret that both clients share. It is made on the volume of each replica, and never leaves it. */
-const makeSecret = `[ -s ${secretFile} ] || (umask 077; od -An -N32 -tx1 /dev/urandom | tr -d ' \\n' >${secretFile})`
+const taskDirectory = '/etc/windlass/tasks'
 
 /** For what only prepares a volume, or connects peers. */
 const helperResources = { requests: { cpu: '50m', memory: '64Mi' }, limits: { cpu: '1', memory: '1Gi' } }
@@ -53,9 +49,10 @@ export function ethereumObjects(context: ComponentContext<'chain'>, chain: Ether
   })
   const storage = componentStorage(context, chain.storage, dataDirectory)
   const secrets = componentSecrets(context, chain.secrets)
-  const files = {
-    volumes: isPrivate ? [{ name: 'network', configMap: { name: configMap } }] : [],
-    mounts: isPrivate ? [{ name: 'network', mountPath: networkDirectory, readOnly: true }] : [],
+  // `resync` and `prune` create it while they run.
+  const tasks = {
+    volumes: [{ name: 'tasks', configMap: { name: `${objectName}-tasks`, optional: true } }],
+    mounts: [{ name: 'tasks', mountPath: taskDirectory, readOnly: true }],
   }
   const env = [...placeVariables, ...secrets.env, ...plainVariables(chain.env)]
   const connects = (port: string) => probeActions({ probes: {}, ports: { [port]: 1 } })
@@ -71,7 +68,7 @@ export function ethereumObjects(context: ComponentContext<'chain'>, chain: Ether
       resources: chain.resources,
     },
     storage,
-    volumes: [secrets, files],
+    volumes: [secrets, networkFiles(configMap), tasks],
   })
   const { initContainers = [], containers } = template.spec
   const mounts = containers[0]?.volumeMounts ?? []
@@ -83,7 +80,16 @@ export function ethereumObjects(context: ComponentContext<'chain'>, chain: Ether
     )
   const image = beacon.image ?? ''
   const prepare = [
-    beside({ name: 'secret', image: chain.image, args: ['-c', makeSecret], env }, 'sh'),
+    beside(
+      {
+        name: 'prepare',
+        image: chain.image,
+        args: ['-c', prepareNode, name, dataDirectory, `${taskDirectory}/$(${ordinalVariable})`, ...execution.prune],
+        env: [...env, { name: 'TASK_RESULT', value: '/dev/termination-log' }],
+        resources: chain.resources,
+      },
+      'sh',
+    ),
     ...(execution.init ? [beside({ name: 'genesis', image: chain.image, args: execution.init, env })] : []),
   ]
   const partner = beside(

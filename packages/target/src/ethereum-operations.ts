@@ -1,0 +1,22 @@
+/** Variable of a validator with the public keys that it signs with, separated by spaces. */
+export const validatorKeysVariable = 'WINDLASS_VALIDATOR_KEYS'
+
+/** A process or pod that signs with keys of validators. */
+export interface Signer {
+  /** `validators-0 in /srv/staging/.windlass` */
+  readonly name: string
+  /** Its component, if it belongs to the release that is looked from. */
+  readonly component?: string | undefined
+  readonly keys: readonly string[]
+}
+
+/** Work on the data of one Ethereum node, which the node does at its next start. */
+export interface NodeTask {
+  readonly id: string
+  readonly ordinal: number
+  /** Name of the replica. */
+  readonly name: string
+  /** One line: a word that is new for each task, `resync` or `prune`, and arguments. */
+  readonly text: string
+  readonly signal: AbortSignal
+}
