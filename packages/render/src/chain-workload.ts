@@ -9,7 +9,7 @@ import { isEthereum } from './ethereum-commands.ts'
 type Chain = ComponentOf<'chain'>
 
 /** Time between two blocks of the public networks of Ethereum. */
-const slotSeconds = 12
+export const slotSeconds = 12
 
 /**
  * Rolling strategy and gates of a chain: never fewer nodes than the quorum, and one live chain afterwards. `elsewhere` is

@@ -5,7 +5,8 @@
 const script = `
 process.once('SIGTERM', () => process.exit())
 const nodes = process.argv.slice(1).map((at) => at.split(/[:/]/))
-const [[, ownPort]] = nodes.splice(Number(process.env.WINDLASS_ORDINAL), 1)
+// Nodes that an autoscaler adds are not in the list.
+const [[, ownPort] = nodes[0]] = nodes.splice(Number(process.env.WINDLASS_ORDINAL), 1)
 const ask = async (host, port, path, method) =>
   (await fetch('http://' + host + ':' + port + '/eth/v1/' + path, { method, signal: AbortSignal.timeout(5000) })).json()
 setInterval(async () => {

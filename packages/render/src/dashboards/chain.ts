@@ -29,9 +29,7 @@ export function chainRows(subjects: Subjects): Row[] {
       title: 'Disk',
       panels: [
         ...volumePanels(bounds, { matches: claimNamesOf(subjects.chains) }),
-        timeseries({
-          title: 'Data directory',
-          description: 'Disk space used by the blocks and the state of each node.',
+        timeseries('Data directory', 'Disk space used by the blocks and the state of each node.', {
           unit: 'bytes',
           queries: [query(select(nodeMetrics.dataDirectoryBytes, inPods), named)],
         }),
@@ -45,63 +43,45 @@ function availabilityRow({ chains }: Subjects, bounds: PanelBounds): Row {
   return {
     title: 'Availability',
     panels: [
-      stat({
-        title: 'Nodes up',
-        description: 'Nodes that answer. A chain needs at least two.',
+      stat('Nodes up', 'Nodes that answer. A chain needs at least two.', {
         bounds: bounds.nodesUp,
         queries: [query(`sum (${up})`)],
       }),
-      stat({
-        title: 'Nodes desired',
-        description: 'Replicas set by the autoscaler or the stack file.',
+      stat('Nodes desired', 'Replicas set by the autoscaler or the stack file.', {
         queries: [
           query(
             `sum (${select(kubeStateMetrics.statefulSetReplicas, { ...inNamespace, statefulset: { matches: objectNamesOf(chains) } })})`,
           ),
         ],
       }),
-      stat({
-        title: 'Availability',
-        description: 'Percentage of scrapes in the selected time range that a node answered.',
+      stat('Availability', 'Percentage of scrapes in the selected time range that a node answered.', {
         unit: 'percentunit',
         max: 1,
         queries: [query(`avg (avg_over_time(${up}[$__range]))`)],
       }),
-      stat({
-        title: 'Newest block',
-        description: 'Age of the newest head. Red if no node produces blocks.',
+      stat('Newest block', 'Age of the newest head. Red if no node produces blocks.', {
         unit: 's',
         bounds: bounds.secondsSinceBlock,
         queries: [query(`time() - max (${select(nodeMetrics.headTimestamp, inPods)})`)],
       }),
-      stat({
-        title: 'Fewest peers',
-        description: 'Peers of the node with the fewest.',
+      stat('Fewest peers', 'Peers of the node with the fewest.', {
         bounds: bounds.peers,
         queries: [query(`min (${select(nodeMetrics.connectedPeers, inPods)})`)],
       }),
-      stat({
-        title: 'Forked heights',
-        description: 'Heights at which nodes have different blocks. Any value above 0 is a fork.',
+      stat('Forked heights', 'Heights at which nodes have different blocks. Any value above 0 is a fork.', {
         bounds: bounds.forkedHeights,
         whenEmpty: '0',
         queries: [query(forkedHeights())],
       }),
-      timeseries({
-        title: 'Up',
-        description: '1 while a node answers, otherwise 0.',
+      timeseries('Up', '1 while a node answers, otherwise 0.', {
         max: 1,
         queries: [query(`max by (pod) (${up})`, named)],
       }),
-      timeseries({
-        title: 'Ready',
-        description: '1 while a node is ready for requests: synced and with enough peers.',
+      timeseries('Ready', '1 while a node is ready for requests: synced and with enough peers.', {
         max: 1,
         queries: [query(select(kubeStateMetrics.podReady, { ...inPods, condition: 'true' }), named)],
       }),
-      timeseries({
-        title: 'Synced',
-        description: '1 once a node has caught up with its peers since it started.',
+      timeseries('Synced', '1 once a node has caught up with its peers since it started.', {
         max: 1,
         queries: [query(select(nodeMetrics.synced, inPods), named)],
       }),
@@ -120,22 +100,13 @@ function ethereumRow(bounds: PanelBounds): Row {
   return {
     title: 'Ethereum',
     panels: [
-      timeseries({
-        title: 'Head',
-        description: 'Slot of the newest block of each node. A flat line is a node that follows no network.',
+      timeseries('Head', 'Slot of the newest block of each node. A flat line is a node that follows no network.', {
         queries: byPod('beacon_head_slot'),
       }),
-      timeseries({
-        title: 'Final epoch',
-        description: 'It stands still while a third of the validators of the network is missing.',
+      timeseries('Final epoch', 'It stands still while a third of the validators of the network is missing.', {
         queries: byPod('beacon_finalized_epoch'),
       }),
-      timeseries({
-        title: 'Peers',
-        description: 'Peers of each consensus client.',
-        bounds: bounds.peers,
-        queries: byPod('libp2p_peers'),
-      }),
+      timeseries('Peers', 'Peers of each consensus client.', { bounds: bounds.peers, queries: byPod('libp2p_peers') }),
     ],
   }
 }

@@ -1,7 +1,7 @@
 import { variableOfKey } from '@windlass/contract/process-environment'
 import type { Component, ComponentOf } from '@windlass/stack/component'
 import { localPort } from '@windlass/stack/replicas'
-import type { SecretSource } from '@windlass/stack/secret'
+import { keyedSource } from '@windlass/stack/secret'
 import type { Stack } from '@windlass/stack/stack'
 import { validatorKeysVariable } from '@windlass/target/ethereum-operations'
 import { historyArguments, validatorArguments } from '../ethereum-clients.ts'
@@ -82,7 +82,7 @@ function programOf(stack: Stack, name: string, validator: Validator): ComponentO
   const script = signing
     ? [placeKeystores, slashingHistory ? move(history.import, '$(SLASHING_HISTORY_FILE)') : '', 'exec "$@"']
     : [move(history.export, `${data}/export.json`), publishHistory, isLocal ? '' : 'trap exit TERM; sleep 999d & wait']
-  const keystores = publicKeys.map((key, index) => [`keystore-${index}`, keystoreIn(keys, `${key}.json`)])
+  const keystores = publicKeys.map((key, index) => [`keystore-${index}`, keyedSource(keys, `${key}.json`)])
   const scripted = {
     ...database,
     run: isLocal ? ['sh'] : undefined,
@@ -121,12 +121,6 @@ const publishHistory = `cd "$${dataVariable}"
 rm -rf keystores
 mv export.json ${exported}
 echo "it does not sign; its history is in $PWD/${exported}"`
-
-function keystoreIn(source: SecretSource, file: string): SecretSource {
-  if (source.from === 'file') return { ...source, path: `${source.path}/${file}` }
-  if (source.from === 'external') return { ...source, key: `${source.key}/${file}` }
-  return source.from === 'existing' ? { ...source, key: file } : source
-}
 
 /** A command of a shell, in which `$(NAME)` stands for a variable, as in arguments. */
 function quoted(words: readonly string[]): string {

@@ -29,7 +29,7 @@ export interface ScalingTarget {
 
 /** The targets by which a component scales, besides its use of CPU and memory. */
 export function scalingTargets(component: Component): readonly ScalingTarget[] {
-  if (component.kind === 'chain' && component.autoscaling !== undefined)
+  if (component.kind === 'chain' && component.autoscaling !== undefined && component.client === 'windlass')
     return [
       // Above 1, peers are missing.
       { metric: customMetrics.peerPressure, target: 1 },

@@ -18,8 +18,12 @@ import { type Finding, listed } from './finding.ts'
 export function stallFindings({ component, spec, facts, isAdvancing }: ObservedChain): readonly Finding[] {
   const stall = isAdvancing ? undefined : stallAtOneLook(facts, spec)
   if (stall === undefined) return []
-  return [{ cause: 'stalled-network', state: 'unhealthy', component, facts: describeStall(stall) }]
+  const likely = spec.source && ethereumStall
+  return [{ cause: 'stalled-network', state: 'unhealthy', component, facts: describeStall(stall), likely }]
 }
+
+const ethereumStall =
+  'The nodes are cut off, or no validator signs: after each start, one looks for a doppelganger for two epochs or more. After an epoch without blocks, consensus clients may refuse to assign duties, so that a private network does not recover.'
 
 /**
  * Problems of single nodes in one snapshot, at most one for each; nodes that were just replaced (`suspects`) come first.
@@ -49,7 +53,10 @@ export function nodeFindings(chain: ObservedChain, suspects: readonly number[] =
       return { cause: 'behind', facts: `${name} does not keep up: ${where}` }
     }
     if (compareChains(node, nodes) !== 'agrees')
-      return { cause: 'diverged', facts: `${name} has other blocks than ${node.reference ? 'the reference node' : 'the other nodes'}` }
+      return {
+        cause: 'diverged',
+        facts: `${name} has other blocks than ${node.reference ? 'the reference node' : 'the other nodes'}`,
+      }
     const behind = isStalled ? undefined : behindNetwork(node, spec)
     return behind === undefined ? undefined : { cause: 'behind', facts: behind }
   }
@@ -71,12 +78,12 @@ export function nodeFindings(chain: ObservedChain, suspects: readonly number[] =
       ? [{ cause: 'not-seen', state: 'healthy', component, facts: `${component} was ${facts.uncompared}` } as const]
       : []),
     ...(chain.unknownForks ?? []).map(
-      (facts) => ({ cause: 'forked', state: 'degraded', component, facts, likely }) as const,
+      (facts) => ({ cause: 'forked', state: 'degraded', component, facts, likely: tooOld }) as const,
     ),
   ]
 }
 
-const likely = 'Its version is too old. Update it before that time, or the node leaves the chain.'
+const tooOld = 'Its version is too old. Update it before that time, or the node leaves the chain.'
 
 /** Blocks that are not final on a healthy network are those of two to three epochs of 32 slots. */
 const mostUnfinalBlocks = 160

@@ -16,7 +16,7 @@ export interface Finding {
   /** The observed facts, as a sentence without its full stop; log lines may follow on lines of their own. */
   readonly facts: string
   /** Replaces the likely reason of the cause if the facts tell more. */
-  readonly likely?: string
+  readonly likely?: string | undefined
 }
 
 /** The worst state found; known problems come before `unknown`. Without findings it is `healthy`. */

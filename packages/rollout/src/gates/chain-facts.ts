@@ -136,6 +136,11 @@ async function withReference(
 /** State that a gate has derived from the facts since it started. Plain data, updated by `followChain`. */
 export interface ChainProgress {
   readonly latest: ChainFacts
+  /**
+   * The clock of all other times. It stands still while nothing is observed: this machine was suspended, its clock was
+   * changed, or the target did not answer. Nodes are not at fault for that.
+   */
+  readonly watchedMs: number
   /** Highest head when the first node answered, and now. */
   readonly firstBestHeight: number | undefined
   readonly bestHeight: number | undefined

@@ -24,7 +24,7 @@ export interface NetworkStall {
  * is no stall.
  */
 export function findStall(progress: ChainProgress, spec: ChainGateSpec): NetworkStall | undefined {
-  const forMs = progress.latest.atMs - progress.bestAdvancedAtMs
+  const forMs = progress.watchedMs - progress.bestAdvancedAtMs
   if (forMs < chainSpanMs('stall', spec) || !onOneChain(progress.latest)) return undefined
   return { height: progress.bestHeight ?? 0, forMs, nodes: answeringNodes(progress.latest).length }
 }
@@ -80,10 +80,10 @@ const longSync = { leftMs: 600_000, measuredMs: 30_000 }
  * The progress of an Ethereum node that needs long to reach its network, as in its first sync, in words; undefined if it
  * makes none, or is close.
  */
-export function longSyncOf(node: AnsweringNode, { latest, nodes }: ChainProgress): string | undefined {
+export function longSyncOf(node: AnsweringNode, { watchedMs, nodes }: ChainProgress): string | undefined {
   const { syncFrom } = nodes.get(node.ordinal) ?? {}
   const missing = missingOf(node)
-  const forMs = latest.atMs - (syncFrom?.atMs ?? latest.atMs)
+  const forMs = watchedMs - (syncFrom?.atMs ?? watchedMs)
   const perMs = ((syncFrom?.missing ?? missing) - missing) / forMs
   if (syncFrom === undefined || forMs < longSync.measuredMs || perMs <= 0) return undefined
   const leftMs = missing / perMs
@@ -163,7 +163,7 @@ export function judgeRefusals(progress: ChainProgress, spec: ChainGateSpec, susp
   const { height, minority, refusal, refusedBy } = conflict
   const names = minority.map((node) => node.name).join(', ')
   const finding = `${refusedBy.name} rejects block ${refusal.hash} (${refusal.reason}: ${refusal.detail})`
-  const forMs = progress.latest.atMs - (progress.conflictSinceMs ?? progress.latest.atMs)
+  const forMs = progress.watchedMs - (progress.conflictSinceMs ?? progress.watchedMs)
   const state = forMs < chainSpanMs('conflict', spec) ? 'waiting' : 'fail'
   return { state, reason: `${names} left the chain at height ${height}: ${finding}` }
 }

@@ -51,21 +51,23 @@ export const chain: Gate<ChainGateSpec> = async function* (context) {
   }
 }
 
-/**
- * Returns one verdict on everything known about the chain so far.
- *
- * A stall of the whole network is judged before any single node, so that no node is blamed for it.
- */
-export function judgeChain(options: {
+interface ChainJudgement {
   readonly progress: ChainProgress
   readonly spec: ChainGateSpec
   readonly scope: GateScope
   /** Ordinals of the nodes that must be healthy; they are compared with the others. */
   readonly subjects: readonly number[]
   readonly stalledNetwork: 'fail' | 'accept'
-  /** `turnoverMs` of the workload. */
+  /** Longest time that the description allows a replica to stop and start again. */
   readonly turnoverMs?: number | undefined
-}): GateReport {
+}
+
+/**
+ * Returns one verdict on everything known about the chain so far.
+ *
+ * A stall of the whole network is judged before any single node, so that no node is blamed for it.
+ */
+export function judgeChain(options: ChainJudgement): GateReport {
   const { progress, spec, scope } = options
   const syncs = new Map(
     answeringNodes(progress.latest).flatMap((node): [number, string][] => {
@@ -78,28 +80,23 @@ export function judgeChain(options: {
   if (stall && options.stalledNetwork === 'fail')
     return { state: 'fail', reason: `${describeStall(stall)}; no node is at fault`, facts, excuse: 'stalled-network' }
   if (scope.kind === 'network') return { ...judgeNetwork(progress, spec), facts }
-  const worst = judgeNodes({ ...options, stalled: stall !== undefined, syncs })
+  const worst = judgeNodes(options, stall !== undefined, syncs)
   if (worst.state !== 'pass') return { ...worst, facts }
   if (syncs.size > 0) return { state: 'pass', reason: [...syncs.values()].join('; '), facts }
   const accepted = stall ? `, despite a stall: ${describeStall(stall)}` : ''
   return { state: 'pass', reason: `one chain at height ${progress.bestHeight ?? 0}${accepted}`, facts }
 }
 
-function judgeNodes(
-  options: Parameters<typeof judgeChain>[0] & {
-    readonly stalled: boolean
-    /** Progress of the nodes that need long to reach their network, by ordinal. */
-    readonly syncs: ReadonlyMap<number, string>
-  },
-): Verdict {
-  const { progress, spec, scope, subjects, stalled, syncs, turnoverMs } = options
+/** `syncs` is the progress of the nodes that need long to reach their network, by ordinal. */
+function judgeNodes(options: ChainJudgement, stalled: boolean, syncs: ReadonlyMap<number, string>): Verdict {
+  const { progress, spec, scope, subjects } = options
   const { latest } = progress
   if (subjects.length === 0) return { state: 'pass', reason: 'no node has to be healthy' }
   const moved = scope.kind === 'replicas' ? scope.moved : subjects
   const perNode = latest.nodes
     .filter((node) => subjects.includes(node.ordinal))
     .flatMap((node): Verdict[] => {
-      if (node.state === 'silent') return [judgeSilence({ node, progress, spec, turnoverMs })]
+      if (node.state === 'silent') return [judgeSilence(node, options)]
       const judged = [node, progress, spec] as const
       const sync = syncs.get(node.ordinal)
       if (sync !== undefined) return [judgePeers(...judged), { state: 'pass', reason: sync }]
@@ -170,7 +167,7 @@ function judgeLag(node: AnsweringNode, progress: ChainProgress, spec: ChainGateS
   if (lag <= spec.maxLagBlocks) return { state: 'pass', reason: `${node.name} is at ${height} of ${best}` }
   const finding = `${node.name} is at ${height}, ${lag} blocks behind the best head`
   const known = progress.nodes.get(node.ordinal)
-  const stillMs = progress.latest.atMs - (known?.advancedAtMs ?? progress.latest.atMs)
+  const stillMs = progress.watchedMs - (known?.advancedAtMs ?? progress.watchedMs)
   const othersMoved = best - (known?.bestHeightThen ?? best)
   const standsStill = stillMs >= chainSpanMs('standstill', spec) && othersMoved > spec.maxLagBlocks
   if (!standsStill) return { state: 'waiting', reason: finding }
@@ -184,16 +181,9 @@ function judgeLag(node: AnsweringNode, progress: ChainProgress, spec: ChainGateS
  * Judges a node that does not answer: `unknown` at first, `fail` once it has been silent for longer than a start may
  * take.
  */
-function judgeSilence(options: {
-  readonly node: Extract<NodeFacts, { state: 'silent' }>
-  readonly progress: ChainProgress
-  readonly spec: ChainGateSpec
-  /** Longest time that the description allows a replica to stop and start again. */
-  readonly turnoverMs?: number | undefined
-}): Verdict {
-  const { node, progress, spec, turnoverMs = 0 } = options
-  const { atMs } = progress.latest
-  const silentMs = atMs - (progress.silentSinceMs.get(node.ordinal) ?? atMs)
+function judgeSilence(node: Extract<NodeFacts, { state: 'silent' }>, options: ChainJudgement): Verdict {
+  const { progress, spec, turnoverMs = 0 } = options
+  const silentMs = progress.watchedMs - (progress.silentSinceMs.get(node.ordinal) ?? progress.watchedMs)
   const state = silentMs < Math.max(chainSpanMs('silence', spec), turnoverMs) ? 'unknown' : 'fail'
   return { state, reason: `${node.name} does not answer: ${node.reason}` }
 }
@@ -204,7 +194,7 @@ function judgePeers(node: AnsweringNode, progress: ChainProgress, spec: ChainGat
   if (peers >= spec.minPeers) return { state: 'pass', reason: `${node.name} has ${peers} peers` }
   const why = node.notReady.length > 0 ? `: ${node.notReady.join('; ')}` : ''
   const finding = `${node.name} has ${peers} of at least ${spec.minPeers} peers${why}`
-  const lonelyMs = progress.latest.atMs - (progress.nodes.get(node.ordinal)?.lonelySinceMs ?? progress.latest.atMs)
+  const lonelyMs = progress.watchedMs - (progress.nodes.get(node.ordinal)?.lonelySinceMs ?? progress.watchedMs)
   // It takes minutes to find strangers.
   if (lonelyMs < (seeksStrangers(progress.latest, spec) ? 300_000 : chainSpanMs('peering', spec)))
     return { state: 'waiting', reason: finding }

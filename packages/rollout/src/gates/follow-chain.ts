@@ -18,8 +18,8 @@ export function followChain(options: {
   readonly facts: ChainFacts
   readonly spec: ChainGateSpec
 }): ChainProgress {
-  const { facts, spec } = options
-  const before = options.before && withoutGap(options.before, facts.atMs)
+  const { before, facts, spec } = options
+  const nowMs = before ? before.watchedMs + Math.min(maxGapMs, facts.atMs - before.latest.atMs) : 0
   const answering = answeringNodes(facts)
   const silent = facts.nodes.filter((node) => node.state === 'silent')
   const bestHeight =
@@ -28,44 +28,17 @@ export function followChain(options: {
   const nodes = new Map(before?.nodes)
   for (const node of answering) {
     const known = before?.nodes.get(node.ordinal)
-    nodes.set(node.ordinal, followNode({ known, node, facts, spec, bestHeight: bestHeight ?? 0 }))
+    nodes.set(node.ordinal, followNode({ known, node, facts, spec, nowMs, bestHeight: bestHeight ?? 0 }))
   }
   return {
     latest: facts,
+    watchedMs: nowMs,
     firstBestHeight: before?.firstBestHeight ?? bestHeight,
     bestHeight,
-    bestAdvancedAtMs: rose ? facts.atMs : before.bestAdvancedAtMs,
-    conflictSinceMs: findRuleConflict(facts, []) ? (before?.conflictSinceMs ?? facts.atMs) : undefined,
+    bestAdvancedAtMs: rose ? nowMs : before.bestAdvancedAtMs,
+    conflictSinceMs: findRuleConflict(facts, []) ? (before?.conflictSinceMs ?? nowMs) : undefined,
     nodes,
-    silentSinceMs: new Map(silent.map(({ ordinal }) => [ordinal, before?.silentSinceMs.get(ordinal) ?? facts.atMs])),
-  }
-}
-
-/**
- * Moves all times forward by the time in which nothing was observed: this machine was suspended, its clock was changed,
- * or the target did not answer. Nodes are not at fault for it.
- */
-function withoutGap(progress: ChainProgress, atMs: number): ChainProgress {
-  const { latest, bestAdvancedAtMs, conflictSinceMs, nodes, silentSinceMs } = progress
-  const gapMs = atMs - latest.atMs - maxGapMs
-  if (gapMs <= 0) return progress
-  const moved = (sinceMs: number | undefined) => (sinceMs === undefined ? undefined : sinceMs + gapMs)
-  return {
-    ...progress,
-    bestAdvancedAtMs: bestAdvancedAtMs + gapMs,
-    conflictSinceMs: moved(conflictSinceMs),
-    nodes: new Map(
-      [...nodes].map(([ordinal, node]) => [
-        ordinal,
-        {
-          ...node,
-          advancedAtMs: node.advancedAtMs + gapMs,
-          lonelySinceMs: moved(node.lonelySinceMs),
-          divergingSinceMs: moved(node.divergingSinceMs),
-        },
-      ]),
-    ),
-    silentSinceMs: new Map([...silentSinceMs].map(([ordinal, sinceMs]) => [ordinal, sinceMs + gapMs])),
+    silentSinceMs: new Map(silent.map(({ ordinal }) => [ordinal, before?.silentSinceMs.get(ordinal) ?? nowMs])),
   }
 }
 
@@ -75,8 +48,9 @@ function followNode(options: {
   readonly facts: ChainFacts
   readonly spec: ChainGateSpec
   readonly bestHeight: number
+  readonly nowMs: number
 }): NodeProgress {
-  const { known, node, facts, spec, bestHeight } = options
+  const { known, node, facts, spec, bestHeight, nowMs } = options
   const { height } = node.status
   const rose = known === undefined || height > known.height
   const lonely = node.status.peers.length < spec.minPeers
@@ -85,16 +59,14 @@ function followNode(options: {
   const hasCompany = answering.length > spec.minPeers || seeksStrangers(facts, spec)
   const comparison = compareChains(node, answering)
   const inStep = bestHeight - height <= spec.maxLagBlocks && comparison === 'agrees'
-  const since = (holds: boolean, from: number | undefined) => (holds ? (from ?? facts.atMs) : undefined)
+  const since = (holds: boolean, from: number | undefined) => (holds ? (from ?? nowMs) : undefined)
   return {
     height,
-    advancedAtMs: rose ? facts.atMs : known.advancedAtMs,
+    advancedAtMs: rose ? nowMs : known.advancedAtMs,
     bestHeightThen: rose ? bestHeight : known.bestHeightThen,
     inStepHeight: inStep ? Math.min(known?.inStepHeight ?? height, height) : known?.inStepHeight,
     syncFrom:
-      missingOf(node) > spec.maxLagBlocks
-        ? (known?.syncFrom ?? { atMs: facts.atMs, missing: missingOf(node) })
-        : undefined,
+      missingOf(node) > spec.maxLagBlocks ? (known?.syncFrom ?? { atMs: nowMs, missing: missingOf(node) }) : undefined,
     lonelySinceMs: since(lonely && hasCompany, known?.lonelySinceMs),
     divergingSinceMs: since(!lonely && comparison === 'diverges', known?.divergingSinceMs),
   }

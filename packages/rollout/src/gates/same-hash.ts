@@ -79,7 +79,7 @@ export function judgeSameHash(options: {
     .toSorted((a, b) => Number(suspects.includes(b.ordinal)) - Number(suspects.includes(a.ordinal)))
   for (const node of judged) {
     const since = progress.nodes.get(node.ordinal)?.divergingSinceMs
-    if (since === undefined || latest.atMs - since < chainSpanMs('reorganise', spec)) continue
+    if (since === undefined || progress.watchedMs - since < chainSpanMs('reorganise', spec)) continue
     const height = Math.max(0, Math.min(...nodes.map((other) => other.status.height)) - forkDepthBlocks(node))
     return {
       state: 'fail',

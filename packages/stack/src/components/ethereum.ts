@@ -41,9 +41,24 @@ export function isClientImage(image: string): boolean {
 
 /** Volumes have room for a year of growth. */
 export const publicNetworks = {
-  mainnet: { chainId: 1, storage: '2Ti', checkpointSync: 'https://mainnet.checkpoint.sigp.io' },
-  hoodi: { chainId: 560_048, storage: '500Gi', checkpointSync: 'https://checkpoint-sync.hoodi.ethpandaops.io' },
-  sepolia: { chainId: 11_155_111, storage: '1Ti', checkpointSync: 'https://checkpoint-sync.sepolia.ethpandaops.io' },
+  mainnet: {
+    chainId: 1,
+    genesisSeconds: 1_606_824_023,
+    storage: '2Ti',
+    checkpointSync: 'https://mainnet.checkpoint.sigp.io',
+  },
+  hoodi: {
+    chainId: 560_048,
+    genesisSeconds: 1_742_213_400,
+    storage: '500Gi',
+    checkpointSync: 'https://checkpoint-sync.hoodi.ethpandaops.io',
+  },
+  sepolia: {
+    chainId: 11_155_111,
+    genesisSeconds: 1_655_733_600,
+    storage: '1Ti',
+    checkpointSync: 'https://checkpoint-sync.sepolia.ethpandaops.io',
+  },
 } as const
 
 const namesOf = <Name extends string>(table: Readonly<Record<Name, unknown>>) => Object.keys(table) as [Name, ...Name[]]
@@ -109,7 +124,7 @@ export const ethereumFields = {
 /** Fields that only nodes of Windlass understand, each with the value that it has if the description omits it. */
 const ownFields = {
   consensus: consensusRulesSchema.parse({}),
-  ...{ genesis: undefined, signers: undefined, keys: undefined, autoscaling: undefined },
+  ...{ genesis: undefined, signers: undefined, keys: undefined },
 }
 
 /** Reports what the clients of a chain do not understand, or what they lack. */
@@ -123,7 +138,7 @@ export function checkClients(chain: Fields, context: z.RefinementCtx): void {
   }
   for (const [key, usual] of Object.entries(ownFields))
     if (!isDeepStrictEqual(chain[key], usual)) refuse(key, 'is only understood by client: windlass')
-  const { network, replicas, config, backup } = chain as Readonly<Record<string, Fields>>
+  const { network, replicas, config, backup, autoscaling } = chain as Readonly<Record<string, Fields>>
   if (Object.keys(config ?? {}).some((key) => key !== 'readiness'))
     refuse('config', 'expected only `readiness`: settings of the clients are `args`')
   if (backup?.['method'] === 'archive')
@@ -131,6 +146,8 @@ export function checkClients(chain: Fields, context: z.RefinementCtx): void {
   // The keys of the nodes end in one digit.
   if (typeof network === 'object' && Number(replicas) > 10)
     refuse('replicas', 'expected at most 10 in a private network')
+  if (typeof network === 'object' && Number(autoscaling?.['maxReplicas']) > 10)
+    refuse('autoscaling', 'expected at most 10 replicas in a private network')
   for (const key of ['network', 'beacon'])
     if (chain[key] === undefined)
       refuse(key, 'is missing: an execution client follows a network with a consensus client')

@@ -43,3 +43,10 @@ export const secretSourceSchema = z
   .meta({ id: 'secret', description: 'Source of the value: from env, file, existing or external' })
 
 export type SecretSource = z.infer<typeof secretSourceSchema>
+
+/** One of several secrets that a source stands for: a file of its directory, or a key of its Secret. */
+export function keyedSource(source: SecretSource, key: string): SecretSource {
+  if (source.from === 'existing') return { ...source, key }
+  if (source.from === 'file') return { ...source, path: `${source.path}/${key}` }
+  return source.from === 'external' ? { ...source, key: `${source.key}/${key}` } : source
+}

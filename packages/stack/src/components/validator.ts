@@ -31,7 +31,10 @@ export const validatorSchema = z
     slashingHistory: secretSourceSchema
       .optional()
       .describe('What the keystores signed elsewhere (EIP-3076); added to its history before each start'),
-    signing: z.boolean().default(true).describe('false stops it and exports its history, so that its keystores can move'),
+    signing: z
+      .boolean()
+      .default(true)
+      .describe('false stops it and exports its history, so that its keystores can move'),
     feeRecipient: addressSchema.describe('Address that receives the fees of proposed blocks'),
     ports: z.strictObject({ metrics: tcpPortSchema.default(5064) }).prefault({}),
     ...workloadFields,

@@ -39,7 +39,10 @@ export function nodeTask(kind: keyof typeof tasks): Execute<TaskFlags> {
       const spec = workload?.gates.find((gate) => gate.kind === 'chain')
       const chain = release?.description ? parseStack(release.description).components[component] : undefined
       if (ordinal === undefined || !workload || !spec || chain?.kind !== 'chain' || !clients.includes(chain.client))
-        throw usageError(`Cannot ${kind} ${options.replica}.`, `Name one replica of a chain with ${clients.join(', ')}.`)
+        throw usageError(
+          `Cannot ${kind} ${options.replica}.`,
+          `Name one replica of a chain with ${clients.join(', ')}.`,
+        )
       if (!(await agrees(`Stop ${options.replica} and ${effect}?`, options.yes, context))) return false
       const replicas = resources.find(({ id }) => id === workload.resource)?.replicas ?? []
       const facts = await collectChainFacts({ ...procedure, signal, component, spec, replicas })

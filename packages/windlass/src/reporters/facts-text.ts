@@ -16,7 +16,9 @@ export function factsText(facts: GateFacts): string {
       const peers = facts.nodes.map((node) => node.peers ?? '?')
       const hash = facts.commonHash === undefined ? 'no common hash yet' : `one hash ${shortHash(facts.commonHash)}`
       const at = facts.commonHeight === undefined || facts.commonHash === undefined ? '' : ` at ${facts.commonHeight}`
-      return [`heights ${heights.join(', ')}`, `peers ${peers.join(', ')}`, hash + at, ...(facts.remarks ?? [])].join(' · ')
+      return [`heights ${heights.join(', ')}`, `peers ${peers.join(', ')}`, hash + at, ...(facts.remarks ?? [])].join(
+        ' · ',
+      )
     }
   }
 }

@@ -1,25 +1,25 @@
 import type { NodeConfig, NodeConfigInput } from '@windlass/contract/node-config'
 import { variableOfKey } from '@windlass/contract/process-environment'
 import { nodeKeyNames } from '@windlass/stack/replicas'
-import type { SecretSource } from '@windlass/stack/secret'
+import { keyedSource, type SecretSource } from '@windlass/stack/secret'
 import { chainWorkload } from '../../chain-workload.ts'
 import { isEthereum } from '../../ethereum-commands.ts'
 import type { ComponentContext, ComponentObjects } from '../../object/context.ts'
 import { resourceId } from '../../object/object.ts'
 import { portsOf } from '../../object/ports.ts'
 import { headlessServiceOf } from '../../object/service-names.ts'
-import { stickiness } from '../ingress/sticky-cookie.ts'
 import { autoscaler } from '../objects/autoscaler.ts'
 import { componentConfig, configFile, jsonFile } from '../objects/config-map.ts'
 import { componentSecrets } from '../objects/secrets.ts'
 import { serviceAccount } from '../objects/service-account.ts'
-import { clusterService, headlessService, loadBalancer } from '../objects/services.ts'
+import { headlessService, loadBalancer } from '../objects/services.ts'
 import { componentStorage } from '../objects/storage.ts'
 import { disruptionBudget, statefulSet } from '../objects/workloads.ts'
 import { plainVariables, processVariables } from '../pods/main-container.ts'
 import { podTemplate } from '../pods/pod-template.ts'
 import { probeActions } from '../pods/probes.ts'
 import { backupObjects } from './backup.ts'
+import { callerServices } from './chain-services.ts'
 import { ethereumObjects } from './ethereum.ts'
 
 /** Directory for the blocks, state and identity of a node. */
@@ -71,7 +71,10 @@ export function chainObjects(context: ComponentContext<'chain'>): ComponentObjec
       ...keys.objects,
       ...signers.objects,
       ...storage.objects,
-      ...nodeServices(context),
+      headlessService(context),
+      // Peers are identified by their addresses, and reconnect.
+      ...(chain.loadBalancers.p2p ? [loadBalancer(context, 'p2p', 'known')] : []),
+      ...callerServices(context),
       set,
       disruptionBudget(context, 'one'),
       ...backupObjects(context),
@@ -110,22 +113,6 @@ export function chainObjects(context: ComponentContext<'chain'>): ComponentObjec
   }
 }
 
-/** One Service per kind of caller: peers by name, external peers, JSON-RPC, WebSocket, metrics. */
-function nodeServices(context: ComponentContext<'chain'>): ComponentObjects['objects'] {
-  const { stack, name, component: chain } = context
-  return [
-    headlessService(context),
-    // Peers are identified by their addresses, and reconnect. Other callers must get every answer.
-    ...(chain.loadBalancers.p2p ? [loadBalancer(context, 'p2p', 'known')] : []),
-    ...(['rpc', 'ws'] as const).map((port) =>
-      chain.loadBalancers[port]
-        ? loadBalancer(context, port, 'uninterrupted')
-        : clusterService(context, [port], stickiness(stack, name)),
-    ),
-    clusterService(context, ['metrics']),
-  ]
-}
-
 /** One key for each node, if the description names their source. */
 function nodeKeys(
   context: ComponentContext<'chain'>,
@@ -154,10 +141,4 @@ function nodeKeys(
     volumes: secrets.volumes.map((volume) => ({ ...volume, name: use })),
     mounts: [{ name: use, mountPath: file, subPathExpr: `$(${variableOfKey('name')})`, readOnly: true }],
   }
-}
-
-function keyedSource(source: SecretSource, key: string): SecretSource {
-  if (source.from === 'existing') return { ...source, key }
-  if (source.from === 'file') return { ...source, path: `${source.path}/${key}` }
-  return source.from === 'external' ? { ...source, key: `${source.key}/${key}` } : source
 }

@@ -1,14 +1,23 @@
 import { variableOfKey } from '@windlass/contract/process-environment'
+import type { Probes } from '@windlass/stack/workload'
 import type { INetworkPolicy } from 'kubernetes-models/networking.k8s.io/v1'
 import type { IContainer, IEnvVar, IService } from 'kubernetes-models/v1'
 import { chainWorkload } from '../../chain-workload.ts'
-import { type EthereumChain, ethereumCommands, ethereumPorts, networkDirectory, networkFiles, prepareNode } from '../../ethereum-commands.ts'
+import {
+  type EthereumChain,
+  ethereumCommands,
+  ethereumPorts,
+  networkDirectory,
+  networkFiles,
+  prepareNode,
+} from '../../ethereum-commands.ts'
 import { joinPeers } from '../../join-peers.ts'
 import type { ComponentContext, ComponentObjects } from '../../object/context.ts'
 import { type Manifest, resourceId } from '../../object/object.ts'
 import { headlessServiceOf } from '../../object/service-names.ts'
 import { unroutedBlocks } from '../../object/unrouted-blocks.ts'
 import { unrenderable } from '../../unrenderable.ts'
+import { autoscaler } from '../objects/autoscaler.ts'
 import { componentSecrets } from '../objects/secrets.ts'
 import { serviceAccount } from '../objects/service-account.ts'
 import { clusterService, headlessService } from '../objects/services.ts'
@@ -18,8 +27,10 @@ import { type MainContainer, mainContainer, plainVariables, preStopSeconds } fro
 import { podTemplate } from '../pods/pod-template.ts'
 import { probeActions } from '../pods/probes.ts'
 import { backupObjects } from './backup.ts'
+import { callerServices } from './chain-services.ts'
 
 const dataDirectory = '/data'
+const syncedPath = '/eth/v1/node/health?syncing_status=503'
 const taskDirectory = '/etc/windlass/tasks'
 
 /** For what only prepares a volume, or connects peers. */
@@ -55,7 +66,7 @@ export function ethereumObjects(context: ComponentContext<'chain'>, chain: Ether
     mounts: [{ name: 'tasks', mountPath: taskDirectory, readOnly: true }],
   }
   const env = [...placeVariables, ...secrets.env, ...plainVariables(chain.env)]
-  const connects = (port: string) => probeActions({ probes: {}, ports: { [port]: 1 } })
+  const connects = (port: string, ready?: Probes['ready']) => probeActions({ probes: { ready }, ports: { [port]: 1 } })
   const template = podTemplate({
     context,
     pod,
@@ -98,7 +109,8 @@ export function ethereumObjects(context: ComponentContext<'chain'>, chain: Ether
       image,
       args: consensus.args,
       env: [...placeVariables, ...plainVariables(beacon.env)],
-      probes: connects('beacon'),
+      // A node that an autoscaler adds must get no requests during its first sync.
+      probes: connects('beacon', chain.autoscaling && { port: 'beacon', path: syncedPath }),
       resources: beacon.resources,
     },
     consensus.program,
@@ -129,7 +141,8 @@ export function ethereumObjects(context: ComponentContext<'chain'>, chain: Ether
       ...secrets.objects,
       ...storage.objects,
       headlessService(context),
-      ...(['rpc', 'ws', 'metrics', 'beacon', 'beacon-metrics'] as const).map((port) => clusterService(context, [port])),
+      ...callerServices(context),
+      ...['beacon', 'beacon-metrics'].map((port) => clusterService(context, [port])),
       ...(chain.loadBalancers.p2p
         ? Array.from({ length: chain.replicas }, (_, own) => peerAddress(context, ports, own))
         : []),
@@ -137,8 +150,13 @@ export function ethereumObjects(context: ComponentContext<'chain'>, chain: Ether
       set,
       disruptionBudget(context, 'one'),
       ...backupObjects(context),
+      ...autoscaler(context, 'StatefulSet'),
     ],
-    workload: { resource: resourceId(set), ...chainWorkload(context.component) },
+    workload: {
+      resource: resourceId(set),
+      ...chainWorkload(context.component),
+      ...(chain.autoscaling && { maxReplicas: chain.autoscaling.maxReplicas }),
+    },
   }
 }
 

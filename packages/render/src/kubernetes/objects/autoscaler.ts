@@ -27,7 +27,8 @@ export function autoscaler(
         maxReplicas: autoscaling.maxReplicas,
         metrics: [
           usage('cpu', autoscaling.cpuPercent),
-          usage('memory', autoscaling.memoryPercent),
+          // Clients of Ethereum fill their memory with caches, whatever their load.
+          ...('beacon' in component && component.beacon ? [] : [usage('memory', autoscaling.memoryPercent)]),
           ...scalingTargets(component).map(podMetric),
         ],
         behavior: {

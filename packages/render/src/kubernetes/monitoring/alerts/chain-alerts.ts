@@ -1,8 +1,9 @@
 import { alertBounds } from '@windlass/contract/alert-bounds'
 import { kubeStateMetrics, prometheusMetrics } from '@windlass/contract/foreign-metrics'
 import { nodeMetrics } from '@windlass/contract/node-metrics'
+import { publicNetworks } from '@windlass/stack/chain'
 import type { ComponentOf } from '@windlass/stack/component'
-import { stalledSeconds } from '../../../chain-workload.ts'
+import { slotSeconds, stalledSeconds } from '../../../chain-workload.ts'
 import { recordedMetrics } from '../../../promql/recorded-metrics.ts'
 import { select } from '../../../promql/select.ts'
 import type { Pods } from '../../../promql/series-labels.ts'
@@ -22,15 +23,24 @@ const beaconMetrics = {
 export function chainAlerts(pods: Pods, chain: ComponentOf<'chain'>, thresholds: Thresholds): readonly Alert[] {
   const alerts = windlassAlerts(pods, chain, thresholds)
   if (chain.beacon === undefined) return alerts
-  const adapted = ethereumForms(pods, thresholds)
+  const adapted = ethereumForms(pods, chain, thresholds)
   return alerts.flatMap((alert) => (adapted[alert.name] ? [{ ...alert, ...adapted[alert.name] }] : []))
 }
 
 /** What differs in the alerts that nodes with other clients have, too. */
-function ethereumForms(pods: Pods, { syncLagBlocks }: Thresholds): Readonly<Record<string, Partial<Alert>>> {
+function ethereumForms(
+  pods: Pods,
+  { network }: ComponentOf<'chain'>,
+  { syncLagBlocks }: Thresholds,
+): Readonly<Record<string, Partial<Alert>>> {
   const head = select(beaconMetrics.headSlot, pods)
   const final = select(beaconMetrics.finalizedEpoch, pods)
-  const lag = `max by (namespace) (${head}) - on (namespace) group_right () max by (namespace, pod) (${head})`
+  // On a public network the time tells the slot, even if all nodes of the stack are behind.
+  const newest =
+    typeof network === 'string'
+      ? `floor((time() - ${publicNetworks[network].genesisSeconds}) / ${slotSeconds}) -`
+      : `max by (namespace) (${head}) - on (namespace) group_right ()`
+  const lag = `${newest} max by (namespace, pod) (${head})`
   return {
     ChainNodeDown: {},
     ChainPeersLow: { expr: `max by (namespace, pod) (${select(beaconMetrics.peers, pods)}) < ${leastPeers}` },
