@@ -17,7 +17,7 @@ const db = {
 
 const migration = (statement: string) => ({
   ...{ kind: 'job', image: 'postgres:15', needs: ['db'], retries: 0, resources, env: { PGPASSWORD: 'for-tests' } },
-  pod: { command: ['sh', '-c', `until pg_isready -h tested-db; do sleep 1; done; ${statement}`] },
+  pod: { command: ['sh', '-c', `until pg_isready -h tested-db -U postgres; do sleep 1; done; ${statement}`] },
 })
 const run = (statement: string) => `psql -h tested-db -U postgres -c '${statement}'`
 

@@ -29,6 +29,8 @@ export type GoLiveFact =
   | { readonly kind: 'backup-recent'; readonly maxAgeHours: number }
   /** A backup was restored in a drill within the time limit for a restore. */
   | { readonly kind: 'restore-drilled'; readonly maxMinutes: number }
+  /** A person accepts that a volume has no backup. */
+  | { readonly kind: 'backup-waived' }
   /** The password of the copies is kept outside the cluster too. */
   | { readonly kind: 'password-kept' }
   /** The ingress answered under the load that its limits allow for one client. */

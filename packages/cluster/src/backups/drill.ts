@@ -1,6 +1,5 @@
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { type Drill, drillPrefix, isGood } from '@windlass/target/drill'
-import type { Target } from '@windlass/target/target'
 import type { IStatefulSet } from 'kubernetes-models/apps/v1'
 import { createObject, patchObject, readObject, requestDeletion } from '../api/live/collection.ts'
 import { untilGone, untilObject } from '../api/live/informer.ts'
@@ -9,15 +8,11 @@ import type { Place } from '../api/ownership.ts'
 import { podsPath } from '../pods/component-pods.ts'
 import { secretsOfPods } from '../pods/referenced.ts'
 import type { LivePod } from '../pods/stateful-set.ts'
-import type { Chosen } from './backed-up.ts'
 import { bindVolumes } from './bind-volumes.ts'
 import type { BackupPlace } from './find-backups.ts'
 import { fillVolumes, lastRestore, planRestore, type RestoreOptions, undoRestore } from './restore.ts'
 
-export interface DrillOptions {
-  readonly place: Place
-  readonly target: Pick<Target, 'records' | 'apply'>
-  readonly of: Chosen
+export interface DrillOptions extends Omit<RestoreOptions, 'purpose'> {
   /** Defaults to the copy outside, which the worst day depends on. */
   readonly from?: BackupPlace | undefined
   readonly allowedTookMs: number
@@ -26,8 +21,6 @@ export interface DrillOptions {
   readonly check?: readonly string[] | undefined
   /** Judges the restored replica once it runs, and returns what proves it. If omitted, it must become ready. */
   readonly judge?: ((restored: Place, backupMs: number, signal: AbortSignal) => Promise<string>) | undefined
-  readonly signal: AbortSignal
-  readonly say: (step: string) => void
 }
 
 /** Annotation on the namespace of a drill: the namespace whose release it restores. */
@@ -42,7 +35,7 @@ export async function drill(options: DrillOptions): Promise<Drill> {
   const from = options.from ?? (of.copies ? 'copy' : 'snapshot')
   const { connection, namespace } = place
   const there: Place = { ...place, namespace: `${namespace}-drill` }
-  const restoring: RestoreOptions = { place, target, of, purpose: 'drill', signal, say }
+  const restoring: RestoreOptions = { ...options, purpose: 'drill' }
   const cleanUp = async (during: AbortSignal) => {
     await deleteNamespace(there, namespace, during)
     const left = { ...restoring, signal: during }

@@ -32,7 +32,7 @@ export function goLiveChecks(options: { readonly stack: Stack }): readonly GoLiv
     ...named.flatMap(([name, component]) => [
       ...answering(stack, name, component),
       ...watched(stack, name, component),
-      ...backedUp(name, component),
+      ...backedUp(stack, name, component),
       ...wayIn(name, component),
       ...secrets(resources, name, component),
       ...rights(stack, name, component),
@@ -57,7 +57,7 @@ function answering(stack: Stack, name: string, component: Component): readonly G
         kind: 'service-answers',
         service: service.name,
         port: service.port,
-        ...(index === 0 && path !== undefined && { path }),
+        path: index === 0 ? path : undefined,
       })
     })
 }
@@ -78,9 +78,18 @@ function watched(stack: Stack, name: string, component: Component): readonly GoL
   return [check(name, `the metrics of ${name} are scraped`, { kind: 'metrics-read', service, ...endpoint })]
 }
 
-function backedUp(name: string, component: Component): readonly GoLiveCheck[] {
+/** Whether a component has data that cannot be recreated. The history of a validator must never return to an older state. */
+export function keepsData(component: Component): boolean {
+  // Data that may be evicted at any time is also stored elsewhere.
+  if (component.kind === 'cache') return component.config.persistence && component.config.eviction === 'noeviction'
+  if (component.kind === 'broker') return component.form === 'brokers'
+  return component.kind !== 'validator' && 'storage' in component && component.storage !== undefined
+}
+
+function backedUp({ tier }: Stack, name: string, component: Component): readonly GoLiveCheck[] {
   const backup = 'backup' in component ? component.backup : undefined
-  if (backup === undefined) return []
+  const waived = check(name, `the data of ${name} may be lost`, { kind: 'backup-waived' })
+  if (backup === undefined) return tier !== 'test' && keepsData(component) ? [waived] : []
   const { recoveryPointHours: maxAgeHours, recoveryTimeMinutes: maxMinutes } = backup
   return [
     check(name, `the last backup of ${name} is at most ${maxAgeHours} hours old`, {
@@ -178,18 +187,7 @@ function connections(stack: Stack): readonly GoLiveCheck[] {
       return stranger === undefined ? [] : [{ from: stranger, to, port }]
     }),
   )
-  return [
-    ...calls.map((call) =>
-      check(call.to, `${call.from} can connect to port ${call.port} of ${call.to}`, {
-        kind: 'connection-allowed',
-        ...call,
-      }),
-    ),
-    ...refused.map((call) =>
-      check(call.to, `${call.from} cannot connect to port ${call.port} of ${call.to}`, {
-        kind: 'connection-refused',
-        ...call,
-      }),
-    ),
-  ]
+  const checkOf = (kind: 'connection-allowed' | 'connection-refused', can: string) => (call: Connection) =>
+    check(call.to, `${call.from} ${can} connect to port ${call.port} of ${call.to}`, { kind, ...call })
+  return [...calls.map(checkOf('connection-allowed', 'can')), ...refused.map(checkOf('connection-refused', 'cannot'))]
 }

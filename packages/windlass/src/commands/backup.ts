@@ -4,8 +4,10 @@ import { type FoundBackup, listCopies, listSnapshots } from '@windlass/cluster/b
 import { replicaOf } from '@windlass/cluster/backups/restore'
 import { takeBackup } from '@windlass/cluster/backups/run-pod'
 import { expectedRelease, readRecentReleases } from '@windlass/rollout/history'
+import { withLock } from '@windlass/rollout/with-lock'
 import { parseStack, type Stack } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
+import { procedureOf } from '../release/procedure.ts'
 import { renderStack } from '../release/render-stack.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 import { loadWanted } from '../release/wanted-stack.ts'
@@ -43,8 +45,14 @@ export async function openBackups(flags: BackupFlags, context: CommandContext, c
   // Copies are read from the namespace. A later deploy finds these objects and keeps them.
   for (const resource of isDeployed ? [] : [...basics, ...all.flatMap(({ companions }) => companions)])
     await target.apply({ resource, replicas: 'all', signal })
+  const say = (step: string) => void context.terminal.stderr.write(`${step}\n`)
+  const locked = <T>(task: (signal: AbortSignal) => Promise<T>) =>
+    withLock({
+      ...procedureOf(command, target, context, { emit: () => undefined }),
+      task: (lost) => task(AbortSignal.any([lost, signal])),
+    })
   const dispose = () => target[Symbol.asyncDispose]()
-  return { target, place, rendered, isDeployed, stack, all, [Symbol.asyncDispose]: dispose }
+  return { target, place, rendered, isDeployed, stack, all, signal, say, locked, [Symbol.asyncDispose]: dispose }
 }
 
 /** Backs up components now, one after the other. */
@@ -67,8 +75,7 @@ export async function backup(options: BackupFlags, context: CommandContext): Pro
 /** Lists the backups of components, the newest first. */
 export async function backupList(options: BackupFlags, context: CommandContext): Promise<CommandResult> {
   await using opened = await openBackups(options, context, 'backup list')
-  const { place, all, target } = opened
-  const signal = context.interruption.drain
+  const { place, all, target, signal } = opened
   const found: FoundBackup[] = []
   for (const of of choose(all, options.component))
     found.push(...(await listSnapshots(place, of, signal)), ...(of.copies ? await listCopies(place, of, signal) : []))
@@ -90,7 +97,7 @@ export async function backupList(options: BackupFlags, context: CommandContext):
 /** Creates the passwords of copies that the description expects in Secrets, and shows each of them this once. */
 export async function backupPassword(options: BackupFlags, context: CommandContext): Promise<CommandResult> {
   await using opened = await openBackups(options, context, 'backup password')
-  const { place, target, stack } = opened
+  const { place, target, stack, signal } = opened
   const lines: string[] = []
   for (const [name, component] of Object.entries(stack.components)) {
     const backup = 'backup' in component ? component.backup : undefined
@@ -101,7 +108,6 @@ export async function backupPassword(options: BackupFlags, context: CommandConte
     const content = { apiVersion: 'v1', kind: 'Secret', metadata, stringData: { [source.key]: password } }
     const path = `/api/v1/namespaces/${place.namespace}/secrets`
     const body = { type: 'application/json', content }
-    const signal = context.interruption.drain
     const { status } = await place.connection.request({ method: 'POST', path, body, answers: [409], signal })
     lines.push(status === 409 ? `${name}: ${source.name} exists already` : `${name}: ${password}`)
   }

@@ -4,11 +4,9 @@ import { createClusterTarget } from '@windlass/cluster/cluster-target'
 import { CodedError } from '@windlass/errors/coded-error'
 import { systemClock } from '@windlass/rollout/clock'
 import { callRpc } from '@windlass/rollout/replica-call'
-import { withLock } from '@windlass/rollout/with-lock'
 import { type Drill, drillText, isGood } from '@windlass/target/drill'
 import type { Target } from '@windlass/target/target'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
-import { procedureOf } from '../release/procedure.ts'
 import { type BackupFlags, openBackups } from './backup.ts'
 
 /** Restores the first replica of each component into a closed namespace, and records what that proves. */
@@ -17,32 +15,25 @@ export async function drill(
   context: CommandContext,
 ): Promise<CommandResult> {
   await using opened = await openBackups(options, context, 'drill')
-  const { target, place, stack, all } = opened
+  const { target, place, stack, all, say, locked } = opened
   if (!opened.isDeployed)
     throw usageError('A drill needs a running release, with which it compares the restored data.', 'Deploy it first.')
-  const { terminal, interruption } = context
-  const say = (step: string) => void terminal.stderr.write(`${step}\n`)
-  const drills = await withLock({
-    ...procedureOf('drill', target, context, { emit: () => undefined }),
-    task: async (lost) => {
-      const signal = AbortSignal.any([lost, interruption.drain])
-      const done: Drill[] = []
-      for (const of of choose(all, options.component)) {
-        const component = stack.components[of.component]
-        const backup = component && 'backup' in component ? component.backup : undefined
-        if (component === undefined || backup === undefined) continue
-        const found = await runDrill({
-          ...{ place, target, from: options.from, signal, say },
-          of: { ...of, ordinals: of.ordinals.slice(0, 1) },
-          allowedTookMs: backup.recoveryTimeMinutes * 60_000,
-          allowedLostMs: backup.recoveryPointHours * 3_600_000,
-          check: 'check' in backup ? backup.check : undefined,
-          judge: component.kind === 'chain' ? sameBlocks(of.component, target) : undefined,
-        })
-        done.push(found)
-      }
-      return done
-    },
+  const drills: Drill[] = []
+  await locked(async (signal) => {
+    for (const of of choose(all, options.component)) {
+      const component = stack.components[of.component]
+      const backup = component && 'backup' in component ? component.backup : undefined
+      if (component === undefined || backup === undefined) continue
+      const found = await runDrill({
+        ...{ place, target, from: options.from, signal, say },
+        of: { ...of, ordinals: of.ordinals.slice(0, 1) },
+        allowedTookMs: backup.recoveryTimeMinutes * 60_000,
+        allowedLostMs: backup.recoveryPointHours * 3_600_000,
+        check: 'check' in backup ? backup.check : undefined,
+        judge: component.kind === 'chain' ? sameBlocks(of.component, target) : undefined,
+      })
+      drills.push(found)
+    }
   })
   return {
     exitCode: drills.every(isGood) ? exitCode.done : exitCode.failed,

@@ -12,12 +12,10 @@ import {
   undoRestore,
 } from '@windlass/cluster/backups/restore'
 import { isCodedError } from '@windlass/errors/coded-error'
-import { withLock } from '@windlass/rollout/with-lock'
 import type { Rendered } from '@windlass/target/resource'
-import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
+import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
 import { agrees } from '../release/agrees.ts'
 import { commandWords } from '../release/command-words.ts'
-import { procedureOf } from '../release/procedure.ts'
 import { durationText } from '../reporters/duration-text.ts'
 import { type BackupFlags, openBackups } from './backup.ts'
 import { verifyRunning } from './verify.ts'
@@ -42,45 +40,40 @@ interface RestoreFlags extends BackupFlags {
  */
 export async function restore(options: RestoreFlags, context: CommandContext): Promise<CommandResult> {
   await using opened = await openBackups(options, context, 'restore')
-  const { target, place, isDeployed } = opened
-  const { terminal, interruption } = context
+  const { target, place, isDeployed, say, locked } = opened
   const { sinceMs, from } = options
   const chosen = choose(opened.all, options.component).map((of) => ({
     ...of,
     set: options.startAs?.resources.find(({ id }) => id === of.set.id) ?? of.set,
   }))
-  const say = (step: string) => void terminal.stderr.write(`${step}\n`)
-  const windlass = (command: string) => commandWords(options, undefined, context).windlass(command)
-  const result = await withLock({
-    ...procedureOf('restore', target, context, { emit: () => undefined }),
-    task: async (lost): Promise<CommandResult | readonly Restore[]> => {
-      const signal = AbortSignal.any([lost, interruption.drain])
-      const steps = chosen.map((of): RestoreOptions => ({ place, target, of, purpose: 'restore', signal, say }))
-      if (options.undo) {
-        for (const step of steps) await undoRestore(step)
-        return steps.map(() => ({ id: '', startedAtMs: 0, state: 'restored', isDeployed, volumes: [] }))
-      }
-      const planned: Restore[] = []
-      for (const step of steps) {
-        const last = await lastRestore(step)
-        const isOpen = last !== undefined && last.state !== 'restored'
-        if (isOpen) say(`${step.of.component}: continuing the restore of ${new Date(last.startedAtMs).toISOString()}`)
-        planned.push(isOpen ? last : await planRestore({ ...step, atMs: options.at, sinceMs, from }))
-      }
-      const lines = planned.flatMap((plan) => planLines(plan, place.connection.now()))
-      if (options.dryRun) return done({ state: 'planned', restores: planned }, lines)
-      for (const line of lines) say(line)
-      const names = chosen.map(({ component }) => component).join(', ')
-      const question = `Replace the data of ${names}? The present data is kept beside it.`
-      if (isDeployed && !options.beside && !(await agrees(question, options.yes, context)))
-        return { exitCode: exitCode.failed, data: { state: 'declined' }, lines: ['nothing was changed'] }
-      const restored: Restore[] = []
-      for (const [step, filled] of await fillAll(steps, planned)) {
-        if (options.beside) await target.records.remove({ name: `restore-of-${step.of.component}`, signal })
-        restored.push(options.beside ? filled : await exchangeVolumes(step, filled))
-      }
-      return restored
-    },
+  const { windlass } = commandWords(options, undefined, context)
+  const result = await locked(async (signal): Promise<CommandResult | readonly Restore[]> => {
+    const steps = chosen.map((of): RestoreOptions => ({ place, target, of, purpose: 'restore', signal, say }))
+    if (options.undo && options.dryRun) throw usageError('--undo has no plan to show.', 'Omit --dry-run.')
+    if (options.undo) {
+      for (const step of steps) await undoRestore(step)
+      return []
+    }
+    const planned: Restore[] = []
+    for (const step of steps) {
+      const last = await lastRestore(step)
+      const isOpen = last !== undefined && last.state !== 'restored'
+      if (isOpen) say(`${step.of.component}: continuing the restore of ${new Date(last.startedAtMs).toISOString()}`)
+      planned.push(isOpen ? last : await planRestore({ ...step, atMs: options.at, sinceMs, from }))
+    }
+    const lines = planned.flatMap((plan) => planLines(plan, place.connection.now()))
+    if (options.dryRun) return done({ state: 'planned', restores: planned }, lines)
+    for (const line of lines) say(line)
+    const names = chosen.map(({ component }) => component).join(', ')
+    const question = `Replace the data of ${names}? The present data is kept beside it.`
+    if (isDeployed && !options.beside && !(await agrees(question, options.yes, context)))
+      return { exitCode: exitCode.failed, data: { state: 'declined' }, lines: ['nothing was changed'] }
+    const restored: Restore[] = []
+    for (const [step, filled] of await fillAll(steps, planned)) {
+      if (options.beside) await target.records.remove({ name: `restore-of-${step.of.component}`, signal })
+      restored.push(options.beside ? filled : await exchangeVolumes(step, filled))
+    }
+    return restored
   })
   if ('lines' in result) return result
   const volumes = result.flatMap(({ id, volumes: of }) => of.map((volume) => ({ ...volume, id })))
@@ -93,14 +86,11 @@ export async function restore(options: RestoreFlags, context: CommandContext): P
   if (!isDeployed) return done({ state: 'restored', restores: result }, ['the data is restored; deploy the stack now'])
   const verified = options.startAs ? done({ restores: result }, []) : await verifyRunning(target, context)
   const replaced = volumes.flatMap(({ claim, id, replaced: had }) => (had ? [replacedName(claim, id)] : []))
-  const kept =
-    replaced.length === 0
-      ? []
-      : [
-          `the replaced volumes are kept; to return to them: ${windlass(`${words} --undo`)}`,
-          `to delete them: kubectl -n ${place.namespace} delete pvc ${replaced.join(' ')}`,
-        ]
-  return { ...verified, lines: [...verified.lines, ...kept] }
+  const kept = [
+    `the replaced volumes are kept; to return to them: ${windlass(`${words} --undo`)}`,
+    `to delete them: kubectl -n ${place.namespace} delete pvc ${replaced.join(' ')}`,
+  ]
+  return { ...verified, lines: [...verified.lines, ...(replaced.length > 0 ? kept : [])] }
 }
 
 /** Reads every backup before any volume is exchanged. If one is damaged, the volumes from the others are deleted too. */

@@ -14,7 +14,7 @@ export interface GoLiveLook {
   readonly observation: Observation
   readonly pods: readonly ReplicaPod[]
   /** Image of the pods that try connections; if omitted, no pods are created. */
-  readonly probeImage?: string
+  readonly probeImage?: string | undefined
   readonly nowMs: number
 }
 
@@ -27,7 +27,7 @@ export type CheckOf<Kind extends GoLiveCheck['kind']> = Extract<GoLiveCheck, { k
 
 /** The checks that only a person can make, each with instructions. */
 export function checkByPerson(
-  check: CheckOf<'alert-delivered' | 'restore-drilled' | 'load-tested' | 'password-kept'>,
+  check: CheckOf<'alert-delivered' | 'restore-drilled' | 'load-tested' | 'password-kept' | 'backup-waived'>,
   { namespace }: { readonly namespace: string },
 ): Outcome {
   switch (check.kind) {
@@ -41,6 +41,8 @@ export function checkByPerson(
         'there was no drill yet',
         `Run \`windlass drill ${check.component}\`: it must restore the last backup within ${check.maxMinutes} minutes.`,
       )
+    case 'backup-waived':
+      return confirms('its volumes have no backup', 'Add `backup` to it, or confirm that its data is not needed.')
     case 'password-kept':
       return confirms(
         'the copies cannot be read without it, and the one in the cluster is lost with the cluster',

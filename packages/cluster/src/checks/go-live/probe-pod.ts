@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto'
-import { setTimeout as delay } from 'node:timers/promises'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { IPod } from 'kubernetes-models/v1'
 import { createObject, requestDeletion } from '../../api/live/collection.ts'
+import { untilObject } from '../../api/live/informer.ts'
 import type { Live } from '../../api/live/live-object.ts'
 import { type Place, probeLabel } from '../../api/ownership.ts'
 import type { ReplicaPod } from '../../pods/component-pods.ts'
@@ -16,7 +16,6 @@ export interface ProbeTarget {
 /** `connected`, `timeout`, or the error code of the connection: `ECONNREFUSED`. */
 export type ProbeOutcome = string
 
-const lookMs = 500
 /** Time limit for a probe: its pod must be scheduled, and its image pulled. */
 const patienceMs = 90_000
 
@@ -54,44 +53,28 @@ export async function probeFrom(options: {
   const { connection, namespace } = place
   const name = `windlass-probe-${randomUUID().slice(0, 8)}`
   const path = `/api/v1/namespaces/${namespace}/pods`
-  await createObject(connection, path, podLike({ ...options, name }), { answers: [409], signal })
+  await createObject(connection, path, podLike(name, options), { answers: [409], signal })
   try {
-    const message = await messageOf({ place, path: `${path}/${name}`, component: options.like.component, signal })
-    return JSON.parse(message) as ProbeOutcome[]
+    let status: Live<IPod>['status']
+    const is = (pod: Live<IPod> | undefined) => {
+      status = pod?.status
+      return status?.containerStatuses?.[0]?.state?.terminated !== undefined
+    }
+    const late = AbortSignal.any([signal, AbortSignal.timeout(patienceMs)])
+    await untilObject({ connection, path, name, is, signal: late }).catch((error: unknown) => {
+      if (signal.aborted || !late.aborted) throw error
+    })
+    const { terminated, waiting } = status?.containerStatuses?.[0]?.state ?? {}
+    if (terminated?.exitCode === 0 && terminated.message) return JSON.parse(terminated.message) as ProbeOutcome[]
+    const why = terminated?.message ?? terminated?.reason ?? waiting?.message ?? waiting?.reason ?? status?.phase
+    const message = `The test pod for ${options.like.component} could not test any connection: ${why}.`
+    throw new CodedError('CLUSTER_PROBE_FAILED', message, {
+      hint: 'Use an image that contains `node` and that the cluster can pull, such as --probe node:24-bookworm-slim.',
+    })
   } finally {
     // Delete the pod after an interruption too, so that nothing of ours is left behind.
     const late = AbortSignal.any([connection.closed, AbortSignal.timeout(10_000)])
     await requestDeletion(connection, `${path}/${name}`, { gracePeriodSeconds: 0 }, { signal: late })
-  }
-}
-
-async function messageOf(options: {
-  readonly place: Place
-  readonly path: string
-  readonly component: string
-  readonly signal: AbortSignal
-}): Promise<string> {
-  const { place, path, component, signal } = options
-  const endMs = performance.now() + patienceMs
-  for (;;) {
-    const { body } = await place.connection.request({ method: 'GET', path, signal })
-    const { status } = body as Live<IPod>
-    const [container] = status?.containerStatuses ?? []
-    const { terminated, waiting } = container?.state ?? {}
-    if (terminated?.exitCode === 0 && terminated.message) return terminated.message
-    const isLate = performance.now() > endMs
-    if (terminated === undefined && !isLate) {
-      await delay(lookMs, undefined, { signal })
-      continue
-    }
-    const why = terminated?.message ?? terminated?.reason ?? waiting?.message ?? waiting?.reason ?? status?.phase
-    throw new CodedError(
-      'CLUSTER_PROBE_FAILED',
-      `The test pod for ${component} could not test any connection: ${why}.`,
-      {
-        hint: 'Use an image that contains `node` and that the cluster can pull, such as --probe node:24-bookworm-slim.',
-      },
-    )
   }
 }
 
@@ -106,13 +89,7 @@ const controllersLabels = [
   'statefulset.kubernetes.io/pod-name',
 ]
 
-function podLike(options: {
-  readonly name: string
-  readonly like: ReplicaPod
-  readonly image: string
-  readonly targets: readonly ProbeTarget[]
-}): object {
-  const { name, like, image, targets } = options
+function podLike(name: string, { like, image, targets }: Parameters<typeof probeFrom>[0]): object {
   const labels = Object.entries(like.pod.metadata.labels ?? {}).filter(([key]) => !controllersLabels.includes(key))
   return {
     apiVersion: 'v1',
@@ -126,7 +103,7 @@ function podLike(options: {
       enableServiceLinks: false,
       // This condition is never set, so the pod never becomes ready.
       readinessGates: [{ conditionType: 'windlass.dev/never-serves' }],
-      ...(like.pod.spec?.imagePullSecrets && { imagePullSecrets: like.pod.spec.imagePullSecrets }),
+      imagePullSecrets: like.pod.spec?.imagePullSecrets,
       securityContext: {
         runAsNonRoot: true,
         runAsUser: 1000,

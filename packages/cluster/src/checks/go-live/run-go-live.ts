@@ -40,10 +40,7 @@ export async function runGoLive(options: GoLiveOptions): Promise<readonly CheckR
   using caller = new PodCaller(place)
   const [observation, pods] = await Promise.all([observe({ signal }), listReplicaPods(place, { signal })])
   const nowMs = place.connection.now()
-  const look: GoLiveLook = {
-    ...{ facts, caller, secrets, observation, pods, nowMs },
-    ...(probeImage !== undefined && { probeImage }),
-  }
+  const look: GoLiveLook = { facts, caller, secrets, observation, pods, nowMs, probeImage }
   const results = new Map<string, CheckResult>()
   const single = checks.filter((check): check is SingleCheck => !isConnection(check))
   for (let index = 0; index < single.length; index += atOnce)
@@ -81,6 +78,7 @@ async function run(look: GoLiveLook, check: SingleCheck): Promise<Outcome> {
     case 'alert-delivered':
       return checkAlert(look, check)
     case 'restore-drilled':
+    case 'backup-waived':
     case 'password-kept':
     case 'load-tested':
       return checkByPerson(check, look.facts.place)

@@ -30,7 +30,7 @@ interface BackedUp {
 }
 
 /** The objects that back up the data of a component on a schedule; empty if its description has no backup. */
-export function backupObjects(context: ObjectContext & { readonly component: BackedUp }): readonly KubernetesObject[] {
+export function backupObjects(context: BackupContext): readonly KubernetesObject[] {
   const { backup } = context.component
   if (backup === undefined) return []
   return backup.method === 'archive' ? archives(context, backup) : scripted(context, backup)

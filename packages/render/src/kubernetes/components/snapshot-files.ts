@@ -1,7 +1,6 @@
 import type { Backup } from '@windlass/stack/backup'
 import type { Pod } from '@windlass/stack/pod'
 import type { ObjectContext } from '../../object/context.ts'
-import type { KubernetesObject } from '../../object/object.ts'
 import { configDirectory, jsonFile, lines } from '../objects/config-map.ts'
 import { copyTemplateName, placeholders } from './copy-job.ts'
 
@@ -10,39 +9,23 @@ export type ScriptedBackup = Exclude<Backup, { method: 'archive' }>
 
 /** Rights on the Kubernetes API that the script needs: to take snapshots, to start copies, and to call the replicas. */
 export function scriptRights({ method, copies, before, after }: ScriptedBackup): Pod['rights'] {
-  const right = (group: string, resource: string, ...verbs: readonly string[]) => ({
-    apiGroups: [group],
-    resources: [resource],
-    verbs: [...verbs],
-  })
-  return [
-    ...(method === 'snapshot'
-      ? [right('snapshot.storage.k8s.io', 'volumesnapshots', 'create', 'delete', 'get', 'list', 'watch')]
-      : []),
-    ...(copies === undefined
-      ? []
-      : [
-          right('', 'podtemplates', 'get'),
-          right('batch', 'jobs', 'create', 'delete', 'get'),
-          right('', 'pods', 'get', 'list'),
-          right('', 'pods/log', 'get'),
-        ]),
-    ...(before === undefined && after === undefined
-      ? []
-      : [right('', 'pods', 'get'), right('', 'pods/exec', 'create', 'get')]),
-  ]
+  const hasCopies = copies !== undefined
+  const isCalled = before !== undefined || after !== undefined
+  const rights = [
+    [method === 'snapshot', 'snapshot.storage.k8s.io', 'volumesnapshots', 'create', 'delete', 'get', 'list', 'watch'],
+    [hasCopies, '', 'podtemplates', 'get'],
+    [hasCopies, 'batch', 'jobs', 'create', 'delete', 'get'],
+    [hasCopies, '', 'pods', 'get', 'list'],
+    [hasCopies, '', 'pods/log', 'get'],
+    [isCalled, '', 'pods', 'get'],
+    [isCalled, '', 'pods/exec', 'create', 'get'],
+  ] as const
+  return rights.flatMap(([isNeeded, group, resource, ...verbs]) =>
+    isNeeded ? [{ apiGroups: [group], resources: [resource], verbs }] : [],
+  )
 }
 
 const readyTimeout = '15m'
-
-/** The object libraries lack the types of the CSI snapshotter. */
-interface VolumeSnapshot extends Omit<KubernetesObject, 'metadata'> {
-  readonly metadata: { readonly generateName: string; readonly namespace: string; readonly labels: object }
-  readonly spec: {
-    readonly volumeSnapshotClassName?: string
-    readonly source: { readonly persistentVolumeClaimName: string }
-  }
-}
 
 /**
  * The script that backs up the volume of each replica, and the snapshot objects that it creates. Surplus old snapshots
@@ -63,17 +46,12 @@ export function scriptFiles(options: {
     const copied = pods.map((pod) => `copy data-${pod} ${pod} none "$(date -u '+%F %T')"`)
     return { 'take-copies': lines('set -eu', ...copies, ...between(call, backup, copied)) }
   }
-  const items = pods.map(
-    (pod): VolumeSnapshot => ({
-      apiVersion: 'snapshot.storage.k8s.io/v1',
-      kind: 'VolumeSnapshot',
-      metadata: { generateName: `data-${pod}-`, namespace: context.namespace, labels: companion.labels },
-      spec: {
-        ...(backup.snapshotClass !== undefined && { volumeSnapshotClassName: backup.snapshotClass }),
-        source: { persistentVolumeClaimName: `data-${pod}` },
-      },
-    }),
-  )
+  const items = pods.map((pod) => ({
+    apiVersion: 'snapshot.storage.k8s.io/v1',
+    kind: 'VolumeSnapshot',
+    metadata: { generateName: `data-${pod}-`, namespace: context.namespace, labels: companion.labels },
+    spec: { volumeSnapshotClassName: backup.snapshotClass, source: { persistentVolumeClaimName: `data-${pod}` } },
+  }))
   const labels = Object.entries(companion.selector).map(([key, value]) => `${key}=${value}`)
   const isCalled = backup.before !== undefined || backup.after !== undefined
   const taken = [
@@ -102,16 +80,8 @@ function between(
   steps: readonly string[],
 ): readonly string[] {
   if (after === undefined) return [...call(before), ...steps]
-  return [
-    'release() {',
-    '  trap - EXIT',
-    ...call(after),
-    '}',
-    'trap release EXIT',
-    ...call(before),
-    ...steps,
-    'release',
-  ]
+  const release = ['release() {', '  trap - EXIT', ...call(after), '}', 'trap release EXIT']
+  return [...release, ...call(before), ...steps, 'release']
 }
 
 const copySnapshots = [

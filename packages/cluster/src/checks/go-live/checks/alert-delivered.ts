@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { CallRequest } from '@windlass/target/target'
 import type { IPod } from 'kubernetes-models/v1'
 import type { Live } from '../../../api/live/live-object.ts'
 import { PodCaller } from '../../../pods/call/pod-caller.ts'
@@ -21,11 +22,8 @@ export async function checkAlert({ facts, nowMs }: GoLiveLook, check: CheckOf<'a
   const place = { ...facts.place, namespace }
   using caller = new PodCaller(place)
   const call = async (path: string, body?: string) => {
-    const request = {
-      method: body === undefined ? 'GET' : 'POST',
-      path,
-      ...(body !== undefined && json(body)),
-    } as const
+    const headers = { 'content-type': 'application/json' }
+    const request: CallRequest = body === undefined ? { method: 'GET', path } : { method: 'POST', path, headers, body }
     const reply = await caller.callPod({ name, uid, port: alertmanagerPort, request, signal: facts.signal })
     if (reply.status !== 200) throw new Error(`${name} answers ${path} with status ${reply.status}: ${reply.body}`)
     return reply.body
@@ -40,11 +38,8 @@ export async function checkAlert({ facts, nowMs }: GoLiveLook, check: CheckOf<'a
   await call('/api/v2/alerts', JSON.stringify([{ labels, annotations, endsAt }]))
   const filter = encodeURIComponent(`component="${component}"`)
   const [alert] = JSON.parse(await call(`/api/v2/alerts?filter=${filter}`)) as { receivers: { name: string }[] }[]
-  if (
-    !alert?.receivers.some(
-      ({ name: route }) => route.startsWith(`${labels.namespace}/`) && route.endsWith(`/${receiver}`),
-    )
-  )
+  const isOurs = (route: string) => route.startsWith(`${labels.namespace}/`) && route.endsWith(`/${receiver}`)
+  if (!alert?.receivers.some((route) => isOurs(route.name)))
     return fails(
       `Alertmanager has no route from ${labels.namespace} to ${receiver}`,
       'A new route takes up to two minutes. Then check the events of the AlertmanagerConfig: its Secret may be missing, or Alertmanager selects other labels.',
@@ -59,10 +54,6 @@ export async function checkAlert({ facts, nowMs }: GoLiveLook, check: CheckOf<'a
     `Alertmanager delivered nothing within ${deliveryMs / 1000} s`,
     `Check whether ${receiver} received WindlassTest.`,
   )
-}
-
-function json(body: string) {
-  return { headers: { 'content-type': 'application/json' }, body }
 }
 
 /** Numbers of messages that Alertmanager tried to send to receivers of this type, and that failed. */

@@ -2,7 +2,6 @@ import { X509Certificate } from 'node:crypto'
 import { connect } from 'node:tls'
 import type { IIngress } from 'kubernetes-models/networking.k8s.io/v1'
 import type { ISecret } from 'kubernetes-models/v1'
-import { z } from 'zod'
 import type { Live, LiveObject } from '../../../api/live/live-object.ts'
 import { confirms, fails, type Outcome, passes } from '../../check-result.ts'
 import type { CheckOf, GoLiveLook } from '../go-live-check.ts'
@@ -16,20 +15,15 @@ const handshakeMs = 5_000
  */
 export async function checkCertificate(look: GoLiveLook, check: CheckOf<'certificate-valid'>): Promise<Outcome> {
   const { host, minDays } = check
-  const { nowMs } = look
+  const limit = { minDays, nowMs: look.nowMs }
   const seen = await shakeHands(host, look.facts.signal)
   if (seen.state === 'refused') return fails(`clients do not trust it: ${seen.why}`)
-  if (seen.state === 'trusted') return judgeDays({ until: seen.validTo, minDays, nowMs, said: 'clients trust it' })
+  if (seen.state === 'trusted') return judgeDays('clients trust it', seen.validTo, limit)
   const certificate = await storedCertificate(look, host)
   if (typeof certificate === 'string') return fails(certificate, 'Check its issuer: `kubectl describe certificate`.')
   if (certificate.checkHost(host) === undefined)
     return fails(`it is valid for ${certificate.subjectAltName ?? 'no host'}`)
-  const stored = judgeDays({
-    until: certificate.validTo,
-    minDays,
-    nowMs,
-    said: 'the certificate in its Secret is valid for the host',
-  })
+  const stored = judgeDays('the certificate in its Secret is valid for the host', certificate.validTo, limit)
   if (stored.state !== 'pass') return stored
   return confirms(
     `${stored.detail}; this machine could not reach ${host} (${seen.why})`,
@@ -37,13 +31,7 @@ export async function checkCertificate(look: GoLiveLook, check: CheckOf<'certifi
   )
 }
 
-function judgeDays(options: {
-  readonly until: string
-  readonly minDays: number
-  readonly nowMs: number
-  readonly said: string
-}): Outcome {
-  const { until, minDays, nowMs, said } = options
+function judgeDays(said: string, until: string, { minDays, nowMs }: { minDays: number; nowMs: number }): Outcome {
   const days = Math.floor((Date.parse(until) - nowMs) / dayMs)
   if (days < 0) return fails(`it expired on ${until}`)
   const detail = `${said}, for another ${days} days`
@@ -73,33 +61,22 @@ function shakeHands(host: string, signal: AbortSignal): Promise<Handshake> {
   })
 }
 
-const gatewaySchema = z.looseObject({
-  spec: z.looseObject({
-    listeners: z.array(
-      z.looseObject({
-        hostname: z.string().optional(),
-        tls: z
-          .looseObject({
-            certificateRefs: z.array(z.looseObject({ name: z.string() })).default([]),
-          })
-          .optional(),
-      }),
-    ),
-  }),
-})
+interface Gateway extends LiveObject {
+  readonly spec: { readonly listeners: { hostname?: string; tls?: { certificateRefs?: { name: string }[] } }[] }
+}
 
 /** The certificate with which an Ingress or a Gateway serves a host, or the reason why there is none. */
 async function storedCertificate({ facts }: GoLiveLook, host: string): Promise<X509Certificate | string> {
   const { namespace } = facts.place
   const [ingresses, gateways] = await Promise.all([
     facts.inNamespace<Live<IIngress>>('ingresses', 'apis/networking.k8s.io/v1'),
-    facts.ifAllowed<LiveObject>(`/apis/gateway.networking.k8s.io/v1/namespaces/${namespace}/gateways`),
+    facts.ifAllowed<Gateway>(`/apis/gateway.networking.k8s.io/v1/namespaces/${namespace}/gateways`),
   ])
   const entries = ingresses.flatMap(({ spec }) => spec?.tls ?? [])
-  const listeners = (gateways ?? []).flatMap((gateway) => gatewaySchema.safeParse(gateway).data?.spec.listeners ?? [])
+  const listeners = (gateways ?? []).flatMap(({ spec }) => spec.listeners)
   const name =
     entries.find(({ hosts }) => hosts?.some((pattern) => covers(pattern, host)))?.secretName ??
-    listeners.find(({ hostname = host, tls }) => tls !== undefined && covers(hostname, host))?.tls?.certificateRefs[0]
+    listeners.find(({ hostname = host, tls }) => tls !== undefined && covers(hostname, host))?.tls?.certificateRefs?.[0]
       ?.name
   if (name === undefined) return `no Ingress or Gateway serves ${host} with a certificate`
   const secret = await facts.get<Live<ISecret>>(`/api/v1/namespaces/${namespace}/secrets/${name}`)

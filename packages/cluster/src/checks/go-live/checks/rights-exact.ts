@@ -1,5 +1,7 @@
 import type { GoLiveRight } from '@windlass/target/go-live-check'
+import type { IRoleBinding } from 'kubernetes-models/rbac.authorization.k8s.io/v1'
 import { createObject } from '../../../api/live/collection.ts'
+import type { Live } from '../../../api/live/live-object.ts'
 import { grants, type NeededRight, rightInWords } from '../../../rights/rights.ts'
 import { confirms, fails, type Outcome, passes } from '../../check-result.ts'
 import type { CheckOf, GoLiveLook } from '../go-live-check.ts'
@@ -23,15 +25,13 @@ const dangerous: readonly Review[] = [
  */
 export async function checkServiceAccount(look: GoLiveLook, check: CheckOf<'rights-exact'>): Promise<Outcome> {
   const { serviceAccount, rights } = check
+  const byHand = `kubectl auth can-i --list --as=system:serviceaccount:${look.facts.place.namespace}:${serviceAccount}`
   const granted = rights.flatMap(reviewsOf)
   const forbidden = dangerous.filter((review) => !rights.some((rule) => grants(rule, review)))
   const ask = (review: Review) => isAllowed(look, { serviceAccount, review })
   const [allowed, denied] = await Promise.all([Promise.all(granted.map(ask)), Promise.all(forbidden.map(ask))])
   if ([...allowed, ...denied].includes(undefined))
-    return confirms(
-      'permissions cannot be checked (needs `create` of subjectaccessreviews)',
-      `kubectl auth can-i --list --as=system:serviceaccount:${look.facts.place.namespace}:${serviceAccount}`,
-    )
+    return confirms('permissions cannot be checked (needs `create` of subjectaccessreviews)', byHand)
   const lacks = granted.filter((_, index) => allowed[index] === false)
   if (lacks.length > 0) return fails(`it lacks permission to ${lacks.map(rightInWords).join(', ')}`, 'Deploy again.')
   const beyond = forbidden.filter((_, index) => denied[index] === true)
@@ -41,17 +41,12 @@ export async function checkServiceAccount(look: GoLiveLook, check: CheckOf<'righ
       'Remove the binding that grants it.',
     )
   const bindings = await boundRoles(look, serviceAccount)
-  if (bindings === undefined)
-    return confirms(
-      `${granted.length} permissions are granted, ${forbidden.length} dangerous ones are not; other bindings cannot be listed`,
-      `kubectl auth can-i --list --as=system:serviceaccount:${look.facts.place.namespace}:${serviceAccount}`,
-    )
+  const seen = `${granted.length} permissions are granted, ${forbidden.length} dangerous ones are not`
+  if (bindings === undefined) return confirms(`${seen}; other bindings cannot be listed`, byHand)
   const expected = granted.length === 0 ? 0 : 1
   if (bindings.length > expected)
     return fails(`it is also bound to ${bindings.join(', ')}`, 'Remove the bindings that are not part of this release.')
-  return passes(
-    `${granted.length} permissions are granted, ${forbidden.length} dangerous ones are not, and there are no other bindings`,
-  )
+  return passes(`${seen}, and there are no other bindings`)
 }
 
 function reviewsOf({ apiGroups, resources, verbs }: GoLiveRight): readonly Review[] {
@@ -84,16 +79,7 @@ async function isAllowed(
   return (body as { readonly status?: { readonly allowed?: boolean } }).status?.allowed === true
 }
 
-interface Binding {
-  readonly metadata: {
-    readonly name: string
-    readonly uid: string
-    readonly resourceVersion: string
-    readonly creationTimestamp: string
-  }
-  readonly roleRef?: { readonly kind: string; readonly name: string }
-  readonly subjects?: readonly { readonly kind: string; readonly name: string; readonly namespace?: string }[]
-}
+type Binding = Live<IRoleBinding>
 
 /** Names of the roles that are bound to a service account by name; `undefined` if we may not list the bindings. */
 async function boundRoles({ facts }: GoLiveLook, serviceAccount: string): Promise<readonly string[] | undefined> {
