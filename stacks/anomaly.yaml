@@ -82,6 +82,10 @@ environments:
       oliver006/redis_exporter:v1.80.0: "@sha256:6f03db2c8e83e7eef5f97fc80513a6144b9bac96783f2e248d62ca34310520d2"
       haproxy:3.2: "@sha256:1ec7a95ec8fd1f4d0c35f7a1eeb9b4e2ac8d9f7b6b9a35d2c8e2d6f9c0a4b713"
     preflight: { minNodes: 3, minNodeCpus: 4, minNodeMemoryGi: 8, minFreeStorageGi: 20 }
+    overrides:
+      components:
+        entry: { form: gateway } # an Ingress cannot divide requests
+        api: { rollout: { strategy: canary, steps: [5, 25, 50] } }
 
   staging:
     target: { kubernetes: { context: staging, namespace: blockchain-anomaly-detection-staging } }

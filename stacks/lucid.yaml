@@ -351,6 +351,11 @@ environments:
       haproxy:3.2: "@sha256:1ec7a95ec8fd1f4d0c35f7a1eeb9b4e2ac8d9f7b6b9a35d2c8e2d6f9c0a4b713"
       alpine/k8s:1.34.2: "@sha256:c6d28d01bc53656341d6e9a3bf7f55ccc2ff699d4a6064e3fc1f300e1e6b6e80"
     preflight: { minNodes: 3, minNodeCpus: 4, minNodeMemoryGi: 8, minFreeStorageGi: 200 }
+    overrides:
+      components:
+        entry: { form: gateway } # an Ingress cannot divide requests
+        api-gateway: { rollout: { strategy: canary, steps: [5, 25, 50] } }
+        admin-interface: { rollout: { strategy: blue-green, confirm: true } } # too few requests for a canary
 
   staging:
     target: { kubernetes: { context: staging, namespace: lucid-staging } }

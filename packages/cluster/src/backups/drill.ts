@@ -1,5 +1,5 @@
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
-import { type Drill, drillPrefix, isGood } from '@windlass/target/drill'
+import { type Drill, drillPrefix } from '@windlass/target/drill'
 import type { IStatefulSet } from 'kubernetes-models/apps/v1'
 import { createObject, patchObject, readObject, requestDeletion } from '../api/live/collection.ts'
 import { untilGone, untilObject } from '../api/live/informer.ts'
@@ -68,15 +68,14 @@ export async function drill(options: DrillOptions): Promise<Drill> {
     await cleanUp(AbortSignal.any([connection.closed, AbortSignal.timeout(120_000)]))
   }
   await target.records.write({ name: `${drillPrefix}${of.component}`, value: result, signal })
-  await publish(options, isGood(result) ? startedMs : 1_000)
   return result
 }
 
 /** Prometheus cannot read records. It sees when a Lease was renewed: at the last drill, or long ago if that failed. */
-async function publish({ place, of, signal }: DrillOptions, provenAtMs: number): Promise<void> {
+export async function publishDrill({ place, of, signal }: DrillOptions, isGood: boolean): Promise<void> {
   const path = `/apis/coordination.k8s.io/v1/namespaces/${place.namespace}/leases`
   const name = `${of.setName}-backup-drill`
-  const spec = { renewTime: new Date(provenAtMs).toISOString().replace('Z', '000Z') }
+  const spec = { renewTime: new Date(isGood ? place.connection.now() : 1_000).toISOString().replace('Z', '000Z') }
   await createObject(place.connection, path, { metadata: { name } }, { answers: [409], signal })
   await patchObject(place.connection, `${path}/${name}`, { spec }, { signal })
 }

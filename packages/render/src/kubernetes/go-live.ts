@@ -1,5 +1,6 @@
 import type { IExternalSecret } from '@kubernetes-models/external-secrets/external-secrets.io/v1'
 import type { Component } from '@windlass/stack/component'
+import { keepsData } from '@windlass/stack/failover'
 import { secretsOf } from '@windlass/stack/references'
 import { nodeKeyNames } from '@windlass/stack/replicas'
 import type { Stack } from '@windlass/stack/stack'
@@ -76,14 +77,6 @@ function watched(stack: Stack, name: string, component: Component): readonly GoL
   if (!isMonitored || endpoint === undefined) return []
   const service = serviceOf(stack, name, endpoint.port).name
   return [check(name, `the metrics of ${name} are scraped`, { kind: 'metrics-read', service, ...endpoint })]
-}
-
-/** Whether a component has data that cannot be recreated. The history of a validator must never return to an older state. */
-export function keepsData(component: Component): boolean {
-  // Data that may be evicted at any time is also stored elsewhere.
-  if (component.kind === 'cache') return component.config.persistence && component.config.eviction === 'noeviction'
-  if (component.kind === 'broker') return component.form === 'brokers'
-  return component.kind !== 'validator' && 'storage' in component && component.storage !== undefined
 }
 
 function backedUp({ tier }: Stack, name: string, component: Component): readonly GoLiveCheck[] {

@@ -16,9 +16,9 @@ async function workflowOf(name: string) {
 test('drills every month in the environments that have backups, and removes the credentials afterwards', async () => {
   const { on, jobs } = (await workflowOf('xai.yaml')).workflow
   expect(on.schedule).toEqual([{ cron: expect.stringMatching(/^\d+ \d+ 1 \* \*$/) }])
-  expect(jobs.drill.strategy.matrix.environment).toEqual(['production', 'staging'])
-  const last = jobs.drill.steps.slice(-3).map((step) => step?.name)
-  expect(last).toEqual(['Write the kubeconfig', 'Drill', 'Remove the kubeconfig'])
+  expect(jobs['drill']?.strategy.matrix.environment).toEqual(['production', 'staging'])
+  const last = jobs['drill']?.steps.slice(-3).map((step) => step?.name)
+  expect(last).toEqual(['Write the kubeconfig', 'Run drill', 'Remove the kubeconfig'])
 })
 
 test('passes actionlint', async (context) => {

@@ -1,38 +1,47 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { Stack } from '@windlass/stack/stack'
 
+const crons = { drill: '17 4 1 * *', standby: '17 5 * * *' }
+
 /**
- * A workflow that runs `windlass drill` every month in each environment with backups. It logs in with the `steps` of a deploy: a
- * drill creates a namespace and moves volumes, which no pod of the release should be allowed to do.
+ * A workflow that runs `windlass drill` every month, and `windlass standby` every day. It logs in with the `steps` of a
+ * deploy: a drill creates a namespace and moves volumes, which no pod of the release should be allowed to do.
  */
 export function drillWorkflow(
   stacks: readonly Stack[],
   file: string,
   steps: readonly { name: string; env?: object }[],
 ) {
-  const backedUp = stacks.filter(({ components }) =>
-    Object.values(components).some((one) => 'backup' in one && one.backup && one.backup.method !== 'archive'),
-  )
-  if (backedUp[0] === undefined)
+  const isBackedUp = ({ components }: Stack) =>
+    Object.values(components).some((one) => 'backup' in one && one.backup && one.backup.method !== 'archive')
+  const wanted = { drill: stacks.filter(isBackedUp), standby: stacks.filter(({ failover }) => failover) }
+  const commands = (['drill', 'standby'] as const).filter((command) => wanted[command].length > 0)
+  if (commands.length === 0)
     throw new CodedError('RENDER_WORKFLOW_IMPOSSIBLE', 'No environment has backups that a drill can restore.', {
       hint: 'Add `backup` with the method `snapshot` or `copy` to a component.',
     })
-  const environment = [...new Set(backedUp.map((stack) => stack.environment))]
   const login = steps.slice(0, steps.findIndex(({ name }) => name === 'Write the kubeconfig') + 1)
-  const cleanup = steps.at(-1)
-  const run = 'npx --no windlass drill --file "$STACK_FILE" --env "$ENVIRONMENT"'
-  const drill = {
-    strategy: { 'fail-fast': false, matrix: { environment } },
+  const jobOf = (command: keyof typeof crons) => ({
+    if: `\${{ !github.event.schedule || github.event.schedule == '${crons[command]}' }}`,
+    strategy: {
+      'fail-fast': false,
+      matrix: { environment: [...new Set(wanted[command].map((of) => of.environment))] },
+    },
     environment: `\${{ matrix.environment }}-drill`,
     env: { STACK_FILE: file, ENVIRONMENT: `\${{ matrix.environment }}` },
     'runs-on': 'ubuntu-24.04',
     permissions: { contents: 'read', 'id-token': 'write' },
     steps: [
       ...login.filter(({ name }) => !/registry|plan/.test(name)),
-      { name: 'Drill', env: cleanup?.env, run },
-      cleanup,
+      {
+        name: `Run ${command}`,
+        env: steps.find(({ name }) => name === 'Deploy')?.env,
+        run: `npx --no windlass ${command} --file "$STACK_FILE" --env "$ENVIRONMENT"`,
+      },
+      steps.at(-1),
     ],
-  }
-  const on = { schedule: [{ cron: '17 4 1 * *' }], workflow_dispatch: {} }
-  return { name: `Drill ${backedUp[0].name}`, on, permissions: {}, jobs: { drill } }
+  })
+  const on = { schedule: commands.map((command) => ({ cron: crons[command] })), workflow_dispatch: {} }
+  const jobs = Object.fromEntries(commands.map((command) => [command, jobOf(command)]))
+  return { name: `Drill ${stacks[0]?.name}`, on, permissions: {}, jobs }
 }

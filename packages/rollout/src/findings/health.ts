@@ -1,4 +1,3 @@
-import { drillText } from '@windlass/target/drill'
 import type { Survey } from '@windlass/target/survey'
 import { expectedRelease } from '../releases/history.ts'
 import type { ReleaseStatus } from '../releases/release.ts'
@@ -65,7 +64,7 @@ export function unseenHealth(atMs: number, why: string): ReleaseHealth {
 const notedCauses: ReadonlySet<Finding['cause']> = new Set(['volume-filling', 'machine-pressure', 'detector-impaired'])
 
 export function judgeHealth(snapshot: ReleaseSnapshot): ReleaseHealth {
-  const { atMs, releases, chains = [], drills = [], endpoints, survey } = snapshot
+  const { atMs, releases, chains = [], endpoints, survey } = snapshot
   const expected = releases && expectedRelease(releases)
   const findings = findProblems(snapshot)
   return {
@@ -86,9 +85,6 @@ export function judgeHealth(snapshot: ReleaseSnapshot): ReleaseHealth {
         .filter(({ cause, state }) => notedCauses.has(cause) || (cause === 'not-seen' && state === 'healthy'))
         .map(({ facts }) => facts),
       ...(expected ? unseenParts(snapshot) : []),
-      ...drills.map(
-        (one) => `${one.component}: ${drillText(one)}, on ${new Date(one.atMs).toISOString().slice(0, 10)}`,
-      ),
     ],
     areas: areasOf(snapshot),
     chains,

@@ -1,5 +1,4 @@
 import { describeError } from '@windlass/errors/describe-error'
-import { type Drill, readDrills } from '@windlass/target/drill'
 import type { Observation } from '@windlass/target/observation'
 import type { Survey, SurveyPart } from '@windlass/target/survey'
 import type { LeaseHolder, Target } from '@windlass/target/target'
@@ -22,7 +21,6 @@ export interface ReleaseSnapshot {
   /** Problems that ready detectors report. */
   readonly detectors?: readonly Finding[] | undefined
   readonly survey: Survey | undefined
-  readonly drills?: readonly Drill[] | undefined
   /** Holder of the lock; `'nobody'` if it is free. */
   readonly holder: LeaseHolder | 'nobody' | undefined
   /** Parts that could not be read, and why. */
@@ -94,7 +92,7 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
     const callMs = withinMs * callShare
     return attempt(what, (limited) => task({ target, clock, signal: limited, rendered: release, observation, callMs }))
   }
-  const [releases, observation, holder, survey, chains, endpoints, detectors, drills] = await Promise.all([
+  const [releases, observation, holder, survey, chains, endpoints, detectors] = await Promise.all([
     history,
     observed,
     attempt('the lock', async (limited) => (await target.lock.inspect({ signal: limited })) ?? ('nobody' as const)),
@@ -102,17 +100,8 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
     ask('the chain', observeRunningChains),
     isWhole ? ask('endpoints', askEndpoints) : undefined,
     isWhole ? ask('detectors', askDetectors) : undefined,
-    isWhole ? ask('drills', askDrills) : undefined,
   ])
-  return { atMs: clock.nowMs(), releases, observation, chains, endpoints, detectors, drills, survey, holder, gaps }
-}
-
-/** A record that cannot be read says nothing about the release. */
-function askDrills({ target, rendered, signal }: Asked): Promise<readonly Drill[]> {
-  const backedUp = rendered.resources
-    .filter(({ id }) => /CronJob\/.*-backup$/.test(id))
-    .map(({ component }) => component)
-  return readDrills(target.records, backedUp, signal).catch(() => [])
+  return { atMs: clock.nowMs(), releases, observation, chains, endpoints, detectors, survey, holder, gaps }
 }
 
 /** A measurement that takes too long is missing from the survey, like one that fails. */

@@ -5,6 +5,7 @@ import { replicaOf } from '@windlass/cluster/backups/restore'
 import { takeBackup } from '@windlass/cluster/backups/run-pod'
 import { expectedRelease, readRecentReleases } from '@windlass/rollout/history'
 import { withLock } from '@windlass/rollout/with-lock'
+import { copiesOf, isStandby, moves } from '@windlass/stack/failover'
 import { parseStack, type Stack } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
 import { procedureOf } from '../release/procedure.ts'
@@ -45,6 +46,13 @@ export async function openBackups(flags: BackupFlags, context: CommandContext, c
   // Copies are read from the namespace. A later deploy finds these objects and keeps them.
   for (const resource of isDeployed ? [] : [...basics, ...all.flatMap(({ companions }) => companions)])
     await target.apply({ resource, replicas: 'all', signal })
+  const isElsewhere = isStandby(stack) && (flags.component ? moves(stack, flags.component) : all.length === 0)
+  const lines = [`a standby: its data is backed up in ${stack.failover?.active}`]
+  const elsewhere = isElsewhere && {
+    exitCode: exitCode.done,
+    data: { target: target.description, isStandby: true },
+    lines,
+  }
   const say = (step: string) => void context.terminal.stderr.write(`${step}\n`)
   const locked = <T>(task: (signal: AbortSignal) => Promise<T>) =>
     withLock({
@@ -52,13 +60,26 @@ export async function openBackups(flags: BackupFlags, context: CommandContext, c
       task: (lost) => task(AbortSignal.any([lost, signal])),
     })
   const dispose = () => target[Symbol.asyncDispose]()
-  return { target, place, rendered, isDeployed, stack, all, signal, say, locked, [Symbol.asyncDispose]: dispose }
+  return {
+    target,
+    place,
+    rendered,
+    isDeployed,
+    stack,
+    all,
+    elsewhere,
+    signal,
+    say,
+    locked,
+    [Symbol.asyncDispose]: dispose,
+  }
 }
 
 /** Backs up components now, one after the other. */
 export async function backup(options: BackupFlags, context: CommandContext): Promise<CommandResult> {
   await using opened = await openBackups(options, context, 'backup')
   const { place, all, target } = opened
+  if (opened.elsewhere) return opened.elsewhere
   const taken: { readonly component: string; readonly tookMs: number }[] = []
   for (const of of choose(all, options.component)) {
     const startedMs = Date.now()
@@ -100,8 +121,7 @@ export async function backupPassword(options: BackupFlags, context: CommandConte
   const { place, target, stack, signal } = opened
   const lines: string[] = []
   for (const [name, component] of Object.entries(stack.components)) {
-    const backup = 'backup' in component ? component.backup : undefined
-    const source = backup !== undefined && 'copies' in backup ? backup.copies?.password : undefined
+    const source = copiesOf(component)?.password
     if (source?.from !== 'existing' || (options.component ?? name) !== name) continue
     const password = randomBytes(24).toString('base64url')
     const metadata = { name: source.name }

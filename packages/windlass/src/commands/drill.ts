@@ -1,12 +1,13 @@
 import { choose } from '@windlass/cluster/backups/backed-up'
-import { type DrillOptions, drill as runDrill } from '@windlass/cluster/backups/drill'
+import { type DrillOptions, publishDrill, drill as runDrill } from '@windlass/cluster/backups/drill'
 import { createClusterTarget } from '@windlass/cluster/cluster-target'
 import { CodedError } from '@windlass/errors/coded-error'
 import { systemClock } from '@windlass/rollout/clock'
 import { callRpc } from '@windlass/rollout/replica-call'
-import { type Drill, drillText, isGood } from '@windlass/target/drill'
+import type { Drill } from '@windlass/target/drill'
 import type { Target } from '@windlass/target/target'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
+import { drillText, isGood } from '../release/drills.ts'
 import { type BackupFlags, openBackups } from './backup.ts'
 
 /** Restores the first replica of each component into a closed namespace, and records what that proves. */
@@ -16,6 +17,7 @@ export async function drill(
 ): Promise<CommandResult> {
   await using opened = await openBackups(options, context, 'drill')
   const { target, place, stack, all, say, locked } = opened
+  if (opened.elsewhere) return opened.elsewhere
   if (!opened.isDeployed)
     throw usageError('A drill needs a running release, with which it compares the restored data.', 'Deploy it first.')
   const drills: Drill[] = []
@@ -24,14 +26,16 @@ export async function drill(
       const component = stack.components[of.component]
       const backup = component && 'backup' in component ? component.backup : undefined
       if (component === undefined || backup === undefined) continue
-      const found = await runDrill({
+      const wanted: DrillOptions = {
         ...{ place, target, from: options.from, signal, say },
         of: { ...of, ordinals: of.ordinals.slice(0, 1) },
         allowedTookMs: backup.recoveryTimeMinutes * 60_000,
         allowedLostMs: backup.recoveryPointHours * 3_600_000,
         check: 'check' in backup ? backup.check : undefined,
         judge: component.kind === 'chain' ? sameBlocks(of.component, target) : undefined,
-      })
+      }
+      const found = await runDrill(wanted)
+      await publishDrill(wanted, isGood(found))
       drills.push(found)
     }
   })

@@ -4,6 +4,7 @@ import { systemClock } from '@windlass/rollout/clock'
 import { healthOf, type ReleaseHealth, unseenHealth } from '@windlass/rollout/health'
 import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
 import { exitCodeOf } from '../error-report.ts'
+import { drillText, readDrills } from '../release/drills.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 import { healthLines } from '../reporters/status-lines.ts'
 import { tableLines } from '../reporters/text-layout.ts'
@@ -36,7 +37,14 @@ export async function health(options: HealthFlags, context: CommandContext): Pro
   await using opened = target
   const signal = context.interruption.drain
   const report = await healthOf({ target: opened, clock: systemClock, signal, withinMs: options.timeout * 1_000 })
-  return judgement({ target: opened.description, ...report }, options)
+  const drills = report.state === 'unknown' ? [] : await readDrills(opened.records, signal).catch(() => [])
+  const notes = [
+    ...report.notes,
+    ...drills.map(
+      (drill) => `${drill.component}: ${drillText(drill)}, on ${new Date(drill.atMs).toISOString().slice(0, 10)}`,
+    ),
+  ]
+  return judgement({ target: opened.description, ...report, notes }, options)
 }
 
 function judgement(report: ReleaseHealth & { readonly target?: string }, { verbose }: HealthFlags): CommandResult {

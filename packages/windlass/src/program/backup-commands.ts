@@ -1,6 +1,6 @@
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { onEveryCluster } from '../release/every-cluster.ts'
-import { type Run, running } from './shared-options.ts'
+import { collect, type Run, running } from './shared-options.ts'
 
 /** Commands that back up the volumes of a release on a cluster, and restore them. */
 export function addBackupCommands(program: Command, run: Run): void {
@@ -38,6 +38,23 @@ export function addBackupCommands(program: Command, run: Run): void {
     .addOption(new Option('--from <place>', 'where to restore from').choices(['snapshot', 'copy']))
     .description('prove that backups can be restored, in a closed namespace of its own')
     .action(run(async () => onEveryCluster((await import('../commands/drill.ts')).drill, 'reads')))
+
+  const mirror = new Option('--mirror <host=url>', 'mirror of a registry, * for all; may be repeated').argParser(
+    collect,
+  )
+  running(program.command('standby'))
+    .addOption(mirror)
+    .description('check whether each standby cluster could take over, and how far it is behind')
+    .action(run(async () => (await import('../commands/failover.ts')).standby))
+
+  running(program.command('failover'))
+    .requiredOption('--to <cluster>', 'cluster that becomes the active one')
+    .option('--lost <cluster>', 'confirm that this cluster is off; may be repeated', collect)
+    .option('--at <time>', 'restore the latest copies that are not later than this', timeMs)
+    .addOption(mirror)
+    .option('--yes', 'do not ask for confirmation', false)
+    .description('move a release to a standby cluster, planned or after a loss')
+    .action(run(async () => (await import('../commands/failover.ts')).failover))
 }
 
 function timeMs(text: string): number {

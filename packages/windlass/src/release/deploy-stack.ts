@@ -11,6 +11,7 @@ import { chooseReporter } from '../reporters/choose-reporter.ts'
 import type { RolloutReporter } from '../reporters/rollout-reporter.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 import { kindPrecondition, permissionPrecondition } from './cluster-preconditions.ts'
+import { rolePrecondition } from './clusters.ts'
 import { commandWords } from './command-words.ts'
 import { consensusPrecondition, keepRules } from './consensus-rules.ts'
 import { procedureOf } from './procedure.ts'
@@ -130,6 +131,8 @@ export async function deployRendered(
       keepRules,
       preconditions: [
         ...preconditions,
+        // A plan knows the roles from all clusters, but records nothing in this one.
+        ...(report ? [] : [rolePrecondition(options.description, target, signal)]),
         kindPrecondition(target, signal, report),
         permissionPrecondition(target, signal, report),
         ...(backup ? [backupFirst({ ...backup, target, signal, isPlanned: !!report, say: report ?? backup.say })] : []),
