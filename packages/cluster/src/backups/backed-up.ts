@@ -2,7 +2,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import type { Rendered, Resource } from '@windlass/target/resource'
 import type { IStatefulSet } from 'kubernetes-models/apps/v1'
 import type { ICronJob } from 'kubernetes-models/batch/v1'
-import type { IPersistentVolumeClaim, IPodTemplate, IPodTemplateSpec } from 'kubernetes-models/v1'
+import type { IPersistentVolumeClaim, IPodTemplate, IPodTemplateSpec, IResourceQuota } from 'kubernetes-models/v1'
 import { parseResourceId } from '../api/live/live-object.ts'
 
 /** A component whose volumes have backups, as its release describes it. */
@@ -52,6 +52,14 @@ export function backedUpOf({ resources, workloads }: Rendered): readonly BackedU
       },
     ]
   })
+}
+
+/** The quota with which earlier versions of Windlass left no room for a restored volume, and the same without that limit. */
+export function storageQuota({ resources }: Rendered) {
+  const resource = resources.find(({ id }) => id.startsWith('v1/ResourceQuota/'))
+  const body = resource?.body as IResourceQuota | undefined
+  const { 'requests.storage': limit, persistentvolumeclaims: _, ...hard } = body?.spec?.hard ?? {}
+  return resource && limit ? { resource, lifted: { ...resource, body: { ...body, spec: { hard } } } } : undefined
 }
 
 /** One replica or all of them: `database`, `database-0`. */

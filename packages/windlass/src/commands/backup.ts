@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { backedUpOf, choose } from '@windlass/cluster/backups/backed-up'
+import { backedUpOf, choose, storageQuota } from '@windlass/cluster/backups/backed-up'
 import { type FoundBackup, listCopies, listSnapshots } from '@windlass/cluster/backups/find-backups'
 import { replicaOf } from '@windlass/cluster/backups/restore'
 import { takeBackup } from '@windlass/cluster/backups/run-pod'
@@ -23,7 +23,7 @@ export interface BackupFlags extends RunningFlags {
  * Opens the release of a cluster, or what a deploy of the stack file would make if the release was lost. Throws
  * `WINDLASS_USAGE` for a release on this machine.
  */
-export async function openBackups(flags: BackupFlags, context: CommandContext, command: string) {
+export async function openBackups(flags: BackupFlags & { readonly dryRun?: boolean }, context: CommandContext, command: string) {
   const words = flags.component === undefined ? [command] : [command, flags.component]
   const target = await openRunningTarget(flags, context, ...words)
   const { place } = target
@@ -57,7 +57,13 @@ export async function openBackups(flags: BackupFlags, context: CommandContext, c
   const locked = <T>(task: (signal: AbortSignal) => Promise<T>) =>
     withLock({
       ...procedureOf(command, target, context, { emit: () => undefined }),
-      task: (lost) => task(AbortSignal.any([lost, signal])),
+      async task(lost) {
+        const quota = flags.dryRun ? undefined : storageQuota(rendered)
+        if (quota) await target.apply({ resource: quota.lifted, replicas: 'all', signal })
+        return task(AbortSignal.any([lost, signal])).finally(
+          () => quota && target.apply({ resource: quota.resource, replicas: 'all', signal: lost }),
+        )
+      },
     })
   const dispose = () => target[Symbol.asyncDispose]()
   return {
