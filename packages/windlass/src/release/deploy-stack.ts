@@ -19,6 +19,7 @@ import { backupFirst, backupsFor, restoreOffer } from './release-backups.ts'
 import { renderCharts } from './render-charts.ts'
 import { renderStack } from './render-stack.ts'
 import { stackFileHere } from './stack-file.ts'
+import { keysPrecondition } from './validator-keys.ts'
 
 /** Flags of `plan`, `deploy`, `up` and `set`; a flag that is not given is undefined. */
 export interface DeployFlags {
@@ -133,6 +134,7 @@ export async function deployRendered(
         ...preconditions,
         // A plan knows the roles from all clusters, but records nothing in this one.
         ...(report ? [] : [rolePrecondition(options.description, target, signal)]),
+        keysPrecondition(options.description, target, context),
         kindPrecondition(target, signal, report),
         permissionPrecondition(target, signal, report),
         ...(backup ? [backupFirst({ ...backup, target, signal, isPlanned: !!report, say: report ?? backup.say })] : []),
