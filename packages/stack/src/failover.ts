@@ -28,6 +28,9 @@ export function keepsData(component: Component): boolean {
     case 'chain':
     case 'database':
       return true
+    case 'broker':
+      return component.form === 'brokers'
+    case 'detector':
     case 'service':
       return component.storage !== undefined
     case 'cache':
