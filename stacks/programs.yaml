@@ -25,7 +25,7 @@ components:
 
   web: # any program; `build: DIRECTORY` builds an image instead
     kind: service
-    run: [python3, -m, http.server, "8090", --bind, 127.0.0.1]
+    run: [python3, -m, http.server, $(WINDLASS_HTTP_PORT), --bind, 127.0.0.1]
     ports: { http: 8090 }
     healthPath: /
     needs: [node, database]

@@ -1,10 +1,6 @@
-import { spawnSync } from 'node:child_process'
 import { expect, test } from 'vitest'
+import { runnableImage } from '../packages/local/testing/containers.ts'
 import { Place } from './harness/place.ts'
-
-const hasImage = (image: string) =>
-  ['docker', 'podman'].some((runtime) => spawnSync(runtime, ['image', 'inspect', image]).status === 0)
-const postgres = ['docker.io/library/postgres:17', 'docker.io/library/postgres:15'].find(hasImage)
 
 /** Asks the chain and the database under the addresses that it was given. */
 const api = `
@@ -31,28 +27,26 @@ class Handler(http.server.BaseHTTPRequestHandler):
 http.server.HTTPServer(('127.0.0.1', int(os.environ['WINDLASS_HTTP_PORT'])), Handler).serve_forever()
 `
 
-test.runIf(postgres)(
-  'a chain, PostgreSQL in a container and a Python service start, survive a bad change and stop',
-  async () => {
-    await using place = await Place.make()
-    await place.done(['init', '--from', 'programs'])
-    const text = place
-      .read('windlass.yaml')
-      .replace(/run: \[.*\]/, 'run: [python3, api.py]')
-      .replace(/image: .*postgres:\d+/, `image: ${postgres}`)
-    place.write('windlass.yaml', text)
-    place.write('api.py', api)
-    await place.done(['up', '--detach', '--free-ports'])
-    const { rows } = JSON.parse((await place.done(['status', '--json'])).stdout)
-    const { addresses } = rows.find(({ component }: { component: string }) => component === 'web')
-    const answer = async () => (await fetch(`http://${addresses.http}/`)).json()
-    expect(await answer()).toEqual({ height: expect.stringMatching(/^0x[1-9a-f]/), database: 'N' })
+test('a chain, PostgreSQL in a container and a Python service start, survive a bad change and stop', async (context) => {
+  const postgres = runnableImage(context, ['docker.io/library/postgres:17', 'docker.io/library/postgres:15'])
+  await using place = await Place.make()
+  await place.done(['init', '--from', 'programs'])
+  const text = place
+    .read('windlass.yaml')
+    .replace(/run: \[.*\]/, 'run: [python3, api.py]')
+    .replace(/image: .*postgres:\d+/, `image: ${postgres}`)
+  place.write('windlass.yaml', text)
+  place.write('api.py', api)
+  await place.done(['up', '--detach', '--free-ports'])
+  const { rows } = JSON.parse((await place.done(['status', '--json'])).stdout)
+  const { addresses } = rows.find(({ component }: { component: string }) => component === 'web')
+  const answer = async () => (await fetch(`http://${addresses.http}/`)).json()
+  expect(await answer()).toEqual({ height: expect.stringMatching(/^0x[1-9a-f]/), database: 'N' })
 
-    place.write('api.py', api.replace('send_response(200)', 'send_response(500)'))
-    const failed = await place.run(['deploy', '--timeout', '20'])
-    expect([failed.exitCode, failed.stdout]).toEqual([3, expect.stringMatching(/web-0 .*answers 500/)])
-    expect(await answer()).toMatchObject({ database: 'N' })
-    await place.done(['down', '--yes'])
-    await expect(answer()).rejects.toThrow()
-  },
-)
+  place.write('api.py', api.replace('send_response(200)', 'send_response(500)'))
+  const failed = await place.run(['deploy', '--timeout', '20'])
+  expect([failed.exitCode, failed.stdout]).toEqual([3, expect.stringMatching(/web-0 .*answers 500/)])
+  expect(await answer()).toMatchObject({ database: 'N' })
+  await place.done(['down', '--yes'])
+  await expect(answer()).rejects.toThrow()
+})

@@ -6,6 +6,7 @@ import { digestOf } from '@windlass/target/canonical-json'
 import { type ProcessSet, processSetSchema } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
 import { describe, expect, test } from 'vitest'
+import { runnableImage } from '../testing/containers.ts'
 import { type LocalPlace, makeLocalPlace } from '../testing/local-place.ts'
 
 const server = `
@@ -94,19 +95,15 @@ createServer(async (request, reply) => {
 }).listen(8080)
 `
 
-/** Containers need Docker or Podman, and the image above. */
-const hasContainers = ['docker', 'podman'].some(
-  (runtime) => spawnSync(runtime, ['image', 'inspect', 'docker.io/library/node:24-bookworm-slim']).status === 0,
-)
-
 const volumes = () =>
   ['docker', 'podman']
     .map((runtime) => spawnSync(runtime, ['volume', 'ls', '--quiet'], { encoding: 'utf8' }).stdout ?? '')
     .join('')
     .split('windlass-box-0-').length
 
-describe.runIf(hasContainers)('a container', () => {
-  test('is built, keeps its data, reaches programs of this machine, and is rolled back and removed', async () => {
+describe('a container', () => {
+  test('is built, keeps its data, reaches programs of this machine, and is rolled back and removed', async (context) => {
+    runnableImage(context, ['docker.io/library/node:24-bookworm-slim'])
     await using place = await makeLocalPlace({ environment: process.env })
     const { suite } = place
     const neighbour = await suite.keep()

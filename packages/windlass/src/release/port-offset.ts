@@ -8,14 +8,26 @@ const name = 'port-offset'
 const stepPorts = 100
 const highestPort = 65_535
 
-/** The stack with the ports that `up --free-ports` has chosen for this state directory. */
+/** An address of this machine, as programs and containers name it. */
+const addressHere = /(?<=(?<![\w.-])(?:localhost|127\.0\.0\.1|host\.docker\.internal):)\d+\b/g
+
+/**
+ * The stack with the ports that `up --free-ports` has chosen for this state directory. Addresses of these ports in its
+ * settings move too: otherwise they would lead to the stack that has the ports of the file.
+ */
 export async function withPortOffset(stack: Stack, { records }: Target, signal: AbortSignal): Promise<Stack> {
   const offset = z
     .int()
     .catch(0)
     .parse(await records.read({ name, signal }))
   if (offset === 0) return stack
-  const components = Object.entries(stack.components).map(([component, described]) => {
+  const own = new Set(portsOf(stack))
+  const moved: Stack['components'] = JSON.parse(JSON.stringify(stack.components), (_key, value: unknown) =>
+    typeof value === 'string'
+      ? value.replace(addressHere, (port) => (own.has(Number(port)) ? String(Number(port) + offset) : port))
+      : value,
+  )
+  const components = Object.entries(moved).map(([component, described]) => {
     if (!('ports' in described)) return [component, described]
     const ports = Object.entries(described.ports).map(([port, number]) => [port, number + offset])
     return [component, { ...described, ports: Object.fromEntries(ports) }]
@@ -28,13 +40,7 @@ export async function chooseFreePorts(stack: Stack, target: Target, signal: Abor
   const { resources } = await target.observe({ signal })
   if (resources.some(({ readiness }) => readiness.state === 'ready')) return
   const { findPortHolder } = await import('@windlass/local/port-holder')
-  const ports = Object.values(stack.components).flatMap((component) =>
-    'ports' in component
-      ? Object.values(component.ports).flatMap((port) =>
-          Array.from({ length: component.replicas }, (_, ordinal) => localPort(port, ordinal)),
-        )
-      : [],
-  )
+  const ports = portsOf(stack)
   const areFree = async (offset: number) => {
     for (const port of ports) if ((await findPortHolder(port + offset)) !== undefined) return false
     return true
@@ -42,4 +48,15 @@ export async function chooseFreePorts(stack: Stack, target: Target, signal: Abor
   let offset = 0
   while (!(await areFree(offset)) && Math.max(...ports) + offset + stepPorts <= highestPort) offset += stepPorts
   await target.records.write({ name, value: offset, signal })
+}
+
+/** The ports of all replicas. */
+function portsOf({ components }: Stack): number[] {
+  return Object.values(components).flatMap((component) =>
+    'ports' in component
+      ? Object.values(component.ports).flatMap((port) =>
+          Array.from({ length: component.replicas }, (_, ordinal) => localPort(port, ordinal)),
+        )
+      : [],
+  )
 }
