@@ -9,8 +9,12 @@ export function cpuMs(): number {
   return (user + system) / 1_000
 }
 
-/** Tasks that wait to begin, by client, and those that wait to go on. */
-const beginning = new Map<string, (() => void)[]>()
+/**
+ * Tasks that wait to begin, by client. The oldest and the newest of a client begin alternately: a short call does not wait for a
+ * hundred long ones before it, and none waits for ever.
+ */
+const beginning = new Map<string, { readonly tasks: (() => void)[]; readonly isNewestNext: boolean }>()
+/** Tasks that wait to go on. */
 const begun: (() => void)[] = []
 let isGivingTurns = false
 
@@ -19,11 +23,13 @@ let isGivingTurns = false
  * around, so a client behind a hundred others would have to wait for a hundred tasks.
  */
 export async function handleEvents(): Promise<void> {
-  const endMs = performance.now() + turnMs
+  let endMs: number | undefined
   let handled: number
   do {
     handled = performance.nodeTiming.uvMetricsInfo.events
     await setImmediate()
+    // The first time around includes the task that has just got its turn.
+    endMs ??= performance.now() + turnMs
   } while (performance.nodeTiming.uvMetricsInfo.events > handled && performance.now() < endMs)
 }
 
@@ -35,9 +41,10 @@ async function giveTurns(): Promise<void> {
     await handleEvents()
     const [first] = beginning
     if (first !== undefined) {
-      const [client, [begin, ...others]] = first
+      const [client, waiting] = first
       beginning.delete(client)
-      if (others.length > 0) beginning.set(client, others)
+      const begin = waiting.isNewestNext ? waiting.tasks.pop() : waiting.tasks.shift()
+      if (waiting.tasks.length > 0) beginning.set(client, { ...waiting, isNewestNext: !waiting.isNewestNext })
       begin?.()
       if (begun.length > 0) await handleEvents()
     }
@@ -47,10 +54,11 @@ async function giveTurns(): Promise<void> {
 }
 
 /** Lets other work run. A short request waits for one long task and not for all. `client` is that of a task that has not begun. */
-export function nextTurn(client?: string): Promise<void> {
+function nextTurn(client?: string): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>()
   if (client === undefined) begun.push(resolve)
-  else beginning.set(client, [...(beginning.get(client) ?? []), resolve])
+  else if (beginning.has(client)) beginning.get(client)?.tasks.push(resolve)
+  else beginning.set(client, { tasks: [resolve], isNewestNext: false })
   void giveTurns()
   return promise
 }
@@ -65,6 +73,13 @@ export class Turn {
 
   async next(client?: string): Promise<void> {
     await nextTurn(client)
+    this.restart()
+  }
+
+  restart(): void {
     this.#endMs = performance.now() + turnMs
   }
 }
+
+/** The turn of whichever call or block the EVM executes. */
+export const evmTurn = new Turn()

@@ -149,7 +149,7 @@ export function compareWithGeth({ fork, times, rounds, instructions }: ComparedC
     const rpc = createTestRpc({ ledger, pool, onFailure: (error) => failures.push(error) })
     const compare = async (method: string, ...params: unknown[]) => {
       const answer = await rpc.read(JSON.stringify({ jsonrpc: '2.0', id: 1, method, params })).answer()
-      const { id: _, jsonrpc: __, ...own } = JSON.parse(answer ?? '{}')
+      const { id: _, jsonrpc: __, ...own } = JSON.parse(String(answer ?? '{}'))
       const expected = comparable(await geth.call(method, ...params))
       expect(comparable(own), `${method} ${JSON.stringify(params)}, seed ${seed}`).toEqual(expected)
     }

@@ -14,7 +14,7 @@ import {
 import { CodedError } from '@windlass/errors/coded-error'
 import { LRUCache } from 'lru-cache'
 import { bn254 } from '../crypto/bn254.ts'
-import { cpuMs, handleEvents, nextTurn, turnMs } from '../turn-time.ts'
+import { cpuMs, evmTurn, handleEvents } from '../turn-time.ts'
 import type { PrecompileRequest } from './precompile-worker.ts'
 import { addressOfPrecompile, runPrecompile } from './precompiles.ts'
 import { WorkQueue } from './work-queue.ts'
@@ -31,14 +31,13 @@ const revert = 0xfd
 
 /** CPU time of this thread at which the last call on each state times out, by state manager. */
 const timeoutCpuMs = new WeakMap<object, number>()
-let turnStartMs = 0
 
 /** Every loop contains a JUMPDEST, so this is where long execution yields to other work, and where its timeout applies. */
 const pausingJumpDestination: NonNullable<EVMOpts['customOpcodes']>[number] = {
   ...{ opcode: jumpDestination, opcodeName: 'JUMPDEST', baseFee: 1 },
   logicFunction({ stateManager, interpreter }) {
     keepCodeAnalyses(interpreter)
-    if (performance.now() - turnStartMs > turnMs) return pause(stateManager)
+    if (evmTurn.isOver) return pause(stateManager)
   },
 }
 
@@ -46,8 +45,8 @@ async function pause(state: object): Promise<void> {
   const timeoutMs = timeoutCpuMs.get(state) ?? Number.POSITIVE_INFINITY
   if (cpuMs() > timeoutMs) throw timeout()
   // Blocks do not queue behind calls.
-  await (timeoutMs === Number.POSITIVE_INFINITY ? handleEvents() : nextTurn())
-  turnStartMs = performance.now()
+  await (timeoutMs === Number.POSITIVE_INFINITY ? handleEvents() : evmTurn.next())
+  evmTurn.restart()
 }
 
 function timeout(): CodedError {
@@ -89,7 +88,7 @@ export class PausingEvm extends EVM {
     gasLimit: bigint,
   ): Promise<ExecResult> {
     const { common, stateManager } = this
-    if (performance.now() - turnStartMs > turnMs) await pause(stateManager)
+    if (evmTurn.isOver) await pause(stateManager)
     const address = addressOfPrecompile(code)
     const isLimited = gasLimit > quickGas
     const input = { data, gasLimit: isLimited ? quickGas : gasLimit, common, _EVM: this }

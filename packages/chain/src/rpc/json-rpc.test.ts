@@ -29,7 +29,7 @@ const rpc = createJsonRpc({
 
 async function answer(request: unknown): Promise<unknown> {
   const text = await rpc.read(typeof request === 'string' ? request : JSON.stringify(request)).answer()
-  return text === undefined ? undefined : JSON.parse(text)
+  return text === undefined ? undefined : JSON.parse(String(text))
 }
 
 function call(method: string, params?: unknown, id: unknown = 1) {
@@ -99,12 +99,15 @@ describe('a JSON-RPC call', () => {
   })
 })
 
-test('a call waits for few long calls of other clients', async () => {
+test.each([
+  ['other clients', 'one'],
+  ['its own client', 'many'],
+])('a call waits for few long calls of %s', async (_, client) => {
   const begun: string[] = []
   const computing = createJsonRpc({
     methods: [
-      plainRpcMethod('eth_call', 'Computes for longer than a turn.', ({ client }) => {
-        begun.push(client)
+      rpcMethod('eth_call', 'Computes for longer than a turn.', { name: z.string() }, ({ name }) => {
+        begun.push(name)
         const endMs = performance.now() + 2 * turnMs
         while (performance.now() < endMs);
       }),
@@ -112,9 +115,11 @@ test('a call waits for few long calls of other clients', async () => {
     onCall: () => {},
     onFailure: () => {},
   })
-  const callOf = (client: string) => computing.read(JSON.stringify(call('eth_call'))).answer({ client })
-  await Promise.all([...Array.from({ length: 10 }, () => callOf('many')), callOf('one')])
-  expect(begun.indexOf('one')).toBeLessThan(3)
+  const callOf = (client: string, name: string) =>
+    computing.read(JSON.stringify(call('eth_call', [name]))).answer({ client })
+  await Promise.all([...Array.from({ length: 10 }, (_, index) => callOf('many', `${index}`)), callOf(client, 'last')])
+  expect(begun.indexOf('last')).toBeLessThan(3)
+  expect(begun.indexOf('1')).toBeLessThan(3)
 })
 
 describe('a batch', () => {

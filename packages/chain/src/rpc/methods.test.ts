@@ -32,7 +32,7 @@ const answerSchema = z.object({ result: z.unknown().optional(), error: z.unknown
 
 async function call(method: string, ...params: unknown[]) {
   const answer = await rpc.read(JSON.stringify({ jsonrpc: '2.0', id: 1, method, params })).answer()
-  return answerSchema.parse(JSON.parse(answer ?? ''))
+  return answerSchema.parse(JSON.parse(String(answer)))
 }
 
 test('returns a signed transaction in its original encoding', async () => {

@@ -20,7 +20,7 @@ const documentSchema = z.object({
 
 test('docs/openrpc.json matches the methods of the node', async () => {
   const answer = await rpc.read('{"jsonrpc":"2.0","id":1,"method":"rpc.discover"}').answer()
-  const { result } = z.object({ result: z.unknown() }).parse(JSON.parse(answer ?? ''))
+  const { result } = z.object({ result: z.unknown() }).parse(JSON.parse(String(answer)))
   const { methods } = documentSchema.parse(result)
   expect(methods.find(({ name }) => name === 'eth_getBalance')?.params).toMatchObject([
     { required: true },

@@ -18,7 +18,7 @@ afterAll(() => chain[Symbol.asyncDispose]())
 
 test.each(cases)('$name', async ({ exchanges, shapeOnly }) => {
   for (const { request, response } of exchanges) {
-    const answer: unknown = JSON.parse((await chain.rpc.read(request).answer()) ?? 'null')
+    const answer: unknown = JSON.parse(String((await chain.rpc.read(request).answer()) ?? 'null'))
     const expected: unknown = JSON.parse(response)
     if (shapeOnly) expect(shapeProblems(answer, expected)).toEqual([])
     else expect(answer).toEqual(expected)

@@ -29,7 +29,7 @@ test('debuggers read the storage of a contract in parts', async () => {
   const range = async (address: string, start: string, count: number) => {
     const params = [bytesToHex(block.hash()), 0, address, start, count]
     const request = { jsonrpc: '2.0', id: 1, method: 'debug_storageRangeAt', params }
-    return JSON.parse((await rpc.read(JSON.stringify(request)).answer()) ?? '').result
+    return JSON.parse(String(await rpc.read(JSON.stringify(request)).answer())).result
   }
 
   expect(await range(contract, word(0), 2)).toEqual({

@@ -19,7 +19,7 @@ test('a client receives the receipts of selected transactions, or of all', async
   }
   const subscribe = async (...options: unknown[]): Promise<string> => {
     const request = { jsonrpc: '2.0', id: 1, method: 'eth_subscribe', params: ['transactionReceipts', ...options] }
-    return JSON.parse((await rpc.read(JSON.stringify(request)).answer(client)) ?? '').result
+    return JSON.parse(String(await rpc.read(JSON.stringify(request)).answer(client))).result
   }
   const transactions = [0n, 1n].map((nonce) => transfer(ledger, { from: 0, nonce }))
   const hashes = transactions.map((transaction) => bytesToHex(transaction.hash()))
@@ -36,7 +36,7 @@ test('a client with many filters makes room for others, but gets no more itself'
   await using pool = new TransactionPool({ ledger, maxTransactions: 10 })
   const rpc = createTestRpc({ ledger, pool })
   const request = JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'eth_newBlockFilter' })
-  const create = async (client: string) => JSON.parse((await rpc.read(request).answer({ client })) ?? '')
+  const create = async (client: string) => JSON.parse(String(await rpc.read(request).answer({ client })))
   for (let count = 0; count < 1_000; count++) await create('busy')
   expect(await create('busy')).toMatchObject({ error: { code: -32005 } })
   expect(await create('other')).toMatchObject({ result: expect.stringMatching(/^0x/) })

@@ -13,7 +13,7 @@ async function simulate(forks: Readonly<Record<string, unknown>>, blockStateCall
   await using ledger = await openLedger(options)
   await using pool = new TransactionPool({ ledger, maxTransactions: 10 })
   const request = { jsonrpc: '2.0', id: 1, method: 'eth_simulateV1', params: [{ blockStateCalls }] }
-  return JSON.parse((await createTestRpc({ ledger, pool }).read(JSON.stringify(request)).answer()) ?? '')
+  return JSON.parse(String(await createTestRpc({ ledger, pool }).read(JSON.stringify(request)).answer()))
 }
 
 test('simulated blocks without fees pass the fork that begins them', async () => {

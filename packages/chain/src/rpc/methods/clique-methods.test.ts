@@ -26,7 +26,7 @@ async function openChain({ allowSignerVotes = false } = {}) {
   const pool = opened.use(new TransactionPool({ ledger, maxTransactions: 10 }))
   const rpc = createTestRpc({ ledger, pool, allowSignerVotes })
   const call = async (method: string, ...params: unknown[]) =>
-    JSON.parse((await rpc.read(JSON.stringify({ jsonrpc: '2.0', id: 1, method, params })).answer()) ?? '')
+    JSON.parse(String(await rpc.read(JSON.stringify({ jsonrpc: '2.0', id: 1, method, params })).answer()))
   const running = opened.move()
   return { ledger, call, [Symbol.asyncDispose]: () => running.disposeAsync() }
 }

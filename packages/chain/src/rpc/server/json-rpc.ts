@@ -1,5 +1,6 @@
 import { isCodedError } from '@windlass/errors/coded-error'
-import { Turn } from '../../turn-time.ts'
+import { evmTurn, Turn } from '../../turn-time.ts'
+import { type JsonText, piecesOf, sendable, textOf } from './long-answer.ts'
 import { type Caller, invalidParams, RpcError, type RpcMethod, rpcErrorCodes, serverError } from './rpc-method.ts'
 
 /** Maximum number of calls per request, which is the batch size of viem. */
@@ -51,8 +52,8 @@ export type CallObserver = (call: { method: string; seconds: number; errorCode: 
 interface JsonRpcRequest {
   /** Number of calls, of which expensive ones count several times. */
   readonly cost: number
-  /** Returns the text of the response; `undefined` for notifications. Never rejects. */
-  readonly answer: (caller?: Caller) => Promise<string | undefined>
+  /** Returns the response, a long one as bytes; `undefined` for notifications. Never rejects. */
+  readonly answer: (caller?: Caller) => Promise<string | Buffer | undefined>
 }
 
 export interface JsonRpc {
@@ -70,12 +71,12 @@ export function createJsonRpc(options: {
   const byName = new Map(methods.map((method) => [method.name, method]))
   const turn = new Turn()
 
-  const answerCall = async (request: unknown, caller: Caller): Promise<string | undefined> => {
+  const answerCall = async (request: unknown, caller: Caller): Promise<JsonText | undefined> => {
     if (!isCall(request)) return failure(idOf(request), new RpcError(rpcErrorCodes.invalidRequest, 'invalid request'))
     const call = request
     const startMs = performance.now()
     let errorCode: number | undefined
-    let answer: string | undefined
+    let answer: JsonText | undefined
     const method = byName.get(call.method)
     try {
       if (method === undefined)
@@ -83,10 +84,16 @@ export function createJsonRpc(options: {
           rpcErrorCodes.methodNotFound,
           `the method ${call.method.slice(0, 100)} does not exist/is not available`,
         )
-      if (turn.isOver && longCall.test(call.method)) await turn.next(caller.client)
+      if (longCall.test(call.method)) {
+        if (turn.isOver) await turn.next(caller.client)
+        // A call that ends within its first turn never waits behind those that have begun.
+        evmTurn.restart()
+      }
       const result = await method.call(call.params, caller)
-      const text = longAnswer.test(call.method) ? await textInTurns(result) : textOf(result)
-      if (call.id !== undefined) answer = `{"jsonrpc":"2.0","id":${JSON.stringify(call.id)},"result":${text}}`
+      if (call.id !== undefined) {
+        const start = `{"jsonrpc":"2.0","id":${JSON.stringify(call.id)},"result":`
+        answer = longAnswer.test(call.method) ? [start, ...(await piecesOf(result)), '}'] : `${start}${textOf(result)}}`
+      }
     } catch (error) {
       const known = rpcErrorOf(error)
       if (known.code === rpcErrorCodes.internal && known !== error) onFailure(error, call.method)
@@ -97,8 +104,8 @@ export function createJsonRpc(options: {
     return answer
   }
 
-  const answerBatch = async (batch: readonly unknown[], caller: Caller): Promise<string | undefined> => {
-    const answers: string[] = []
+  const answerBatch = async (batch: readonly unknown[], caller: Caller): Promise<JsonText | undefined> => {
+    const pieces: string[] = []
     // Sequentially, so that a batch uses no more resources at a time than a single call.
     let length = 0
     const batchTurn = new Turn()
@@ -106,10 +113,13 @@ export function createJsonRpc(options: {
       if (batchTurn.isOver) await batchTurn.next()
       const answer = length > maxBatchAnswerLength ? responseTooLarge(call) : await answerCall(call, caller)
       if (answer === undefined) continue
-      answers.push(answer)
-      length += answer.length
+      pieces.push(pieces.length === 0 ? '[' : ',')
+      for (const piece of typeof answer === 'string' ? [answer] : answer) {
+        pieces.push(piece)
+        length += piece.length
+      }
     }
-    return answers.length === 0 ? undefined : `[${answers.join(',')}]`
+    return pieces.length === 0 ? undefined : [...pieces, ']']
   }
   const refused = (code: number, message: string): JsonRpcRequest => {
     const answer = failure(null, new RpcError(code, message))
@@ -125,8 +135,11 @@ export function createJsonRpc(options: {
       } catch {
         return refused(rpcErrorCodes.parse, 'parse error: the request is not JSON')
       }
-      if (!Array.isArray(request))
-        return { cost: costOf(request), answer: (caller = unknownCaller) => answerCall(request, caller) }
+      const answer = async (caller = unknownCaller) => {
+        const json = await (Array.isArray(request) ? answerBatch(request, caller) : answerCall(request, caller))
+        return json && sendable(json)
+      }
+      if (!Array.isArray(request)) return { cost: costOf(request), answer }
       const { length } = request
       if (length === 0) return refused(rpcErrorCodes.invalidRequest, 'empty batch')
       if (length > maxBatchCalls)
@@ -134,8 +147,7 @@ export function createJsonRpc(options: {
           rpcErrorCodes.invalidRequest,
           `batch too large: ${length} calls where ${maxBatchCalls} are allowed`,
         )
-      const cost = request.reduce((sum: number, call) => sum + costOf(call), 0)
-      return { cost, answer: (caller = unknownCaller) => answerBatch(request, caller) }
+      return { cost: request.reduce((sum: number, call) => sum + costOf(call), 0), answer }
     },
   }
 }
@@ -193,28 +205,6 @@ function hasTooManyValues(text: string): boolean {
   return false
 }
 
-/** Converts a value to JSON, and long hex text four times as fast as the language does. */
-function textOf(value: unknown): string {
-  return typeof value === 'string' && value.length > 10_000 && /^\w*$/.test(value)
-    ? `"${value}"`
-    : JSON.stringify(value ?? null)
-}
-
-/** Converts a long answer to text without holding up other calls. `levels` is how deep its long lists are. */
-async function textInTurns(value: unknown, levels = 3): Promise<string> {
-  if (typeof value !== 'object' || value === null || 'toJSON' in value || levels === 0) return textOf(value)
-  const isList = Array.isArray(value)
-  // Concatenated text is copied once, at the end, and joined parts at every level.
-  let text = ''
-  const turn = new Turn()
-  for (const [key, item] of Object.entries(value)) {
-    if (item === undefined && !isList) continue
-    text += `${text && ','}${isList ? '' : `${JSON.stringify(key)}:`}${await textInTurns(item, levels - 1)}`
-    if (turn.isOver) await turn.next()
-  }
-  return isList ? `[${text}]` : `{${text}}`
-}
-
 function failure(id: Id, { code, message, data }: RpcError): string {
-  return JSON.stringify({ jsonrpc: '2.0', id, error: { code, message, ...(data !== undefined && { data }) } })
+  return JSON.stringify({ jsonrpc: '2.0', id, error: { code, message, data } })
 }

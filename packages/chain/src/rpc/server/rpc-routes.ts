@@ -2,7 +2,6 @@ import { isLoopback } from '@windlass/service/allowed-callers'
 import { clientOf } from '@windlass/service/clients'
 import type { HttpServer } from '@windlass/service/http-server'
 import { acceptWebSockets, type WebSocketRoutes } from '@windlass/service/websocket-server'
-import { Turn } from '../../turn-time.ts'
 import type { JsonRpc } from './json-rpc.ts'
 import { type Caller, rpcErrorCodes } from './rpc-method.ts'
 
@@ -10,7 +9,6 @@ import { type Caller, rpcErrorCodes } from './rpc-method.ts'
 export const maxRequestBytes = 5 * 2 ** 20
 /** Maximum size of the events and responses that are queued for a slow client. */
 const maxUnsentBytes = 16 * 2 ** 20
-const pieceLength = 2 ** 20
 /** Those that go-ethereum accepts. */
 const jsonTypes = ['application/json', 'application/json-rpc', 'application/jsonrequest']
 
@@ -37,7 +35,7 @@ export function addRpcRoutes(options: RpcRoutesOptions): void {
     }
     const text = await answer({ client: clientOf(request.ip) })
     if (text === undefined) return reply.code(204).send()
-    return reply.type('application/json').send(await sendable(text))
+    return reply.type('application/json').send(text)
   })
 }
 
@@ -60,24 +58,9 @@ export function acceptRpcConnections(options: RpcRoutesOptions): WebSocketRoutes
       const { client, send, signal } = connection
       const caller = callers.get(connection) ?? { client: clientOf(client), notify: send, signal }
       callers.set(connection, caller)
-      const reply = await answer(caller)
-      return reply && sendable(reply)
+      return answer(caller)
     },
   })
-}
-
-/** Converts long text to bytes without holding up other calls. Node.js takes much longer for it when it sends the text. */
-async function sendable(text: string): Promise<string | Buffer> {
-  if (text.length < pieceLength) return text
-  const bytes = Buffer.allocUnsafe(Buffer.byteLength(text))
-  // A character of several bytes must not be cut.
-  const length = bytes.length === text.length ? pieceLength : text.length
-  const turn = new Turn()
-  for (let at = 0; at < text.length; at += length) {
-    bytes.write(text.slice(at, at + length), at)
-    if (turn.isOver) await turn.next()
-  }
-  return bytes
 }
 
 const rateLimited = {
