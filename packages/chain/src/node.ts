@@ -59,7 +59,7 @@ export async function startNode(options: {
   const health = createNodeHealth(config, clock)
 
   const metricsServer = opened.use(createHttpServer({ logger, host: listenHost, port: config.metricsPort }))
-  let describe: (() => ReturnType<typeof describeNode>) | undefined
+  let describe: RunningNode['status'] | undefined
   addHealthRoutes(metricsServer.app, health)
   addMetricsRoute(metricsServer.app, { path: '/metrics', metrics })
   metricsServer.app.get(nodeStatusPath, async (_request, reply) => describe?.() ?? reply.code(503).send())
@@ -69,12 +69,12 @@ export async function startNode(options: {
 
   const observer: ImportObserver = {
     onImport(source, result) {
-      health.writer.worked()
+      health.wrote(undefined)
       countImport(metrics, source, result)
     },
     onFailure(error) {
       if (isCodedError(error, 'CHAIN_LEDGER_CLOSED')) return
-      health.writer.failed(error)
+      health.wrote(error)
       logger.error({ err: error }, 'cannot import a block')
     },
   }
@@ -148,7 +148,7 @@ export async function startNode(options: {
     maxLagBlocks: config.readiness.maxLagBlocks,
     hashes: () => mining.hashes,
   })
-  const status = () => describeNode({ name, version: manifest.version, ledger, pool, network, mining: mining.active })
+  const status = () => describeNode({ name, ledger, pool, network, mining: mining.active })
   describe = status
   opened.use(health.watch({ ledger, network, listeners: rpc.checks }))
   logger.info(
@@ -180,18 +180,17 @@ function logHead(logger: Logger, { head, added, dropped }: HeadChange): void {
 /** Returns the status of a node, which gates and diagnosis read. */
 async function describeNode(options: {
   readonly name: string
-  readonly version: string
   readonly ledger: Ledger
   readonly pool: TransactionPool
   readonly network: Network
   readonly mining: boolean
 }): Promise<NodeStatus> {
-  const { name, version, ledger, pool, network, mining } = options
+  const { name, ledger, pool, network, mining } = options
   const { head, genesis, rules, lastRefusal, rewind } = ledger
   const { agreement } = network
   return {
     name,
-    version,
+    version: manifest.version,
     chainId: rules.chainId,
     genesisHash: bytesToHex(genesis.hash()),
     height: Number(head.header.number),
@@ -213,18 +212,14 @@ async function describeNode(options: {
     outvoted: agreement.outvoted,
     mining,
     poolTransactions: pool.size,
-    ...(lastRefusal && {
-      lastRefusal: {
-        height: Number(lastRefusal.height),
-        hash: bytesToHex(lastRefusal.hash),
-        reason: lastRefusal.reason,
-        detail: lastRefusal.detail,
-        atMs: lastRefusal.atMs,
-      },
-    }),
-    ...(rewind && {
-      rewind: { ...rewind, from: Number(rewind.from), to: Number(rewind.to) },
-    }),
+    lastRefusal: lastRefusal && {
+      height: Number(lastRefusal.height),
+      hash: bytesToHex(lastRefusal.hash),
+      reason: lastRefusal.reason,
+      detail: lastRefusal.detail,
+      atMs: lastRefusal.atMs,
+    },
+    rewind: rewind && { ...rewind, from: Number(rewind.from), to: Number(rewind.to) },
     rules: rulesAt(rules, Number(head.header.number) + 1),
     upgradeHeights: rules.upgrades.map(({ height }) => height),
   }

@@ -53,16 +53,6 @@ async function giveTurns(): Promise<void> {
   isGivingTurns = false
 }
 
-/** Lets other work run. A short request waits for one long task and not for all. `client` is that of a task that has not begun. */
-function nextTurn(client?: string): Promise<void> {
-  const { promise, resolve } = Promise.withResolvers<void>()
-  if (client === undefined) begun.push(resolve)
-  else if (beginning.has(client)) beginning.get(client)?.tasks.push(resolve)
-  else beginning.set(client, { tasks: [resolve], isNewestNext: false })
-  void giveTurns()
-  return promise
-}
-
 /** The computing time of a task until it has to yield: `if (turn.isOver) await turn.next()`. */
 export class Turn {
   #endMs = performance.now() + turnMs
@@ -71,8 +61,20 @@ export class Turn {
     return performance.now() > this.#endMs
   }
 
+  /** Lets other work run. A short request waits for one long task and not for all. `client` is that of a task that has not begun. */
   async next(client?: string): Promise<void> {
-    await nextTurn(client)
+    await new Promise<void>((resume) => {
+      if (client === undefined) begun.push(resume)
+      else if (beginning.has(client)) beginning.get(client)?.tasks.push(resume)
+      else beginning.set(client, { tasks: [resume], isNewestNext: false })
+      void giveTurns()
+    })
+    this.restart()
+  }
+
+  /** Goes on without waiting for the turns of calls. */
+  async afterEvents(): Promise<void> {
+    await handleEvents()
     this.restart()
   }
 

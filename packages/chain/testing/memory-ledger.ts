@@ -119,7 +119,7 @@ export function simulatedLedger(options: {
   const { engine, forks } = chain
   const ledger = memoryLedger({
     ...{ rules, forks, engine, blocks },
-    genesis: genesisBlock({ genesis: chain.genesis, forks, stateRoot: new Uint8Array(32) }),
+    genesis: genesisBlock(chain.genesis, forks, new Uint8Array(32)),
     async validate({ header }, parent) {
       await working()
       const broken = engine.checkSeal(header)

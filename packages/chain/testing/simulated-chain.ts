@@ -3,7 +3,8 @@ import { type ChainDefinition, defineChain } from '../src/consensus/chain-defini
 import { isInTurn, signingProblem } from '../src/consensus/clique/snapshot.ts'
 import { isClique } from '../src/consensus/clique-engine.ts'
 import { parseGenesisFile } from '../src/consensus/genesis-file.ts'
-import { sealHash, searchNonce, withNonce } from '../src/consensus/proof-of-work/seal.ts'
+import { withHeaderFields } from '../src/consensus/header-fields.ts'
+import { sealHash, searchNonce } from '../src/consensus/proof-of-work/seal.ts'
 import { emptyBlock } from '../src/ledger/block-template.ts'
 import { cliqueGenesis, cliqueSigners, signedBy } from './clique-chain.ts'
 import type { SimulatedLedger } from './memory-ledger.ts'
@@ -32,7 +33,7 @@ export async function proofOfWorkChain(): Promise<SimulatedChain> {
       const block = emptyBlock(header, definition.forks.at(header))
       const { difficulty } = block.header
       const { nonce } = searchNonce({ sealHash: sealHash(block.header), difficulty, from: 0n, count: 100_000 })
-      return nonce && withNonce(block, nonce)
+      return nonce && withHeaderFields(block, { nonce })
     },
   }
 }

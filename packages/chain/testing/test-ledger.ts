@@ -5,7 +5,8 @@ import type { Block } from '@ethereumjs/block'
 import { createFeeMarket1559Tx, type TypedTransaction } from '@ethereumjs/tx'
 import { type Address, createAddressFromString } from '@ethereumjs/util'
 import { type ConsensusRules, consensusRulesSchema } from '@windlass/contract/consensus-rules'
-import { sealHash, searchNonce, withNonce } from '../src/consensus/proof-of-work/seal.ts'
+import { withHeaderFields } from '../src/consensus/header-fields.ts'
+import { sealHash, searchNonce } from '../src/consensus/proof-of-work/seal.ts'
 import { developmentAccount } from '../src/development-account.ts'
 import type { Ledger } from '../src/ledger/ledger.ts'
 import { openLedger } from '../src/ledger/open-ledger.ts'
@@ -88,7 +89,7 @@ export function seal(block: Block): Block {
     count: 1_000_000,
   })
   if (!nonce) throw new Error('the difficulty is too high for a test')
-  return withNonce(block, nonce)
+  return withHeaderFields(block, { nonce })
 }
 
 /** Creates a block on `parent` and imports it. */

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { jsonIn } from './json-text.ts'
 
 /**
  * Health endpoints of every Windlass process: 200 if the check passes, 503 if it fails, with a {@link HealthReport}.
@@ -24,12 +25,6 @@ export type HealthReport = z.infer<typeof healthReportSchema>
 
 /** Why a health endpoint reports failure: `peers: 0 connected, 1 needed`. `undefined` if its body is no such report. */
 export function failureReasons(body: string): string | undefined {
-  let json: unknown
-  try {
-    json = JSON.parse(body)
-  } catch {
-    return undefined
-  }
-  const failed = healthReportSchema.safeParse(json).data?.checks.filter(({ state }) => state === 'fail') ?? []
+  const failed = healthReportSchema.safeParse(jsonIn(body)).data?.checks.filter(({ state }) => state === 'fail') ?? []
   return failed.length === 0 ? undefined : failed.map(({ name, reason }) => `${name}: ${reason}`).join('; ')
 }

@@ -1,4 +1,5 @@
 import { stripVTControlCharacters } from 'node:util'
+import { jsonIn } from './json-text.ts'
 
 /** Fields that every log line of our processes has and that its readable form already shows. */
 const shownFields = ['time', 'level', 'name', 'msg']
@@ -46,10 +47,5 @@ function valueText(value: unknown): string {
 }
 
 function fieldsOf(text: string): Fields | undefined {
-  if (!text.startsWith('{')) return undefined
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
+  return text.startsWith('{') ? (jsonIn(text) as Fields | undefined) : undefined
 }

@@ -4,15 +4,15 @@ import { dirname } from 'node:path'
 /** The steps of which a write consists, each of which a process can die before, during or after. */
 export interface DurableFiles {
   /** Returns when the content is on disk. */
-  writeSynced(path: string, content: Uint8Array): Promise<void>
+  writeSynced(path: string, content: Uint8Array, mode?: number): Promise<void>
   rename(from: string, to: string): Promise<void>
   /** Returns when the names in the directory are on disk. */
   syncDirectory(path: string): Promise<void>
 }
 
 export const diskFiles: DurableFiles = {
-  async writeSynced(path, content) {
-    await using file = await open(path, 'w')
+  async writeSynced(path, content, mode) {
+    await using file = await open(path, 'w', mode)
     await file.writeFile(content)
     await file.sync()
   },
@@ -30,11 +30,13 @@ export const temporarySuffix = '.writing'
 export async function writeAtomically(options: {
   readonly path: string
   readonly content: Uint8Array
+  /** Permissions of the file. */
+  readonly mode?: number
   readonly files?: DurableFiles
 }): Promise<void> {
   const { path, content, files = diskFiles } = options
   const temporary = `${path}${temporarySuffix}`
-  await files.writeSynced(temporary, content)
+  await files.writeSynced(temporary, content, options.mode)
   await files.rename(temporary, path)
   await files.syncDirectory(dirname(path))
 }

@@ -32,18 +32,13 @@ export async function defineChain(options: {
   }
   const forks = await forkScheduleOf(file.config)
   const clique = cliqueSettingsOf(file.config)
-  const engine = clique
-    ? createCliqueEngine(
-        {
-          periodSeconds: clique.period,
-          epochBlocks: clique.epoch,
-          agreedSigners: agreedSignersOf(file.config),
-          votes,
-        },
-        forks,
-        notes,
-      )
-    : createImportOnlyEngine()
+  const signers = clique && {
+    periodSeconds: clique.period,
+    epochBlocks: clique.epoch,
+    agreedSigners: agreedSignersOf(file.config),
+    votes,
+  }
+  const engine = signers ? createCliqueEngine(signers, forks, notes) : createImportOnlyEngine()
   return { chainId: file.config.chainId, forks, genesis: genesisOfFile(file, forks), engine }
 }
 

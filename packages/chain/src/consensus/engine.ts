@@ -5,9 +5,14 @@ import type { ConsensusRules } from '@windlass/contract/consensus-rules'
 import type { Logger } from '@windlass/service/logger'
 import type { ForkPoint } from './fork-schedule.ts'
 
-/** A rule that a block breaks; the fields become those of the {@link Refusal}. */
+/** Fields of a header. The library treats one that is `undefined` as missing, but its type does not allow that. */
+export type HeaderFields = { readonly [Field in keyof HeaderData]?: HeaderData[Field] | undefined }
+
+/** A rule that a block breaks. */
 export interface BrokenRule {
+  /** A label of `blockchain_validation_errors_total`: `proof-of-work`, `difficulty`, `state-root`, `gas-limit`, … */
   readonly reason: string
+  /** The expected and the actual value. */
   readonly detail: string
   /** Whether the seal itself is invalid, which proves the sender dishonest or broken under any rules. */
   readonly isForged?: boolean
@@ -34,6 +39,10 @@ export interface ChainWeight {
   readonly totalDifficulty: bigint
   readonly height: bigint
   readonly hash: Uint8Array
+}
+
+export function weightOf({ header }: Block, totalDifficulty: bigint): ChainWeight {
+  return { totalDifficulty, height: header.number, hash: header.hash() }
 }
 
 /** New coins that a block creates for an account. */
@@ -74,7 +83,7 @@ export interface ConsensusEngine {
     readonly block: BlockReader
     readonly coinbase: Uint8Array
     readonly timestampSeconds: bigint
-  }): Promise<HeaderData & ForkPoint>
+  }): Promise<HeaderFields & ForkPoint>
   /**
    * Returns the function that starts block production; `undefined` if this node cannot produce blocks, for a reason that
    * it logs.

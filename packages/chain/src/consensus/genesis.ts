@@ -1,7 +1,9 @@
-import { type Block, createBlock, type HeaderData } from '@ethereumjs/block'
-import { Address, hexToBytes, KECCAK256_RLP_ARRAY, setLengthLeft } from '@ethereumjs/util'
+import type { Block } from '@ethereumjs/block'
+import { Address, bigIntToUnpaddedBytes, hexToBytes, KECCAK256_RLP_ARRAY, setLengthLeft } from '@ethereumjs/util'
 import type { GenesisFile } from '@windlass/contract/genesis'
+import type { HeaderFields } from './engine.ts'
 import type { ForkPoint, ForkSchedule } from './fork-schedule.ts'
+import { blockWith, headerWith } from './header-fields.ts'
 
 /** An account in the genesis state. */
 export interface GenesisAccount {
@@ -15,26 +17,17 @@ export interface GenesisAccount {
 
 /** Genesis block without its state root, and the accounts of its state. */
 export interface Genesis {
-  readonly header: HeaderData & ForkPoint
+  readonly header: HeaderFields & ForkPoint
   readonly accounts: readonly GenesisAccount[]
 }
 
-export function genesisBlock(options: {
-  readonly genesis: Genesis
-  readonly forks: ForkSchedule
-  readonly stateRoot: Uint8Array
-}): Block {
-  const { genesis, forks, stateRoot } = options
-  const { header } = genesis
-  return createBlock(
-    { header: { ...header, stateRoot } },
-    { common: forks.at(header), skipConsensusFormatValidation: true },
-  )
+export function genesisBlock({ header }: Genesis, forks: ForkSchedule, stateRoot: Uint8Array): Block {
+  return blockWith(headerWith({ ...header, stateRoot }, forks.at(header)))
 }
 
 /** Returns the genesis of a `genesis.json`. */
 export function genesisOfFile(file: GenesisFile, forks: ForkSchedule): Genesis {
-  const { timestamp, difficulty, baseFeePerGas } = file
+  const { timestamp, difficulty, baseFeePerGas, parentHash, gasUsed, mixHash, coinbase } = file
   const common = forks.at({ number: 0n, timestamp, difficulty, baseFeePerGas })
   const header = {
     number: 0n,
@@ -42,18 +35,13 @@ export function genesisOfFile(file: GenesisFile, forks: ForkSchedule): Genesis {
     difficulty,
     gasLimit: file.gasLimit,
     extraData: file.extraData,
-    nonce: setLengthLeft(hexToBytes(`0x${file.nonce.toString(16).padStart(16, '0')}`), 8),
-    ...(file.parentHash && { parentHash: file.parentHash }),
-    ...(file.gasUsed !== undefined && { gasUsed: file.gasUsed }),
-    ...(file.mixHash && { mixHash: file.mixHash }),
-    ...(file.coinbase && { coinbase: file.coinbase }),
-    ...(common.isActivatedEIP(1559) && { baseFeePerGas: baseFeePerGas ?? common.param('initialBaseFee') }),
-    ...(common.isActivatedEIP(4844) && {
-      excessBlobGas: file.excessBlobGas ?? 0n,
-      blobGasUsed: file.blobGasUsed ?? 0n,
-    }),
-    ...(common.isActivatedEIP(7928) && { blockAccessListHash: KECCAK256_RLP_ARRAY }),
-    ...(common.isActivatedEIP(7843) && { slotNumber: file.slotNumber ?? 0n }),
+    nonce: setLengthLeft(bigIntToUnpaddedBytes(file.nonce), 8),
+    ...{ parentHash, gasUsed, mixHash, coinbase },
+    baseFeePerGas: common.isActivatedEIP(1559) ? (baseFeePerGas ?? common.param('initialBaseFee')) : undefined,
+    excessBlobGas: common.isActivatedEIP(4844) ? (file.excessBlobGas ?? 0n) : undefined,
+    blobGasUsed: common.isActivatedEIP(4844) ? (file.blobGasUsed ?? 0n) : undefined,
+    blockAccessListHash: common.isActivatedEIP(7928) ? KECCAK256_RLP_ARRAY : undefined,
+    slotNumber: common.isActivatedEIP(7843) ? (file.slotNumber ?? 0n) : undefined,
   }
   const accounts = Object.entries(file.alloc).map(([address, { balance, nonce, code, storage = {} }]) => ({
     address: new Address(hexToBytes(address as `0x${string}`)),

@@ -1,6 +1,30 @@
-import type { BlockHeader } from '@ethereumjs/block'
-import { Hardfork } from '@ethereumjs/common'
-import { type BrokenRule, differs } from './engine.ts'
+import { Block, type BlockHeader, createBlockHeader, type HeaderData } from '@ethereumjs/block'
+import { type Common, Hardfork } from '@ethereumjs/common'
+import { bigIntMax } from '@ethereumjs/util'
+import { type BrokenRule, differs, type HeaderFields } from './engine.ts'
+
+/** Creates a header without the library's checks of consensus, which are those of the engines here. */
+export function headerWith(fields: HeaderFields, common: Common): BlockHeader {
+  return createBlockHeader(fields as HeaderData, { common, skipConsensusFormatValidation: true })
+}
+
+/** Creates a block from a header and the parts of its body that it has. */
+export function blockWith(
+  header: BlockHeader,
+  {
+    transactions,
+    uncleHeaders,
+    withdrawals,
+  }: Partial<Pick<Block, 'transactions' | 'uncleHeaders'>> & { readonly withdrawals?: Block['withdrawals'] } = {},
+): Block {
+  const options = { common: header.common, skipConsensusFormatValidation: true }
+  return new Block(header, transactions, uncleHeaders, withdrawals, options)
+}
+
+/** Returns a block with some fields of its header replaced. */
+export function withHeaderFields(block: Block, fields: HeaderFields): Block {
+  return blockWith(headerWith({ ...block.header, ...fields }, block.common), block)
+}
 
 /** Maximum time that a block may be ahead of this node's clock, because clocks differ. */
 const futureToleranceSeconds = 15n
@@ -53,15 +77,14 @@ function checkGasLimit(header: BlockHeader, parent: BlockHeader): BrokenRule | u
   const { common } = header
   const before = parent.gasLimit * (isFirstOfLondon(common, parent) ? common.param('elasticityMultiplier') : 1n)
   const step = before / common.param('gasLimitBoundDivisor')
-  const lowest = before - step + 1n
-  const min = lowest > common.param('minGasLimit') ? lowest : common.param('minGasLimit')
+  const min = bigIntMax(before - step + 1n, common.param('minGasLimit'))
   const max = before + step - 1n
   if (header.gasLimit >= min && header.gasLimit <= max) return undefined
   return differs('gas-limit', `gas limit at height ${header.number}`, `${min} to ${max}`, `${header.gasLimit}`)
 }
 
 /** Returns the base fee of a child of `parent` under the rules `child`; `undefined` before London. */
-export function baseFeeAfter(parent: BlockHeader, child: BlockHeader['common']): bigint | undefined {
+export function baseFeeAfter(parent: BlockHeader, child: Common): bigint | undefined {
   if (!child.gteHardfork(Hardfork.London)) return undefined
   return parent.common.gteHardfork(Hardfork.London) ? parent.calcNextBaseFee() : child.param('initialBaseFee')
 }
@@ -83,6 +106,6 @@ function checkBlobGas(header: BlockHeader, parent: BlockHeader): BrokenRule | un
 }
 
 /** Whether a block is the first of London. A genesis block before London can have a base fee, but it has no effect. */
-export function isFirstOfLondon(child: BlockHeader['common'], parent: BlockHeader): boolean {
+export function isFirstOfLondon(child: Common, parent: BlockHeader): boolean {
   return child.gteHardfork(Hardfork.London) && !parent.common.gteHardfork(Hardfork.London)
 }

@@ -1,5 +1,5 @@
 import {
-  Block,
+  type Block,
   type BlockBytes,
   type BlockHeader,
   type BlockHeaderBytes,
@@ -10,6 +10,7 @@ import type { Common } from '@ethereumjs/common'
 import { RLP } from '@ethereumjs/rlp'
 import { bytesToBigInt } from '@ethereumjs/util'
 import type { ForkSchedule } from '../consensus/fork-schedule.ts'
+import { blockWith } from '../consensus/header-fields.ts'
 import { decodeBlockTransaction } from './transaction-encoding.ts'
 
 /** Decodes a block under the rules of its own fork. Throws if the bytes are not a block. */
@@ -22,12 +23,9 @@ export function blockOfFields(fields: BlockBytes, forks: ForkSchedule): Block {
   const [headerFields, transactionFields, ...rest] = fields
   const common = commonOf(headerFields, forks)
   const options = { common, skipConsensusFormatValidation: true }
-  const { header, uncleHeaders, withdrawals } = createBlockFromBytesArray(
-    [headerFields, [], ...rest] as BlockBytes,
-    options,
-  )
+  const empty = createBlockFromBytesArray([headerFields, [], ...rest] as BlockBytes, options)
   const transactions = transactionFields.map((item) => decodeBlockTransaction(item as Uint8Array, common))
-  return new Block(header, transactions, uncleHeaders, withdrawals, options)
+  return blockWith(empty.header, { ...empty, transactions })
 }
 
 /** Decodes a header under the rules of its own fork. Throws if the bytes are not a header. */

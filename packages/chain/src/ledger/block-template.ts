@@ -1,28 +1,28 @@
-import { Block, createBlockHeader, type HeaderData } from '@ethereumjs/block'
+import type { Block } from '@ethereumjs/block'
 import type { Common } from '@ethereumjs/common'
+import type { HeaderFields } from '../consensus/engine.ts'
+import { blockWith, headerWith } from '../consensus/header-fields.ts'
 import { listRoot } from '../trie/list-root.ts'
 import { blobGasOf } from './blob-gas.ts'
 import type { Execution } from './executor.ts'
 
 /** Returns a block without transactions, as the context to execute transactions in. */
-export function emptyBlock(header: HeaderData, common: Common): Block {
-  return new Block(createBlockHeader(header, { common }), [], [], undefined, { common })
+export function emptyBlock(header: HeaderFields, common: Common): Block {
+  return blockWith(headerWith(header, common))
 }
 
 /** Returns the block that results from an execution under `header`, complete except for its seal. */
-export function executedBlock(header: HeaderData, execution: Execution, common: Common): Block {
-  const { requestsHash, accessListHash } = execution
-  const complete: HeaderData = {
+export function executedBlock(header: HeaderFields, execution: Execution, common: Common): Block {
+  const complete: HeaderFields = {
     ...header,
     transactionsTrie: listRoot(execution.transactions.map((transaction) => transaction.serialize())),
     receiptTrie: execution.receiptsRoot,
     logsBloom: execution.logsBloom,
     gasUsed: execution.gasUsed,
     stateRoot: execution.stateRoot,
-    ...(common.isActivatedEIP(4844) && { blobGasUsed: blobGasOf(execution.transactions, common) }),
-    ...(requestsHash && { requestsHash }),
-    ...(accessListHash && { blockAccessListHash: accessListHash }),
+    blobGasUsed: common.isActivatedEIP(4844) ? blobGasOf(execution.transactions, common) : undefined,
+    requestsHash: execution.requestsHash,
+    blockAccessListHash: execution.accessListHash,
   }
-  const transactions = [...execution.transactions]
-  return new Block(createBlockHeader(complete, { common }), transactions, [], undefined, { common })
+  return blockWith(headerWith(complete, common), { transactions: [...execution.transactions] })
 }

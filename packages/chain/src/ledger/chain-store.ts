@@ -44,7 +44,7 @@ export class ChainStore implements AsyncDisposable {
   }
 
   async headHash(): Promise<Uint8Array | undefined> {
-    return this.#get(recordKeys.head)
+    return this.record(recordKeys.head)
   }
 
   /** Returns the rules and the genesis file that the ledger was last opened with. */
@@ -56,31 +56,30 @@ export class ChainStore implements AsyncDisposable {
     const cacheKey = bytesToHex(hash)
     const cached = this.#blocks.get(cacheKey)
     if (cached) return cached
-    const encoded = await this.#get(recordKeys.block(hash))
+    const encoded = await this.record(recordKeys.block(hash))
     if (!encoded) return undefined
     const block = decodeBlock(encoded, this.#forks)
     this.#blocks.set(cacheKey, block)
     return block
   }
 
-  /** Returns the height of a stored block without decoding it. */
-  async heightOf(hash: Uint8Array): Promise<bigint | undefined> {
-    for await (const stored of this.blocksFrom(0n)) if (equalsBytes(stored.hash, hash)) return stored.number
-    return undefined
-  }
-
   async totalDifficulty(hash: Uint8Array): Promise<bigint | undefined> {
-    const encoded = await this.#get(recordKeys.totalDifficulty(hash))
+    const encoded = await this.record(recordKeys.totalDifficulty(hash))
     return encoded && bytesToBigInt(encoded)
   }
 
   async receipts(hash: Uint8Array): Promise<readonly TxReceipt[] | undefined> {
-    const encoded = await this.#get(recordKeys.receipts(hash))
+    const encoded = await this.record(recordKeys.receipts(hash))
     return encoded && decodeReceipts(encoded)
   }
 
   async canonicalHash(number: bigint): Promise<Uint8Array | undefined> {
-    return number >= 0n && number < 2n ** 64n ? this.#get(recordKeys.canonical(number)) : undefined
+    return number >= 0n && number < 2n ** 64n ? this.record(recordKeys.canonical(number)) : undefined
+  }
+
+  async canonicalBlock(number: bigint): Promise<Block | undefined> {
+    const hash = await this.canonicalHash(number)
+    return hash && this.block(hash)
   }
 
   /** Returns canonical blocks from a height on, still encoded. */
@@ -105,19 +104,20 @@ export class ChainStore implements AsyncDisposable {
 
   /** Returns where a transaction was last canonical. A reorg may have dropped that block since. */
   async transactionPosition(hash: Uint8Array): Promise<{ blockHash: Uint8Array; index: number } | undefined> {
-    const encoded = await this.#get(recordKeys.transaction(hash))
+    const encoded = await this.record(recordKeys.transaction(hash))
     if (!encoded) return undefined
     return { blockHash: encoded.subarray(0, 32), index: Buffer.from(encoded).readUInt32BE(32) }
   }
 
   /** Returns the lowest height above genesis whose state is kept, or 0 if all are. */
   async stateStart(): Promise<bigint> {
-    const encoded = await this.#get(recordKeys.stateStart)
+    const encoded = await this.record(recordKeys.stateStart)
     return encoded ? bytesToBigInt(encoded) : 0n
   }
 
   async record(key: Uint8Array): Promise<Uint8Array | undefined> {
-    return this.#get(key)
+    await this.#reopening
+    return plainBytes(await read(this.#database.get(key)))
   }
 
   /** Returns at most `limit` keys from `first` to `last`, inclusive and in order. */
@@ -194,11 +194,6 @@ export class ChainStore implements AsyncDisposable {
   async #getMany(keys: Uint8Array[]): Promise<readonly (Uint8Array | undefined)[]> {
     await this.#reopening
     return (await read(this.#database.getMany(keys))).map(plainBytes)
-  }
-
-  async #get(key: Uint8Array): Promise<Uint8Array | undefined> {
-    await this.#reopening
-    return plainBytes(await read(this.#database.get(key)))
   }
 }
 

@@ -3,6 +3,7 @@ import { equalsBytes } from '@ethereumjs/util'
 import { bytesToHex } from '../crypto/bytes-to-hex.ts'
 import type { ChainStore } from './chain-store.ts'
 import { checkBody } from './execution-rules.ts'
+import { HashSet } from './hash-set.ts'
 import { removeFrom } from './rewind.ts'
 import { walkState } from './state-walk.ts'
 
@@ -33,18 +34,16 @@ export async function checkChain(store: ChainStore, signal: AbortSignal): Promis
   const headDamage = { height: Number(head?.number ?? 0n), detail: 'the record of the head is missing' }
   if (head === undefined) return { height: 0, damage: [headDamage], wholeTo: undefined }
   const height = Number(head.number)
-  const blocks = await checkBlocks(store, { height: head.number, headHash: head.hash, signal })
+  const blocks = await checkBlocks(store, head, signal)
   let wholeTo = blocks ? blocks.height - 1 : height
   let stateDamage: Damage | undefined
-  const visited = new Set<string>()
   while (wholeTo >= 0) {
-    const missing = await missingState(store, { height: BigInt(wholeTo), visited, signal })
+    const missing = await missingState(store, BigInt(wholeTo), signal)
     if (missing === undefined) break
     stateDamage = {
       height: wholeTo,
       detail: `the record ${missing} of the state after block ${wholeTo} is missing or damaged`,
     }
-    visited.clear()
     wholeTo--
   }
   return {
@@ -56,9 +55,8 @@ export async function checkChain(store: ChainStore, signal: AbortSignal): Promis
 
 /** Removes all blocks above `height`; the node syncs them again from its peers. */
 export async function cutChain(store: ChainStore, height: number): Promise<void> {
-  const hash = await store.canonicalHash(BigInt(height))
-  const head = hash && (await store.block(hash))
-  if (head) await removeFrom({ store, head, height: BigInt(height) + 1n })
+  const head = await store.canonicalBlock(BigInt(height))
+  if (head) await removeFrom(store, head, BigInt(height) + 1n)
 }
 
 interface BlockPosition {
@@ -66,11 +64,11 @@ interface BlockPosition {
   readonly hash: Uint8Array
 }
 
+/** Finds the height of the head without decoding its block. */
 async function storedHead(store: ChainStore): Promise<BlockPosition | undefined> {
   const hash = await store.headHash()
-  if (hash === undefined) return undefined
-  const number = await store.heightOf(hash)
-  return number === undefined ? undefined : { number, hash }
+  if (hash) for await (const position of store.blocksFrom(0n)) if (equalsBytes(position.hash, hash)) return position
+  return undefined
 }
 
 /** Returns the highest block that is still recorded as canonical. */
@@ -83,11 +81,8 @@ async function lastCanonical(store: ChainStore): Promise<BlockPosition | undefin
   return last
 }
 
-async function checkBlocks(
-  store: ChainStore,
-  options: { readonly height: bigint; readonly headHash: Uint8Array; readonly signal: AbortSignal },
-): Promise<Damage | undefined> {
-  const { height, headHash, signal } = options
+async function checkBlocks(store: ChainStore, head: BlockPosition, signal: AbortSignal): Promise<Damage | undefined> {
+  const { number: height, hash: headHash } = head
   let parentHash: Uint8Array | undefined
   for (let number = 0n; number <= height; number++) {
     signal.throwIfAborted()
@@ -108,12 +103,8 @@ async function blockDamage(
   const hash = await store.canonicalHash(number)
   if (!hash) return `the hash of block ${number} is missing`
   const name = `block ${number} (${bytesToHex(hash)})`
-  let block: Awaited<ReturnType<ChainStore['block']>>
-  try {
-    block = await store.block(hash)
-  } catch {
-    return `${name} cannot be read`
-  }
+  const block = await store.block(hash).catch(() => null)
+  if (block === null) return `${name} cannot be read`
   if (!block) return `${name} is missing`
   if (!equalsBytes(block.hash(), hash)) return `${name} has the hash ${bytesToHex(block.hash())}`
   if (parentHash && !equalsBytes(block.header.parentHash, parentHash))
@@ -126,23 +117,12 @@ async function blockDamage(
   return (await store.totalDifficulty(hash)) === undefined ? `the total difficulty of ${name} is missing` : undefined
 }
 
-async function missingState(
-  store: ChainStore,
-  options: { readonly height: bigint; readonly visited: Set<string>; readonly signal: AbortSignal },
-): Promise<string | undefined> {
-  const { height, visited, signal } = options
-  const hash = await store.canonicalHash(height)
-  const block = hash && (await store.block(hash))
+async function missingState(store: ChainStore, height: bigint, signal: AbortSignal): Promise<string | undefined> {
+  const block = await store.canonicalBlock(height)
   if (!block) return 'of the block'
-  const damaged = walkState({
-    root: block.header.stateRoot,
-    read: (key) => store.stateNode(key),
-    enter(key) {
-      if (visited.has(key)) return false
-      visited.add(key)
-      return true
-    },
-  })
+  const visited = new HashSet()
+  const root = block.header.stateRoot
+  const damaged = walkState({ root, read: (key) => store.stateNode(key), enter: (key) => visited.add(key) })
   signal.throwIfAborted()
   return damaged.next().value ?? undefined
 }

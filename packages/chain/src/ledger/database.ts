@@ -16,11 +16,7 @@ export async function openDatabase(directory: string): Promise<Database> {
   await mkdir(directory, { recursive: true })
   await requireCurrent(directory)
   const database: Database = new ClassicLevel(directory, { keyEncoding: 'view', valueEncoding: 'view' })
-  try {
-    await database.open()
-  } catch (error) {
-    throw openFailure(error, directory)
-  }
+  await database.open().catch(failToOpen(directory))
   return database
 }
 
@@ -33,21 +29,13 @@ async function requireCurrent(directory: string): Promise<void> {
 
 /** Recovers the readable part of a damaged database. No process may have it open. */
 export async function repairDatabase(directory: string): Promise<void> {
-  try {
-    await ClassicLevel.repair(directory)
-  } catch (error) {
-    throw openFailure(error, directory)
-  }
+  await ClassicLevel.repair(directory).catch(failToOpen(directory))
 }
 
 /** Closes and reopens the database. If reopening fails, it stays closed and the next call tries again. */
 export async function reopenDatabase(database: Database): Promise<void> {
   await database.close()
-  try {
-    await database.open()
-  } catch (error) {
-    throw openFailure(error, database.location)
-  }
+  await database.open().catch(failToOpen(database.location))
 }
 
 /** Opening a database writes its log of up to 4 MiB to a table and starts a new log. */
@@ -63,6 +51,8 @@ export async function requireSpace(directory: string): Promise<void> {
     deleteOwn(probe)
   }
 }
+
+const failToOpen = (directory: string) => (error: unknown) => Promise.reject(openFailure(error, directory))
 
 function openFailure(error: unknown, directory: string): CodedError {
   const cause = error instanceof Error ? error.cause : undefined

@@ -18,17 +18,11 @@ export function checkBody(block: Block): BrokenRule | undefined {
   if (blobGas !== (header.blobGasUsed ?? 0n))
     return differs('blob-gas', 'gas of the blobs', `${blobGas}`, `${header.blobGasUsed}`)
   const root = listRoot(block.transactions.map((transaction) => transaction.serialize()))
+  const withdrawalsRoot = withdrawals && listRoot(withdrawals.map((withdrawal) => RLP.encode(withdrawal.raw())))
   return (
     mismatch('uncles', 'hash of the uncles', uncles, header.uncleHash) ??
     mismatch('transactions-root', 'root of the transactions', root, header.transactionsTrie) ??
-    (withdrawals && header.withdrawalsRoot
-      ? mismatch(
-          'withdrawals-root',
-          'root of the withdrawals',
-          listRoot(withdrawals.map((withdrawal) => RLP.encode(withdrawal.raw()))),
-          header.withdrawalsRoot,
-        )
-      : undefined)
+    mismatch('withdrawals-root', 'root of the withdrawals', withdrawalsRoot, header.withdrawalsRoot)
   )
 }
 
@@ -41,15 +35,13 @@ export function checkExecution(block: Block, execution: Execution): BrokenRule |
     mismatch('receipts-root', 'root of the receipts', execution.receiptsRoot, header.receiptTrie) ??
     mismatch('logs-bloom', 'bloom of the logs', execution.logsBloom, header.logsBloom) ??
     mismatch('state-root', `root of the state after height ${header.number}`, execution.stateRoot, header.stateRoot) ??
-    (execution.requestsHash && header.requestsHash
-      ? mismatch('requests-hash', 'hash of the requests', execution.requestsHash, header.requestsHash)
-      : undefined) ??
-    (execution.accessListHash && header.blockAccessListHash
-      ? mismatch('access-list', 'hash of the access list', execution.accessListHash, header.blockAccessListHash)
-      : undefined)
+    mismatch('requests-hash', 'hash of the requests', execution.requestsHash, header.requestsHash) ??
+    mismatch('access-list', 'hash of the access list', execution.accessListHash, header.blockAccessListHash)
   )
 }
 
-function mismatch(reason: string, field: string, expected: Uint8Array, found: Uint8Array): BrokenRule | undefined {
-  return equalsBytes(expected, found) ? undefined : differs(reason, field, bytesToHex(expected), bytesToHex(found))
+/** Compares a field if the fork has it. */
+function mismatch(reason: string, field: string, expected?: Uint8Array, found?: Uint8Array): BrokenRule | undefined {
+  if (expected === undefined || found === undefined || equalsBytes(expected, found)) return undefined
+  return differs(reason, field, bytesToHex(expected), bytesToHex(found))
 }

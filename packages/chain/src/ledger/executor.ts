@@ -1,4 +1,4 @@
-import { Block, createBlockHeader } from '@ethereumjs/block'
+import type { Block } from '@ethereumjs/block'
 import type { Common } from '@ethereumjs/common'
 import { isBlob4844Tx, type TypedTransaction } from '@ethereumjs/tx'
 import { Account, type Address, equalsBytes } from '@ethereumjs/util'
@@ -7,6 +7,7 @@ import { isCodedError } from '@windlass/errors/coded-error'
 import type { Reward } from '../consensus/engine.ts'
 import type { ForkSchedule } from '../consensus/fork-schedule.ts'
 import type { GenesisAccount } from '../consensus/genesis.ts'
+import { withHeaderFields } from '../consensus/header-fields.ts'
 import { listRoot } from '../trie/list-root.ts'
 import { handleEvents, turnMs } from '../turn-time.ts'
 import type { Ancestors } from './ancestors.ts'
@@ -16,14 +17,7 @@ import { PausingEvm } from './pausing-evm.ts'
 import { applyTransfer, hasPlainTransfers } from './plain-transfer.ts'
 import { bloomOf, encodeReceiptsForRoot } from './receipt-encoding.ts'
 import type { StateDatabase } from './state-database.ts'
-import {
-  applyWithdrawals,
-  beforeTransactions,
-  collectRequests,
-  credit,
-  hashOfRequests,
-  recordAccessesAt,
-} from './system-operations.ts'
+import { afterTransactions, beforeTransactions, recordAccessesAt } from './system-operations.ts'
 import { underRules } from './transaction-encoding.ts'
 import { type ChangedAccounts, WorldState } from './world-state.ts'
 
@@ -55,7 +49,8 @@ interface SkippedTransaction {
 
 export type ExecutionOutcome =
   | { readonly state: 'executed'; readonly execution: Execution; readonly skipped: readonly SkippedTransaction[] }
-  | Invalid
+  /** The block contains a transaction that cannot be executed. */
+  | { readonly state: 'invalid'; readonly index: number; readonly reason: string }
 
 export interface ExecutionRequest {
   /** Parent block; the transactions run on its state. */
@@ -72,21 +67,10 @@ export interface ExecutionRequest {
   readonly shouldStop?: (() => boolean) | undefined
 }
 
-/** The block contains a transaction that cannot be executed. */
-interface Invalid {
-  readonly state: 'invalid'
-  readonly index: number
-  readonly reason: string
-}
-
 interface Applied {
-  readonly state: 'applied'
   readonly transactions: TypedTransaction[]
   readonly receipts: TxReceipt[]
-  readonly skipped: SkippedTransaction[]
   readonly gas: BlockGas
-  requestsHash: Uint8Array | undefined
-  accessListHash: Uint8Array | undefined
 }
 
 /** A transaction, its block and the transactions that were already applied. */
@@ -124,11 +108,41 @@ export class Executor {
   }
 
   async execute(request: ExecutionRequest): Promise<ExecutionOutcome> {
+    const { author, rewards, onInvalid, shouldStop } = request
     this.#moveTo(request.parent)
     await this.#state.checkpoint()
-    const applied = await this.#apply(request)
-    if (applied.state === 'invalid') return applied
-    return { state: 'executed', execution: this.#finish(applied), skipped: applied.skipped }
+    // The EVM pays the fees to the coinbase. In a Clique header, that field names the account voted on.
+    const isPaid = author.equals(request.block.header.coinbase)
+    const block = isPaid ? request.block : withHeaderFields(request.block, { coinbase: author })
+    const applied: Applied = { transactions: [], receipts: [], gas: new BlockGas() }
+    const skipped: SkippedTransaction[] = []
+    const vm = await this.#vmOf(block.common)
+    await beforeTransactions(vm, block)
+    let turnEndsMs = performance.now() + turnMs
+    for (const [index, transaction] of request.transactions.entries()) {
+      if (shouldStop?.()) break
+      const reason = await this.#include(vm, { transaction, block, applied })
+      if (reason !== undefined && onInvalid === 'stop') return { state: 'invalid', index, reason }
+      if (reason !== undefined) skipped.push({ transaction, reason })
+      if (performance.now() < turnEndsMs) continue
+      const pausedMs = performance.now()
+      await handleEvents()
+      const resumedMs = performance.now()
+      turnEndsMs = resumedMs + Math.min(maxTurnMs, Math.max(turnMs, resumedMs - pausedMs))
+    }
+    const { transactions, receipts, gas } = applied
+    const { depositContract } = this.#forks
+    const { requestsHash, accessListHash } = await afterTransactions(vm, block, { rewards, receipts, depositContract })
+    const { root: stateRoot, accounts } = this.#state.write()
+    this.#root = stateRoot
+    const execution = {
+      ...{ transactions, receipts, requestsHash, accessListHash, stateRoot, accounts },
+      gasUsed: gas.used,
+      logsBloom: bloomOf(receipts),
+      receiptsRoot: listRoot(encodeReceiptsForRoot(receipts, transactions)),
+      stateNodes: this.#database.take(),
+    }
+    return { state: 'executed', execution, skipped }
   }
 
   /** Discards the result of the last execution, because its block is not stored. */
@@ -159,37 +173,6 @@ export class Executor {
     else this.#state.moveTo(stateRoot)
     this.#parentRoot = stateRoot
     this.#root = undefined
-  }
-
-  async #apply(request: ExecutionRequest): Promise<Applied | Invalid> {
-    const { transactions, onInvalid, shouldStop } = request
-    const block = withCoinbase(request.block, request.author)
-    const applied: Applied = {
-      ...{ state: 'applied', transactions: [], receipts: [], skipped: [] },
-      ...{ gas: new BlockGas(), requestsHash: undefined, accessListHash: undefined },
-    }
-    const vm = await this.#vmOf(block.common)
-    await beforeTransactions(vm, block)
-    let turnEndsMs = performance.now() + turnMs
-    for (const [index, transaction] of transactions.entries()) {
-      if (shouldStop?.()) break
-      const reason = await this.#include(vm, { transaction, block, applied })
-      if (reason !== undefined && onInvalid === 'stop') return { state: 'invalid', index, reason }
-      if (reason !== undefined) applied.skipped.push({ transaction, reason })
-      if (performance.now() < turnEndsMs) continue
-      const pausedMs = performance.now()
-      await handleEvents()
-      const resumedMs = performance.now()
-      turnEndsMs = resumedMs + Math.min(maxTurnMs, Math.max(turnMs, resumedMs - pausedMs))
-    }
-    recordAccessesAt(vm, applied.transactions.length + 1)
-    await applyWithdrawals(vm, block)
-    for (const { address, wei } of request.rewards) await credit(vm, address, wei)
-    const { receipts } = applied
-    const requests = await collectRequests(vm, { receipts, depositContract: this.#forks.depositContract })
-    applied.requestsHash = requests && hashOfRequests(requests)
-    applied.accessListHash = vm.evm.blockLevelAccessList?.hash()
-    return applied
   }
 
   /** Returns the VM of a fork. All VMs share one state. */
@@ -248,53 +231,10 @@ export class Executor {
     gas.add({ gasUsed: result.totalGasSpent, executionGas: result.txRegularGas, stateGas: result.txStateGas })
     return undefined
   }
-
-  #finish(applied: Applied): Execution {
-    const { transactions, receipts, gas, requestsHash, accessListHash } = applied
-    const { root: stateRoot, accounts } = this.#state.write()
-    this.#root = stateRoot
-    return {
-      transactions,
-      receipts,
-      gasUsed: gas.used,
-      requestsHash,
-      accessListHash,
-      logsBloom: bloomOf(receipts),
-      receiptsRoot: listRoot(encodeReceiptsForRoot(receipts, transactions)),
-      stateRoot,
-      accounts,
-      stateNodes: this.#database.take(),
-    }
-  }
 }
 
 function maxBlobGas({ common }: Block): bigint {
   return common.isActivatedEIP(4844) ? common.getBlobGasSchedule().maxBlobGasPerBlock : 0n
-}
-
-/** Returns the block with the fee recipient as coinbase. In a Clique header, that field names the account voted on. */
-function withCoinbase(block: Block, coinbase: Address): Block {
-  const { header, transactions, uncleHeaders, withdrawals, common } = block
-  if (coinbase.equals(header.coinbase)) return block
-  const options = { common, skipConsensusFormatValidation: true }
-  return new Block(
-    createBlockHeader({ ...header, coinbase }, options),
-    transactions,
-    uncleHeaders,
-    withdrawals,
-    options,
-  )
-}
-
-/** Creates a VM on the state after `block`. Its changes stay in memory. */
-export async function createStateView(options: {
-  readonly common: Common
-  readonly database: StateDatabase
-  readonly ancestors: Ancestors
-  readonly stateRoot: Uint8Array
-}): Promise<VM> {
-  const { common, database, ancestors, stateRoot } = options
-  return createCallVm({ common, stateManager: new WorldState(database.view(), stateRoot), blockchain: ancestors })
 }
 
 /** Creates another VM on the current state of `vm`. Later changes of one do not affect the other. */

@@ -2,35 +2,23 @@ import type { Block } from '@ethereumjs/block'
 import { equalsBytes } from '@ethereumjs/util'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { BlockReader } from '../consensus/engine.ts'
+import type { HeadChange } from './ledger.ts'
 
-/** Both branches of a fork above the common ancestor, lowest block first. */
-export interface Fork {
-  readonly dropped: readonly Block[]
-  readonly added: readonly Block[]
-}
-
-/** Returns the blocks that become non-canonical and canonical when the head moves from one stored block to another. */
-export async function forkBetween(options: {
-  readonly from: Block
-  readonly to: Block
-  readonly block: BlockReader
-}): Promise<Fork> {
+/** Returns what changes when `head` replaces the head `before`. The ancestors of both must be stored. */
+export async function headChange(before: Block, head: Block, block: BlockReader): Promise<HeadChange> {
   const dropped: Block[] = []
-  const added: Block[] = []
-  let { from, to } = options
+  const added = [head]
+  let [from, to] = [before, await parentOf(head, block)]
   while (!equalsBytes(from.hash(), to.hash())) {
-    const stepFrom = from.header.number >= to.header.number
-    const stepTo = to.header.number >= from.header.number
-    if (stepFrom) {
+    if (from.header.number >= to.header.number) {
       dropped.unshift(from)
-      from = await parentOf(from, options.block)
-    }
-    if (stepTo) {
+      from = await parentOf(from, block)
+    } else {
       added.unshift(to)
-      to = await parentOf(to, options.block)
+      to = await parentOf(to, block)
     }
   }
-  return { dropped, added }
+  return { head, dropped, added }
 }
 
 async function parentOf(child: Block, block: BlockReader): Promise<Block> {

@@ -13,7 +13,7 @@ import {
   testRules,
   transfer,
 } from '../../testing/test-ledger.ts'
-import { withNonce } from '../consensus/proof-of-work/seal.ts'
+import { withHeaderFields } from '../consensus/header-fields.ts'
 import { developmentAccount } from '../development-account.ts'
 import { listRoot } from '../trie/list-root.ts'
 import type { ImportResult } from './ledger.ts'
@@ -55,7 +55,7 @@ describe('refuses a block with an invalid', () => {
   test('proof of work', async () => {
     const valid = await blockOn(ledger, ledger.head)
     const nonces = [1, 2, 3, 4, 5].map((byte) => Uint8Array.from([byte, 0, 0, 0, 0, 0, 0, 0]))
-    const refusals = await Promise.all(nonces.map(async (nonce) => importAs(withNonce(valid, nonce))))
+    const refusals = await Promise.all(nonces.map(async (nonce) => importAs(withHeaderFields(valid, { nonce }))))
     const refused = refusals.flatMap((result) => (result.state === 'refused' ? [result.refusal] : []))
     expect(refused.length).toBeGreaterThan(0)
     expect(refused[0]?.reason).toBe('proof-of-work')

@@ -4,7 +4,7 @@ import type { TypedTransaction } from '@ethereumjs/tx'
 import type { Address } from '@ethereumjs/util'
 import type { TxReceipt, VM } from '@ethereumjs/vm'
 import type { ConsensusRules } from '@windlass/contract/consensus-rules'
-import type { AssemblyOptions, ConsensusEngine } from '../consensus/engine.ts'
+import type { AssemblyOptions, BrokenRule, ConsensusEngine } from '../consensus/engine.ts'
 import type { ForkSchedule } from '../consensus/fork-schedule.ts'
 import type { BlockLogs } from './block-logs.ts'
 import type { StoredState } from './stored-state.ts'
@@ -20,17 +20,9 @@ export type ImportResult =
   | { readonly state: 'refused'; readonly refusal: Refusal }
 
 /** The rule that a refused block broke. */
-export interface Refusal {
+export interface Refusal extends BrokenRule {
   readonly height: bigint
   readonly hash: Uint8Array
-  /** A label of `blockchain_validation_errors_total`: `proof-of-work`, `difficulty`, `state-root`, `gas-limit`, … */
-  readonly reason: string
-  /** The expected and the actual value. */
-  readonly detail: string
-  /** Whether the seal itself is invalid, which proves the sender dishonest or broken under any rules. */
-  readonly isForged?: boolean
-  /** For a block that is only too early: the time from which this node allows it. */
-  readonly validAtMs?: number
   readonly atMs: number
 }
 
@@ -42,7 +34,7 @@ export interface HeadChange {
   readonly dropped: readonly Block[]
 }
 
-export interface LocatedTransaction {
+interface LocatedTransaction {
   readonly transaction: TypedTransaction
   readonly block: Block
   readonly index: number

@@ -18,9 +18,9 @@ import {
   stateStartRecord,
 } from './chain-records.ts'
 import { ChainStore, readDefinition } from './chain-store.ts'
-import { type Database, openDatabase } from './database.ts'
+import { openDatabase } from './database.ts'
 import { Executor } from './executor.ts'
-import { KeptStates } from './kept-states.ts'
+import { openKeptStates } from './kept-states.ts'
 import type { Ledger, OpenLedgerOptions, Rewind } from './ledger.ts'
 import { LogIndex } from './log-index.ts'
 import { newLogIndexRecord } from './log-index-records.ts'
@@ -28,8 +28,8 @@ import { openReportedHead } from './reported-head.ts'
 import { lastWholeBlock, removeFrom } from './rewind.ts'
 import { Senders } from './senders.ts'
 import { StateDatabase } from './state-database.ts'
-import { StatePruner } from './state-pruner.ts'
-import { StoredLedger } from './stored-ledger.ts'
+import { startStatePruner } from './state-pruner.ts'
+import { createStoredLedger } from './stored-ledger.ts'
 
 /** The stored records of a ledger, and the definition of its chain. */
 export interface StoredChain extends AsyncDisposable {
@@ -41,24 +41,15 @@ export interface StoredChain extends AsyncDisposable {
 
 /** Opens the records of a ledger without changing them. */
 export async function openStoredChain(options: Omit<OpenLedgerOptions, 'clock'>): Promise<StoredChain> {
-  const database = await openDatabase(options.dataDir)
-  try {
-    return await defineStoredChain(database, options)
-  } catch (error) {
-    await database.close()
-    throw error
-  }
-}
-
-async function defineStoredChain(database: Database, options: Omit<OpenLedgerOptions, 'clock'>): Promise<StoredChain> {
   const { dataDir, genesisFile = dataDir } = options
+  await using opened = new AsyncDisposableStack()
+  const database = opened.use(await openDatabase(dataDir))
   const stored = await readDefinition(database)
   const genesisText = options.genesisText ?? stored.genesisText
   const file = genesisText === undefined ? undefined : parseGenesisFile(genesisText, genesisFile)
-  const rules = file === undefined ? (options.rules ?? stored.rules) : rulesOfFile(file)
+  const rules = file ? rulesOfFile(file) : (options.rules ?? stored.rules ?? consensusRulesSchema.parse({}))
   const chain = await defineChain({
-    rules: rules ?? consensusRulesSchema.parse({}),
-    ...{ file, votes: options.votes },
+    ...{ rules, file, votes: options.votes },
     notes: {
       read: async (hash) => {
         const note = await store.record(recordKeys.engineNote(hash))
@@ -72,11 +63,8 @@ async function defineStoredChain(database: Database, options: Omit<OpenLedgerOpt
     },
   })
   const store = new ChainStore(database, chain.forks)
-  return {
-    ...{ chain, genesisText, store },
-    rules: rules ?? consensusRulesSchema.parse({}),
-    [Symbol.asyncDispose]: () => store[Symbol.asyncDispose](),
-  }
+  const resources = opened.move()
+  return { chain, rules, genesisText, store, [Symbol.asyncDispose]: () => resources.disposeAsync() }
 }
 
 /**
@@ -100,24 +88,24 @@ export async function openLedger(options: OpenLedgerOptions): Promise<Ledger & A
   const executor = new Executor({ forks, database, ancestors, senderOf: (transaction) => senders.of(transaction) })
   if (!(await store.headHash())) await writeGenesis(storedChain, executor, database)
   const replaced = await reconcileGenesisFile(store, dataDir, storedChain.genesisText)
-  const reconciled = (await reconcile({ ...storedChain, dataDir })) ?? replaced
-  const genesis = await blockAt({ store, dataDir, hash: await store.canonicalHash(0n) })
-  const head = await blockAt({ store, dataDir, hash: await store.headHash() })
+  const reconciled = (await reconcile(store, dataDir, rules)) ?? replaced
+  const genesis = await store.canonicalBlock(0n)
+  if (!genesis) throw damaged(dataDir)
+  const head = await storedHead(store, dataDir)
   const reportedHead = opened.use(await openReportedHead(dataDir))
   const rewind = reconciled ?? (await reportedHead.missingIn(store, head))
   await reportedHead.write(head)
   const headTotalDifficulty = (await store.totalDifficulty(head.hash())) ?? 0n
   const logIndex = opened.use(await LogIndex.open(store))
-  const states = new KeptStates({ store, database, head, start: await store.stateStart() })
-  const { stateWindowBlocks: windowBlocks } = options
-  const pruner = windowBlocks && opened.use(new StatePruner({ store, database, states, windowBlocks }))
+  const states = await openKeptStates(store, database, head)
   const resources = opened.move()
-  const ledger = new StoredLedger({
+  const ledger = createStoredLedger({
     ...{ chain, rules, clock, store, database, states, executor, senders, logIndex, reportedHead, resources },
     observer: options.observer,
     ...{ genesis, head, headTotalDifficulty, rewind },
   })
-  if (pruner) pruner.follow(ledger)
+  const windowBlocks = BigInt(options.stateWindowBlocks ?? 0)
+  if (windowBlocks > 0n) resources.use(startStatePruner({ ledger, store, database, states, windowBlocks }))
   return ledger
 }
 
@@ -134,7 +122,7 @@ async function writeGenesis(storedChain: StoredChain, executor: Executor, databa
   const { chain, rules, genesisText, store } = storedChain
   const { genesis, forks } = chain
   const { stateRoot, stateNodes } = await executor.createGenesisState(genesis.accounts)
-  const block = genesisBlock({ genesis, forks, stateRoot })
+  const block = genesisBlock(genesis, forks, stateRoot)
   await store.write([
     ...stateRecords(stateNodes),
     ...blockRecords(block, [], block.header.difficulty),
@@ -148,51 +136,34 @@ async function writeGenesis(storedChain: StoredChain, executor: Executor, databa
 }
 
 /** Removes stored blocks that contradict the rules or lack their state. Returns what was removed. */
-async function reconcile(options: {
-  readonly store: ChainStore
-  readonly rules: ConsensusRules
-  readonly dataDir: string
-}): Promise<Rewind | undefined> {
-  const { store, rules, dataDir } = options
+async function reconcile(store: ChainStore, dataDir: string, rules: ConsensusRules): Promise<Rewind | undefined> {
   const { rules: stored } = await store.definition()
   if (!stored) throw damaged(dataDir)
   const differences = genesisDifferences(stored, rules)
   if (differences.length > 0) throw otherGenesis(dataDir, differences)
 
-  const before = await blockAt({ store, dataDir, hash: await store.headHash() })
+  const before = await storedHead(store, dataDir)
   const changed = firstUpgradeDifference(stored, rules)
-  const allowed = changed ? await removeFrom({ store, head: before, height: BigInt(changed.height) }) : before
+  const allowed = changed ? await removeFrom(store, before, BigInt(changed.height)) : before
   await store.write([rulesRecord(rules)])
-  const whole = await lastWholeBlock({ store, head: allowed })
-  if (whole !== allowed) await removeFrom({ store, head: allowed, height: whole.header.number + 1n })
+  const whole = await lastWholeBlock(store, allowed)
+  if (whole !== allowed) await removeFrom(store, allowed, whole.header.number + 1n)
   // The chain restarts at genesis, and all states from there on are kept.
   if (whole.header.number < (await store.stateStart())) await store.write([stateStartRecord(0n)])
 
-  const [from, to] = [before.header.number, whole.header.number]
-  if (whole !== allowed)
-    return {
-      from,
-      to,
-      reason: 'state-missing',
-      detail: `the state after height ${allowed.header.number} is incomplete`,
-    }
-  if (changed && allowed !== before)
-    return {
-      from,
-      to,
-      reason: 'rules-changed',
-      detail: `the rules differ from height ${changed.height}: ${changed.detail}`,
-    }
-  return undefined
+  if (whole === before) return undefined
+  const isRuleChange = changed && whole === allowed
+  const detail = isRuleChange
+    ? `the rules differ from height ${changed.height}: ${changed.detail}`
+    : `the state after height ${allowed.header.number} is incomplete`
+  const reason = isRuleChange ? 'rules-changed' : 'state-missing'
+  return { from: before.header.number, to: whole.header.number, reason, detail }
 }
 
-async function blockAt(options: {
-  readonly store: ChainStore
-  readonly dataDir: string
-  readonly hash: Uint8Array | undefined
-}): Promise<Block> {
-  const block = options.hash && (await options.store.block(options.hash))
-  if (!block) throw damaged(options.dataDir)
+async function storedHead(store: ChainStore, dataDir: string): Promise<Block> {
+  const hash = await store.headHash()
+  const block = hash && (await store.block(hash))
+  if (!block) throw damaged(dataDir)
   return block
 }
 
@@ -229,14 +200,14 @@ async function reconcileGenesisFile(
   const stored = await store.definition()
   if (genesisText === undefined || stored.genesisText === genesisText) return undefined
   if (stored.genesisText === undefined) throw otherGenesis(dataDir, ['genesis file (none there)'])
-  const head = await blockAt({ store, dataDir, hash: await store.headHash() })
+  const head = await storedHead(store, dataDir)
   const before = parseGenesisFile(stored.genesisText, dataDir)
   const now = parseGenesisFile(genesisText, dataDir)
   const differences = differencesOf(before, now, head.header)
   if (differences.length > 0) throw otherGenesis(dataDir, differences)
   const height = firstSignerDifference(before.config, now.config)
   // Blocks on other branches may be higher than the head.
-  const left = height === undefined ? head : await removeFrom({ store, head, height: BigInt(height) })
+  const left = height === undefined ? head : await removeFrom(store, head, BigInt(height))
   await store.write([genesisFileRecord(genesisText)])
   if (left === head) return undefined
   const detail = `the genesis file names other signers from block ${height}`

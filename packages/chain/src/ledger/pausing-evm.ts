@@ -14,7 +14,7 @@ import {
 import { CodedError } from '@windlass/errors/coded-error'
 import { LRUCache } from 'lru-cache'
 import { bn254 } from '../crypto/bn254.ts'
-import { cpuMs, evmTurn, handleEvents } from '../turn-time.ts'
+import { cpuMs, evmTurn } from '../turn-time.ts'
 import type { PrecompileRequest } from './precompile-worker.ts'
 import { addressOfPrecompile, runPrecompile } from './precompiles.ts'
 import { WorkQueue } from './work-queue.ts'
@@ -45,8 +45,7 @@ async function pause(state: object): Promise<void> {
   const timeoutMs = timeoutCpuMs.get(state) ?? Number.POSITIVE_INFINITY
   if (cpuMs() > timeoutMs) throw timeout()
   // Blocks do not queue behind calls.
-  await (timeoutMs === Number.POSITIVE_INFINITY ? handleEvents() : evmTurn.next())
-  evmTurn.restart()
+  await (timeoutMs === Number.POSITIVE_INFINITY ? evmTurn.afterEvents() : evmTurn.next())
 }
 
 function timeout(): CodedError {

@@ -8,22 +8,17 @@ import type { RecordWrite } from './database.ts'
 const heightsPerBatch = 1000n
 
 /**
- * Removes every block from `height` on, on every branch, and returns the remaining head: `head` if it is lower,
+ * Removes every block from `height` on, on every branch, and returns the remaining head: `before` if it is lower,
  * otherwise the canonical block below `height`.
  *
  * Batches are removed from the top down, each with its own head record, so that an interrupted call can be repeated.
  */
-export async function removeFrom(options: {
-  readonly store: ChainStore
-  readonly head: Block
-  readonly height: bigint
-}): Promise<Block> {
-  const { store, height } = options
+export async function removeFrom(store: ChainStore, before: Block, height: bigint): Promise<Block> {
   const stored = new Map<bigint, Uint8Array[]>()
   for await (const { number, hash } of store.blocksFrom(height))
     stored.set(number, [...(stored.get(number) ?? []), hash])
   let top = [...stored.keys()].at(-1) ?? height
-  let { head } = options
+  let head = before
   do {
     const bottom = top - heightsPerBatch >= height ? top - heightsPerBatch + 1n : height
     const writes: RecordWrite[] = []
@@ -32,7 +27,7 @@ export async function removeFrom(options: {
       for (const hash of stored.get(number) ?? []) writes.push(...blockRemoval(number, hash))
     }
     // A lighter branch can be higher than the head; nothing above the head is canonical.
-    if (head.header.number >= bottom) head = await canonicalBlock(store, bottom - 1n)
+    if (head.header.number >= bottom) head = await requireBlock(store, bottom - 1n)
     await store.write([...writes, headRecord(head.hash())])
     top = bottom - 1n
   } while (top >= height)
@@ -43,21 +38,19 @@ export async function removeFrom(options: {
 /**
  * Returns the highest canonical block up to `head` whose state is complete; genesis if that block's state was pruned.
  */
-export async function lastWholeBlock(options: { readonly store: ChainStore; readonly head: Block }): Promise<Block> {
-  const { store, head } = options
+export async function lastWholeBlock(store: ChainStore, head: Block): Promise<Block> {
   const stateStart = await store.stateStart()
   const isPruned = (number: bigint) => number > 0n && number < stateStart
-  let block = isPruned(head.header.number) ? await canonicalBlock(store, 0n) : head
+  let block = isPruned(head.header.number) ? await requireBlock(store, 0n) : head
   while (!store.hasState(block.header.stateRoot)) {
     const below = block.header.number - 1n
-    block = await canonicalBlock(store, isPruned(below) ? 0n : below)
+    block = await requireBlock(store, isPruned(below) ? 0n : below)
   }
   return block
 }
 
-async function canonicalBlock(store: ChainStore, number: bigint): Promise<Block> {
-  const hash = await store.canonicalHash(number)
-  const block = hash && (await store.block(hash))
+async function requireBlock(store: ChainStore, number: bigint): Promise<Block> {
+  const block = await store.canonicalBlock(number)
   if (block) return block
   throw new CodedError('CHAIN_BLOCK_MISSING', `the canonical block ${number} is not in the database`, {
     hint: 'The database is damaged: remove the data directory and let the node sync again.',

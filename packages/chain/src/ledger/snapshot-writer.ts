@@ -28,11 +28,7 @@ const bytesPerPart = 2 ** 18
 const earlierStates = 12
 
 /** Streams a snapshot of `head`, whose records must stay in the database until it ends. */
-export async function* writeSnapshot(options: {
-  readonly store: ChainStore
-  readonly head: Block
-}): AsyncGenerator<Uint8Array> {
-  const { store, head } = options
+export async function* writeSnapshot(store: ChainStore, head: Block): AsyncGenerator<Uint8Array> {
   const { rules, genesisText = '' } = await store.definition()
   const text = [snapshotFormat, JSON.stringify(rules), genesisText].map((part) => Buffer.from(part))
   yield RLP.encode([...text, bigIntToUnpaddedBytes(head.header.number), head.hash()])

@@ -9,7 +9,7 @@ export type NodeReader = (hex: string) => Uint8Array | undefined
 
 /**
  * Storage of the state tries: nodes on disk, and new nodes in memory until they are written with their block. Nodes are
- * not deleted, so the state of every block stays readable unless a {@link StatePruner} removes old ones.
+ * not deleted, so the state of every block stays readable unless the pruner removes old ones.
  */
 export class StateDatabase {
   readonly #read: NodeReader

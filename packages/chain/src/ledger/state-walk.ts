@@ -1,11 +1,6 @@
 import { RLP } from '@ethereumjs/rlp'
-import {
-  bytesToUnprefixedHex,
-  equalsBytes,
-  KECCAK256_NULL,
-  KECCAK256_RLP,
-  unprefixedHexToBytes,
-} from '@ethereumjs/util'
+import { equalsBytes, KECCAK256_NULL, KECCAK256_RLP } from '@ethereumjs/util'
+import { hexKey } from '../crypto/bytes-to-hex.ts'
 import { keccak256 } from '../crypto/keccak256.ts'
 import { decodeNode } from '../trie/node-encoding.ts'
 import { isHash, type TrieChild } from '../trie/trie-node.ts'
@@ -27,7 +22,7 @@ export function* walkState(options: {
   const { root, read, enter, pause } = options
   const pending: { readonly key: string; readonly holds: 'accounts' | 'values' | 'code' }[] = []
   const add = (hash: Uint8Array, holds: 'accounts' | 'values'): void => {
-    if (!equalsBytes(hash, KECCAK256_RLP)) pending.push({ key: bytesToUnprefixedHex(hash), holds })
+    if (!equalsBytes(hash, KECCAK256_RLP)) pending.push({ key: hexKey(hash), holds })
   }
   const visitAccount = (value: Uint8Array): void => {
     const [, , storageRoot, codeHash] = RLP.decode(value) as Uint8Array[]
@@ -47,8 +42,7 @@ export function* walkState(options: {
     if (pause?.()) yield undefined
     if (!enter(key)) continue
     const record = read(key)
-    const hash = unprefixedHexToBytes(key.slice(-64))
-    if (record === undefined || !equalsBytes(keccak256(record), hash)) yield key
+    if (record === undefined || !key.endsWith(hexKey(keccak256(record)))) yield key
     else if (holds !== 'code') visitChild(decodeNode(record), holds)
   }
 }

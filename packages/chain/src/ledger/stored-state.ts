@@ -2,8 +2,8 @@ import { RLP } from '@ethereumjs/rlp'
 import { Account, createAccountFromRLP, equalsBytes, KECCAK256_NULL, KECCAK256_RLP } from '@ethereumjs/util'
 import { hexKey } from '../crypto/bytes-to-hex.ts'
 import { keccak256 } from '../crypto/keccak256.ts'
+import { findValue, listValues } from '../trie/edit-trie.ts'
 import { decodeNode } from '../trie/node-encoding.ts'
-import { listValues, proveValue } from '../trie/prove-value.ts'
 import { nibblesOf } from '../trie/trie-node.ts'
 import { codeKey } from './code-key.ts'
 
@@ -78,11 +78,17 @@ export class StoredState {
     return equalsBytes(codeHash, KECCAK256_NULL) ? new Uint8Array() : this.#read(codeKey(codeHash))
   }
 
+  /**
+   * Returns the value of a key and the encoded nodes on its path. They prove the value or, if it is `undefined`, its absence. Nodes
+   * that are embedded in their parent are not repeated.
+   */
   #prove(root: Uint8Array, key: Uint8Array): Proven<Uint8Array | undefined> {
-    return proveValue({
-      root: equalsBytes(root, KECCAK256_RLP) ? undefined : root,
-      path: nibblesOf(keccak256(key)),
-      read: (hash) => this.#read(hexKey(hash)),
+    const proof: Uint8Array[] = []
+    const value = findValue(equalsBytes(root, KECCAK256_RLP) ? undefined : root, nibblesOf(keccak256(key)), (hash) => {
+      const encoded = this.#read(hexKey(hash))
+      proof.push(encoded)
+      return decodeNode(encoded)
     })
+    return { value, proof }
   }
 }

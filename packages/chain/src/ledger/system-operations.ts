@@ -11,11 +11,11 @@ import {
   createBlockLevelAccessList,
   equalsBytes,
   hexToBytes,
-  setLengthLeft,
 } from '@ethereumjs/util'
 import type { TxReceipt, VM } from '@ethereumjs/vm'
 import { sha256 } from 'ethereum-cryptography/sha256.js'
-import { bytesToHex } from '../crypto/bytes-to-hex.ts'
+import type { Reward } from '../consensus/engine.ts'
+import { bytesToHex, wordBytes } from '../crypto/bytes-to-hex.ts'
 
 /** State changes of a block outside its transactions. Each applies only from its fork on. */
 
@@ -39,7 +39,7 @@ export async function beforeTransactions(vm: VM, { header }: Block): Promise<voi
     accesses?.addAddress(address.toString())
     const code = await state.getCode(address)
     if (code.length === 0) return
-    const key = setLengthLeft(bigIntToBytes(slot), 32)
+    const key = wordBytes(slot)
     accesses?.addStorageWrite(address.toString(), key, value, 0)
     await state.putStorage(address, key, value)
   }
@@ -55,12 +55,31 @@ export async function beforeTransactions(vm: VM, { header }: Block): Promise<voi
   }
 }
 
-/** Credits the withdrawals of a block (EIP-4895). */
-export async function applyWithdrawals(vm: VM, { withdrawals = [] }: Block): Promise<void> {
+/**
+ * Credits the withdrawals (EIP-4895) and rewards of a block, and collects its execution-layer requests, with their hash from
+ * Prague on. `receipts` are those of all its transactions.
+ */
+export async function afterTransactions(
+  vm: VM,
+  { withdrawals = [] }: Block,
+  options: {
+    readonly rewards: readonly Reward[]
+    readonly receipts: readonly TxReceipt[]
+    readonly depositContract: string
+  },
+) {
+  const { rewards, receipts, depositContract } = options
+  recordAccessesAt(vm, receipts.length + 1)
   for (const { address, amount } of withdrawals) await credit(vm, address, amount * weiPerGwei)
+  for (const { address, wei } of rewards) await credit(vm, address, wei)
+  const requests = vm.common.isActivatedEIP(7685)
+    ? await collectRequests(vm, depositsOf(receipts, depositContract))
+    : undefined
+  const requestsHash = requests && genRequestsRoot(requests, sha256)
+  return { requests, requestsHash, accessListHash: vm.evm.blockLevelAccessList?.hash() }
 }
 
-export async function credit({ evm, stateManager: state }: VM, address: Address, wei: bigint): Promise<void> {
+async function credit({ evm, stateManager: state }: VM, address: Address, wei: bigint): Promise<void> {
   const accesses = evm.blockLevelAccessList
   accesses?.addAddress(address.toString())
   if (wei === 0n) return
@@ -71,28 +90,19 @@ export async function credit({ evm, stateManager: state }: VM, address: Address,
   await state.putAccount(address, account)
 }
 
-/** Returns the execution-layer requests of a block in order of type (EIP-7685); `undefined` before Prague. */
-export async function collectRequests(
-  vm: VM,
-  options: { readonly receipts: readonly TxReceipt[]; readonly depositContract: string },
-): Promise<CLRequest<CLRequestType>[] | undefined> {
-  const { common } = vm
-  if (!common.isActivatedEIP(7685)) return undefined
+/** Returns the execution-layer requests of a block in order of type (EIP-7685). */
+async function collectRequests(vm: VM, deposits: Uint8Array): Promise<CLRequest<CLRequestType>[]> {
   return [
-    new CLRequest(CLRequestType.Deposit, depositsOf(options)),
+    new CLRequest(CLRequestType.Deposit, deposits),
     new CLRequest(CLRequestType.Withdrawal, await callSystemContract(vm, 'withdrawalRequestPredeployAddress')),
     new CLRequest(CLRequestType.Consolidation, await callSystemContract(vm, 'consolidationRequestPredeployAddress')),
-    ...(common.isActivatedEIP(8282)
+    ...(vm.common.isActivatedEIP(8282)
       ? [
           new CLRequest(CLRequestType.BuilderDeposit, await callSystemContract(vm, 'builderDepositContractAddress')),
           new CLRequest(CLRequestType.BuilderExit, await callSystemContract(vm, 'builderExitContractAddress')),
         ]
       : []),
   ].filter(({ data }) => data.length > 0)
-}
-
-export function hashOfRequests(requests: CLRequest<CLRequestType>[]): Uint8Array {
-  return genRequestsRoot(requests, sha256)
 }
 
 /** Slots that a system call may fill beyond its gas (EIP-8037). */
@@ -134,11 +144,7 @@ const depositFields = [
 ] as const
 
 /** Returns the deposits in the logs of a block (EIP-6110). */
-function depositsOf(options: {
-  readonly receipts: readonly TxReceipt[]
-  readonly depositContract: string
-}): Uint8Array {
-  const { receipts, depositContract } = options
+function depositsOf(receipts: readonly TxReceipt[], depositContract: string): Uint8Array {
   const deposits = receipts
     .flatMap(({ logs }) => logs)
     .filter(

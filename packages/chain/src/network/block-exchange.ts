@@ -35,7 +35,9 @@ export async function startBlockExchange(options: BlockExchangeOptions) {
       ),
     )
   await serve(blocksProtocol, (message) => blocksAfter(ledger, decodeBlocksRequest(message)))
-  await serve(headersProtocol, (message) => headersAfter(ledger, decodeBlocksRequest(message, maxHeadersPerRequest)))
+  await serve(headersProtocol, (message) =>
+    blocksAfter(ledger, decodeBlocksRequest(message, maxHeadersPerRequest), headerOfSerialized),
+  )
 
   const fetcher = <Item>(protocol: string, decode: (bytes: Uint8Array) => Item) => {
     return async (peerId: string, request: BlocksRequest): Promise<readonly Item[]> => {
@@ -59,20 +61,11 @@ const blocksPerRead = 8
 
 type ServedLedger = Pick<Ledger, 'genesis' | 'blockByHash' | 'blockByNumber' | 'serializedBlocks'>
 
-/** Returns the serialized canonical blocks that the requesting peer needs next. */
-export async function blocksAfter(ledger: ServedLedger, request: BlocksRequest): Promise<Uint8Array[]> {
-  return itemsAfter(ledger, request, (block) => block)
-}
-
-/** Returns the serialized headers of the canonical blocks that the requesting peer needs next. */
-export async function headersAfter(ledger: ServedLedger, request: BlocksRequest): Promise<Uint8Array[]> {
-  return itemsAfter(ledger, request, headerOfSerialized)
-}
-
-async function itemsAfter(
+/** Returns the serialized canonical blocks that the requesting peer needs next, or a part of each. */
+export async function blocksAfter(
   ledger: ServedLedger,
   { locator, maxBlocks }: BlocksRequest,
-  itemOf: (block: Uint8Array) => Uint8Array,
+  itemOf = (block: Uint8Array) => block,
 ): Promise<Uint8Array[]> {
   const { header } = await firstCanonical(ledger, locator)
   const items: Uint8Array[] = []

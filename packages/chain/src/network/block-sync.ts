@@ -1,7 +1,7 @@
 import type { Block, BlockHeader } from '@ethereumjs/block'
 import { equalsBytes } from '@ethereumjs/util'
 import { isCodedError } from '@windlass/errors/coded-error'
-import type { ChainWeight, ConsensusEngine } from '../consensus/engine.ts'
+import { type ChainWeight, type ConsensusEngine, weightOf } from '../consensus/engine.ts'
 import { checkBody } from '../ledger/execution-rules.ts'
 import type { Ledger, Refusal } from '../ledger/ledger.ts'
 import type { BlockExchange } from './block-exchange.ts'
@@ -209,8 +209,7 @@ function fetcherFor(peer: Peer, { ledger, peers, exchange }: SyncLoopOptions) {
 
 async function ownWeight(ledger: SyncLoopOptions['ledger']): Promise<ChainWeight> {
   const { head } = ledger
-  const hash = head.hash()
-  return { hash, height: head.header.number, totalDifficulty: (await ledger.totalDifficulty(hash)) ?? 0n }
+  return weightOf(head, (await ledger.totalDifficulty(head.hash())) ?? 0n)
 }
 
 interface ReadAheadOptions extends Pick<ConsensusEngine, 'checkSeal'> {

@@ -2,6 +2,7 @@ import type { Block } from '@ethereumjs/block'
 import { RLP } from '@ethereumjs/rlp'
 import { isCodedError } from '@windlass/errors/coded-error'
 import { maxBlockDepth } from '../check-rlp.ts'
+import { weightOf } from '../consensus/engine.ts'
 import type { ForkSchedule } from '../consensus/fork-schedule.ts'
 import { checkBody } from '../ledger/execution-rules.ts'
 import type { Ledger } from '../ledger/ledger.ts'
@@ -59,8 +60,8 @@ export async function validateBlock(
     return 'reject'
   }
   const { block, totalDifficulty } = announcement
-  const hash = block.hash()
-  const head = { hash, height: block.header.number, totalDifficulty }
+  const head = weightOf(block, totalDifficulty)
+  const { hash } = head
   const refused = refusedBlocks.find(hash) ?? refusedBlocks.find(block.header.parentHash)
   if (refused) {
     refusedBlocks.add(hash, refused.validAtMs)

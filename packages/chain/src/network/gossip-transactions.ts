@@ -2,14 +2,13 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Common } from '@ethereumjs/common'
 import { RLP } from '@ethereumjs/rlp'
 import { TransactionType, type TypedTransaction } from '@ethereumjs/tx'
-import { checkRlp } from '../check-rlp.ts'
 import { bytesToHex } from '../crypto/bytes-to-hex.ts'
 import { decodeTransaction } from '../ledger/transaction-encoding.ts'
 import { checkAlways, maxTransactionBytes } from '../pool/check-transaction.ts'
 import type { PoolAddResult } from '../pool/transaction-pool.ts'
 import type { NetworkPool } from './network-ledger.ts'
 import type { PeerBans } from './peer-bans.ts'
-import { readBytes, readList } from './rlp-fields.ts'
+import { readBytes, readMessage } from './rlp-fields.ts'
 import type { GossipMessage, GossipVerdict } from './transport.ts'
 
 /** Limits of one message. */
@@ -69,10 +68,8 @@ export function createTransactionGossip(options: {
     async validate({ from, data }: GossipMessage): Promise<GossipVerdict> {
       let items: readonly Uint8Array[]
       try {
-        checkRlp(data, 1)
-        items = readList(RLP.decode(data), { min: 1, max: maxBatchTransactions }).map((item) =>
-          readBytes(item, { max: maxTransactionBytes }),
-        )
+        const list = readMessage(data, { min: 1, max: maxBatchTransactions, levels: 1 })
+        items = list.map((item) => readBytes(item, { max: maxTransactionBytes }))
       } catch {
         peerBans.report(from, 'unreadable-message')
         return 'reject'

@@ -29,15 +29,14 @@ export function createGossip(options: GossipOptions) {
     peerBans,
     publish: (message) => tasks.track(transport.publish(topics.transactions, message), 'publishing transactions'),
   })
-  /** Wraps a validator so that it returns a verdict even if it fails. */
-  const validator = (validate: (message: GossipMessage) => Promise<GossipVerdict>) => {
-    return async (message: GossipMessage): Promise<GossipVerdict> => {
+  /** A message whose validation fails is ignored. */
+  const receive = (topic: string, validate: (message: GossipMessage) => Promise<GossipVerdict>) =>
+    transport.subscribe(topic, async (message) => {
       if (signal.aborted) return 'ignore'
       const verdict = validate(message)
       tasks.track(verdict, 'validating gossip')
       return verdict.catch(() => 'ignore')
-    }
-  }
+    })
 
   const publishBlock = async (block: Block): Promise<void> => {
     const totalDifficulty = await ledger.totalDifficulty(block.hash())
@@ -47,14 +46,8 @@ export function createGossip(options: GossipOptions) {
   return {
     /** Starts receiving messages. Call it once the transport listens. */
     subscribe(): void {
-      transport.subscribe(
-        topics.blocks,
-        validator((message) => validateBlock(message, options)),
-      )
-      transport.subscribe(
-        topics.transactions,
-        validator((message) => transactions.validate(message)),
-      )
+      receive(topics.blocks, (message) => validateBlock(message, options))
+      receive(topics.transactions, transactions.validate)
     },
     announceBlock: (block: Block): void => tasks.track(publishBlock(block), 'announcing a block'),
     [Symbol.dispose]: (): void => transactions[Symbol.dispose](),

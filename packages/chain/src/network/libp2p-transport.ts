@@ -1,6 +1,6 @@
 import { TopicValidatorResult } from '@libp2p/gossipsub'
 import type { Connection, Stream } from '@libp2p/interface'
-import { lpStream } from '@libp2p/utils'
+import { type LengthPrefixedStream, lpStream } from '@libp2p/utils'
 import { multiaddr } from '@multiformats/multiaddr'
 import { type Libp2pHost, type ListenAddress, startListening } from './libp2p-host.ts'
 import type { ExchangeLimits, PeerConnection, Transport } from './transport.ts'
@@ -39,7 +39,13 @@ export function libp2pTransport(host: Libp2pHost, address: ListenAddress): Trans
       host.handle(protocol, (stream, connection) =>
         accept({
           connection: peerConnection(connection),
-          answer: (respond, limits) => answer(stream, respond, { maxBytes: limits.maxBytes, signal: deadline(limits) }),
+          answer(respond, limits) {
+            const signal = deadline(limits)
+            return useStream(stream, { ...limits, signal }, async (frames) => {
+              const message = await frames.read({ signal })
+              await frames.write(await respond(message.subarray()), { signal })
+            })
+          },
         }),
       ),
     onConnection: (listener) =>
@@ -70,7 +76,10 @@ function peerConnection(connection: Connection): PeerConnection {
     },
     async ask(protocol, message, limits) {
       const signal = deadline(limits)
-      return ask(await connection.newStream(protocol, { signal }), message, { maxBytes: limits.maxBytes, signal })
+      return useStream(await connection.newStream(protocol, { signal }), { ...limits, signal }, async (frames) => {
+        await frames.write(message, { signal })
+        return (await frames.read({ signal })).subarray()
+      })
     },
     close: () => connection.close({ signal: AbortSignal.timeout(closeWithinMs) }),
     abort: (reason) => connection.abort(new Error(reason)),
@@ -81,48 +90,19 @@ function deadline({ timeoutMs, signal }: Pick<ExchangeLimits, 'timeoutMs' | 'sig
   return AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)])
 }
 
-interface Exchange {
-  /** Maximum size of the other side's message. */
-  readonly maxBytes: number
-  readonly signal: AbortSignal
-}
-
-/** Sends one message on a new stream and returns the answer. The stream is always closed. */
-async function ask(stream: Stream, message: Uint8Array, { maxBytes, signal }: Exchange): Promise<Uint8Array> {
-  try {
-    const frames = framesOf(stream, maxBytes)
-    await frames.write(message, { signal })
-    const answer = await frames.read({ signal })
-    await stream.close({ signal })
-    return answer.subarray()
-  } catch (error) {
-    stream.abort(toError(error))
-    throw error
-  }
-}
-
-/** Reads one message from a stream that a peer opened and answers it. The stream is always closed. */
-async function answer(
+/** Runs one exchange on a stream, which is always closed. `maxBytes` limits the message of the other side. */
+async function useStream<Result>(
   stream: Stream,
-  respond: (message: Uint8Array) => Promise<Uint8Array>,
-  { maxBytes, signal }: Exchange,
-): Promise<void> {
+  { maxBytes, signal }: Pick<ExchangeLimits, 'maxBytes' | 'signal'>,
+  exchange: (frames: LengthPrefixedStream) => Promise<Result>,
+): Promise<Result> {
   try {
-    const frames = framesOf(stream, maxBytes)
-    const message = await frames.read({ signal })
-    await frames.write(await respond(message.subarray()), { signal })
+    // The reader buffers a whole frame and its length before it returns the frame.
+    const result = await exchange(lpStream(stream, { maxDataLength: maxBytes, maxBufferSize: maxBytes + 16 }))
     await stream.close({ signal })
+    return result
   } catch (error) {
-    stream.abort(toError(error))
+    stream.abort(error instanceof Error ? error : new Error(String(error)))
     throw error
   }
-}
-
-function framesOf(stream: Stream, maxBytes: number) {
-  // The reader buffers a whole frame and its length before it returns the frame.
-  return lpStream(stream, { maxDataLength: maxBytes, maxBufferSize: maxBytes + 16 })
-}
-
-function toError(error: unknown): Error {
-  return error instanceof Error ? error : new Error(String(error))
 }

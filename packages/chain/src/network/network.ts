@@ -1,6 +1,7 @@
 import { setMaxListeners } from 'node:events'
 import { describeError } from '@windlass/errors/describe-error'
 import type { Logger } from '@windlass/service/logger'
+import { weightOf } from '../consensus/engine.ts'
 import { createAddressBook, type DialTarget } from './address-book.ts'
 import { type Agreement, agreementWith } from './agreement.ts'
 import { startBlockExchange } from './block-exchange.ts'
@@ -48,11 +49,7 @@ export async function joinNetwork(options: NetworkOptions) {
   const { signal } = stop
   setMaxListeners(0, signal)
 
-  const book = createAddressBook({
-    bootstrap: options.bootstrapPeers,
-    ownPeerId: transport.peerId,
-    ...{ now, random },
-  })
+  const book = createAddressBook({ bootstrap: options.bootstrapPeers, ownPeerId: transport.peerId, now, random })
   const peers = createPeerTable({ now })
   const refusedBlocks = createRefusedBlocks({ now })
   const peerBans = createPeerBans({
@@ -91,14 +88,15 @@ export async function joinNetwork(options: NetworkOptions) {
   const clockWatch = await startClockWatch(parts)
   await acceptConnections(connections)
 
-  try {
-    await transport.listen()
-  } catch (error) {
+  const leave = (): void => {
     stop.abort()
     unsubscribe()
     gossip[Symbol.dispose]()
-    throw error
   }
+  await transport.listen().catch((error: unknown) => {
+    leave()
+    throw error
+  })
   gossip.subscribe()
   const sync = startSyncLoop({
     ...parts,
@@ -118,9 +116,7 @@ export async function joinNetwork(options: NetworkOptions) {
   logger.info({ addresses: transport.addresses }, 'listening for peers')
 
   const dispose = async (): Promise<void> => {
-    stop.abort()
-    unsubscribe()
-    gossip[Symbol.dispose]()
+    leave()
     await Promise.all([dialing, sync.stopped])
     await tasks.settled()
     await transport.stop()
@@ -147,9 +143,8 @@ export async function joinNetwork(options: NetworkOptions) {
     },
     /** Comparison of our chain with those of the peers. */
     get agreement(): Agreement {
-      const { head, engine } = ledger
-      const own = { height: head.header.number, hash: head.hash(), totalDifficulty: ownTotalDifficulty }
-      return agreementWith(peers.list(), { own, prefers: engine.prefers })
+      const own = weightOf(ledger.head, ownTotalDifficulty)
+      return agreementWith(peers.list(), { own, prefers: ledger.engine.prefers })
     },
     get syncing(): boolean {
       return sync.syncingWith !== undefined

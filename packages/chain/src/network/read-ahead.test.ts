@@ -4,8 +4,9 @@ import { describe, expect, test } from 'vitest'
 import { blocksOn, firstBlock } from '../../testing/block-chain.ts'
 import { heldLedger } from '../../testing/memory-ledger.ts'
 import { developmentAccount } from '../development-account.ts'
+import { headerOfSerialized } from '../ledger/block-encoding.ts'
 import { blockDecoder, headerDecoder } from './block-codec.ts'
-import { type BlockExchange, blocksAfter, headersAfter } from './block-exchange.ts'
+import { type BlockExchange, blocksAfter } from './block-exchange.ts'
 import { readAhead, syncFrom } from './block-sync.ts'
 
 const chain = blocksOn(firstBlock(), 200)
@@ -35,7 +36,7 @@ async function sync(options: {
     async fetchHeaders(peerId, request) {
       asked.headers++
       if (!sendsHeaders) throw new Error('unknown protocol')
-      return (await headersAfter(ledgerOf(peerId), request)).map(headerDecoder(own.forks))
+      return (await blocksAfter(ledgerOf(peerId), request, headerOfSerialized)).map(headerDecoder(own.forks))
     },
   }
   const fetchBlocks = readAhead({

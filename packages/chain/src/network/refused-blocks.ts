@@ -1,31 +1,24 @@
+import { LRUCache } from 'lru-cache'
 import { bytesToHex } from '../crypto/bytes-to-hex.ts'
 
 export type RefusedBlocks = ReturnType<typeof createRefusedBlocks>
 
-interface RefusedBlock {
-  readonly validAtMs: number | undefined
-}
+/** The reason for a refusal can be temporary, such as a wrong clock. */
+const keepMs = 60_000
 
-const maxBlocks = 1_024
-
-/**
- * Remembers refused blocks, so that they and their descendants are not fetched again. Entries expire after `keepMs`, because the reason for a refusal can be temporary, such as a wrong clock. `now`
- * returns milliseconds.
- */
-export function createRefusedBlocks(options: { readonly now: () => number; readonly keepMs?: number }) {
-  const { now, keepMs = 60_000 } = options
-  const blocks = new Map<string, RefusedBlock & { readonly untilMs: number }>()
+/** Remembers refused blocks for a minute, so that they and their descendants are not fetched again. `now` returns milliseconds. */
+export function createRefusedBlocks({ now }: { readonly now: () => number }) {
+  const blocks = new LRUCache<string, { readonly validAtMs: number | undefined; readonly untilMs: number }>({
+    max: 1_024,
+  })
   return {
     /** `validAtMs` is the time from which a block is allowed that was only too early. */
     add(hash: Uint8Array, validAtMs?: number): void {
-      const key = bytesToHex(hash)
-      blocks.delete(key)
-      blocks.set(key, { validAtMs, untilMs: Math.min(now() + keepMs, validAtMs ?? Number.POSITIVE_INFINITY) })
-      const [oldest] = blocks.keys()
-      if (blocks.size > maxBlocks && oldest !== undefined) blocks.delete(oldest)
+      const untilMs = Math.min(now() + keepMs, validAtMs ?? Number.POSITIVE_INFINITY)
+      blocks.set(bytesToHex(hash), { validAtMs, untilMs })
     },
-    find(hash: Uint8Array): RefusedBlock | undefined {
-      const block = blocks.get(bytesToHex(hash))
+    find(hash: Uint8Array) {
+      const block = blocks.peek(bytesToHex(hash))
       return block && block.untilMs > now() ? block : undefined
     },
   }

@@ -1,10 +1,12 @@
-import { mkdir, open, readFile, rename } from 'node:fs/promises'
+import { mkdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { generateKeyPair, privateKeyFromProtobuf, privateKeyToProtobuf } from '@libp2p/crypto/keys'
 import type { PrivateKey } from '@libp2p/interface'
-import { deleteOwn, restrictToOwner } from '@windlass/contract/own-files'
+import { restrictToOwner } from '@windlass/contract/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
+import { systemCode } from '@windlass/errors/describe-error'
 import type { Logger } from '@windlass/service/logger'
+import { writeAtomically } from '@windlass/service/write-atomically'
 import { gossipTopics } from './gossip.ts'
 import { createLibp2pHost, type ListenAddress } from './libp2p-host.ts'
 import { libp2pTransport } from './libp2p-transport.ts'
@@ -48,18 +50,16 @@ const fileName = 'peer-identity.key'
 export async function loadIdentity(dataDir: string, keyFile?: string, logger?: Logger): Promise<PrivateKey> {
   if (keyFile !== undefined) return configuredIdentity(keyFile)
   const path = join(dataDir, fileName)
-  let bytes: Uint8Array
   try {
-    bytes = await readFile(path)
-  } catch (error) {
-    if (!(error instanceof Error && 'code' in error && error.code === 'ENOENT')) throw unreadable(path, error)
-    return createIdentity(path, dataDir)
-  }
-  try {
+    const bytes = await readFile(path)
     if (!restrictToOwner(path)) logger?.warn({ path }, 'other users of this machine can read the key of this node')
     return privateKeyFromProtobuf(bytes)
-  } catch (error) {
-    throw unreadable(path, error)
+  } catch (cause) {
+    if (systemCode(cause) === 'ENOENT') return createIdentity(path, dataDir)
+    throw new CodedError('CHAIN_IDENTITY_UNREADABLE', `The peer identity in ${path} cannot be read.`, {
+      hint: 'Restore the file from a backup, or remove it to let the node create a new identity.',
+      cause,
+    })
   }
 }
 
@@ -77,23 +77,6 @@ async function configuredIdentity(path: string): Promise<PrivateKey> {
 async function createIdentity(path: string, dataDir: string): Promise<PrivateKey> {
   await mkdir(dataDir, { recursive: true })
   const key = await generateKeyPair('Ed25519')
-  // Written to a temporary file and renamed, so that a crash leaves a complete key or none.
-  const temporary = `${path}.new`
-  deleteOwn(temporary)
-  const file = await open(temporary, 'wx', 0o600)
-  try {
-    await file.writeFile(privateKeyToProtobuf(key))
-    await file.sync()
-  } finally {
-    await file.close()
-  }
-  await rename(temporary, path)
+  await writeAtomically({ path, content: privateKeyToProtobuf(key), mode: 0o600 })
   return key
-}
-
-function unreadable(path: string, cause: unknown): CodedError {
-  return new CodedError('CHAIN_IDENTITY_UNREADABLE', `The peer identity in ${path} cannot be read.`, {
-    hint: 'Restore the file from a backup, or remove it to let the node create a new identity.',
-    cause,
-  })
 }

@@ -1,11 +1,9 @@
-import { type FileHandle, open, realpath, rename, stat } from 'node:fs/promises'
-import type { BlockBytes } from '@ethereumjs/block'
-import { RLP } from '@ethereumjs/rlp'
+import { type FileHandle, open, realpath, rename, stat, writeFile } from 'node:fs/promises'
 import { equalsBytes } from '@ethereumjs/util'
 import { deleteOwn } from '@windlass/contract/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
 import { bytesToHex } from '../crypto/bytes-to-hex.ts'
-import { blockOfFields } from '../ledger/block-encoding.ts'
+import { decodeBlock } from '../ledger/block-encoding.ts'
 import type { Ledger } from '../ledger/ledger.ts'
 
 /** Larger lists are refused, because the file is then damaged or of another kind. */
@@ -147,52 +145,34 @@ export async function exportChainFile(options: {
   readonly signal: AbortSignal
 }): Promise<void> {
   const { file } = options
+  const blocks = encodedBlocks(options)
+  const content = isCompressed(file) ? ReadableStream.from(blocks).pipeThrough(new CompressionStream('gzip')) : blocks
   const target = await realpath(file).catch(() => file)
-  if (await isSpecialFile(target)) {
-    await using output = await open(target, 'w')
-    for await (const part of contentOf(options)) await output.writeFile(part)
-    return
-  }
+  if ((await stat(target).catch(() => undefined))?.isFile() === false) return writeFile(target, content)
   const partial = `${target}.${process.pid}.part`
   try {
-    await using output = await open(partial, 'w')
-    for await (const part of contentOf(options)) await output.writeFile(part)
-    await output.sync()
-  } catch (error) {
+    await writeFile(partial, content, { flush: true })
+    await rename(partial, target)
+  } finally {
     deleteOwn(partial)
-    throw error
   }
-  await rename(partial, target)
-}
-
-function contentOf(options: Parameters<typeof exportChainFile>[0]): AsyncIterable<Uint8Array> {
-  const blocks = encodedBlocks(options)
-  return isCompressed(options.file) ? ReadableStream.from(blocks).pipeThrough(new CompressionStream('gzip')) : blocks
 }
 
 async function* encodedBlocks({ ledger, from, to, signal }: Parameters<typeof exportChainFile>[0]) {
   for (let height = from; height <= to; height++) {
     signal.throwIfAborted()
     const block = await ledger.blockByNumber(height)
-    if (!block) throw missingBlock(height)
+    if (!block)
+      throw new CodedError('CHAIN_BLOCK_MISSING', `block ${height} is not in the database`, {
+        hint: 'Run `windlass node check` on the data directory.',
+      })
     yield block.serialize()
   }
 }
 
-async function isSpecialFile(path: string): Promise<boolean> {
-  const found = await stat(path).catch(() => undefined)
-  return found !== undefined && !found.isFile()
-}
-
-function missingBlock(height: bigint): CodedError {
-  return new CodedError('CHAIN_BLOCK_MISSING', `block ${height} is not in the database`, {
-    hint: 'Run `windlass node check` on the data directory.',
-  })
-}
-
 function decodeAt(ledger: Pick<Ledger, 'forks'>, encoded: Uint8Array, place: string) {
   try {
-    return blockOfFields(RLP.decode(encoded) as BlockBytes, ledger.forks)
+    return decodeBlock(encoded, ledger.forks)
   } catch (cause) {
     throw malformedFile(`cannot decode a block at ${place}`, cause)
   }

@@ -1,25 +1,20 @@
-import { access } from 'node:fs/promises'
 import { join } from 'node:path'
 import { deleteOwn } from '@windlass/contract/own-files'
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { bytesToHex } from '../crypto/bytes-to-hex.ts'
 import { type ChainCheck, checkChain, cutChain } from '../ledger/check-chain.ts'
 import { repairDatabase } from '../ledger/database.ts'
-import type { Ledger } from '../ledger/ledger.ts'
 import { openStoredChain } from '../ledger/open-ledger.ts'
 import { exportChainFile, importChainFile } from './chain-file.ts'
-import { openNodeLedger } from './node-ledger.ts'
+import { hasLedger, openNodeLedger } from './node-ledger.ts'
 
 /** Offline operations on the data directory of a node. */
 
-/** Head of the chain in a data directory. */
-interface StoredHead {
+/** The head of the chain after an import, and the numbers of new and of known blocks. */
+export interface ImportResult {
   readonly genesisHash: string
   readonly height: number
   readonly hash: string
-}
-
-export interface ImportResult extends StoredHead {
   readonly imported: number
   readonly known: number
 }
@@ -43,7 +38,9 @@ export async function importChain(options: {
   try {
     await using ledger = await openNodeLedger({ dataDir, genesisFile, clock: Date.now })
     const counts = await importChainFile({ ...options, ledger, onBlock })
-    return { ...counts, ...storedHead(ledger) }
+    const { genesis, head } = ledger
+    const hashes = { genesisHash: bytesToHex(genesis.hash()), hash: bytesToHex(head.hash()) }
+    return { ...counts, ...hashes, height: Number(head.header.number) }
   } catch (error) {
     // Otherwise the directory would keep a wrong genesis file, and refuse the right one.
     if (isNew && isEmpty) deleteOwn(join(dataDir, 'ledger'))
@@ -108,21 +105,6 @@ async function checkLedger({ dataDir, repair, signal }: CheckOptions): Promise<D
   const repaired = repair && damage.length > 0 && wholeTo !== undefined
   if (repaired) await cutChain(stored.store, wholeTo)
   return { ...check, repaired }
-}
-
-function storedHead({ genesis, head }: Pick<Ledger, 'genesis' | 'head'>): StoredHead {
-  return {
-    genesisHash: bytesToHex(genesis.hash()),
-    height: Number(head.header.number),
-    hash: bytesToHex(head.hash()),
-  }
-}
-
-async function hasLedger(dataDir: string): Promise<boolean> {
-  return access(join(dataDir, 'ledger')).then(
-    () => true,
-    () => false,
-  )
 }
 
 async function requireLedger(dataDir: string): Promise<void> {

@@ -2,6 +2,7 @@ import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Block } from '@ethereumjs/block'
 import type { nodeMetrics } from '@windlass/contract/node-metrics'
+import { systemCode } from '@windlass/errors/describe-error'
 import type { Metrics } from '@windlass/service/metrics'
 import type { BlockSource, HeadChange, ImportResult, Ledger } from '../ledger/ledger.ts'
 import type { Network } from '../network/network.ts'
@@ -63,7 +64,7 @@ async function fileSize(path: string): Promise<number> {
   try {
     return (await stat(path)).size
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return 0
+    if (systemCode(error) === 'ENOENT') return 0
     throw error
   }
 }

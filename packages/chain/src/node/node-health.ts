@@ -146,25 +146,18 @@ export function createNodeHealth(config: ProgramSettings, clock: () => number) {
     const { ownTotalDifficulty, agreement } = watched.network
     watched.progress.sample({ ownTotalDifficulty, bestTotalDifficulty: agreement.bestTotalDifficulty })
   }
-  const startup = (): HealthCheck => ({
-    name: 'startup',
-    state: watched === undefined ? 'fail' : 'pass',
-    reason: watched === undefined ? 'the ledger or the network is not open yet' : 'the node has started',
-  })
+  const startup = (): HealthCheck =>
+    watched
+      ? check('startup', true, 'the node has started')
+      : check('startup', false, 'the ledger or the network is not open yet')
   const live = (): HealthCheck[] => {
-    if (writeFailure === undefined) return [{ name: 'ledger', state: 'pass', reason: 'the ledger can be written' }]
-    const reason = `the last write failed: ${describeError(writeFailure).message}`
-    return [{ name: 'ledger', state: 'fail', reason }]
+    if (writeFailure === undefined) return [check('ledger', true, 'the ledger can be written')]
+    return [check('ledger', false, `the last write failed: ${describeError(writeFailure).message}`)]
   }
   return {
-    /** Records whether the last write to the ledger succeeded. */
-    writer: {
-      failed(error: unknown): void {
-        writeFailure = error
-      },
-      worked(): void {
-        writeFailure = undefined
-      },
+    /** Records the last write to the ledger: why it failed, or `undefined`. */
+    wrote(failure: unknown): void {
+      writeFailure = failure
     },
     /** Marks the node as started and bases the checks on these parts. */
     watch(parts: WatchedParts): Disposable {

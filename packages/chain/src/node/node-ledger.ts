@@ -1,8 +1,16 @@
+import { access } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { NodeConfig } from '@windlass/contract/node-config'
 import { readGenesisText } from '../consensus/genesis-file.ts'
 import type { ImportObserver, Ledger } from '../ledger/ledger.ts'
 import { openLedger } from '../ledger/open-ledger.ts'
+
+export async function hasLedger(dataDir: string): Promise<boolean> {
+  return access(join(dataDir, 'ledger')).then(
+    () => true,
+    () => false,
+  )
+}
 
 /** Opens the ledger in the data directory of a node. */
 export async function openNodeLedger(
@@ -16,12 +24,8 @@ export async function openNodeLedger(
     readonly observer?: ImportObserver
   },
 ): Promise<Ledger & AsyncDisposable> {
-  const { dataDir, consensus, genesis, genesisFile, signerVotes, stateWindowBlocks, clock, observer } = options
-  const written = genesis && JSON.stringify(genesis)
-  const genesisText = genesisFile === undefined ? written : await readGenesisText(genesisFile)
-  const directory = join(dataDir, 'ledger')
-  return openLedger({
-    ...{ dataDir: directory, rules: consensus, genesisText, genesisFile, stateWindowBlocks, clock, observer },
-    votes: signerVotes,
-  })
+  const { dataDir, consensus: rules, genesis, genesisFile, signerVotes: votes } = options
+  const genesisText =
+    genesisFile === undefined ? genesis && JSON.stringify(genesis) : await readGenesisText(genesisFile)
+  return openLedger({ ...options, dataDir: join(dataDir, 'ledger'), rules, genesisText, votes })
 }

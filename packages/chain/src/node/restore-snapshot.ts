@@ -1,4 +1,4 @@
-import { access, mkdir, rename } from 'node:fs/promises'
+import { mkdir, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Block } from '@ethereumjs/block'
 import { RLP } from '@ethereumjs/rlp'
@@ -20,6 +20,7 @@ import { snapshotFormat } from '../ledger/snapshot-writer.ts'
 import { walkState } from '../ledger/state-walk.ts'
 import { listRoot } from '../trie/list-root.ts'
 import { readRlpFile } from './chain-file.ts'
+import { hasLedger } from './node-ledger.ts'
 
 /** Number of blocks per write. */
 const blocksPerBatch = 256
@@ -45,7 +46,7 @@ export async function restoreSnapshot(options: {
 }): Promise<RestoredHead> {
   const { dataDir, file, signal } = options
   const directory = join(dataDir, 'ledger')
-  if (await exists(directory))
+  if (await hasLedger(dataDir))
     throw new CodedError('CHAIN_DATA_PRESENT', `${dataDir} already contains a chain`, {
       hint: 'Restore into another directory, or move this one away first.',
     })
@@ -138,8 +139,8 @@ interface RestoreOptions {
 async function readBlocks(options: RestoreOptions & Pick<Definition, 'height' | 'hash'>): Promise<Block> {
   const { stored, items, height, hash, signal } = options
   const { store } = stored
-  const genesisHash = (await store.canonicalHash(0n)) ?? new Uint8Array()
-  let parent = await store.block(genesisHash)
+  const { engine } = stored.chain
+  let parent = await store.canonicalBlock(0n)
   if (parent === undefined) throw invalid('the genesis block is missing')
   let totalDifficulty = parent.header.difficulty
   let writes: RecordWrite[] = []
@@ -153,7 +154,14 @@ async function readBlocks(options: RestoreOptions & Pick<Definition, 'height' | 
   }
   while (parent.header.number < height) {
     const { block, receipts } = readBlock((await items.next()).value, stored)
-    await checkBlock({ stored, block, parent, blockOf })
+    const { header } = block
+    if (!equalsBytes(header.parentHash, parent.hash()))
+      throw invalid(`block ${header.number} does not follow block ${parent.header.number}`)
+    const broken =
+      engine.checkSeal(header) ??
+      (await engine.checkHeader({ header, parent: parent.header, block: blockOf, nowMs: Date.now() })) ??
+      checkBody(block)
+    if (broken) throw invalid(`block ${header.number} breaks the rule ${broken.reason}: ${broken.detail}`)
     if (!equalsBytes(listRoot(encodeReceiptsForRoot(receipts, block.transactions)), block.header.receiptTrie))
       throw invalid(`the receipts of block ${block.header.number} do not match its header`)
     totalDifficulty += block.header.difficulty
@@ -177,24 +185,6 @@ function readBlock(item: readonly unknown[] | undefined, { chain }: StoredChain)
   }
 }
 
-async function checkBlock(options: {
-  readonly stored: StoredChain
-  readonly block: Block
-  readonly parent: Block
-  readonly blockOf: (hash: Uint8Array) => Promise<Block | undefined>
-}): Promise<void> {
-  const { stored, block, parent, blockOf } = options
-  const { header } = block
-  const { engine } = stored.chain
-  if (!equalsBytes(header.parentHash, parent.hash()))
-    throw invalid(`block ${header.number} does not follow block ${parent.header.number}`)
-  const broken =
-    engine.checkSeal(header) ??
-    (await engine.checkHeader({ header, parent: parent.header, block: blockOf, nowMs: Date.now() })) ??
-    checkBody(block)
-  if (broken) throw invalid(`block ${header.number} breaks the rule ${broken.reason}: ${broken.detail}`)
-}
-
 /** Stores the states of the snapshot, and writes the head record once they are complete. */
 async function readState({ stored, items, head, signal }: RestoreOptions & { readonly head: Block }): Promise<void> {
   const { store } = stored
@@ -212,18 +202,16 @@ async function readState({ stored, items, head, signal }: RestoreOptions & { rea
     await store.write(stateRecords(records))
   }
   if (!ended) throw truncated()
-  const stateStart = await verifyStates({ store, head, received, signal })
+  const stateStart = await verifyStates({ stored, signal }, head, received)
   await store.write([headRecord(head.hash()), stateStartRecord(stateStart)])
 }
 
 /** Returns the lowest height from which on all states are complete. Throws if the state after `head` is not. */
-async function verifyStates(options: {
-  readonly store: StoredChain['store']
-  readonly head: Block
-  readonly received: HashSet
-  readonly signal: AbortSignal
-}): Promise<bigint> {
-  const { store, head, received, signal } = options
+async function verifyStates(
+  { stored: { store }, signal }: Omit<RestoreOptions, 'items'>,
+  head: Block,
+  received: HashSet,
+) {
   const visited = new HashSet()
   let used = 0
   const enter = (key: string): boolean => {
@@ -243,13 +231,6 @@ async function verifyStates(options: {
   }
   if (used < received.size) throw invalid('the snapshot contains records that belong to no state: it is damaged')
   return lowest.header.number
-}
-
-async function exists(path: string): Promise<boolean> {
-  return access(path).then(
-    () => true,
-    () => false,
-  )
 }
 
 function truncated(): CodedError {

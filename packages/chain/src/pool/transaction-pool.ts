@@ -5,7 +5,7 @@ import { bytesToHex } from '../crypto/bytes-to-hex.ts'
 import type { HeadChange, Ledger } from '../ledger/ledger.ts'
 import { underRules } from '../ledger/transaction-encoding.ts'
 import { WorkQueue } from '../ledger/work-queue.ts'
-import { handleEvents, turnMs } from '../turn-time.ts'
+import { Turn } from '../turn-time.ts'
 import { checkSender, checkStateless } from './check-transaction.ts'
 import { feeOffer, maxCostWei, outbids } from './fees.ts'
 import { selectTransactions } from './select-transactions.ts'
@@ -307,14 +307,11 @@ export class TransactionPool implements AsyncDisposable {
  */
 export class Admission {
   readonly #queue = new WorkQueue()
-  #turnBeganMs = 0
+  readonly #turn = new Turn()
 
   run<Result>(task: () => Promise<Result>): Promise<Result> {
     return this.#queue.run(async () => {
-      if (performance.now() - this.#turnBeganMs >= turnMs) {
-        await handleEvents()
-        this.#turnBeganMs = performance.now()
-      }
+      if (this.#turn.isOver) await this.#turn.afterEvents()
       return task()
     })
   }

@@ -1,3 +1,4 @@
+import { jsonIn } from '@windlass/contract/json-text'
 import { CodedError } from '@windlass/errors/coded-error'
 import { describeError, type ErrorDescription } from '@windlass/errors/describe-error'
 import { z } from 'zod'
@@ -56,7 +57,7 @@ export async function callBatch(options: {
       cause,
     })
   if (status !== 200) throw answerInvalid(`answers with HTTP status ${status}`)
-  const parsed = batchReplySchema.safeParse(jsonOf(text))
+  const parsed = batchReplySchema.safeParse(jsonIn(text))
   if (!parsed.success) throw answerInvalid('does not answer a JSON-RPC batch', parsed.error)
 
   const replies = new Map(parsed.data.map((reply) => [reply.id, reply]))
@@ -65,14 +66,6 @@ export async function callBatch(options: {
     if (reply === undefined) throw answerInvalid(`did not answer ${method} of a batch`)
     return 'error' in reply ? { ok: false, ...reply.error } : { ok: true, result: reply.result }
   })
-}
-
-function jsonOf(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
 }
 
 /** Returns the message of the innermost cause, because `fetch` itself only reports `fetch failed`. */

@@ -19,22 +19,26 @@ const nonceLifetimeMs = 5_000
 /** Timeout of one request to a node. */
 export const requestTimeoutMs = 10_000
 
+interface SendOptions {
+  readonly node: TrafficNode
+  readonly senders: readonly Sender[]
+  readonly common: Common
+  readonly now: () => number
+  readonly signal: AbortSignal
+}
+
 /**
  * Signs drafts and sends them to one node as one batch. Nonces are read first if they are unknown, too old or from
  * another node, or if the last transfer was refused or had no answer.
  *
  * @throws CodedError like {@link readChainState} and {@link callBatch}; `CHAIN_ID_DIFFERS` for a node of another chain.
  */
-export async function sendTransfers(options: {
-  readonly node: TrafficNode
-  readonly drafts: readonly TransferDraft[]
-  readonly senders: readonly Sender[]
-  readonly common: Common
-  readonly now: () => number
-  readonly signal: AbortSignal
-}): Promise<readonly TransferOutcome[]> {
+export async function sendTransfers(
+  drafts: readonly TransferDraft[],
+  options: SendOptions,
+): Promise<readonly TransferOutcome[]> {
   const { node, senders, common, signal } = options
-  const pairs = options.drafts.flatMap((draft) => {
+  const pairs = drafts.flatMap((draft) => {
     const sender = senders[draft.sender]
     return sender === undefined ? [] : [{ draft, sender }]
   })
@@ -60,13 +64,7 @@ export async function sendTransfers(options: {
   }
 }
 
-async function refreshSenders(options: {
-  readonly node: TrafficNode
-  readonly senders: readonly Sender[]
-  readonly common: Common
-  readonly now: () => number
-  readonly signal: AbortSignal
-}): Promise<void> {
+async function refreshSenders(options: SendOptions): Promise<void> {
   const { node, common, now, signal } = options
   const stale = options.senders.filter(({ read }) => read?.from !== node || now() - read.atMs > nonceLifetimeMs)
   if (stale.length === 0) return
@@ -103,11 +101,8 @@ export function refusalReason(message: string): RefusalReason {
   return reasons.find(([, pattern]) => pattern.test(message))?.[0] ?? 'other'
 }
 
-interface Transfer {
+interface Transfer extends Omit<TransferDraft, 'sender'> {
   readonly nonce: bigint
-  readonly to: string
-  readonly valueWei: bigint
-  readonly priorityFeePerGasWei: bigint
   readonly maxFeePerGasWei: bigint
 }
 

@@ -95,7 +95,7 @@ async function generateTraffic(options: GenerateTrafficOptions): Promise<void> {
     while (queue.length > 0) {
       const drafts = queue.splice(0, batchSize)
       try {
-        status.sent(node, await sendTransfers({ node, drafts, senders, common, now, signal }))
+        status.sent(node, await sendTransfers(drafts, { node, senders, common, now, signal }))
       } catch (error) {
         if (signal.aborted) return
         if (!isCodedError(error)) throw error

@@ -22,11 +22,11 @@ export async function withPortOffset(stack: Stack, { records }: Target, signal: 
     .parse(await records.read({ name, signal }))
   if (offset === 0) return stack
   const own = new Set(portsOf(stack))
-  const moved: Stack['components'] = JSON.parse(JSON.stringify(stack.components), (_key, value: unknown) =>
+  const moved = JSON.parse(JSON.stringify(stack.components), (_key, value: unknown) =>
     typeof value === 'string'
       ? value.replace(addressHere, (port) => (own.has(Number(port)) ? String(Number(port) + offset) : port))
       : value,
-  )
+  ) as Stack['components']
   const components = Object.entries(moved).map(([component, described]) => {
     if (!('ports' in described)) return [component, described]
     const ports = Object.entries(described.ports).map(([port, number]) => [port, number + offset])

@@ -1,9 +1,10 @@
 import { createDecipheriv, scryptSync } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
-import { Block, createBlockHeader } from '@ethereumjs/block'
+import type { Block } from '@ethereumjs/block'
 import type { TypedTransaction } from '@ethereumjs/tx'
-import { concatBytes, equalsBytes, hexToBytes } from '@ethereumjs/util'
+import { concatBytes, equalsBytes, hexToBytes, privateToAddress } from '@ethereumjs/util'
+import { jsonIn } from '@windlass/contract/json-text'
 import { CodedError } from '@windlass/errors/coded-error'
 import secp256k1 from 'secp256k1'
 import { z } from 'zod'
@@ -12,7 +13,7 @@ import { keccak256 } from '../../crypto/keccak256.ts'
 import { assemblyTimer } from '../assembly-time.ts'
 import type { CliqueEngine } from '../clique-engine.ts'
 import type { ProducerOptions, ProductionOptions, StartProducer } from '../engine.ts'
-import { baseFeeAfter, isInFuture } from '../header-fields.ts'
+import { baseFeeAfter, isInFuture, withHeaderFields } from '../header-fields.ts'
 import { cliqueSealHash, sealBytes } from './header-fields.ts'
 import { isInTurn, signerLimit, signingProblem } from './snapshot.ts'
 
@@ -28,7 +29,7 @@ export async function startSigning(engine: CliqueEngine, options: ProducerOption
     return undefined
   }
   const key = await readSignerKey(signerKeyFile, signerPasswordFile)
-  const { signers } = await engine.snapshotAfter(ledger.head.header, (hash) => ledger.blockByHash(hash))
+  const { signers } = await engine.snapshotAfter(ledger.head.header, ledger.blockByHash)
   const signer = bytesToHex(key.address)
   if (!signers.includes(signer))
     logger.warn({ signer, signers }, 'this account may not sign blocks until more than half of the signers vote for it')
@@ -68,7 +69,7 @@ export async function signBlocks(options: BlockSignerOptions): Promise<void> {
  */
 async function waitForTurn(options: BlockSignerOptions, parent: Block): Promise<boolean> {
   const { ledger, engine, key, clock, signal } = options
-  const snapshot = await engine.snapshotAfter(parent.header, (hash) => ledger.blockByHash(hash))
+  const snapshot = await engine.snapshotAfter(parent.header, ledger.blockByHash)
   const signer = bytesToHex(key.address)
   const number = Number(parent.header.number) + 1
   if (signingProblem(snapshot, signer, number)) return false
@@ -110,10 +111,7 @@ async function signOn(options: BlockSignerOptions, parent: Block): Promise<void>
 
 /** Returns the block with the signature at the end of its extra data. */
 export function withSeal(block: Block, seal: Uint8Array): Block {
-  const { common, header, transactions } = block
-  const options = { common, skipConsensusFormatValidation: true }
-  const extraData = concatBytes(header.extraData.subarray(0, -sealBytes), seal)
-  return new Block(createBlockHeader({ ...header, extraData }, options), transactions, [], undefined, options)
+  return withHeaderFields(block, { extraData: concatBytes(block.header.extraData.subarray(0, -sealBytes), seal) })
 }
 
 async function untilHeadChanges(options: BlockSignerOptions, head: Block): Promise<void> {
@@ -124,7 +122,7 @@ async function untilHeadChanges(options: BlockSignerOptions, head: Block): Promi
   while (!signal.aborted && equalsBytes(ledger.head.hash(), head.hash())) {
     if (!isReported && clock() > overdueAtMs) {
       isReported = true
-      const snapshot = await engine.snapshotAfter(head.header, (hash) => ledger.blockByHash(hash))
+      const snapshot = await engine.snapshotAfter(head.header, ledger.blockByHash)
       const number = Number(head.header.number) + 1
       onOverdue?.(snapshot.signers.filter((signer) => !signingProblem(snapshot, signer, number)))
     }
@@ -169,9 +167,8 @@ export async function readSignerKey(file: string, passwordFile?: string): Promis
     ? hexToBytes(`0x${text.slice(-64)}`)
     : decrypt(text, file, passwordFile && (await read(passwordFile)).replace(/\r?\n$/, ''))
   if (!secp256k1.privateKeyVerify(privateKey)) throw invalid(file, 'it contains no valid private key')
-  const publicKey = secp256k1.publicKeyCreate(privateKey, false)
   return {
-    address: keccak256(publicKey.subarray(1)).subarray(12),
+    address: privateToAddress(privateKey),
     sign(hash) {
       const { signature, recid } = secp256k1.ecdsaSign(hash, privateKey)
       return concatBytes(signature, Uint8Array.of(recid))
@@ -180,7 +177,7 @@ export async function readSignerKey(file: string, passwordFile?: string): Promis
 }
 
 function decrypt(text: string, file: string, password: string | undefined): Uint8Array {
-  const parsed = keystoreSchema.safeParse(jsonOf(text))
+  const parsed = keystoreSchema.safeParse(jsonIn(text))
   if (!parsed.success) throw invalid(file, 'it is neither 64 hex digits nor a keystore file with scrypt')
   if (password === undefined) throw invalid(file, 'it is encrypted and needs a password file')
   const { cipherparams, ciphertext, kdfparams, mac } = parsed.data.crypto
@@ -191,14 +188,6 @@ function decrypt(text: string, file: string, password: string | undefined): Uint
     throw invalid(file, 'the password is wrong')
   const decipher = createDecipheriv('aes-128-ctr', key.subarray(0, 16), Buffer.from(cipherparams.iv, 'hex'))
   return Uint8Array.from(Buffer.concat([decipher.update(encrypted), decipher.final()]))
-}
-
-function jsonOf(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
 }
 
 async function read(file: string): Promise<string> {

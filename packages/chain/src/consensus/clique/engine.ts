@@ -147,13 +147,12 @@ export function createCliqueEngine(settings: CliqueSettings, forks: ForkSchedule
         ),
       }
       const common = forks.at(header)
-      const baseFeePerGas = baseFeeAfter(parent.header, common)
       return {
         ...header,
         gasLimit:
           parent.header.gasLimit * (isFirstOfLondon(common, parent.header) ? common.param('elasticityMultiplier') : 1n),
-        ...(baseFeePerGas !== undefined && { baseFeePerGas }),
-        ...(common.isActivatedEIP(4844) && { excessBlobGas: parent.header.calcNextExcessBlobGas(common) }),
+        baseFeePerGas: baseFeeAfter(parent.header, common),
+        excessBlobGas: common.isActivatedEIP(4844) ? parent.header.calcNextExcessBlobGas(common) : undefined,
       }
     },
   }

@@ -33,7 +33,7 @@ test('after a restart, the signers are known without reading every block since t
   }
   const before = await restart()
   const block = async (hash: Uint8Array) => blocks.get(bytesToHex(hash))
-  let head = genesisBlock({ ...before, stateRoot: new Uint8Array(32) })
+  let head = genesisBlock(before.genesis, before.forks, new Uint8Array(32))
   blocks.set(bytesToHex(head.hash()), head)
   for (let height = 1n; height <= 1030n; height++) {
     const header = await before.engine.prepare({

@@ -1,5 +1,12 @@
 import type { BlockHeader } from '@ethereumjs/block'
-import { Address, bigIntMax, createAddressFromString, equalsBytes, KECCAK256_RLP_ARRAY } from '@ethereumjs/util'
+import {
+  Address,
+  bigIntMax,
+  bigIntMin,
+  createAddressFromString,
+  equalsBytes,
+  KECCAK256_RLP_ARRAY,
+} from '@ethereumjs/util'
 import { type ConsensusRules, rulesAt } from '@windlass/contract/consensus-rules'
 import { bytesToHex } from '../../crypto/bytes-to-hex.ts'
 import { keccak256 } from '../../crypto/keccak256.ts'
@@ -191,21 +198,13 @@ export function nextDifficulty(
   const active = rulesAt(rules, Number(parent.number) + 1)
   const floor = difficultyOfHexDigits(active.minimumDifficultyHexDigits)
   // Block 1 can follow genesis after years, so its time is ignored.
-  const retargeted =
-    grandparentTimestamp === undefined || parent.number < 2n
-      ? parent.difficulty
-      : retarget({
-          difficulty: parent.difficulty,
-          gapMs: (parent.timestamp - grandparentTimestamp) * 1000n,
-          blockTimeMs: BigInt(Math.round(active.blockTimeSeconds * 1000)),
-        })
-  return retargeted < floor ? floor : retargeted
+  if (grandparentTimestamp === undefined || parent.number < 2n) return bigIntMax(floor, parent.difficulty)
+  const gapMs = (parent.timestamp - grandparentTimestamp) * 1000n
+  const blockTimeMs = BigInt(Math.round(active.blockTimeSeconds * 1000))
+  return bigIntMax(floor, retarget(parent.difficulty, bigIntMin(gapMs, maxGapBlocks * blockTimeMs), blockTimeMs))
 }
 
-function retarget(options: { difficulty: bigint; gapMs: bigint; blockTimeMs: bigint }): bigint {
-  const { difficulty, blockTimeMs } = options
-  const maxGapMs = maxGapBlocks * blockTimeMs
-  const gapMs = options.gapMs > maxGapMs ? maxGapMs : options.gapMs
+function retarget(difficulty: bigint, gapMs: bigint, blockTimeMs: bigint): bigint {
   const exponent = ((blockTimeMs - gapMs) * 65_536n) / (halfLifeBlocks * blockTimeMs)
   // Split into an integer and a fraction in [0, 1): shifting a negative number rounds down.
   const whole = exponent >> 16n

@@ -5,8 +5,9 @@ import { equalsBytes } from '@ethereumjs/util'
 import { rulesAt } from '@windlass/contract/consensus-rules'
 import { CodedError } from '@windlass/errors/coded-error'
 import { assemblyTimer } from '../assembly-time.ts'
-import type { BlockProducer, ProducerOptions, ProductionOptions } from '../engine.ts'
-import { sealHash, searchNonce, withNonce } from './seal.ts'
+import type { BlockProducer, ProducerOptions } from '../engine.ts'
+import { withHeaderFields } from '../header-fields.ts'
+import { sealHash, searchNonce } from './seal.ts'
 
 /** Hashes per turn: they take one to two milliseconds, so that the process stays responsive. */
 const hashesPerTurn = 2_000
@@ -20,128 +21,68 @@ const minRebuildMs = 1_000
 /** A template is used 20 times as long as it took to build, so that building takes at most 5% of the time. */
 const rebuildFactor = 20
 
-type MinerOptions = Omit<ProducerOptions, 'logger'>
-
-/** Starts mining on the head of a ledger. */
-export function createMiner(options: MinerOptions): BlockProducer {
-  return new TurnMiner(options)
-}
-
-interface Template {
-  readonly block: Block
-  readonly sealHash: Uint8Array
-  readonly builtAtMs: number
-  /** Age at which the template is rebuilt. */
-  readonly rebuildMs: number
-  /** Number of transactions that the pool had received when the template was built. */
-  readonly arrivals: number
-}
-
 /**
- * Mines in short turns on the main thread. A separate thread would cost each node 30 MB; with a limited hash rate, the
- * turns use a few percent of one core.
+ * Starts mining on the head of a ledger, in short turns on the main thread. A separate thread would cost each node 30 MB;
+ * with a limited hash rate, the turns use a few percent of one core.
  */
-class TurnMiner implements BlockProducer {
-  readonly stopped: Promise<void>
-  readonly #options: MinerOptions
-  readonly #budget: HashBudget
-  #hashes = 0
-  #arrivals = 0
+export function createMiner(options: Omit<ProducerOptions, 'logger'>): BlockProducer {
+  const { ledger, pool, coinbase, clock, onBlock, signal } = options
+  const budget = new HashBudget({ maxHashesPerSecond: options.maxHashesPerSecond, nowMs: performance.now() })
+  let hashes = 0
+  /** Number of transactions that the pool has received. */
+  let arrivals = 0
 
-  constructor(options: MinerOptions) {
-    this.#options = options
-    this.#budget = new HashBudget({ maxHashesPerSecond: options.maxHashesPerSecond, nowMs: performance.now() })
-    this.stopped = this.#mine()
-  }
-
-  get hashes(): number {
-    return this.#hashes
-  }
-
-  async #mine(): Promise<void> {
-    const { pool, signal } = this.#options
-    const unsubscribe = pool.onAdded(() => this.#arrivals++)
-    try {
-      while (!signal.aborted) await this.#mineOne()
-    } finally {
-      unsubscribe()
-    }
-  }
-
-  async #mineOne(): Promise<void> {
-    const { ledger, onBlock } = this.#options
-    const template = await this.#prepare()
-    const nonce = await this.#search(template)
-    if (!nonce) return
-    const block = withNonce(template.block, nonce)
-    const result = await ledger.importBlock({ block, source: 'mined' })
-    if (result.state === 'imported') onBlock(block)
-    // If the parent is ahead of this clock, the node mines on it until the clock has caught up.
-    if (result.state === 'refused' && result.refusal.reason !== 'timestamp')
-      throw new CodedError(
-        'CHAIN_MINED_REFUSED',
-        `the ledger refused a block of its own miner: ${result.refusal.detail}`,
-        {
-          hint: 'This is a defect of the node.',
-          details: { reason: result.refusal.reason },
-        },
-      )
-  }
-
-  async #prepare(): Promise<Template> {
-    const { ledger, coinbase, clock } = this.#options
+  /** Builds a template on the head and searches its nonce. Returns `undefined` once the template is outdated. */
+  const mineOne = async (): Promise<Block | undefined> => {
     const parent = ledger.head
-    const arrivals = this.#arrivals
-    const startedMs = performance.now()
+    const hasHeadMoved = () => !equalsBytes(parent.hash(), ledger.head.hash())
+    const isOver = assemblyTimer(rulesAt(ledger.rules, Number(parent.header.number) + 1).blockTimeSeconds)
+    const [arrivalsBefore, startedMs] = [arrivals, performance.now()]
+    const gasLimit = ledger.engine.nextGasLimit(parent.header)
     const { block } = await ledger.assemble({
       parent,
       coinbase,
       timestampSeconds: BigInt(Math.floor(clock() / 1000)),
-      transactions: executable(this.#options, parent),
-      shouldStop: this.#stopTimer(parent),
+      transactions: pool.select({ gasLimit, baseFeePerGas: parent.header.calcNextBaseFee() }),
+      shouldStop: () => isOver() || hasHeadMoved(),
     })
-    const builtAtMs = performance.now()
-    const rebuildMs = Math.max(minRebuildMs, rebuildFactor * (builtAtMs - startedMs))
-    return { block, sealHash: sealHash(block.header), builtAtMs, rebuildMs, arrivals }
-  }
-
-  /** Returns a function that stops the assembly when its time is over or the parent is no longer the head. */
-  #stopTimer(parent: Block): () => boolean {
-    const { ledger } = this.#options
-    const { blockTimeSeconds } = rulesAt(ledger.rules, Number(parent.header.number) + 1)
-    const isOver = assemblyTimer(blockTimeSeconds)
-    return () => isOver() || !equalsBytes(parent.hash(), ledger.head.hash())
-  }
-
-  /** Returns the nonce that seals the block, or `undefined` if the template is outdated. */
-  async #search(template: Template): Promise<Uint8Array | undefined> {
-    const { difficulty } = template.block.header
+    const rebuildAtMs = performance.now() + Math.max(minRebuildMs, rebuildFactor * (performance.now() - startedMs))
+    const hasFirstTransactions = () => block.transactions.length === 0 && arrivals > arrivalsBefore
+    const search = { sealHash: sealHash(block.header), difficulty: block.header.difficulty }
     let from = randomBytes(8).readBigUInt64BE()
-    while (!this.#outdated(template)) {
-      const count = this.#budget.take({ max: hashesPerTurn, nowMs: performance.now() })
-      const { nonce, tried } = searchNonce({ sealHash: template.sealHash, difficulty, from, count })
-      this.#hashes += tried
-      if (nonce) return nonce
+    while (!signal.aborted && !hasHeadMoved() && !hasFirstTransactions() && performance.now() <= rebuildAtMs) {
+      const count = budget.take({ max: hashesPerTurn, nowMs: performance.now() })
+      const { nonce, tried } = searchNonce({ ...search, from, count })
+      hashes += tried
+      if (nonce) return withHeaderFields(block, { nonce })
       from += BigInt(count)
       // The next turn follows at once if the rate allows more hashes than one turn computes.
       await delay(count === hashesPerTurn ? 0 : turnMs)
     }
     return undefined
   }
-
-  #outdated(template: Template): boolean {
-    const { ledger, signal } = this.#options
-    if (signal.aborted || !equalsBytes(template.block.header.parentHash, ledger.head.hash())) return true
-    const firstTransactions = template.block.transactions.length === 0 && this.#arrivals > template.arrivals
-    return firstTransactions || performance.now() - template.builtAtMs > template.rebuildMs
+  const mine = async (): Promise<void> => {
+    while (!signal.aborted) {
+      const block = await mineOne()
+      if (block === undefined) continue
+      const result = await ledger.importBlock({ block, source: 'mined' })
+      if (result.state === 'imported') onBlock(block)
+      // If the parent is ahead of this clock, the node mines on it until the clock has caught up.
+      if (result.state !== 'refused' || result.refusal.reason === 'timestamp') continue
+      const { reason, detail } = result.refusal
+      throw new CodedError('CHAIN_MINED_REFUSED', `the ledger refused a block of its own miner: ${detail}`, {
+        hint: 'This is a defect of the node.',
+        details: { reason },
+      })
+    }
   }
-}
-
-function executable({ ledger, pool }: ProductionOptions, parent: Block) {
-  return pool.select({
-    gasLimit: ledger.engine.nextGasLimit(parent.header),
-    baseFeePerGas: parent.header.calcNextBaseFee(),
-  })
+  const unsubscribe = pool.onAdded(() => arrivals++)
+  return {
+    get hashes() {
+      return hashes
+    },
+    stopped: mine().finally(unsubscribe),
+  }
 }
 
 /** Time for which unused hashes can be made up, so that a long burst does not follow a busy moment. */

@@ -1,5 +1,6 @@
-import { Block, type BlockHeader, createBlockHeader } from '@ethereumjs/block'
+import type { BlockHeader } from '@ethereumjs/block'
 import { RLP } from '@ethereumjs/rlp'
+import { bytesToBigInt } from '@ethereumjs/util'
 import { keccak256 } from '../../crypto/keccak256.ts'
 
 /** Position of the seal in a header: `mixHash`, which stays zero, and `nonce`. */
@@ -17,7 +18,7 @@ export function maxHash(difficulty: bigint): bigint {
 
 /** Returns the proof-of-work hash of a header: Keccak-256 of the seal hash followed by the nonce. */
 export function proofOfWorkHash(header: BlockHeader): bigint {
-  return toBigInt(keccak256(Buffer.concat([sealHash(header), header.nonce])))
+  return bytesToBigInt(keccak256(Buffer.concat([sealHash(header), header.nonce])))
 }
 
 /** Returns the first nonce of a range whose proof-of-work hash is valid, and the number of nonces tried. */
@@ -37,16 +38,4 @@ export function searchNonce(search: {
       return { nonce: Uint8Array.from(message.subarray(32)), tried: tried + 1 }
   }
   return { nonce: undefined, tried: search.count }
-}
-
-/** Returns the block with this nonce as its seal. */
-export function withNonce(block: Block, nonce: Uint8Array): Block {
-  const { common } = block
-  return new Block(createBlockHeader({ ...block.header, nonce }, { common }), block.transactions, [], undefined, {
-    common,
-  })
-}
-
-function toBigInt(bytes: Uint8Array): bigint {
-  return BigInt(`0x${Buffer.from(bytes).toString('hex')}`)
 }

@@ -7,12 +7,13 @@ import {
   callOpcodes,
   type ExecutionObserver,
   observeExecution,
+  slotOpcodes,
 } from '../tracing/observe-execution.ts'
-import { applyMessage, authoritiesOf } from './apply-message.ts'
+import { authoritiesOf } from './apply-message.ts'
 import { type CallRequest, checkBlobFee } from './call-request.ts'
 import { callTransaction, withFees } from './fill-transaction.ts'
-import { InvalidMessageError, type Message, type Outcome, precompileAddresses } from './message.ts'
-import { type CallState, callEnvironment, callMessage } from './run-call.ts'
+import { InvalidMessageError, type Outcome, precompileAddresses } from './message.ts'
+import { applyCall, type CallState, callMessage } from './run-call.ts'
 
 /** Most lists are stable after two attempts. That of a call whose slots depend on the remaining gas may never be. */
 const maxAttempts = 16
@@ -49,7 +50,12 @@ export async function createAccessList(
     const message = { ...basic, accessList, nonce }
     const { observer, accesses } = collectAccesses(accessList)
     using _observed = observeExecution(vm, observer)
-    const outcome = await apply(call, message, callState)
+    const outcome = await applyCall(message, callState)
+    if (outcome instanceof InvalidMessageError) {
+      const block = { chainId: vm.common.chainId(), hasBaseFee: callState.environment.baseFeePerGas !== undefined }
+      const hash = bytesToHex(callTransaction(call, message, block).hash())
+      throw serverError(`failed to apply transaction: ${hash} err: ${outcome.message}`)
+    }
     const used = [...accesses].filter(([address, slots]) => slots.size > 0 || !warm.has(address))
     const next: AccessList = used.map(([address, slots]) => [
       hexToBytes(`0x${address}`),
@@ -60,24 +66,6 @@ export async function createAccessList(
   }
 }
 
-async function apply(call: CallRequest, message: Message, callState: CallState): Promise<Outcome> {
-  try {
-    return await applyMessage(callState.vm, message, {
-      environment: callEnvironment(message, callState),
-      validate: false,
-    })
-  } catch (error) {
-    if (!(error instanceof InvalidMessageError)) throw error
-    const hash = bytesToHex(
-      callTransaction(call, message, {
-        chainId: callState.vm.common.chainId(),
-        hasBaseFee: callState.environment.baseFeePerGas !== undefined,
-      }).hash(),
-    )
-    throw serverError(`failed to apply transaction: ${hash} err: ${error.message}`)
-  }
-}
-
 function textOf(list: AccessList): string {
   return list
     .map(([address, slots]) => [address, ...slots].map(bytesToHex).join())
@@ -85,16 +73,10 @@ function textOf(list: AccessList): string {
     .join()
 }
 
-/** SLOAD and SSTORE. */
-const slotOpcodes: ReadonlySet<number> = new Set([0x54, 0x55])
-
 /**
  * Collects the accounts and slots that instructions access, in addition to the declared ones, in hex without prefix.
  */
-function collectAccesses(declared: readonly (readonly [Uint8Array, readonly Uint8Array[]])[]): {
-  readonly observer: ExecutionObserver
-  readonly accesses: ReadonlyMap<string, ReadonlySet<string>>
-} {
+function collectAccesses(declared: AccessList) {
   const accesses = new Map<string, Set<string>>()
   const slotsOf = (address: string): Set<string> => {
     const slots = accesses.get(address) ?? new Set()
@@ -105,16 +87,12 @@ function collectAccesses(declared: readonly (readonly [Uint8Array, readonly Uint
     const accessed = slotsOf(bytesToUnprefixedHex(address))
     for (const slot of slots) accessed.add(bytesToUnprefixedHex(slot))
   }
-  return {
-    accesses,
-    observer: {
-      step({ opcode: { code }, stack, address }) {
-        const [top, second] = [stack.at(-1), stack.at(-2)]
-        if (slotOpcodes.has(code) && top !== undefined)
-          slotsOf(bytesToUnprefixedHex(address.bytes)).add(top.toString(16).padStart(64, '0'))
-        const account = accountOpcodes.has(code) ? top : callOpcodes.has(code) ? second : undefined
-        if (account !== undefined) slotsOf(bytesToUnprefixedHex(addressOfWord(account).bytes))
-      },
-    },
+  const step: ExecutionObserver['step'] = ({ opcode: { code }, stack, address }) => {
+    const [top, second] = [stack.at(-1), stack.at(-2)]
+    if (slotOpcodes.has(code) && top !== undefined)
+      slotsOf(bytesToUnprefixedHex(address.bytes)).add(top.toString(16).padStart(64, '0'))
+    const account = accountOpcodes.has(code) ? top : callOpcodes.has(code) ? second : undefined
+    if (account !== undefined) slotsOf(bytesToUnprefixedHex(addressOfWord(account).bytes))
   }
+  return { accesses, observer: { step } }
 }

@@ -1,5 +1,5 @@
 import type { Block } from '@ethereumjs/block'
-import type { ExecResult } from '@ethereumjs/evm'
+import type { EVMRunCallOpts, ExecResult } from '@ethereumjs/evm'
 import { EthereumJSError } from '@ethereumjs/rlp'
 import { createTx, TransactionType, type TxData } from '@ethereumjs/tx'
 import {
@@ -47,7 +47,11 @@ async function applyAuthorizations(vm: VM, list: readonly EOACode7702Authorizati
     const existing = await state.getAccount(authority)
     const account = existing ?? new Account()
     const [, delegate, nonce] = authorization
-    if (account.nonce !== bytesToBigInt(nonce) || !(await isDelegable(vm, authority, account))) continue
+    if (
+      account.nonce !== bytesToBigInt(nonce) ||
+      (account.isContract() && !isDelegation(await state.getCode(authority)))
+    )
+      continue
     if (existing) refund += common.param('perEmptyAccountCost') - common.param('perAuthBaseGas')
     account.nonce++
     await evm.journal.putAccount(authority, account)
@@ -55,10 +59,6 @@ async function applyAuthorizations(vm: VM, list: readonly EOACode7702Authorizati
     await state.putCode(authority, clears ? new Uint8Array() : concatBytes(delegationPrefix, delegate))
   }
   return refund
-}
-
-async function isDelegable(vm: VM, address: Address, account: Account): Promise<boolean> {
-  return !account.isContract() || isDelegation(await vm.stateManager.getCode(address))
 }
 
 /** Whether the code only delegates to a contract. */
@@ -143,13 +143,9 @@ function transactionOf(message: Message, { common }: VM, environment: Environmen
   const blobPrice = bigIntMax(maxFeePerBlobGas, environment.getBlobGasPrice() ?? 0n)
   const fields = {
     ...{ chainId: common.chainId(), nonce, gasLimit, value, data, maxFeePerGas, maxPriorityFeePerGas },
-    accessList: accessList.map(([address, slots]) => [address, [...slots]]),
-    ...(to && { to }),
-    ...(authorizationList && { authorizationList: [...authorizationList] }),
-    ...(blobVersionedHashes && {
-      maxFeePerBlobGas: blobPrice,
-      blobVersionedHashes: blobVersionedHashes.map(bytesToHex),
-    }),
+    ...{ to, accessList, authorizationList },
+    maxFeePerBlobGas: blobPrice,
+    blobVersionedHashes: blobVersionedHashes?.map(bytesToHex),
     type: authorizationList
       ? TransactionType.EOACodeEIP7702
       : blobVersionedHashes
@@ -225,9 +221,9 @@ export async function applyMessage(vm: VM, message: Message, options: ApplyOptio
     value: message.value,
     data: message.data,
     skipNonceIncrement: true,
-    ...(message.to && { to: message.to }),
-    ...(message.blobVersionedHashes && { blobVersionedHashes: message.blobVersionedHashes.map(bytesToHex) }),
-  })
+    to: message.to,
+    blobVersionedHashes: message.blobVersionedHashes?.map(bytesToHex),
+  } as EVMRunCallOpts)
 
   const spent = fixed.intrinsic + result.executionGasUsed
   // A failed call loses its own refunds only.

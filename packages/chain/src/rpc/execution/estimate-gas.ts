@@ -1,10 +1,9 @@
 import { bigIntMin } from '@ethereumjs/util'
-import { RpcError, serverError } from '../server/rpc-method.ts'
-import { applyMessage } from './apply-message.ts'
+import { serverError } from '../server/rpc-method.ts'
 import { type CallRequest, checkBlobFee } from './call-request.ts'
 import { exceptionError } from './exception.ts'
-import { blobGasOf, InvalidMessageError, type Message, type Outcome } from './message.ts'
-import { type CallState, callEnvironment, callGasCap, callMessage } from './run-call.ts'
+import { blobGasOf, InvalidMessageError, invalidMessageCodes, type Message, type Outcome } from './message.ts'
+import { applyCall, type CallState, callGasCap, callMessage } from './run-call.ts'
 
 /** The search ends when the remaining range is at most this fraction of the result. */
 const toleranceRatio = 0.015
@@ -23,24 +22,16 @@ export async function estimateGas(call: CallRequest, createState: () => Promise<
   const callState = await createState()
   const message = callMessage(call, callState)
   const attempt = async (gasLimit: bigint, on?: CallState): Promise<Outcome | undefined> => {
-    const attempted = on ?? (await createState())
-    const limited = { ...message, gasLimit }
-    try {
-      return await applyMessage(attempted.vm, limited, {
-        environment: callEnvironment(limited, attempted),
-        validate: false,
-      })
-    } catch (error) {
-      if (!(error instanceof InvalidMessageError)) throw error
-      if (error.code === -38013) return undefined
-      throw serverError(`failed with ${gasLimit} gas: ${error.message}`)
-    }
+    const outcome = await applyCall({ ...message, gasLimit }, on ?? (await createState()))
+    if (!(outcome instanceof InvalidMessageError)) return outcome
+    if (outcome.code === invalidMessageCodes.intrinsicGasTooLow) return undefined
+    throw serverError(`failed with ${gasLimit} gas: ${outcome.message}`)
   }
   let highest = await affordableGas(call, message, callState)
   if (await isPlainTransfer(message, callState)) {
     // If the sender lacks the funds, the first attempt below reports it.
-    const outcome = await attempt(transferGas).catch(ignoreRefusal)
-    if (outcome !== undefined && outcome.exception === undefined) return outcome.gasUsed
+    const outcome = await applyCall({ ...message, gasLimit: transferGas }, await createState())
+    if (!(outcome instanceof InvalidMessageError) && outcome.exception === undefined) return outcome.gasUsed
   }
   const first = await attempt(highest, callState)
   if (first === undefined || first.exception?.error === 'out of gas')
@@ -67,10 +58,6 @@ export async function estimateGas(call: CallRequest, createState: () => Promise<
   return highest
 }
 
-function ignoreRefusal(error: unknown): undefined {
-  if (!(error instanceof RpcError)) throw error
-}
-
 /** Whether a message only transfers value to an account without code. An access list may still increase its gas. */
 async function isPlainTransfer({ to, data }: Message, { vm }: CallState): Promise<boolean> {
   return data.length === 0 && to !== undefined && (await vm.stateManager.getCode(to)).length === 0
@@ -82,7 +69,7 @@ async function affordableGas(call: CallRequest, message: Message, { vm, environm
   const requested = call.gas != null && call.gas >= transferGas ? call.gas : environment.gasLimit
   const isLimited = common.isActivatedEIP(7825) && !common.isActivatedEIP(8037)
   const perTransaction = isLimited ? common.param('maxTransactionGasLimit') : requested
-  const limit = [requested, perTransaction, callGasCap].reduce((least, candidate) => bigIntMin(least, candidate))
+  const limit = bigIntMin(requested, perTransaction, callGasCap)
   if (message.maxFeePerGas === 0n) return limit
   const balance = (await stateManager.getAccount(message.from))?.balance ?? 0n
   if (balance <= message.value) throw serverError('insufficient funds for transfer')

@@ -1,21 +1,16 @@
-import { Block, type BlockHeader, type HeaderData } from '@ethereumjs/block'
+import type { Block, BlockHeader } from '@ethereumjs/block'
 import type { Common } from '@ethereumjs/common'
 import { RLP } from '@ethereumjs/rlp'
 import type { TransactionType, TypedTransaction } from '@ethereumjs/tx'
-import { createWithdrawal, type Withdrawal } from '@ethereumjs/util'
+import { bigIntMax, bigIntMin, createWithdrawal, type Withdrawal } from '@ethereumjs/util'
 import type { TxReceipt, VM } from '@ethereumjs/vm'
 import { z } from 'zod'
+import type { HeaderFields } from '../../consensus/engine.ts'
+import { blockWith, headerWith } from '../../consensus/header-fields.ts'
 import { BlockGas } from '../../ledger/block-gas.ts'
 import type { Ledger } from '../../ledger/ledger.ts'
 import { bloomOf, encodeReceiptsForRoot, logsBloom } from '../../ledger/receipt-encoding.ts'
-import {
-  applyWithdrawals,
-  beforeTransactions,
-  collectRequests,
-  credit,
-  hashOfRequests,
-  recordAccessesAt,
-} from '../../ledger/system-operations.ts'
+import { afterTransactions, beforeTransactions, recordAccessesAt } from '../../ledger/system-operations.ts'
 import { listRoot } from '../../trie/list-root.ts'
 import { Turn } from '../../turn-time.ts'
 import { addressBytesSchema, hashBytesSchema, uint64Schema } from '../json/json-schema.ts'
@@ -23,20 +18,14 @@ import { serverError } from '../server/rpc-method.ts'
 import { applyMessage } from './apply-message.ts'
 import { environmentOf, InvalidMessageError, messageOfTransaction, type Outcome } from './message.ts'
 import { withdrawalSchema } from './overrides.ts'
-import { headerOf, simulatedHeader } from './simulated-chain.ts'
+import { headerOf } from './simulated-chain.ts'
 
 /** An executed transaction, signed or not. */
 export interface AppliedTransaction {
   readonly transaction: { readonly type: TransactionType; serialize(): Uint8Array }
   readonly outcome: Outcome
   /** State root after the transaction, which is part of its receipt before Byzantium. */
-  readonly stateRoot?: Uint8Array
-}
-
-/** Returns a block with this header, these withdrawals and no transactions. */
-export function blockWithoutTransactions(header: BlockHeader, withdrawals: Withdrawal[] | undefined): Block {
-  const { common } = header
-  return new Block(header, [], [], withdrawals, { common, skipConsensusFormatValidation: true })
+  readonly stateRoot?: Uint8Array | undefined
 }
 
 /** Returns the receipts of transactions that were executed in this order. */
@@ -59,7 +48,7 @@ export function receiptsOf(applied: readonly AppliedTransaction[]): readonly TxR
 export async function finishBlock(
   vm: VM,
   options: {
-    readonly header: HeaderData
+    readonly header: HeaderFields
     readonly applied: readonly AppliedTransaction[]
     /** Gas of these transactions. */
     readonly gas: BlockGas
@@ -68,33 +57,29 @@ export async function finishBlock(
   },
 ): Promise<{ readonly header: BlockHeader; readonly requests: readonly Uint8Array[] }> {
   const { header, applied, gas, withdrawals, ledger } = options
-  const { common, evm, stateManager: state } = vm
+  const { common, stateManager: state } = vm
   const receipts = receiptsOf(applied)
-  const preliminary = blockWithoutTransactions(simulatedHeader(header, common), withdrawals)
-  recordAccessesAt(vm, applied.length + 1)
-  await applyWithdrawals(vm, preliminary)
-  for (const { address, wei } of ledger.engine.rewards(preliminary)) await credit(vm, address, wei)
-  const { depositContract } = ledger.forks
-  const requests = await collectRequests(vm, { receipts, depositContract })
+  const preliminary = blockWith(headerWith(header, common), { withdrawals })
+  const { requests, requestsHash, accessListHash } = await afterTransactions(vm, preliminary, {
+    receipts,
+    rewards: ledger.engine.rewards(preliminary),
+    depositContract: ledger.forks.depositContract,
+  })
   const transactions = applied.map(({ transaction }) => transaction)
-  const finished = simulatedHeader(
-    {
-      ...header,
-      gasUsed: gas.used,
-      stateRoot: await state.getStateRoot(),
-      transactionsTrie: listRoot(transactions.map((transaction) => transaction.serialize())),
-      receiptTrie: listRoot(encodeReceiptsForRoot(receipts, transactions)),
-      logsBloom: bloomOf(receipts),
-      ...(withdrawals && { withdrawalsRoot: listRoot(withdrawals.map((item) => RLP.encode(item.raw()))) }),
-      ...(common.isActivatedEIP(4844) && {
-        blobGasUsed: applied.reduce((sum, { outcome }) => sum + outcome.blobGasUsed, 0n),
-      }),
-      ...(requests && { requestsHash: hashOfRequests(requests) }),
-      ...(evm.blockLevelAccessList && { blockAccessListHash: evm.blockLevelAccessList.hash() }),
-    },
-    common,
-  )
-  return { header: finished, requests: requests?.map(({ bytes }) => bytes) ?? [] }
+  const blobGasUsed = applied.reduce((sum, { outcome }) => sum + outcome.blobGasUsed, 0n)
+  const finished = {
+    ...header,
+    gasUsed: gas.used,
+    stateRoot: await state.getStateRoot(),
+    transactionsTrie: listRoot(transactions.map((transaction) => transaction.serialize())),
+    receiptTrie: listRoot(encodeReceiptsForRoot(receipts, transactions)),
+    logsBloom: bloomOf(receipts),
+    withdrawalsRoot: withdrawals && listRoot(withdrawals.map((item) => RLP.encode(item.raw()))),
+    blobGasUsed: common.isActivatedEIP(4844) ? blobGasUsed : undefined,
+    requestsHash,
+    blockAccessListHash: accessListHash,
+  }
+  return { header: headerWith(finished, common), requests: requests?.map(({ bytes }) => bytes) ?? [] }
 }
 
 /**
@@ -106,7 +91,7 @@ export async function executeBlock(
   options: {
     readonly parent: Block
     /** Header without the fields that execution adds. */
-    readonly header: HeaderData
+    readonly header: HeaderFields
     readonly common: Common
     readonly withdrawals: Withdrawal[] | undefined
     readonly transactions: readonly TypedTransaction[]
@@ -117,9 +102,9 @@ export async function executeBlock(
   },
 ) {
   const { parent, header, common, withdrawals, onInvalid, shouldStop } = options
-  const preliminary = simulatedHeader(header, common)
+  const preliminary = headerWith(header, common)
   const vm = await ledger.vmAt(parent, common)
-  await beforeTransactions(vm, blockWithoutTransactions(preliminary, withdrawals))
+  await beforeTransactions(vm, blockWith(preliminary, { withdrawals }))
 
   const environment = environmentOf(preliminary)
   const { baseFeePerGas = 0n } = environment
@@ -180,17 +165,11 @@ export async function buildBlock(
   const { header: data, common } = headerOf(ledger, place, { parent: parent.header, validate: true })
   const withdrawals = attributes.withdrawals?.map((withdrawal) => createWithdrawal(withdrawal))
   const header = { ...data, extraData }
-  const executed = await executeBlock(ledger, {
-    ...{ parent, header, common, withdrawals, transactions },
-    onInvalid: 'throw',
-  })
-  const { requests, valueWei } = executed
-  return { header: executed.header, withdrawals, requests, valueWei }
+  const executed = await executeBlock(ledger, { parent, header, common, withdrawals, transactions, onInvalid: 'throw' })
+  return { ...executed, withdrawals }
 }
 
 function nextGasLimit(parentGasLimit: bigint): bigint {
   const step = parentGasLimit / gasLimitBoundDivisor - 1n
-  if (parentGasLimit < desiredGasLimit)
-    return parentGasLimit + step > desiredGasLimit ? desiredGasLimit : parentGasLimit + step
-  return parentGasLimit - step < desiredGasLimit ? desiredGasLimit : parentGasLimit - step
+  return bigIntMin(parentGasLimit + step, bigIntMax(parentGasLimit - step, desiredGasLimit))
 }

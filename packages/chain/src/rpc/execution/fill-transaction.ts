@@ -3,12 +3,14 @@ import type { TransactionType } from '@ethereumjs/tx'
 import { bigIntToUnpaddedBytes, concatBytes } from '@ethereumjs/util'
 import { bytesToHex } from '../../crypto/bytes-to-hex.ts'
 import { keccak256 } from '../../crypto/keccak256.ts'
+import type { RpcContext } from '../find-block.ts'
 import type { TransactionFields } from '../json/chain-json.ts'
+import { suggestTip } from '../methods/fee-methods.ts'
 import { serverError } from '../server/rpc-method.ts'
 import { type CallRequest, checkCallRequest } from './call-request.ts'
 import { estimateGas } from './estimate-gas.ts'
-import { type Message, messageOf } from './message.ts'
-import type { CallState } from './run-call.ts'
+import { type Message, messageOf, senderOf } from './message.ts'
+import { type CallState, callStateAt } from './run-call.ts'
 
 /** A simulated transaction, with zeros as its signature. */
 export interface CallTransaction extends TransactionFields {
@@ -41,9 +43,10 @@ export function callTransaction(
   return {
     ...{ type, nonce, gasLimit, to, value, data },
     ...(hasPrice ? { gasPrice: maxFeePerGas } : { maxFeePerGas, maxPriorityFeePerGas }),
-    ...(type !== 0 && { accessList }),
-    ...(type === 3 && { maxFeePerBlobGas, blobVersionedHashes: blobVersionedHashes?.map(bytesToHex) ?? [] }),
-    ...(type === 4 && authorizationList && { authorizationList }),
+    accessList: type === 0 ? undefined : accessList,
+    maxFeePerBlobGas: type === 3 ? maxFeePerBlobGas : undefined,
+    blobVersionedHashes: type === 3 ? blobVersionedHashes?.map(bytesToHex) : undefined,
+    authorizationList: type === 4 ? authorizationList : undefined,
     hash: () => hash,
     serialize: () => encoded,
   }
@@ -69,15 +72,12 @@ export function withFees(call: CallRequest, { environment }: CallState): CallReq
   throw serverError(`maxFeePerGas (${fee}) < maxPriorityFeePerGas (${tip})`)
 }
 
-/**
- * Returns the unsigned transaction for a call, with the fees and the gas limit that a wallet would choose.
- * `createState` returns a fresh state for each use.
- */
-export async function fillTransaction(
-  call: CallRequest,
-  options: { readonly nonce: bigint; readonly tipWei: bigint; readonly createState: () => Promise<CallState> },
-): Promise<CallTransaction> {
-  const { nonce, tipWei, createState } = options
+/** Returns the unsigned transaction for a call on the head, with the nonce, fees and gas limit that a wallet would choose. */
+export async function fillTransaction({ ledger, pool }: RpcContext, call: CallRequest): Promise<CallTransaction> {
+  const nonce = call.nonce ?? (await pool.nextNonce(senderOf(call).bytes))
+  const tipWei = await suggestTip(ledger)
+  const { head } = ledger
+  const createState = () => callStateAt(ledger, head)
   checkContent(call)
   const callState = await createState()
   const chainId = callState.vm.common.chainId()

@@ -1,7 +1,7 @@
 import type { BlockHeader } from '@ethereumjs/block'
 import type { Common } from '@ethereumjs/common'
 import { type EVMError, type EVMRunCallOpts, type ExecResult, getActivePrecompiles, type Log } from '@ethereumjs/evm'
-import { createTx, getCalldataFloorGas, TransactionType, type TypedTransaction } from '@ethereumjs/tx'
+import { createTx, getCalldataFloorGas, TransactionType, type TxData, type TypedTransaction } from '@ethereumjs/tx'
 import {
   type Account,
   Address,
@@ -13,15 +13,14 @@ import {
   toChecksumAddress,
 } from '@ethereumjs/util'
 import type { TransactionGas } from '../../ledger/block-gas.ts'
+import { feeOffer } from '../../pool/fees.ts'
 import type { CallRequest } from './call-request.ts'
 
 const addresses = new WeakMap<Common, readonly string[]>()
 
 /** Returns the addresses of the precompiled contracts of a fork, in hex without prefix. */
 export function precompileAddresses(common: Common): readonly string[] {
-  const cached = addresses.get(common)
-  if (cached !== undefined) return cached
-  const found = [...getActivePrecompiles(common).keys()]
+  const found = addresses.get(common) ?? [...getActivePrecompiles(common).keys()]
   addresses.set(common, found)
   return found
 }
@@ -38,10 +37,10 @@ export function environmentOf(header: BlockHeader): Environment {
     difficulty: header.difficulty,
     prevRandao: header.mixHash,
     gasLimit: header.gasLimit,
-    ...(header.baseFeePerGas !== undefined && { baseFeePerGas: header.baseFeePerGas }),
-    ...(header.slotNumber !== undefined && { slotNumber: header.slotNumber }),
+    baseFeePerGas: header.baseFeePerGas,
+    slotNumber: header.slotNumber,
     getBlobGasPrice: () => (header.excessBlobGas === undefined ? undefined : header.getBlobGasPrice()),
-  }
+  } as Environment
 }
 
 /** The unsigned content of a transaction, with its sender. */
@@ -122,29 +121,17 @@ export function fixedGas(message: Message, common: Common): { readonly intrinsic
   const isTyped = accessList.length > 0 && common.isActivatedEIP(2930)
   // Blobs have separate gas, so a blob transaction costs as much as one of type 2.
   const type = authorizationList ? TransactionType.EOACodeEIP7702 : isTyped ? 1 : 0
-  const unsigned = createTx(
-    {
-      ...{ type, value, data, gasLimit: 0n },
-      ...(to && { to }),
-      ...(type !== 0 && { accessList: accessList.map(([address, keys]) => [address, [...keys]]) }),
-      ...(authorizationList && { authorizationList: [...authorizationList] }),
-    },
-    { common, freeze: false },
-  )
-  const transaction = sendFrom(message.from, unsigned)
+  const fields = { type, to, value, data, gasLimit: 0n, accessList, authorizationList } as TxData[TransactionType]
+  const transaction = sendFrom(message.from, createTx(fields, { common, freeze: false }))
   return { intrinsic: transaction.getIntrinsicGas(), floor: getCalldataFloorGas(transaction, message.from) }
 }
 
 /** Creates the message of a signed transaction in a block with this base fee. */
 export function messageOfTransaction(transaction: TypedTransaction, from: Address, baseFeePerGas: bigint): Message {
   const { nonce, gasLimit, value, data, to } = transaction
-  const fees =
-    'gasPrice' in transaction
-      ? { maxFeePerGas: transaction.gasPrice, maxPriorityFeePerGas: transaction.gasPrice }
-      : { maxFeePerGas: transaction.maxFeePerGas, maxPriorityFeePerGas: transaction.maxPriorityFeePerGas }
   const isBlob = 'blobVersionedHashes' in transaction
   return {
-    ...{ from, to, nonce, gasLimit, value, data, ...fees },
+    ...{ from, to, nonce, gasLimit, value, data, ...feeOffer(transaction) },
     gasPrice: baseFeePerGas + transaction.getEffectivePriorityFee(baseFeePerGas),
     accessList: 'accessList' in transaction ? transaction.accessList : undefined,
     maxFeePerBlobGas: isBlob ? transaction.maxFeePerBlobGas : 0n,
@@ -201,7 +188,8 @@ export function checkMessage(message: Message, sender: Account, options: CheckOp
   if (authorizationList?.length === 0)
     refuse('other', `EIP-7702 transaction with empty auth list (sender ${checksum(message)})`)
   if (message.blobVersionedHashes !== undefined) checkBlobs(message, options)
-  const cost = maxCostWei(message, common)
+  const cost =
+    message.value + message.gasLimit * message.maxFeePerGas + blobGasOf(message, common) * message.maxFeePerBlobGas
   if (sender.balance < cost)
     refuse(
       'insufficientFunds',
@@ -269,11 +257,6 @@ function checkBlobs(message: Message, { common, environment, validate }: CheckOp
       'other',
       `max fee per blob gas less than block blob gas fee: address ${checksum(message)} blobGasFeeCap: ${maxFeePerBlobGas}, blobBaseFee: ${blobBaseFee}`,
     )
-}
-
-/** Returns the maximum cost of the message for its sender. */
-function maxCostWei(message: Message, common: Common): bigint {
-  return message.value + message.gasLimit * message.maxFeePerGas + blobGasOf(message, common) * message.maxFeePerBlobGas
 }
 
 export function blobGasOf({ blobVersionedHashes = [] }: Message, common: Common): bigint {

@@ -91,15 +91,15 @@ export function overrideEnvironment(environment: Environment, overrides: BlockOv
   const { number, difficulty, time, gasLimit, feeRecipient, prevRandao, baseFeePerGas, blobBaseFee } = overrides
   return {
     ...environment,
-    ...(number != null && { number }),
-    ...(difficulty != null && { difficulty }),
-    ...(time != null && { timestamp: time }),
-    ...(gasLimit != null && { gasLimit }),
-    ...(feeRecipient != null && { coinbase: new Address(feeRecipient) }),
-    ...(prevRandao != null && { prevRandao }),
-    ...(baseFeePerGas != null && { baseFeePerGas }),
-    ...(blobBaseFee != null && { getBlobGasPrice: () => blobBaseFee }),
-  }
+    number: number ?? environment.number,
+    difficulty: difficulty ?? environment.difficulty,
+    timestamp: time ?? environment.timestamp,
+    gasLimit: gasLimit ?? environment.gasLimit,
+    coinbase: feeRecipient ? new Address(feeRecipient) : environment.coinbase,
+    prevRandao: prevRandao ?? environment.prevRandao,
+    baseFeePerGas: baseFeePerGas ?? environment.baseFeePerGas,
+    getBlobGasPrice: () => blobBaseFee ?? environment.getBlobGasPrice(),
+  } as Environment
 }
 
 const accountSchema = z.object(

@@ -24,7 +24,7 @@ export interface CallOverrides {
   readonly state?: StateOverrides | undefined
   readonly block?: BlockOverrides | undefined
   /** VM whose state replaces that after the block. */
-  readonly vm?: VM
+  readonly vm?: VM | undefined
 }
 
 /** The state that a call runs on and the environment of its block, with all overrides. */
@@ -55,22 +55,29 @@ export function callMessage(call: CallRequest, { vm, environment }: CallState): 
 export async function runCall(call: CallRequest, callState: CallState): Promise<Outcome> {
   checkBlobFee(call)
   const message = callMessage(call, callState)
+  const outcome = await applyCall(message, callState)
+  if (outcome instanceof InvalidMessageError)
+    throw serverError(`err: ${outcome.message} (supplied gas ${message.gasLimit})`)
+  return outcome
+}
+
+/** Applies the message of a call. If no block could include it, returns the reason, which each method words differently. */
+export async function applyCall(message: Message, callState: CallState): Promise<Outcome | InvalidMessageError> {
   try {
     return await applyMessage(callState.vm, message, {
       environment: callEnvironment(message, callState),
       validate: false,
     })
   } catch (error) {
-    if (!(error instanceof InvalidMessageError)) throw error
-    throw serverError(`err: ${error.message} (supplied gas ${message.gasLimit})`)
+    if (error instanceof InvalidMessageError) return error
+    throw error
   }
 }
 
 /** Sets the base fee to 0 for a call without fees, so that contracts do not see a gas price below the base fee. */
 export function callEnvironment(message: Message, { environment }: CallState): Environment {
-  return {
-    ...environment,
-    ...(message.gasPrice === 0n && environment.baseFeePerGas !== undefined && { baseFeePerGas: 0n }),
-    ...(message.maxFeePerBlobGas === 0n && message.blobVersionedHashes && { getBlobGasPrice: () => 0n }),
-  }
+  const seen = { ...environment }
+  if (message.gasPrice === 0n && environment.baseFeePerGas !== undefined) seen.baseFeePerGas = 0n
+  if (message.maxFeePerBlobGas === 0n && message.blobVersionedHashes) seen.getBlobGasPrice = () => 0n
+  return seen
 }

@@ -5,6 +5,7 @@ import { RLP } from '@ethereumjs/rlp'
 import { bigIntMin, bigIntToHex, createWithdrawal, intToHex } from '@ethereumjs/util'
 import type { VM } from '@ethereumjs/vm'
 import { z } from 'zod'
+import { blockWith, headerWith } from '../../consensus/header-fields.ts'
 import { bytesToHex } from '../../crypto/bytes-to-hex.ts'
 import { BlockGas } from '../../ledger/block-gas.ts'
 import { createCallVm } from '../../ledger/executor.ts'
@@ -20,7 +21,7 @@ import { flagSchema } from '../tracing/tracer.ts'
 import { applyMessage } from './apply-message.ts'
 import { type CallRequest, callRequestSchema, checkCallRequest } from './call-request.ts'
 import { exceptionName, revertMessage } from './exception.ts'
-import { type AppliedTransaction, blockWithoutTransactions, finishBlock } from './execute-block.ts'
+import { type AppliedTransaction, finishBlock } from './execute-block.ts'
 import { type CallTransaction, callTransaction } from './fill-transaction.ts'
 import {
   type Environment,
@@ -31,9 +32,14 @@ import {
   type Outcome,
   senderOf,
 } from './message.ts'
-import { applyStateOverrides, strictBlockOverridesSchema, strictStateOverridesSchema } from './overrides.ts'
+import {
+  applyStateOverrides,
+  overrideEnvironment,
+  strictBlockOverridesSchema,
+  strictStateOverridesSchema,
+} from './overrides.ts'
 import { callGasCap } from './run-call.ts'
-import { checkDifficulties, headerOf, type PlacedBlock, placeBlocks, simulatedHeader } from './simulated-chain.ts'
+import { checkDifficulties, headerOf, type PlacedBlock, placeBlocks } from './simulated-chain.ts'
 
 const maxCallsPerBlock = 5_000
 
@@ -124,19 +130,15 @@ interface CallResult extends AppliedTransaction {
 async function simulateBlock(context: Context, block: SimulatedBlock, parent: BlockHeader) {
   const { ledger, simulation, state, ancestors } = context
   const { header: data, common } = headerOf(ledger, block, { parent, validate: simulation.validation === true })
-  const preliminary = simulatedHeader(data, common)
+  const preliminary = headerWith(data, common)
   const withdrawals = common.isActivatedEIP(4895)
     ? (block.overrides?.withdrawals ?? []).map((withdrawal) => createWithdrawal(withdrawal))
     : undefined
   const vm = await createCallVm({ common, stateManager: state, blockchain: ancestors })
   if (block.stateOverrides) await applyStateOverrides(vm, block.stateOverrides)
-  await beforeTransactions(vm, blockWithoutTransactions(preliminary, withdrawals))
+  await beforeTransactions(vm, blockWith(preliminary, { withdrawals }))
 
-  const { blobBaseFee } = block.overrides ?? {}
-  const environment = {
-    ...environmentOf(preliminary),
-    ...(blobBaseFee != null && { getBlobGasPrice: () => blobBaseFee }),
-  }
+  const environment = overrideEnvironment(environmentOf(preliminary), { blobBaseFee: block.overrides?.blobBaseFee })
   const results: CallResult[] = []
   const gas = new BlockGas()
   const logs = collectLogs({ transfers: simulation.traceTransfers === true })
@@ -148,7 +150,7 @@ async function simulateBlock(context: Context, block: SimulatedBlock, parent: Bl
     results.push({ ...result, logs: logs.take() })
   }
   const { header } = await finishBlock(vm, { header: data, applied: results, gas, withdrawals, ledger })
-  const complete = blockWithoutTransactions(header, withdrawals)
+  const complete = blockWith(header, { withdrawals })
   return { header, json: simulatedBlockJson(complete, results, simulation.returnFullTransactions === true) }
 }
 
@@ -186,7 +188,7 @@ async function simulateCall(
     return {
       ...{ call, outcome, isCapped: gasLimit < requested },
       transaction: callTransaction(call, message, { chainId, hasBaseFee: baseFeePerGas !== undefined }),
-      ...(!vm.common.gteHardfork(Hardfork.Byzantium) && { stateRoot: await state.getStateRoot() }),
+      stateRoot: vm.common.gteHardfork(Hardfork.Byzantium) ? undefined : await state.getStateRoot(),
     }
   } catch (error) {
     if (!(error instanceof InvalidMessageError)) throw error

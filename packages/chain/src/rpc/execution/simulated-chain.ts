@@ -1,6 +1,7 @@
-import { type BlockHeader, createBlockHeader, type HeaderData } from '@ethereumjs/block'
+import type { BlockHeader } from '@ethereumjs/block'
 import type { Common } from '@ethereumjs/common'
-import { Address, KECCAK256_RLP } from '@ethereumjs/util'
+import { Address } from '@ethereumjs/util'
+import type { HeaderFields } from '../../consensus/engine.ts'
 import { baseFeeAfter } from '../../consensus/header-fields.ts'
 import type { Ledger } from '../../ledger/ledger.ts'
 import { invalidParams, RpcError } from '../server/rpc-method.ts'
@@ -61,31 +62,25 @@ export function headerOf(
   ledger: Ledger,
   block: PlacedBlock<unknown>,
   options: { readonly parent: BlockHeader; readonly validate: boolean },
-): { readonly header: HeaderData; readonly common: Common } {
+): { readonly header: HeaderFields; readonly common: Common } {
   const { parent, validate } = options
   const { number, timestamp, overrides } = block
   const common = ledger.forks.at({ number, timestamp, difficulty: parent.difficulty })
-  const header: HeaderData = {
+  const baseFeePerGas = overrides?.baseFeePerGas ?? (validate ? baseFeeAfter(parent, common) : undefined) ?? 0n
+  // The library gives the other fields of the fork the values of an empty block.
+  const header: HeaderFields = {
     ...{ number, timestamp, parentHash: parent.hash() },
     coinbase: overrides?.feeRecipient != null ? new Address(overrides.feeRecipient) : parent.coinbase,
     difficulty: common.isActivatedEIP(3675) ? 0n : (overrides?.difficulty ?? parent.difficulty),
     gasLimit: overrides?.gasLimit ?? parent.gasLimit,
     mixHash: overrides?.prevRandao ?? new Uint8Array(32),
-    ...(common.isActivatedEIP(1559) && {
-      baseFeePerGas: overrides?.baseFeePerGas ?? (validate ? baseFeeAfter(parent, common) : undefined) ?? 0n,
-    }),
-    ...(common.isActivatedEIP(4895) && { withdrawalsRoot: KECCAK256_RLP }),
-    ...(common.isActivatedEIP(4844) && {
-      blobGasUsed: 0n,
-      excessBlobGas: parent.excessBlobGas === undefined ? 0n : parent.calcNextExcessBlobGas(common),
-    }),
-    ...(common.isActivatedEIP(7843) && { slotNumber: (parent.slotNumber ?? -1n) + 1n }),
-    ...(common.isActivatedEIP(4788) && { parentBeaconBlockRoot: overrides?.beaconRoot ?? new Uint8Array(32) }),
+    baseFeePerGas: common.isActivatedEIP(1559) ? baseFeePerGas : undefined,
+    excessBlobGas:
+      common.isActivatedEIP(4844) && parent.excessBlobGas !== undefined
+        ? parent.calcNextExcessBlobGas(common)
+        : undefined,
+    slotNumber: common.isActivatedEIP(7843) ? (parent.slotNumber ?? -1n) + 1n : undefined,
+    parentBeaconBlockRoot: common.isActivatedEIP(4788) ? (overrides?.beaconRoot ?? undefined) : undefined,
   }
   return { header, common }
-}
-
-/** Creates a header without the consensus checks, which a simulated block need not pass. */
-export function simulatedHeader(header: HeaderData, common: Common): BlockHeader {
-  return createBlockHeader(header, { common, skipConsensusFormatValidation: true })
 }

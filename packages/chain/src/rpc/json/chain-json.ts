@@ -11,6 +11,7 @@ import {
 } from '@ethereumjs/util'
 import type { TxReceipt } from '@ethereumjs/vm'
 import { bytesToHex } from '../../crypto/bytes-to-hex.ts'
+import { blobGasOf } from '../../ledger/blob-gas.ts'
 
 /** The transaction fields in JSON-RPC, with or without a signature. */
 export interface TransactionFields {
@@ -23,10 +24,10 @@ export interface TransactionFields {
   readonly gasPrice?: bigint
   readonly maxFeePerGas?: bigint
   readonly maxPriorityFeePerGas?: bigint
-  readonly accessList?: readonly (readonly [Uint8Array, readonly Uint8Array[]])[]
-  readonly maxFeePerBlobGas?: bigint
-  readonly blobVersionedHashes?: readonly string[]
-  readonly authorizationList?: readonly EOACode7702AuthorizationListBytesItem[]
+  readonly accessList?: readonly (readonly [Uint8Array, readonly Uint8Array[]])[] | undefined
+  readonly maxFeePerBlobGas?: bigint | undefined
+  readonly blobVersionedHashes?: readonly string[] | undefined
+  readonly authorizationList?: readonly EOACode7702AuthorizationListBytesItem[] | undefined
   readonly v?: bigint | undefined
   readonly r?: bigint | undefined
   readonly s?: bigint | undefined
@@ -64,35 +65,35 @@ export function transactionJson(transaction: TransactionFields, { sender, chainI
     input: bytesToHex(transaction.data),
     ...feesJson(transaction, place?.block.header.baseFeePerGas),
     // In a legacy signature, v contains the chain ID if it is at least 35 (EIP-155).
-    ...(type === 0 ? v >= 35n && { chainId: bigIntToHex((v - 35n) / 2n) } : { chainId: bigIntToHex(chainId) }),
-    ...(type !== 0 && { yParity: bigIntToHex(v), accessList: accessListJson(transaction.accessList ?? []) }),
-    ...(transaction.maxFeePerBlobGas !== undefined && {
-      maxFeePerBlobGas: bigIntToHex(transaction.maxFeePerBlobGas),
-      blobVersionedHashes: transaction.blobVersionedHashes,
-    }),
-    ...(transaction.authorizationList && { authorizationList: transaction.authorizationList.map(authorizationJson) }),
+    chainId: optionalHex(type !== 0 ? chainId : v >= 35n ? (v - 35n) / 2n : undefined),
+    yParity: type === 0 ? undefined : bigIntToHex(v),
+    accessList: type === 0 ? undefined : accessListJson(transaction.accessList ?? []),
+    maxFeePerBlobGas: optionalHex(transaction.maxFeePerBlobGas),
+    blobVersionedHashes: transaction.blobVersionedHashes,
+    authorizationList: transaction.authorizationList?.map(authorizationJson),
     v: bigIntToHex(v),
     r: bigIntToHex(r),
     s: bigIntToHex(s),
   }
 }
 
+/** Converts a field that only some forks or types have. JSON omits it if it is `undefined`. */
+function optionalHex(value: bigint | Uint8Array | undefined): string | undefined {
+  return typeof value === 'bigint' ? bigIntToHex(value) : value && bytesToHex(value)
+}
+
 /** Converts an unsigned transaction to its JSON-RPC format, without the fields of included transactions. */
 export function unsignedJson(transaction: TransactionFields, options: Omit<TransactionJsonOptions, 'place'>) {
-  const {
-    blockHash: _,
-    blockNumber: __,
-    blockTimestamp: ___,
-    transactionIndex: ____,
-    from: _____,
-    ...json
-  } = transactionJson(transaction, options)
+  const { blockHash, blockNumber, blockTimestamp, transactionIndex, from, ...json } = transactionJson(
+    transaction,
+    options,
+  )
   return transaction.maxFeePerGas === undefined
     ? { ...json, maxFeePerGas: null, maxPriorityFeePerGas: null }
     : { ...json, gasPrice: null }
 }
 
-function accessListJson(list: NonNullable<TransactionFields['accessList']>) {
+export function accessListJson(list: NonNullable<TransactionFields['accessList']>) {
   return list.map(([address, storageKeys]) => ({
     address: bytesToHex(address),
     storageKeys: storageKeys.map((key) => bytesToHex(key)),
@@ -103,13 +104,6 @@ function authorizationJson(authorization: EOACode7702AuthorizationListBytesItem)
   const [chainId, address, ...rest] = authorization
   const [nonce, yParity, r, s] = rest.map((bytes) => bigIntToHex(bytesToBigInt(bytes)))
   return { chainId: bigIntToHex(bytesToBigInt(chainId)), address: bytesToHex(address), nonce, yParity, r, s }
-}
-
-/** Returns the price per gas that a transaction pays in a block with this base fee. */
-function effectiveGasPrice(transaction: TypedTransaction, baseFeePerGas: bigint | undefined): bigint {
-  if (baseFeePerGas === undefined && 'gasPrice' in transaction) return transaction.gasPrice
-  const baseFee = baseFeePerGas ?? 0n
-  return baseFee + transaction.getEffectivePriorityFee(baseFee)
 }
 
 /**
@@ -138,6 +132,8 @@ export function receiptJson({ block, receipts, senderOf }: BlockReceipts, index:
   const receipt = receipts[index]
   if (transaction === undefined || receipt === undefined) return null
   const { header } = block
+  const { baseFeePerGas = 0n } = header
+  const blobGas = blobGasOf([transaction], header.common)
   const gasBefore = receipts[index - 1]?.cumulativeBlockGasUsed ?? 0n
   const sender = senderOf(transaction)
   return {
@@ -149,15 +145,13 @@ export function receiptJson({ block, receipts, senderOf }: BlockReceipts, index:
     to: transaction.to?.toString() ?? null,
     cumulativeGasUsed: bigIntToHex(receipt.cumulativeBlockGasUsed),
     gasUsed: bigIntToHex(receipt.cumulativeBlockGasUsed - gasBefore),
-    effectiveGasPrice: bigIntToHex(effectiveGasPrice(transaction, header.baseFeePerGas)),
+    effectiveGasPrice: bigIntToHex(baseFeePerGas + transaction.getEffectivePriorityFee(baseFeePerGas)),
     contractAddress: transaction.to === undefined ? createContractAddress(sender, transaction.nonce).toString() : null,
     logs: logsJson({ block, receipts }, index),
     logsBloom: bytesToHex(receipt.bitvector),
     type: intToHex(transaction.type),
-    ...('blobVersionedHashes' in transaction && {
-      blobGasUsed: bigIntToHex(BigInt(transaction.blobVersionedHashes.length) * header.common.param('blobGasPerBlob')),
-      blobGasPrice: bigIntToHex(header.getBlobGasPrice()),
-    }),
+    blobGasUsed: blobGas > 0n ? bigIntToHex(blobGas) : undefined,
+    blobGasPrice: blobGas > 0n ? bigIntToHex(header.getBlobGasPrice()) : undefined,
     ...('status' in receipt ? { status: intToHex(receipt.status) } : { root: bytesToHex(receipt.stateRoot) }),
   }
 }
@@ -217,16 +211,14 @@ export function headerJson(header: BlockHeader) {
     gasLimit: bigIntToHex(header.gasLimit),
     gasUsed: bigIntToHex(header.gasUsed),
     timestamp: bigIntToHex(header.timestamp),
-    ...(header.baseFeePerGas !== undefined && { baseFeePerGas: bigIntToHex(header.baseFeePerGas) }),
-    ...(header.withdrawalsRoot !== undefined && { withdrawalsRoot: bytesToHex(header.withdrawalsRoot) }),
-    ...(header.blobGasUsed !== undefined && { blobGasUsed: bigIntToHex(header.blobGasUsed) }),
-    ...(header.excessBlobGas !== undefined && { excessBlobGas: bigIntToHex(header.excessBlobGas) }),
-    ...(header.parentBeaconBlockRoot !== undefined && {
-      parentBeaconBlockRoot: bytesToHex(header.parentBeaconBlockRoot),
-    }),
-    ...(header.requestsHash !== undefined && { requestsHash: bytesToHex(header.requestsHash) }),
-    ...(header.blockAccessListHash !== undefined && { blockAccessListHash: bytesToHex(header.blockAccessListHash) }),
-    ...(header.slotNumber !== undefined && { slotNumber: bigIntToHex(header.slotNumber) }),
+    baseFeePerGas: optionalHex(header.baseFeePerGas),
+    withdrawalsRoot: optionalHex(header.withdrawalsRoot),
+    blobGasUsed: optionalHex(header.blobGasUsed),
+    excessBlobGas: optionalHex(header.excessBlobGas),
+    parentBeaconBlockRoot: optionalHex(header.parentBeaconBlockRoot),
+    requestsHash: optionalHex(header.requestsHash),
+    blockAccessListHash: optionalHex(header.blockAccessListHash),
+    slotNumber: optionalHex(header.slotNumber),
   }
 }
 
@@ -242,7 +234,7 @@ export function blockJson(block: Block, { totalDifficulty, senderOf }: BlockJson
   const chainId = header.common.chainId()
   return {
     ...headerJson(header),
-    ...(totalDifficulty !== undefined && { totalDifficulty: bigIntToHex(totalDifficulty) }),
+    totalDifficulty: optionalHex(totalDifficulty),
     size: intToHex(sizeBytes(block)),
     transactions: transactions.map((transaction, index) =>
       senderOf === undefined
@@ -250,14 +242,7 @@ export function blockJson(block: Block, { totalDifficulty, senderOf }: BlockJson
         : transactionJson(transaction, { sender: senderOf(transaction), chainId, place: { block, index } }),
     ),
     uncles: uncleHeaders.map((uncle) => bytesToHex(uncle.hash())),
-    ...(withdrawals && {
-      withdrawals: withdrawals.map(({ index, validatorIndex, address, amount }) => ({
-        index: bigIntToHex(index),
-        validatorIndex: bigIntToHex(validatorIndex),
-        address: address.toString(),
-        amount: bigIntToHex(amount),
-      })),
-    }),
+    withdrawals: withdrawals?.map((withdrawal) => withdrawal.toJSON()),
   }
 }
 
@@ -270,9 +255,7 @@ export function uncleJson(header: BlockHeader) {
 const sizesBytes = new WeakMap<Block, number>()
 
 function sizeBytes(block: Block): number {
-  const cached = sizesBytes.get(block)
-  if (cached !== undefined) return cached
-  const { length } = block.serialize()
+  const length = sizesBytes.get(block) ?? block.serialize().length
   sizesBytes.set(block, length)
   return length
 }

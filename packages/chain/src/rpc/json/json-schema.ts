@@ -39,8 +39,7 @@ const itemTypes: Readonly<Record<string, string>> = {
 
 /** Returns the error function of a schema that corresponds to a Go type. */
 export function wrongType(goType: string): (issue: { readonly input?: unknown }) => string | undefined {
-  return ({ input }) =>
-    input === undefined ? undefined : `json: cannot unmarshal ${typeName(input)} into Go value of type ${goType}`
+  return ({ input }) => (input === undefined ? undefined : unmarshal(typeName(input), goType))
 }
 
 /** The message for a field that is missing. */
@@ -91,7 +90,7 @@ function hexSchema<Output>(options: {
 }) {
   const { title, pattern, problemOf, convert, goType } = options
   return z
-    .string({ error: ({ input }) => (input === undefined ? missingValue : unmarshalProblem('non-string', goType)) })
+    .string({ error: ({ input }) => (input === undefined ? missingValue : unmarshal('non-string', goType)) })
     .transform((text, context): Output => {
       const problem = problemOf(text)
       if (problem === undefined) return convert(lowerPrefix(text))
@@ -127,21 +126,8 @@ export function quantityProblem(text: string, bits: 64 | 256): string | undefine
   return /^0[xX][0-9a-fA-F]+$/.test(text) ? undefined : 'invalid hex string'
 }
 
-/** Like {@link quantityProblem}, but empty text means 0. */
-function numberProblem(text: string, bits: 64 | 256): string | undefined {
-  return text === '' ? undefined : quantityProblem(text, bits)
-}
-
-function numberOf(hex: PrefixedHexString): bigint {
-  return hex.length === 0 ? 0n : hexToBigInt(hex)
-}
-
-function unmarshalProblem(problem: string, goType: string): string {
-  return `json: cannot unmarshal ${problem} into Go value of type ${goType}`
-}
-
 function unmarshal(problem: string | undefined, goType: string): string | undefined {
-  return problem && unmarshalProblem(problem, goType)
+  return problem && `json: cannot unmarshal ${problem} into Go value of type ${goType}`
 }
 
 function bytesSchema(length: number, title: string, goType: string) {
@@ -200,32 +186,25 @@ export const dataSchema = hexSchema({
   convert: (hex) => hexToBytes(hex.length === 0 ? '0x' : hex),
 })
 
-function bigQuantitySchema(goType: string) {
+function numberSchema(bits: 64 | 256, goType: string) {
   return hexSchema({
-    ...{ title: 'hex-encoded number', goType },
-    pattern: '^0x(0|[1-9a-fA-F][0-9a-fA-F]{0,63})$',
-    problemOf: (text) => unmarshal(numberProblem(text, 256), goType),
-    convert: numberOf,
+    goType,
+    title: bits === 64 ? 'hex-encoded 64-bit number' : 'hex-encoded number',
+    pattern: `^0x(0|[1-9a-fA-F][0-9a-fA-F]{0,${bits / 4 - 1}})$`,
+    // Empty text means 0.
+    problemOf: (text) => (text === '' ? undefined : unmarshal(quantityProblem(text, bits), goType)),
+    convert: (hex) => (hex.length === 0 ? 0n : hexToBigInt(hex)),
   })
 }
 
 /** A number of up to 256 bits. */
-export const quantitySchema = bigQuantitySchema('*hexutil.Big')
+export const quantitySchema = numberSchema(256, '*hexutil.Big')
 
 /** A number of up to 256 bits that is part of a signature. */
-export const wordQuantitySchema = bigQuantitySchema('*uint256.Int')
-
-function smallQuantitySchema(goType: string) {
-  return hexSchema({
-    ...{ title: 'hex-encoded 64-bit number', goType },
-    pattern: '^0x(0|[1-9a-fA-F][0-9a-fA-F]{0,15})$',
-    problemOf: (text) => unmarshal(numberProblem(text, 64), goType),
-    convert: numberOf,
-  })
-}
+export const wordQuantitySchema = numberSchema(256, '*uint256.Int')
 
 /** A number of up to 64 bits. */
-export const uint64Schema = smallQuantitySchema('hexutil.Uint64')
+export const uint64Schema = numberSchema(64, 'hexutil.Uint64')
 
 /** An index in a list. */
-export const indexSchema = smallQuantitySchema('hexutil.Uint')
+export const indexSchema = numberSchema(64, 'hexutil.Uint')

@@ -9,11 +9,11 @@ import {
 } from '@ethereumjs/util'
 import secp256k1 from 'secp256k1'
 import { z } from 'zod'
-import { bytesToHex } from '../../crypto/bytes-to-hex.ts'
+import { bytesToHex, wordHex } from '../../crypto/bytes-to-hex.ts'
 import { developmentAccount } from '../../development-account.ts'
+import { WorkQueue } from '../../ledger/work-queue.ts'
 import { type CallRequest, callRequestSchema } from '../execution/call-request.ts'
 import { fillTransaction } from '../execution/fill-transaction.ts'
-import { callStateAt } from '../execution/run-call.ts'
 import { accountsAfter, type MethodContext, requireBlock } from '../find-block.ts'
 import { type BlockId, latestBlockSchema } from '../json/block-id.ts'
 import { transactionJson } from '../json/chain-json.ts'
@@ -33,7 +33,6 @@ import {
   rpcMethod,
   serverError,
 } from '../server/rpc-method.ts'
-import { suggestTip } from './fee-methods.ts'
 import { sendTransaction } from './transaction-methods.ts'
 
 const maxStorageValues = 1_024
@@ -77,7 +76,7 @@ export function accountMethods(context: MethodContext): RpcMethod[] {
       { address: addressBytesSchema, slot: slotSchema, block: latestBlockSchema },
       async ({ address, slot, block }) => {
         const key = slotBytes(slot)
-        return paddedHex((await stateAt(block)).slot(address, key))
+        return wordHex((await stateAt(block)).slot(address, key))
       },
     ),
     rpcMethod(
@@ -93,7 +92,7 @@ export function accountMethods(context: MethodContext): RpcMethod[] {
         return Object.fromEntries(
           requested.map(({ address, keys }) => {
             const bytes = hexToBytes(lowerPrefix(address))
-            return [bytesToHex(bytes), keys.map((key) => paddedHex(state.slot(bytes, key)))]
+            return [bytesToHex(bytes), keys.map((key) => wordHex(state.slot(bytes, key)))]
           }),
         )
       },
@@ -148,10 +147,6 @@ function proofKey(requested: string, key: Uint8Array): string {
   return requested.replace(/^0x/i, '').length >= 63 ? bytesToHex(key) : bigIntToHex(bytesToBigInt(key))
 }
 
-function paddedHex(value: Uint8Array): string {
-  return bytesToHex(setLengthLeft(value, 32))
-}
-
 /** Number of accounts that a node offers, as other development nodes do. */
 const maxAccounts = 20
 
@@ -160,7 +155,7 @@ const maxAccounts = 20
  * The last ones come first, because the traffic generator sends from the others.
  */
 export function heldAccountMethods(context: MethodContext): RpcMethod[] {
-  const { ledger, pool } = context
+  const { ledger } = context
   const count = context.holdsDevelopmentAccounts ? ledger.rules.developmentAccounts : 0
   const accounts = Array.from({ length: Math.min(count, maxAccounts) }, (_, index) =>
     developmentAccount(count - 1 - index),
@@ -172,13 +167,8 @@ export function heldAccountMethods(context: MethodContext): RpcMethod[] {
   }
   const signTransaction = async (call: CallRequest): Promise<TypedTransaction> => {
     const key = keyOf(call.from)
-    const { type, nonce, gasLimit, to, value, data, ...fields } = await fillTransaction(call, {
-      nonce: call.nonce ?? (await pool.nextNonce(call.from ?? new Uint8Array())),
-      tipWei: await suggestTip(ledger),
-      createState: () => callStateAt(ledger, ledger.head),
-    })
-    const chainId = type === 0 ? undefined : ledger.common.chainId()
-    const transaction = { ...fields, type, nonce, gasLimit, to, value, data, chainId }
+    const filled = await fillTransaction(context, call)
+    const transaction = { ...filled, chainId: filled.type === 0 ? undefined : ledger.common.chainId() }
     return createTx(transaction as Parameters<typeof createTx>[0], { common: ledger.common }).sign(key)
   }
   const signMessage = (address: Uint8Array, data: Uint8Array): string => {
@@ -186,7 +176,7 @@ export function heldAccountMethods(context: MethodContext): RpcMethod[] {
     return bytesToHex(concatBytes(signature, Uint8Array.of(27 + recid)))
   }
   /** One transaction after the other, because each needs the nonce after the last. */
-  let last: Promise<unknown> = Promise.resolve()
+  const sending = new WorkQueue()
   return [
     plainRpcMethod('eth_accounts', 'The accounts that the node signs for: development accounts on this machine.', () =>
       accounts.map(({ address }) => address),
@@ -196,14 +186,11 @@ export function heldAccountMethods(context: MethodContext): RpcMethod[] {
       'eth_sendTransaction',
       'Signs a transaction of an account in eth_accounts, sends it and returns its hash.',
       { call: callRequestSchema },
-      ({ call }) => {
-        const sent = last.then(async () => {
+      ({ call }) =>
+        sending.run(async () => {
           const transaction = await signTransaction(call)
           return bytesToHex((await sendTransaction(context, transaction.serialize())).hash())
-        })
-        last = sent.catch(() => undefined)
-        return sent
-      },
+        }),
     ),
     rpcMethod(
       'eth_signTransaction',

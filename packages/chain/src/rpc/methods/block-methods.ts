@@ -17,7 +17,7 @@ const rawSummary = 'A signed transaction in its binary encoding.'
 /** Creates the methods that read blocks. */
 export function blockMethods(context: MethodContext): RpcMethod[] {
   const { ledger } = context
-  const senderOf = (transaction: TypedTransaction) => ledger.senderOf(transaction)
+  const { senderOf } = ledger
   const json = async (block: Block | undefined, full: boolean) => {
     if (block === undefined) return null
     // The total difficulty is only relevant for fork choice of proof of work.

@@ -1,9 +1,9 @@
-import { Block } from '@ethereumjs/block'
+import type { Block } from '@ethereumjs/block'
 import type { Common } from '@ethereumjs/common'
 import type { TypedTransaction } from '@ethereumjs/tx'
 import { bigIntMax, bigIntToHex, equalsBytes } from '@ethereumjs/util'
 import { z } from 'zod'
-import { baseFeeAfter } from '../../consensus/header-fields.ts'
+import { baseFeeAfter, blockWith } from '../../consensus/header-fields.ts'
 import { bytesToHex } from '../../crypto/bytes-to-hex.ts'
 import type { Ledger } from '../../ledger/ledger.ts'
 import type { TransactionPool } from '../../pool/transaction-pool.ts'
@@ -69,8 +69,7 @@ async function buildPendingBlock(ledger: Ledger, pool: TransactionPool): Promise
     shouldStop: () => performance.now() > endsMs,
   })
   const transactions = executed.applied.map(({ transaction }) => transaction)
-  const options = { common, skipConsensusFormatValidation: true }
-  const block = new Block(executed.header, transactions, [], withdrawals, options)
+  const block = blockWith(executed.header, { transactions, withdrawals })
   storePending(block, { receipts: receiptsOf(executed.applied), vm: executed.vm })
   return block
 }
@@ -138,8 +137,7 @@ export function buildingMethods(context: MethodContext): RpcMethod[] {
         if (!context.allowTestBlocks)
           throw new RpcError(rpcErrorCodes.methodNotFound, 'the setting allowTestBlocks of this node is off')
         const { header, withdrawals, transactions } = await buildOnHead(content)
-        const options = { common: header.common, skipConsensusFormatValidation: true }
-        const block = new Block(header, [...transactions], [], withdrawals, options)
+        const block = blockWith(header, { transactions: [...transactions], withdrawals })
         const result = await ledger.importBlock({ block, source: 'mined' })
         if (result.state === 'refused') throw serverError(result.refusal.detail)
         return bytesToHex(block.hash())

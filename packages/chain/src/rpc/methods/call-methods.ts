@@ -11,10 +11,9 @@ import { blockOverridesSchema, stateOverridesSchema } from '../execution/overrid
 import { type CallOverrides, callStateAt, runCall } from '../execution/run-call.ts'
 import { simulateBlocks, simulationSchema } from '../execution/simulate-blocks.ts'
 import { type MethodContext, requireBlock } from '../find-block.ts'
-import { blockIdSchema, latestBlockSchema } from '../json/block-id.ts'
-import { unsignedJson } from '../json/chain-json.ts'
+import { latestBlockSchema } from '../json/block-id.ts'
+import { accessListJson, unsignedJson } from '../json/chain-json.ts'
 import { type RpcMethod, rpcMethod } from '../server/rpc-method.ts'
-import { suggestTip } from './fee-methods.ts'
 
 const shape = {
   call: callRequestSchema,
@@ -33,11 +32,8 @@ export function callMethods(context: MethodContext): RpcMethod[] {
       'Runs a message call and returns its result.',
       shape,
       async ({ call, block, stateOverrides: state, blockOverrides }) => {
-        const callState = await callStateAt(ledger, await requireBlock(context, block), {
-          state,
-          block: blockOverrides,
-        })
-        const outcome = await runCall(call, callState)
+        const overrides = { state, block: blockOverrides }
+        const outcome = await runCall(call, await callStateAt(ledger, await requireBlock(context, block), overrides))
         const failure = exceptionError(outcome)
         if (failure !== undefined) throw failure
         return bytesToHex(outcome.returnValue)
@@ -61,11 +57,8 @@ export function callMethods(context: MethodContext): RpcMethod[] {
         const { accessList, outcome } = await createAccessList(call, createState)
         const { exception, lastStep, gasUsed } = outcome
         return {
-          accessList: accessList.map(([address, slots]) => ({
-            address: bytesToHex(address),
-            storageKeys: slots.map(bytesToHex),
-          })),
-          ...(exception && { error: exceptionName(exception, lastStep) }),
+          accessList: accessListJson(accessList),
+          error: exception && exceptionName(exception, lastStep),
           gasUsed: bigIntToHex(gasUsed),
         }
       },
@@ -76,11 +69,7 @@ export function callMethods(context: MethodContext): RpcMethod[] {
       { call: callRequestSchema },
       async ({ call }) => {
         const sender = senderOf(call)
-        const transaction = await fillTransaction(call, {
-          nonce: call.nonce ?? (await context.pool.nextNonce(sender.bytes)),
-          tipWei: await suggestTip(ledger),
-          createState: stateFactory(ledger.head, {}),
-        })
+        const transaction = await fillTransaction(context, call)
         return {
           raw: bytesToHex(transaction.serialize()),
           tx: unsignedJson(transaction, { sender, chainId: ledger.common.chainId() }),
@@ -90,7 +79,7 @@ export function callMethods(context: MethodContext): RpcMethod[] {
     rpcMethod(
       'eth_simulateV1',
       'Runs calls in simulated blocks on top of a block.',
-      { simulation: simulationSchema, block: blockIdSchema.prefault('latest') },
+      { simulation: simulationSchema, block: latestBlockSchema },
       async ({ simulation, block }) => simulateBlocks(ledger, await requireBlock(context, block), simulation),
     ),
   ]

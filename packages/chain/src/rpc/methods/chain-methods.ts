@@ -70,22 +70,17 @@ function forkConfig(ledger: Ledger, activationTime: number) {
   }
 }
 
-function systemContracts(common: Common, depositContract: string): Readonly<Record<string, string>> {
-  const parameter = (name: string) => bytesToHex(bigIntToAddressBytes(common.param(name)))
+function systemContracts(common: Common, depositContract: string) {
+  const address = (eip: number, parameter: string) =>
+    common.isActivatedEIP(eip) ? bytesToHex(bigIntToAddressBytes(common.param(parameter))) : undefined
   return {
-    ...(common.isActivatedEIP(4788) && { BEACON_ROOTS_ADDRESS: '0x000f3df6d732807ef1319fb7b8bb8522d0beac02' }),
-    ...(common.isActivatedEIP(8282) && {
-      BUILDER_DEPOSIT_CONTRACT_ADDRESS: parameter('builderDepositContractAddress'),
-      BUILDER_EXIT_CONTRACT_ADDRESS: parameter('builderExitContractAddress'),
-    }),
-    ...(common.isActivatedEIP(7251) && {
-      CONSOLIDATION_REQUEST_PREDEPLOY_ADDRESS: parameter('consolidationRequestPredeployAddress'),
-    }),
-    ...(common.isActivatedEIP(6110) && { DEPOSIT_CONTRACT_ADDRESS: depositContract }),
-    ...(common.isActivatedEIP(2935) && { HISTORY_STORAGE_ADDRESS: parameter('historyStorageAddress') }),
-    ...(common.isActivatedEIP(7002) && {
-      WITHDRAWAL_REQUEST_PREDEPLOY_ADDRESS: parameter('withdrawalRequestPredeployAddress'),
-    }),
+    BEACON_ROOTS_ADDRESS: common.isActivatedEIP(4788) ? '0x000f3df6d732807ef1319fb7b8bb8522d0beac02' : undefined,
+    BUILDER_DEPOSIT_CONTRACT_ADDRESS: address(8282, 'builderDepositContractAddress'),
+    BUILDER_EXIT_CONTRACT_ADDRESS: address(8282, 'builderExitContractAddress'),
+    CONSOLIDATION_REQUEST_PREDEPLOY_ADDRESS: address(7251, 'consolidationRequestPredeployAddress'),
+    DEPOSIT_CONTRACT_ADDRESS: common.isActivatedEIP(6110) ? depositContract : undefined,
+    HISTORY_STORAGE_ADDRESS: address(2935, 'historyStorageAddress'),
+    WITHDRAWAL_REQUEST_PREDEPLOY_ADDRESS: address(7002, 'withdrawalRequestPredeployAddress'),
   }
 }
 

@@ -53,7 +53,7 @@ export function cliqueMethods(context: MethodContext): RpcMethod[] {
   const snapshotAfter = async (block: Block | undefined): Promise<{ snapshot: Snapshot; block: Block }> => {
     const { snapshotAfter } = engine()
     if (block === undefined) throw serverError('unknown block')
-    return { snapshot: await snapshotAfter(block.header, (hash) => ledger.blockByHash(hash)), block }
+    return { snapshot: await snapshotAfter(block.header, ledger.blockByHash), block }
   }
   const signers = async (block: Block | undefined) => (await snapshotAfter(block)).snapshot.signers
   const snapshot = async (at: Block | undefined) => {

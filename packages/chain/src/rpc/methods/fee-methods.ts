@@ -79,16 +79,16 @@ function nextBlobBaseFee(ledger: Ledger, parent: Block): bigint | undefined {
 
 const maxFeeHistoryBlocks = 1_024n
 
-interface FeeHistoryQuery {
-  readonly newest: Block
-  readonly blockCount: bigint
-  /** Percentiles from 0 to 100 in ascending order. */
-  readonly rewardPercentiles: readonly number[]
-}
-
-/** Returns the fees and gas usage of the blocks up to `newest`, and the fees of the block after it. */
-async function feeHistory(ledger: Ledger, query: FeeHistoryQuery) {
-  const { newest, rewardPercentiles } = query
+/**
+ * Returns the fees and gas usage of the blocks up to `newest`, and the fees of the block after it. The percentiles are from 0 to
+ * 100, in ascending order.
+ */
+async function feeHistory(
+  ledger: Ledger,
+  newest: Block,
+  query: { blockCount: bigint; rewardPercentiles: readonly number[] },
+) {
+  const { rewardPercentiles } = query
   const newestNumber = newest.header.number
   const count = bigIntMin(query.blockCount, maxFeeHistoryBlocks, newestNumber + 1n)
   const oldest = newestNumber - count + 1n
@@ -113,7 +113,7 @@ async function feeHistory(ledger: Ledger, query: FeeHistoryQuery) {
     gasUsedRatio: blocks.map(({ header }) => Number(header.gasUsed) / Number(header.gasLimit)),
     baseFeePerBlobGas: blobFees.map((fee) => bigIntToHex(fee)),
     blobGasUsedRatio: blocks.map(blobGasUsedRatio),
-    ...(rewardPercentiles.length > 0 && { reward: rewards }),
+    reward: rewardPercentiles.length > 0 ? rewards : undefined,
   }
 }
 
@@ -134,7 +134,7 @@ async function tipsAt(ledger: Ledger, block: Block, percentiles: readonly number
     gasBefore = cumulative
     return { tip: transaction.getEffectivePriorityFee(baseFee), gasUsed }
   })
-  const byTip = paid.toSorted((a, b) => (a.tip < b.tip ? -1 : a.tip > b.tip ? 1 : 0))
+  const byTip = paid.toSorted((a, b) => ascending(a.tip, b.tip))
   return percentiles.map((percentile) => {
     const threshold = (Number(block.header.gasUsed) * percentile) / 100
     let gas = 0
@@ -194,7 +194,7 @@ export function feeMethods(context: MethodContext): RpcMethod[] {
         if ('number' in newestBlock && newestBlock.number > head)
           throw serverError(`request beyond head block: requested ${newestBlock.number}, head ${head}`)
         const newest = await requireBlock(context, newestBlock)
-        return feeHistory(ledger, { newest, blockCount, rewardPercentiles })
+        return feeHistory(ledger, newest, { blockCount, rewardPercentiles })
       },
     ),
   ]

@@ -1,5 +1,5 @@
 import type { TypedTransaction } from '@ethereumjs/tx'
-import { hexToBytes, intToHex, type PrefixedHexString, toChecksumAddress } from '@ethereumjs/util'
+import { hexToBytes, intToHex, toChecksumAddress } from '@ethereumjs/util'
 import { bytesToHex } from '../../crypto/bytes-to-hex.ts'
 import type { RpcContext } from '../find-block.ts'
 import { transactionJson } from '../json/chain-json.ts'
@@ -16,7 +16,7 @@ export function poolMethods({ ledger, pool }: RpcContext): RpcMethod[] {
     const [pending, queued] = [new Map<string, TypedTransaction[]>(), new Map<string, TypedTransaction[]>()]
     const bySender = Map.groupBy(pool.all(), (transaction) => ledger.senderOf(transaction).toString())
     for (const [sender, transactions] of bySender) {
-      let { nonce } = state.account(addressBytes(sender))
+      let { nonce } = state.account(hexToBytes(sender))
       for (const transaction of transactions.toSorted((a, b) => Number(a.nonce - b.nonce))) {
         const group = transaction.nonce === nonce ? pending : queued
         if (transaction.nonce === nonce) nonce++
@@ -51,10 +51,6 @@ export function poolMethods({ ledger, pool }: RpcContext): RpcMethod[] {
       return { pending: intToHex(count(pending)), queued: intToHex(count(queued)) }
     }),
   ]
-}
-
-function addressBytes(hex: string): Uint8Array {
-  return hexToBytes(hex as PrefixedHexString)
 }
 
 function grouped(senders: ReadonlyMap<string, readonly TypedTransaction[]>, describe: Describe) {

@@ -10,7 +10,7 @@ import { chainMethods } from './chain-methods.ts'
 import { cliqueMethods } from './clique-methods.ts'
 import { feeMethods } from './fee-methods.ts'
 import { poolMethods } from './pool-methods.ts'
-import { filterMethods, logMethods, subscriptionMethods } from './subscription-methods.ts'
+import { filterMethods, subscriptionMethods } from './subscription-methods.ts'
 import { flatTraceMethods, traceMethods } from './trace-methods.ts'
 import { transactionMethods } from './transaction-methods.ts'
 
@@ -68,7 +68,6 @@ export function rpcMethods(node: RpcContext): RpcMethod[] {
     ...heldAccountMethods(context),
     ...callMethods(context),
     ...feeMethods(context),
-    ...logMethods(context),
     ...filterMethods(context),
     ...subscriptionMethods(context),
     ...poolMethods(context),

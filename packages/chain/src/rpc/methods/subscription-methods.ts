@@ -1,9 +1,11 @@
 import { randomBytes } from 'node:crypto'
-import type { Block } from '@ethereumjs/block'
+import type { BlockHeader } from '@ethereumjs/block'
 import type { TypedTransaction } from '@ethereumjs/tx'
 import { sharesOf } from '@windlass/service/clients'
 import { z } from 'zod'
 import { bytesToHex } from '../../crypto/bytes-to-hex.ts'
+import type { HeadChange, Ledger } from '../../ledger/ledger.ts'
+import { WorkQueue } from '../../ledger/work-queue.ts'
 import { type MethodContext, syncProgress } from '../find-block.ts'
 import { findLogs, type LogCriteria, type LogFilter, logFilterSchema, logsOfBlock } from '../find-logs.ts'
 import { headerJson, receiptJson, transactionJson } from '../json/chain-json.ts'
@@ -29,27 +31,27 @@ type EventSink = (event: unknown) => void
 type Follow = (context: MethodContext, sink: EventSink) => () => void
 
 /** Reports the header of each new canonical block. */
-const followHeads: Follow = ({ ledger }, sink) =>
-  ledger.onHead(({ added }) => {
-    for (const { header } of added) sink(headerJson(header))
-  })
+function followHeads(describe: (header: BlockHeader) => unknown): Follow {
+  return ({ ledger }, sink) =>
+    ledger.onHead(({ added }) => {
+      for (const { header } of added) sink(describe(header))
+    })
+}
+
+/** Reports each change of the head after the one before it. */
+function followChanges(ledger: Ledger, report: (change: HeadChange) => Promise<void>): () => void {
+  const queue = new WorkQueue()
+  // A reorg can remove the receipts of a block; the next head continues.
+  return ledger.onHead((change) => void queue.run(() => report(change)).catch(() => undefined))
+}
 
 /** Reports matching logs of new canonical blocks, and reports them again as removed if a reorg drops their block. */
 function followLogs(criteria: LogCriteria): Follow {
-  return ({ ledger }, sink) => {
-    let last: Promise<void> = Promise.resolve()
-    const report = async (blocks: readonly Block[], removed: boolean): Promise<void> => {
-      for (const block of blocks)
-        for (const log of await logsOfBlock(ledger, block, criteria)) sink({ ...log, removed })
-    }
-    return ledger.onHead(({ added, dropped }) => {
-      last = last
-        .then(() => report(dropped, true))
-        .then(() => report(added, false))
-        // A reorg can remove the receipts of a block; the next head continues.
-        .catch(() => undefined)
+  return ({ ledger }, sink) =>
+    followChanges(ledger, async ({ added, dropped }) => {
+      for (const [index, block] of [...dropped, ...added].entries())
+        for (const log of await logsOfBlock(ledger, block, criteria)) sink({ ...log, removed: index < dropped.length })
     })
-  }
 }
 
 /** Reports each transaction that enters the pool, or its hash. */
@@ -68,23 +70,18 @@ function followPendingTransactions(full: boolean): Follow {
 /** Reports the receipts of each new canonical block: those of the given transactions, or all if none are given. */
 function followReceipts(transactionHashes: readonly Uint8Array[]): Follow {
   const selected = new Set<string>(transactionHashes.map((hash) => bytesToHex(hash)))
-  return ({ ledger }, sink) => {
-    const senderOf = (transaction: TypedTransaction) => ledger.senderOf(transaction)
-    const report = async (block: Block): Promise<void> => {
-      const receipts = (await ledger.receipts(block.hash())) ?? []
-      const reported = block.transactions.flatMap((transaction, index) =>
-        selected.size === 0 || selected.has(bytesToHex(transaction.hash()))
-          ? receiptJson({ block, receipts, senderOf }, index)
-          : [],
-      )
-      if (reported.length > 0) sink(reported)
-    }
-    let last: Promise<void> = Promise.resolve()
-    return ledger.onHead(({ added }) => {
-      // A reorg can remove the receipts of a block; the next block continues.
-      for (const block of added) last = last.then(() => report(block)).catch(() => undefined)
+  return ({ ledger }, sink) =>
+    followChanges(ledger, async ({ added }) => {
+      for (const block of added) {
+        const receipts = (await ledger.receipts(block.hash())) ?? []
+        const reported = block.transactions.flatMap((transaction, index) =>
+          selected.size === 0 || selected.has(bytesToHex(transaction.hash()))
+            ? receiptJson({ block, receipts, senderOf: ledger.senderOf }, index)
+            : [],
+        )
+        if (reported.length > 0) sink(reported)
+      }
     })
-  }
 }
 
 /** Reports the start of a sync with its progress, and the end of a sync. */
@@ -179,7 +176,7 @@ export function subscriptionMethods(context: MethodContext): RpcMethod[] {
 function followOf(kind: z.output<typeof kindSchema>, options: z.output<typeof optionsSchema>): Follow {
   switch (kind) {
     case 'newHeads':
-      return followHeads
+      return followHeads(headerJson)
     case 'syncing':
       return followSyncing
     case 'newPendingTransactions':
@@ -194,15 +191,6 @@ function followOf(kind: z.output<typeof kindSchema>, options: z.output<typeof op
       return followLogs(options ?? { addresses: [], topics: [] })
     }
   }
-}
-
-/** Creates the method that finds logs. */
-export function logMethods(context: MethodContext): RpcMethod[] {
-  return [
-    rpcMethod('eth_getLogs', 'The logs that match a filter.', { filter: logFilterSchema }, async ({ filter }) =>
-      findLogs(context, filter),
-    ),
-  ]
 }
 
 /** A filter that is not polled for this long is removed. */
@@ -220,9 +208,8 @@ interface Filter {
   readonly end: () => void
 }
 
-/** Creates the methods for filters, which clients poll for events. */
+/** Creates the methods that find logs, and those for filters, which clients poll for events. */
 export function filterMethods(context: MethodContext): RpcMethod[] {
-  const { ledger } = context
   const filters = new Map<string, Filter>()
   const remove = (id: string): boolean => {
     const filter = filters.get(id)
@@ -237,13 +224,13 @@ export function filterMethods(context: MethodContext): RpcMethod[] {
     const [oldest] = busiest
     if (oldest !== undefined && oldest.client !== client) remove(oldest.id)
   }
-  const add = (client: string, follow: (sink: EventSink) => () => void, criteria?: LogFilter): string => {
+  const add = (client: string, follow: Follow, criteria?: LogFilter): string => {
     if (filters.size >= maxFilters) makeRoom(client)
     if (filters.size >= maxFilters)
       throw new RpcError(rpcErrorCodes.limitExceeded, `at most ${maxFilters} filters: uninstall those not in use`)
     const id = randomId()
     const expiry = setTimeout(() => remove(id), idleMs).unref()
-    const end = follow((event) => {
+    const end = follow(context, (event) => {
       const filter = filters.get(id)
       if (filter === undefined) return
       if (filter.events.length >= maxPendingEvents) remove(id)
@@ -260,21 +247,23 @@ export function filterMethods(context: MethodContext): RpcMethod[] {
   }
   const idShape = { id: z.string({ error: wrongType('rpc.ID') }) }
   return [
+    rpcMethod('eth_getLogs', 'The logs that match a filter.', { filter: logFilterSchema }, ({ filter }) =>
+      findLogs(context, filter),
+    ),
     rpcMethod('eth_newFilter', 'Collects new logs that match.', { filter: logFilterSchema }, ({ filter }, { client }) =>
-      add(client, (sink) => followLogs(filter)(context, sink), filter),
+      add(client, followLogs(filter), filter),
     ),
     plainRpcMethod('eth_newBlockFilter', 'Collects the hashes of new blocks.', ({ client }) =>
-      add(client, (sink) =>
-        ledger.onHead(({ added }) => {
-          for (const block of added) sink(bytesToHex(block.hash()))
-        }),
+      add(
+        client,
+        followHeads((header) => bytesToHex(header.hash())),
       ),
     ),
     rpcMethod(
       'eth_newPendingTransactionFilter',
       'Collects new pending transactions or their hashes.',
       { full: z.boolean().default(false) },
-      ({ full }, { client }) => add(client, (sink) => followPendingTransactions(full)(context, sink)),
+      ({ full }, { client }) => add(client, followPendingTransactions(full)),
     ),
     rpcMethod('eth_getFilterChanges', 'The events of a filter since the last call.', idShape, ({ id }) => {
       const filter = use(id)

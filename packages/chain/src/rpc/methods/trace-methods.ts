@@ -1,10 +1,10 @@
 import type { Block } from '@ethereumjs/block'
-import { equalsBytes, KECCAK256_RLP, setLengthLeft } from '@ethereumjs/util'
+import { equalsBytes, KECCAK256_RLP } from '@ethereumjs/util'
 import { describeError } from '@windlass/errors/describe-error'
 import { z } from 'zod'
 import { checkRlp, maxBlockDepth } from '../../check-rlp.ts'
 import type { ForkSchedule } from '../../consensus/fork-schedule.ts'
-import { bytesToHex } from '../../crypto/bytes-to-hex.ts'
+import { bytesToHex, wordHex } from '../../crypto/bytes-to-hex.ts'
 import { decodeBlock } from '../../ledger/block-encoding.ts'
 import type { StoredState } from '../../ledger/stored-state.ts'
 import { cpuMs } from '../../turn-time.ts'
@@ -34,7 +34,7 @@ function storageRange(
   let left = Math.min(count, maxSlots)
   for (const { hash, value } of state.slotsFrom(address, start)) {
     if (left-- <= 0) return { storage, nextKey: `0x${hash}` }
-    storage[`0x${hash}`] = { key: null, value: bytesToHex(setLengthLeft(value, 32)) }
+    storage[`0x${hash}`] = { key: null, value: wordHex(value) }
   }
   return { storage, nextKey: null }
 }
@@ -115,25 +115,16 @@ export function traceMethods(context: MethodContext): RpcMethod[] {
       { call: callRequestSchema, block: latestBlockSchema, options: callOptionsSchema },
       async ({ call, block: id, options: { stateOverrides, blockOverrides, txIndex, ...trace } }) => {
         const block = await requireTraceable(id)
-        const overrides = { state: stateOverrides ?? undefined, block: blockOverrides ?? undefined }
-        const callState = await callStateAt(ledger, block, {
-          ...overrides,
-          ...(txIndex != null && { vm: (await runUpTo(block, indexIn(block, txIndex))).vm }),
-        })
+        const vm = txIndex == null ? undefined : (await runUpTo(block, indexIn(block, txIndex))).vm
+        const overrides = { state: stateOverrides ?? undefined, block: blockOverrides ?? undefined, vm }
+        const callState = await callStateAt(ledger, block, overrides)
         const message = callMessage(call, callState)
         const environment = callEnvironment(message, callState)
         // A call is not part of a block.
         const transaction = { blockNumber: 0n, index: 0, logsBefore: 0 }
+        const options = { environment, validate: false, trace, transaction, length: new TraceLength() }
         try {
-          return (
-            await traceMessage(callState.vm, message, {
-              environment,
-              validate: false,
-              trace,
-              transaction,
-              length: new TraceLength(),
-            })
-          ).report
+          return (await traceMessage(callState.vm, message, options)).report
         } catch (error) {
           throw error instanceof InvalidMessageError ? serverError(`tracing failed: ${error.message}`) : error
         }

@@ -47,8 +47,7 @@ async function sendTransactionAndWait(
     hash = (await sendTransaction(context, bytes)).hash()
     if ((await ledger.transaction(hash)) === undefined) await included.promise
     const located = await ledger.transaction(hash)
-    const senderOf = (transaction: TypedTransaction) => ledger.senderOf(transaction)
-    if (located !== undefined) return receiptJson({ ...located, senderOf }, located.index)
+    if (located !== undefined) return receiptJson({ ...located, senderOf: ledger.senderOf }, located.index)
     throw new RpcError(
       rpcErrorCodes.syncTimeout,
       `The transaction was added to the transaction pool but wasn't processed in ${waitMs / 1000}s.`,
@@ -66,13 +65,9 @@ const timeoutSchema = z.union([z.int().min(0).transform(BigInt), uint64Schema]).
 /** Creates the methods that send and read transactions. */
 export function transactionMethods(context: MethodContext): RpcMethod[] {
   const { ledger, pool } = context
-  const senderOf = (transaction: TypedTransaction) => ledger.senderOf(transaction)
+  const { senderOf } = ledger
   const json = (transaction: TypedTransaction, place?: TransactionPlace) =>
-    transactionJson(transaction, {
-      sender: senderOf(transaction),
-      chainId: ledger.common.chainId(),
-      place,
-    })
+    transactionJson(transaction, { sender: senderOf(transaction), chainId: ledger.common.chainId(), place })
   const sent = { transaction: dataSchema }
   return [
     rpcMethod('eth_sendRawTransaction', 'Sends a signed transaction and returns its hash.', sent, async (params) =>

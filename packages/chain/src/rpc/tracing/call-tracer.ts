@@ -25,16 +25,16 @@ interface CallLog {
 export interface CallFrame {
   readonly type: string
   readonly from: string
-  to?: string | undefined
-  readonly value?: string
-  gas: string
-  gasUsed: string
+  readonly to?: string | undefined
+  readonly value?: string | undefined
+  readonly gas: string
+  readonly gasUsed: string
   readonly input: string
-  output?: string
-  error?: string
-  revertReason?: string
-  readonly calls?: CallFrame[]
-  readonly logs?: CallLog[]
+  readonly output?: string | undefined
+  readonly error?: string | undefined
+  readonly revertReason?: string | undefined
+  readonly calls?: CallFrame[] | undefined
+  readonly logs?: CallLog[] | undefined
 }
 
 interface OpenFrame {
@@ -83,8 +83,8 @@ export function callTracer({ onlyTopCall, withLog }: z.output<typeof callTracerO
       const calls = hasFailed ? closed.calls.map(withoutLogs) : closed.calls
       const frame = {
         ...ended(closed.frame, end),
-        ...(calls.length > 0 && { calls }),
-        ...(closed.logs.length > 0 && !hasFailed && { logs: closed.logs }),
+        calls: calls.length > 0 ? calls : undefined,
+        logs: closed.logs.length > 0 && !hasFailed ? closed.logs : undefined,
       }
       const parent = open.at(-1)
       if (parent === undefined) top = frame
@@ -97,25 +97,26 @@ export function callTracer({ onlyTopCall, withLog }: z.output<typeof callTracerO
   }
 }
 
-function withoutLogs({ logs: _, calls, ...frame }: CallFrame): CallFrame {
-  return calls === undefined ? frame : { ...frame, calls: calls.map(withoutLogs) }
+function withoutLogs(frame: CallFrame): CallFrame {
+  return { ...frame, calls: frame.calls?.map(withoutLogs), logs: undefined }
 }
 
 function frameOf({ type, from, to, value, gas, input }: FrameStart): CallFrame {
   return {
     ...{ type, from: from.toString(), to: to.toString() },
-    ...(type !== 'STATICCALL' && { value: bigIntToHex(value) }),
+    value: type === 'STATICCALL' ? undefined : bigIntToHex(value),
     ...{ gas: bigIntToHex(gas), gasUsed: '0x0', input: bytesToHex(input) },
   }
 }
 
 function ended(frame: CallFrame, { exception, output, gasUsed, lastStep }: FrameEnd): CallFrame {
-  const closed = { ...frame, gasUsed: bigIntToHex(gasUsed) }
-  if (output.length > 0 && (exception === undefined || exception.error === 'revert')) closed.output = bytesToHex(output)
-  if (exception === undefined) return closed
-  closed.error = exceptionName(exception, lastStep)
-  const reason = exception.error === 'revert' ? revertReason(output) : undefined
-  if (reason !== undefined) closed.revertReason = reason
-  if (frame.type.startsWith('CREATE')) delete closed.to
-  return closed
+  const isReverted = exception?.error === 'revert'
+  return {
+    ...frame,
+    to: exception && frame.type.startsWith('CREATE') ? undefined : frame.to,
+    gasUsed: bigIntToHex(gasUsed),
+    output: output.length > 0 && (exception === undefined || isReverted) ? bytesToHex(output) : undefined,
+    error: exception && exceptionName(exception, lastStep),
+    revertReason: isReverted ? revertReason(output) : undefined,
+  }
 }

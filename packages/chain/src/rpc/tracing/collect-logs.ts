@@ -1,5 +1,6 @@
 import type { Log } from '@ethereumjs/evm'
-import { type Address, bigIntToBytes, hexToBytes, setLengthLeft } from '@ethereumjs/util'
+import { type Address, hexToBytes } from '@ethereumjs/util'
+import { wordBytes } from '../../crypto/bytes-to-hex.ts'
 import { type ExecutionObserver, type Instruction, readMemory } from './observe-execution.ts'
 
 /**
@@ -27,10 +28,7 @@ export function collectLogs({ transfers }: { readonly transfers: boolean }): {
   /** Logs of each open frame, after those of the transaction itself. */
   let frames: NumberedLog[][] = [[]]
   let logIndex = 0
-  const add = (log: Log) => {
-    frames.at(-1)?.push({ log, logIndex })
-    logIndex++
-  }
+  const add = (log: Log) => frames.at(-1)?.push({ log, logIndex: logIndex++ })
   return {
     take() {
       const [logs = []] = frames
@@ -61,13 +59,9 @@ export function readLog({ opcode, stack, memory, address }: Instruction): Log | 
   const topics = opcode.code - firstLogOpcode
   if (topics < 0 || topics > 4 || stack.length < 2 + topics) return undefined
   const [offset = 0n, length = 0n, ...values] = stack.toReversed()
-  return [address.bytes, values.slice(0, topics).map(word), readMemory(memory, offset, length)]
+  return [address.bytes, values.slice(0, topics).map(wordBytes), readMemory(memory, offset, length)]
 }
 
 function transfer(from: Address, to: Address, wei: bigint): Log {
-  return [etherAddress, [transferTopic, setLengthLeft(from.bytes, 32), setLengthLeft(to.bytes, 32)], word(wei)]
-}
-
-function word(value: bigint): Uint8Array {
-  return setLengthLeft(bigIntToBytes(value), 32)
+  return [etherAddress, [transferTopic, wordBytes(from.bytes), wordBytes(to.bytes)], wordBytes(wei)]
 }

@@ -31,8 +31,8 @@ const parityErrors: readonly (readonly [string, string])[] = [
 export interface FlatCall {
   readonly type: 'call' | 'create' | 'suicide'
   readonly action: Readonly<Record<string, string | undefined>>
-  readonly result?: Readonly<Record<string, string | undefined>>
-  readonly error?: string
+  readonly result?: Readonly<Record<string, string | undefined>> | undefined
+  readonly error?: string | undefined
   readonly subtraces: number
   readonly traceAddress: readonly number[]
   readonly blockHash: string | null
@@ -61,8 +61,7 @@ export function flatCallTracer(options: Options): Tracer<readonly FlatCall[]> {
         const error = frame.error && options.convertParityErrors ? parityError(frame.error) : frame.error
         const entry = {
           ...described(frame),
-          ...(error !== undefined && { error }),
-          ...{ subtraces: calls.length, traceAddress },
+          ...{ error, subtraces: calls.length, traceAddress },
           blockHash: transaction?.blockHash ? bytesToHex(transaction.blockHash) : null,
           blockNumber: Number(transaction?.blockNumber ?? 0n),
           transactionHash: transaction?.hash ? bytesToHex(transaction.hash) : null,
@@ -84,12 +83,12 @@ function described(frame: CallFrame): Pick<FlatCall, 'type' | 'action' | 'result
     return {
       type: 'create',
       action: { creationMethod: type.toLowerCase(), from, gas, value, init: input },
-      ...(hasResult && { result: { gasUsed, code: output, ...(to !== undefined && { address: to }) } }),
+      result: hasResult ? { gasUsed, code: output, address: to } : undefined,
     }
   return {
     type: 'call',
     action: { callType: type.toLowerCase(), from, to, gas, value, input },
-    ...(hasResult && { result: { gasUsed, output } }),
+    result: hasResult ? { gasUsed, output } : undefined,
   }
 }
 

@@ -9,6 +9,7 @@ import {
 } from '@ethereumjs/evm'
 import { Address, bigIntMin, bigIntToBytes, generateAddress, generateAddress2, setLengthLeft } from '@ethereumjs/util'
 import type { VM } from '@ethereumjs/vm'
+import { wordBytes } from '../../crypto/bytes-to-hex.ts'
 import type { ExceptionReason, LastStep } from '../execution/exception.ts'
 
 type FrameType = 'CALL' | 'CALLCODE' | 'DELEGATECALL' | 'STATICCALL' | 'CREATE' | 'CREATE2' | 'SELFDESTRUCT'
@@ -24,7 +25,7 @@ export interface FrameStart {
   readonly gas: bigint
   readonly value: bigint
   /** Log of the transfer of the value, which the EVM writes from Amsterdam on (EIP-7708). */
-  readonly transferLog?: Log
+  readonly transferLog?: Log | undefined
 }
 
 export interface FrameEnd {
@@ -51,6 +52,9 @@ export const accountOpcodes: ReadonlySet<number> = new Set([...codeOpcodes, 0x31
 /** CALL, CALLCODE, DELEGATECALL and STATICCALL: the address is the second item. */
 export const callOpcodes: ReadonlySet<number> = new Set([0xf1, 0xf2, 0xf4, 0xfa])
 
+/** SLOAD and SSTORE: the slot is on top of the stack. */
+export const slotOpcodes: ReadonlySet<number> = new Set([0x54, 0x55])
+
 /** Returns the address in a value of the stack. */
 export function addressOfWord(word: bigint): Address {
   return new Address(setLengthLeft(bigIntToBytes(BigInt.asUintN(160, word)), 20))
@@ -67,7 +71,7 @@ const types = {
 
 const maxDepth = 1_024
 /** Gas that a call with value adds for its recipient. */
-const callStipend = 2_300n
+export const callStipend = 2_300n
 
 /** A call or creation that fails before any of its code runs. */
 interface RefusedCall {
@@ -98,8 +102,8 @@ function refusedCall(step: InterpreterStep, common: Common): RefusedCall | undef
     type === 'CREATE'
       ? generateAddress(from.bytes, bigIntToBytes(account.nonce))
       : type === 'CREATE2'
-        ? generateAddress2(from.bytes, setLengthLeft(bigIntToBytes(fourth), 32), input)
-        : setLengthLeft(bigIntToBytes(BigInt.asUintN(160, second)), 20)
+        ? generateAddress2(from.bytes, wordBytes(fourth), input)
+        : addressOfWord(second).bytes
   const gas = isCreation ? maxGas : bigIntMin(first, maxGas) + (value > 0n ? callStipend : 0n)
   return {
     start: { ...{ type, from, input, gas, value }, depth: step.depth + 1, to: new Address(to) },
@@ -151,10 +155,8 @@ export function observeExecution(vm: VM, observer: ExecutionObserver): Disposabl
     const from = message.delegatecall && message.to ? message.to : caller
     const isLogged =
       vm.common.isActivatedEIP(7708) && value > 0n && !message.delegatecall && type !== 'CALLCODE' && !from.equals(to)
-    await observer.enter?.({
-      ...{ type, depth, from, to, input, gas, value },
-      ...(isLogged && { transferLog: createEIP7708TransferLog(from, to, value) }),
-    })
+    const transferLog = isLogged ? createEIP7708TransferLog(from, to, value) : undefined
+    await observer.enter?.({ type, depth, from, to, input, gas, value, transferLog })
   }
   const step = async (current: InterpreterStep): Promise<void> => {
     await reportRefused()
@@ -185,13 +187,10 @@ export function observeExecution(vm: VM, observer: ExecutionObserver): Disposabl
 
   // The EVM waits for listeners with two parameters, but it can receive their errors only at the next event.
   let failure: { readonly error: unknown } | undefined
-  const rethrow = () => {
-    if (failure !== undefined) throw failure.error
-  }
   const waitFor =
     <Event>(handle: (event: Event) => Promise<void>) =>
     (event: Event, resolve?: () => void): void => {
-      rethrow()
+      if (failure !== undefined) throw failure.error
       handle(event)
         .catch((error: unknown) => {
           failure = { error }

@@ -1,18 +1,17 @@
 import {
-  Address,
-  bigIntToBytes,
+  type Address,
   bigIntToHex,
+  createAddressFromString,
   hexToBytes,
   KECCAK256_NULL,
   type PrefixedHexString,
-  setLengthLeft,
 } from '@ethereumjs/util'
 import type { VM } from '@ethereumjs/vm'
 import type { z } from 'zod'
-import { bytesToHex } from '../../crypto/bytes-to-hex.ts'
+import { bytesToHex, wordBytes, wordHex } from '../../crypto/bytes-to-hex.ts'
 import { authoritiesOf, delegateOf } from '../execution/apply-message.ts'
 import { serverError } from '../server/rpc-method.ts'
-import { accountOpcodes, addressOfWord, type Instruction } from './observe-execution.ts'
+import { accountOpcodes, addressOfWord, type Instruction, slotOpcodes } from './observe-execution.ts'
 import { flagSchema, type Tracer, tracerOptionsSchema } from './tracer.ts'
 
 export const prestateTracerOptionsSchema = tracerOptionsSchema('prestateTracerConfig', {
@@ -44,7 +43,6 @@ interface AccountJson {
 
 const noCodeHash = bytesToHex(KECCAK256_NULL)
 const selfDestruct = 0xff
-const slotOpcodes: ReadonlySet<number> = new Set([0x54, 0x55])
 
 /** Reports the accounts and slots that a transaction accesses with their previous values, or the changes to them. */
 export function prestateTracer(options: Options): Tracer {
@@ -64,16 +62,14 @@ export function prestateTracer(options: Options): Tracer {
     const account = await touch(address)
     const slot = stack.at(-1)
     if (account === undefined || slot === undefined || options.disableStorage) return
-    const key = setLengthLeft(bigIntToBytes(slot), 32)
-    const hex = bytesToHex(key)
+    const hex = wordHex(slot)
     if (!account.storage.has(hex))
-      account.storage.set(hex, bytesToHex(setLengthLeft(await stateManager.getStorage(address, key), 32)))
+      account.storage.set(hex, wordHex(await stateManager.getStorage(address, wordBytes(slot))))
   }
   const changes = async (): Promise<{ pre: Record<string, AccountJson>; post: Record<string, AccountJson> }> => {
     const [pre, post]: [Record<string, AccountJson>, Record<string, AccountJson>] = [{}, {}]
     for (const [hex, old] of before) {
-      const address = new Address(hexToBytes(hex as PrefixedHexString))
-      const now = vm && (await accountState(vm, address, old.storage.keys()))
+      const now = vm && (await accountState(vm, createAddressFromString(hex), old.storage.keys()))
       if (now === undefined) continue
       const changed = changedFields(old, now, options)
       if (Object.values(changed).every((value) => value === undefined)) continue
@@ -118,7 +114,7 @@ async function accountState(vm: VM, address: Address, slots: Iterable<string> = 
   const storage = new Map<string, string>()
   for (const slot of slots) {
     const value = account && (await stateManager.getStorage(address, hexToBytes(slot as PrefixedHexString)))
-    storage.set(slot, bytesToHex(setLengthLeft(value ?? new Uint8Array(), 32)))
+    storage.set(slot, wordHex(value ?? 0n))
   }
   return {
     exists: account !== undefined,
@@ -134,7 +130,8 @@ function accountJson({ balance, nonce, code, codeHash, storage }: AccountState, 
   return {
     balance: bigIntToHex(balance),
     nonce: nonce > 0n ? Number(nonce) : undefined,
-    ...(code !== '0x' && { code: !options.disableCode ? code : undefined, codeHash }),
+    code: code === '0x' || options.disableCode ? undefined : code,
+    codeHash: code === '0x' ? undefined : codeHash,
     storage: storage.size > 0 ? Object.fromEntries(storage) : undefined,
   }
 }
@@ -147,7 +144,7 @@ function changedFields(old: AccountState, now: AccountState, options: Options): 
   return {
     balance: now.balance !== old.balance ? bigIntToHex(now.balance) : undefined,
     nonce: now.nonce !== old.nonce ? Number(now.nonce) : undefined,
-    ...(now.code !== old.code && !options.disableCode && { code: now.code }),
+    code: now.code !== old.code && !options.disableCode ? now.code : undefined,
     codeHash: now.codeHash !== oldHash ? now.codeHash : undefined,
     storage: slots.length > 0 ? Object.fromEntries(written) : undefined,
   }

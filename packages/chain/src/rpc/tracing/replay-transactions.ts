@@ -105,10 +105,7 @@ export function replayTransactions(ledger: Ledger) {
     const hash = block.transactions[index]?.hash()
     return traceMessage(vm, messageAt(block, index), {
       ...{ environment: environmentOf(block.header), validate: true, trace, length },
-      transaction: {
-        ...{ blockNumber: block.header.number, blockHash: block.hash(), index, logsBefore },
-        ...(hash && { hash }),
-      },
+      transaction: { blockNumber: block.header.number, blockHash: block.hash(), hash, index, logsBefore },
     })
   }
   const traceBlock = async (block: Block, trace: TraceOptions, length = new TraceLength()) => {

@@ -1,8 +1,8 @@
-import { bigIntToBytes, bigIntToHex, bytesToBigInt, setLengthLeft } from '@ethereumjs/util'
+import { bigIntToHex } from '@ethereumjs/util'
 import { z } from 'zod'
-import { bytesToHex } from '../../crypto/bytes-to-hex.ts'
+import { bytesToHex, wordBytes, wordHex } from '../../crypto/bytes-to-hex.ts'
 import { exceptionName, invalidInstruction } from '../execution/exception.ts'
-import type { Instruction } from './observe-execution.ts'
+import { callStipend, type Instruction } from './observe-execution.ts'
 import { TraceLength, type Tracer } from './tracer.ts'
 
 export const structLogOptionsSchema = z.object({
@@ -31,7 +31,6 @@ interface StructLog {
 const sload = 0x54
 const sstore = 0x55
 const forwardingCalls: ReadonlySet<string> = new Set(['CALL', 'CALLCODE', 'DELEGATECALL', 'STATICCALL'])
-const callStipend = 2_300n
 /** Errors that occur before an instruction is executed. */
 const errorsBefore = /^(out of gas|stack underflow|stack overflow)$/
 
@@ -47,10 +46,9 @@ export function structLogTracer(options: z.output<typeof structLogOptionsSchema>
     const [slot, value] = step.stack.toReversed()
     const code = step.opcode.code
     if (slot === undefined || (code !== sload && (code !== sstore || value === undefined))) return undefined
-    const key = setLengthLeft(bigIntToBytes(slot), 32)
-    const current = code === sload ? bytesToBigInt(await step.stateManager.getStorage(step.address, key)) : value
+    const current = code === sload ? await step.stateManager.getStorage(step.address, wordBytes(slot)) : value
     const address = step.address.toString()
-    const slots = { ...storage.get(address), [bytesToHex(key)]: word(current ?? 0n) }
+    const slots = { ...storage.get(address), [wordHex(slot)]: wordHex(current ?? 0n) }
     storage.set(address, slots)
     return slots
   }
@@ -109,10 +107,6 @@ export function structLogTracer(options: z.output<typeof structLogOptionsSchema>
 /** Returns the gas cost of an instruction. If the dynamic part exceeds any possible gas, only the fixed part counts. */
 function gasCostOf({ fee, dynamicFee }: Instruction['opcode']): number {
   return dynamicFee === undefined || dynamicFee >= 2n ** 64n ? fee : Number(dynamicFee)
-}
-
-function word(value: bigint): string {
-  return bytesToHex(setLengthLeft(bigIntToBytes(value), 32))
 }
 
 function wordsOf(memory: Uint8Array): string[] {

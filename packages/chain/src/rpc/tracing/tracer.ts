@@ -18,7 +18,7 @@ export function tracerOptionsSchema<Shape extends z.core.$ZodLooseShape>(name: s
 export interface TracedTransaction {
   readonly blockNumber: bigint
   readonly blockHash?: Uint8Array
-  readonly hash?: Uint8Array
+  readonly hash?: Uint8Array | undefined
   readonly index: number
   /** Number of logs of the preceding transactions of the block. */
   readonly logsBefore: number

@@ -1,6 +1,6 @@
-import { hexToBytes, intToHex, setLengthLeft } from '@ethereumjs/util'
+import { intToHex } from '@ethereumjs/util'
 import { z } from 'zod'
-import { bytesToHex } from '../../crypto/bytes-to-hex.ts'
+import { wordBytes, wordHex } from '../../crypto/bytes-to-hex.ts'
 import { uint64Schema, wrongType } from '../json/json-schema.ts'
 import { type CallFrame, callTracer } from './call-tracer.ts'
 import { addressOfWord, callOpcodes, codeOpcodes, type Instruction } from './observe-execution.ts'
@@ -71,8 +71,8 @@ export function userOperationTracer(options: z.output<typeof userOperationTracer
       }
     }
     // Only calls may use the gas that is left.
-    if (previous?.code === opcodes.gas && !callOpcodes.has(code)) count(behaviour.usedOpcodes, opcodes.gas)
-    if (code !== opcodes.gas && !isIgnored(code)) count(behaviour.usedOpcodes, code)
+    if (previous?.code === opcodes.gas && !callOpcodes.has(code)) count(behaviour.usedOpcodes, intToHex(opcodes.gas))
+    if (code !== opcodes.gas && !isIgnored(code)) count(behaviour.usedOpcodes, intToHex(code))
     if (top !== undefined) await observeSlot(step, top, behaviour.accessedSlots)
     previous = { code, top }
   }
@@ -104,39 +104,24 @@ export function userOperationTracer(options: z.output<typeof userOperationTracer
       const withBehaviour = ({ calls: inner, ...frame }: CallFrame): object => ({
         ...frame,
         ...started[next++],
-        ...(inner && { calls: inner.map(withBehaviour) }),
+        calls: inner?.map(withBehaviour),
       })
       const hashed = Object.values((await preimages.report(outcome)) as Readonly<Record<string, string>>)
-      return {
-        ...withBehaviour(calls.report(outcome)),
-        ...(hashed.length > 0 && { keccak: hashed.toSorted() }),
-      }
+      return { ...withBehaviour(calls.report(outcome)), keccak: hashed.length > 0 ? hashed.toSorted() : undefined }
     },
   }
 }
 
 async function observeSlot(step: Instruction, slot: bigint, accessed: Behaviour['accessedSlots']): Promise<void> {
-  const key = `0x${slot.toString(16).padStart(64, '0')}` as const
+  const { code } = step.opcode
   const { reads, writes, transientReads, transientWrites } = accessed
-  switch (step.opcode.code) {
-    case opcodes.sload: {
-      if (key in reads || key in writes) return
-      const value = await step.stateManager.getStorage(step.address, hexToBytes(key))
-      reads[key] = [bytesToHex(setLengthLeft(value, 32))]
-      return
-    }
-    case opcodes.sstore:
-      writes[key] = (writes[key] ?? 0) + 1
-      return
-    case opcodes.tload:
-      transientReads[key] = (transientReads[key] ?? 0) + 1
-      return
-    case opcodes.tstore:
-      transientWrites[key] = (transientWrites[key] ?? 0) + 1
-  }
+  if (code === opcodes.sstore) count(writes, wordHex(slot))
+  if (code === opcodes.tload) count(transientReads, wordHex(slot))
+  if (code === opcodes.tstore) count(transientWrites, wordHex(slot))
+  if (code === opcodes.sload && !(wordHex(slot) in writes))
+    reads[wordHex(slot)] ??= [wordHex(await step.stateManager.getStorage(step.address, wordBytes(slot)))]
 }
 
-function count(counts: Record<string, number>, opcode: number): void {
-  const key = intToHex(opcode)
+function count(counts: Record<string, number>, key: string): void {
   counts[key] = (counts[key] ?? 0) + 1
 }
