@@ -28,7 +28,7 @@ export function createLeaseLock(home: Home, now: () => number): LeaseLock {
         const atMs = now()
         const text = JSON.stringify({ holder, acquiredAtMs: atMs, expiresAtMs: atMs + ttlMs, process: own })
         const claim = takeClaim(home.lease, previous, text)
-        if (claim !== undefined) return { state: 'acquired', lease: holdLease({ home, now, claim, ttlMs }) }
+        if (claim !== undefined) return { state: 'acquired', lease: holdLease(home, claim, now) }
       }
     },
     async inspect({ signal }) {
@@ -44,14 +44,9 @@ function presentHolder(home: Home, claim: Claim, nowMs: number): LeaseHolder | u
   return { holder: stored.holder, acquiredAtMs: stored.acquiredAtMs, expiresAtMs: stored.expiresAtMs }
 }
 
-function holdLease(options: {
-  readonly home: Home
-  readonly now: () => number
-  readonly claim: Claim
-  readonly ttlMs: number
-}): Lease {
-  const { home, now, claim, ttlMs } = options
+function holdLease(home: Home, claim: Claim, now: () => number): Lease {
   const stored = parseDocument(claim.text, holderSchema, home.lease)
+  const ttlMs = stored.expiresAtMs - stored.acquiredAtMs
   const lost = new AbortController()
   const ended = new AbortController()
 

@@ -13,13 +13,7 @@ import { nameOfFile } from './home.ts'
 export function writeFileAtomic(path: string, text: string, options: { readonly durable: boolean }): void {
   const temporary = join(dirname(path), `.${basename(path)}.${randomUUID()}`)
   try {
-    const file = openSync(temporary, 'wx', 0o600)
-    try {
-      writeFileSync(file, text)
-      if (options.durable) fsyncSync(file)
-    } finally {
-      closeSync(file)
-    }
+    writeFileSync(temporary, text, { flag: 'wx', mode: 0o600, flush: options.durable })
     renameSync(temporary, path)
   } catch (error) {
     deleteOwn(temporary)
@@ -28,14 +22,18 @@ export function writeFileAtomic(path: string, text: string, options: { readonly 
   if (options.durable) syncDirectory(dirname(path))
 }
 
-/** The text of a file; `undefined` if it does not exist. */
-export function readFileIfPresent(path: string): string | undefined {
+/** Returns what `read` returns; `undefined` if its file does not exist. */
+export function ifPresent<Result>(read: () => Result): Result | undefined {
   try {
-    return readFileSync(path, 'utf8')
+    return read()
   } catch (error) {
     if (systemCode(error) === 'ENOENT') return undefined
     throw error
   }
+}
+
+export function readFileIfPresent(path: string): string | undefined {
+  return ifPresent(() => readFileSync(path, 'utf8'))
 }
 
 /** Sorted names of the documents in a directory that start with `prefix`; empty if the directory does not exist. */
@@ -48,12 +46,7 @@ export function listDocuments(directory: string, prefix: string): string[] {
 
 /** Names of the files in a directory; empty if the directory does not exist. */
 export function listFiles(directory: string): string[] {
-  try {
-    return readdirSync(directory)
-  } catch (error) {
-    if (systemCode(error) === 'ENOENT') return []
-    throw error
-  }
+  return ifPresent(() => readdirSync(directory)) ?? []
 }
 
 /** Syncs the file names of a directory to disk: without this a renamed file may be missing after a power failure. */

@@ -1,3 +1,4 @@
+import { jsonIn } from '@windlass/contract/json-text'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { z } from 'zod'
 import { readFileIfPresent } from './atomic-file.ts'
@@ -55,10 +56,5 @@ export function parseUnsynced<Document>(
   schema: z.ZodType<Document>,
   place: string,
 ): Document | undefined {
-  try {
-    JSON.parse(text)
-  } catch {
-    return undefined
-  }
-  return parseDocument(text, schema, place)
+  return jsonIn(text) === undefined ? undefined : parseDocument(text, schema, place)
 }

@@ -1,12 +1,21 @@
-import { closeSync, openSync, readSync, renameSync, statSync, truncateSync, writeSync } from 'node:fs'
+import {
+  appendFileSync,
+  closeSync,
+  openSync,
+  readSync,
+  renameSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { deleteOwn } from '@windlass/contract/own-files'
-import { systemCode } from '@windlass/errors/describe-error'
-import { listFiles } from '../files/atomic-file.ts'
+import { ifPresent, listFiles } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
 
 /** Finished files kept per replica, besides the current one. */
 const keptParts = 3
+const partBytes = 2 ** 20
 
 /** A finished log file: a whole run, or one part of a run with much output. */
 export interface LogPart {
@@ -57,7 +66,8 @@ export function rotateBySize(home: Home, replica: string, run: number, maxBytes:
   if (sizeOf(live) <= maxBytes) return
   const part = nextPart(home, replica, run)
   const copy = `${part}.copy`
-  copyAll(live, copy)
+  writeFileSync(copy, '', { mode: 0o600 })
+  for (const bytes of readOn(live, 0)) appendFileSync(copy, bytes)
   truncateSync(live)
   // Rename last: a reader that sees the part knows that the current file has restarted from zero.
   renameSync(copy, part)
@@ -73,31 +83,30 @@ function dropOldParts(home: Home, replica: string): void {
   for (const part of logPartsOf(home, replica).slice(0, -keptParts)) deleteOwn(part.path)
 }
 
-/** Copies to the end of the file, including what is written meanwhile. */
-function copyAll(from: string, to: string): void {
-  const source = openSync(from, 'r')
-  const destination = openSync(to, 'w', 0o600)
-  try {
-    const chunk = Buffer.allocUnsafe(1 << 20)
-    for (let bytes = readSync(source, chunk); bytes > 0; bytes = readSync(source, chunk)) {
-      writeSync(destination, chunk, 0, bytes)
-    }
-  } finally {
-    closeSync(source)
-    closeSync(destination)
-  }
-}
-
 export function sizeOf(path: string): number {
   return statSync(path, { throwIfNoEntry: false })?.size ?? 0
 }
 
-/** Opens a file to read it; `undefined` if it does not exist. */
-export function openIfPresent(path: string): number | undefined {
+/** Reads up to `length` bytes from `offset` on; fewer if the file is gone, or shorter because it has just been truncated. */
+export function readRange(path: string, offset: number, length: number): Buffer {
+  const file = ifPresent(() => openSync(path, 'r'))
+  if (file === undefined) return Buffer.alloc(0)
   try {
-    return openSync(path, 'r')
-  } catch (error) {
-    if (systemCode(error) === 'ENOENT') return undefined
-    throw error
+    const bytes = Buffer.alloc(Math.min(length, Math.max(0, sizeOf(path) - offset)))
+    return bytes.subarray(0, readSync(file, bytes, 0, bytes.length, offset))
+  } finally {
+    closeSync(file)
+  }
+}
+
+/** Reads a file from `offset` to its end in parts, including what is written meanwhile. */
+export function* readOn(path: string, offset: number): Generator<Buffer> {
+  for (
+    let at = offset, bytes = readRange(path, at, partBytes);
+    bytes.length > 0;
+    bytes = readRange(path, at, partBytes)
+  ) {
+    at += bytes.length
+    yield bytes
   }
 }

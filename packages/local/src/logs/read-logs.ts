@@ -1,10 +1,9 @@
-import { closeSync, readSync } from 'node:fs'
 import type { LogLine, LogOptions } from '@windlass/target/target'
 import { directoryChanges } from '../files/directory-changes.ts'
 import type { Home } from '../files/home.ts'
 import { readDesiredSets } from '../state/desired-set.ts'
 import { readSetStatuses } from '../state/set-status.ts'
-import { compareParts, type LogPart, logPartsOf, logPathOf, openIfPresent, sizeOf } from './log-files.ts'
+import { compareParts, type LogPart, logPartsOf, logPathOf, readOn, sizeOf } from './log-files.ts'
 import { filesOfRun, lastLines } from './tail-log.ts'
 
 interface LoggedReplica {
@@ -81,34 +80,20 @@ export class LogCursor {
     for (const part of logPartsOf(this.#home, this.#replica)) {
       if (compareParts(part, this.#finished) <= 0) continue
       // The file that was being read, or a later one, under its new name.
-      yield* this.#readOn(part.path)
+      yield* this.#linesOf(part.path)
       this.#finished = { run: part.run, part: part.part }
       this.#offset = 0
     }
-    yield* this.#readOn(logPathOf(this.#home, this.#replica))
+    yield* this.#linesOf(logPathOf(this.#home, this.#replica))
   }
 
-  *#readOn(path: string): Generator<string> {
-    for (let bytes = readFrom(path, this.#offset); bytes.length > 0; bytes = readFrom(path, this.#offset)) {
+  *#linesOf(path: string): Generator<string> {
+    for (const bytes of readOn(path, this.#offset)) {
       this.#offset += bytes.length
       const whole = Buffer.concat([this.#rest, bytes])
       const end = whole.lastIndexOf('\n') + 1
       this.#rest = whole.subarray(end)
       yield* whole.toString('utf8', 0, end).split('\n').slice(0, -1)
     }
-  }
-}
-
-const mostBytesAtOnce = 1 << 20
-
-/** The next part of a file from `offset` on; empty if the file is gone, or shorter because it has just been truncated. */
-function readFrom(path: string, offset: number): Buffer {
-  const file = openIfPresent(path)
-  if (file === undefined) return Buffer.alloc(0)
-  try {
-    const bytes = Buffer.alloc(Math.min(mostBytesAtOnce, Math.max(0, sizeOf(path) - offset)))
-    return bytes.subarray(0, readSync(file, bytes, 0, bytes.length, offset))
-  } finally {
-    closeSync(file)
   }
 }

@@ -1,6 +1,5 @@
-import { closeSync, readSync } from 'node:fs'
 import type { Home } from '../files/home.ts'
-import { logPartsOf, logPathOf, openIfPresent, sizeOf } from './log-files.ts'
+import { logPartsOf, logPathOf, readRange, sizeOf } from './log-files.ts'
 
 /** The files of one run of a replica, oldest first. */
 export function filesOfRun(home: Home, replica: string, run: number, previous: boolean): string[] {
@@ -28,29 +27,18 @@ const mostBytes = 256 * 2 ** 20
 
 /** Reads from the end, so that the length of the log does not matter, and at most {@link mostBytes}. */
 function lastLinesOfFile(path: string, count: number, endBytes?: number): string[] {
-  if (count <= 0) return []
-  const file = openIfPresent(path)
-  if (file === undefined) return []
-  try {
-    const end = Math.min(endBytes ?? Number.POSITIVE_INFINITY, sizeOf(path))
-    let start = end
-    const chunks: Buffer[] = []
-    let newlines = 0
-    // One more newline than lines: it ends the line before the first wanted one.
-    while (start > 0 && newlines <= count && end - start < mostBytes) {
-      const length = Math.min(chunkBytes, start)
-      start -= length
-      const chunk = Buffer.alloc(length)
-      readSync(file, chunk, 0, length, start)
-      for (let at = chunk.indexOf(newlineByte); at >= 0; at = chunk.indexOf(newlineByte, at + 1)) newlines++
-      chunks.push(chunk)
-    }
-    const lines = Buffer.concat(chunks.toReversed()).toString('utf8').split('\n')
-    if (lines.at(-1) === '') lines.pop()
-    return lines.slice(-count)
-  } finally {
-    closeSync(file)
+  const end = Math.min(endBytes ?? Number.POSITIVE_INFINITY, sizeOf(path))
+  const chunks: Buffer[] = []
+  let newlines = 0
+  // One more newline than lines: it ends the line before the first wanted one.
+  for (let start = end; start > 0 && newlines <= count && end - start < mostBytes; start -= chunkBytes) {
+    const chunk = readRange(path, Math.max(0, start - chunkBytes), Math.min(chunkBytes, start))
+    for (let at = chunk.indexOf(newlineByte); at >= 0; at = chunk.indexOf(newlineByte, at + 1)) newlines++
+    chunks.push(chunk)
   }
+  const lines = Buffer.concat(chunks.toReversed()).toString('utf8').split('\n')
+  if (lines.at(-1) === '') lines.pop()
+  return lines.slice(-count)
 }
 
 const newlineByte = 0x0a

@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import { systemCode } from '@windlass/errors/describe-error'
 import { loopbackRequest } from './loopback-request.ts'
+import { readProc } from './process-identity.ts'
 
 /** The process that listens on a port. Only Linux reveals which one it is. */
 export interface PortHolder {
@@ -15,7 +16,9 @@ export async function findPortHolder(port: number): Promise<PortHolder | undefin
   const socket = listeningSocketOf(port)
   if (socket === undefined) return undefined
   const pid = processOfSocket(socket)
-  return pid === undefined ? {} : { pid, command: commandOf(pid) }
+  if (pid === undefined) return {}
+  const words = readProc(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8')) ?? 'already exited'
+  return { pid, command: words.replaceAll('\0', ' ').trim().slice(0, 200) }
 }
 
 const answerTimeoutMs = 500
@@ -36,7 +39,8 @@ const listenState = '0A'
 function listeningSocketOf(port: number): string | undefined {
   const hexPort = port.toString(16).toUpperCase().padStart(4, '0')
   for (const table of ['/proc/net/tcp', '/proc/net/tcp6']) {
-    for (const row of rowsOf(table)) {
+    // A host without IPv6 has no table for it.
+    for (const row of readProc(() => readFileSync(table, 'utf8').split('\n').slice(1)) ?? []) {
       const [, local = '', , state, , , , , , inode] = row.trim().split(/\s+/)
       const [address = '', localPort] = local.split(':')
       if (state === listenState && localPort === hexPort && coversLoopback(address)) return inode
@@ -45,49 +49,18 @@ function listeningSocketOf(port: number): string | undefined {
   return undefined
 }
 
-function rowsOf(table: string): string[] {
-  try {
-    return readFileSync(table, 'utf8').split('\n').slice(1)
-  } catch {
-    // A host without IPv6 has no table for it.
-    return []
-  }
-}
-
 /** Addresses are in the byte order of the host: 127.0.0.1 ends in 7F if that is little-endian. */
 function coversLoopback(address: string): boolean {
   return /^0+$/.test(address) || address.endsWith('7F') || address === '7F000001'
 }
 
 function processOfSocket(inode: string): number | undefined {
-  const link = `socket:[${inode}]`
+  const holdsSocket = (pid: number) =>
+    readProc(() => readdirSync(`/proc/${pid}/fd`))?.some(
+      (file) => readProc(() => readlinkSync(`/proc/${pid}/fd/${file}`)) === `socket:[${inode}]`,
+    )
   return readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name))
     .map(Number)
-    .find((pid) => holdsFile(pid, link))
-}
-
-function holdsFile(pid: number, link: string): boolean {
-  try {
-    return readdirSync(`/proc/${pid}/fd`).some((file) => readlinkQuietly(`/proc/${pid}/fd/${file}`) === link)
-  } catch {
-    // The process has ended or belongs to another user.
-    return false
-  }
-}
-
-function readlinkQuietly(path: string): string | undefined {
-  try {
-    return readlinkSync(path)
-  } catch {
-    return undefined
-  }
-}
-
-function commandOf(pid: number): string {
-  try {
-    return readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0').join(' ').trim().slice(0, 200)
-  } catch {
-    return 'already exited'
-  }
+    .find(holdsSocket)
 }

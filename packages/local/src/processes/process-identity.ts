@@ -72,29 +72,24 @@ export function cpuTimeMs(pid: number): number | undefined {
 
 /** Adds up a measure of a process and of all that it has started; `undefined` if it has ended, or not on Linux. */
 export function sumOfTree(pid: number, measure: (pid: number) => number): number | undefined {
-  try {
+  return readProc(() => {
     const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean)
     return children.reduce((sum, child) => sum + (sumOfTree(Number(child), measure) ?? 0), measure(pid))
-  } catch {
-    return undefined
-  }
+  })
 }
 
-interface ProcessStat {
-  readonly state: string
-  readonly group: number
-  readonly cpuTicks: number
-  readonly threads: number
-  readonly startTicks: string
-}
-
-function statOf(pid: number): ProcessStat | undefined {
-  let stat: string
+/** Reads from `/proc`; `undefined` if the process has ended or belongs to another user, or if the system has no such file. */
+export function readProc<Result>(read: () => Result): Result | undefined {
   try {
-    stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
+    return read()
   } catch {
     return undefined
   }
+}
+
+function statOf(pid: number) {
+  const stat = readProc(() => readFileSync(`/proc/${pid}/stat`, 'utf8'))
+  if (stat === undefined) return undefined
   // Field 2 is the name in parentheses, which may itself contain spaces and parentheses; `state` is field 3.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
   return {

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
+import { jsonIn } from '@windlass/contract/json-text'
 import type { Home } from '../files/home.ts'
 import { revisionOf } from './desired-set.ts'
 
@@ -33,9 +34,6 @@ export function isStateFile(home: Home, path: string): boolean {
 function hashOf(directory: keyof Home, path: string): string | undefined {
   const content = readFileSync(path)
   if (directory === 'secrets') return createHash('sha256').update(content).digest('hex').slice(0, 8)
-  try {
-    return revisionOf(JSON.parse(content.toString()))
-  } catch {
-    return undefined
-  }
+  const config = jsonIn(content.toString())
+  return config === undefined ? undefined : revisionOf(config)
 }

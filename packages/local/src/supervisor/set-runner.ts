@@ -3,75 +3,55 @@ import type { DesiredReplica, DesiredSet } from '../state/desired-set.ts'
 import { type ReplicaStatus, type SetStatus, writeSetStatus } from '../state/set-status.ts'
 import { ReplicaRunner, type RunnerContext } from './replica-runner.ts'
 
-/** Keeps one process set in its wanted state and writes its status. */
-export class SetRunner {
-  readonly id: string
-  readonly #context: RunnerContext
-  readonly #component: string
-  readonly #supervisor: number
-  readonly #onGone: () => void
-  readonly #replicas = new Map<number, ReplicaRunner>()
-  #generation: number
-  #written = ''
+export type SetRunner = ReturnType<typeof createSetRunner>
 
-  /** Continues from `status`, which is empty for a new set. `onGone` runs after a replica has gone. */
-  constructor(options: {
-    readonly context: RunnerContext
-    readonly status: SetStatus
-    readonly onGone: () => void
-  }) {
-    this.id = options.status.id
-    this.#component = options.status.component
-    this.#supervisor = options.status.supervisor
-    this.#context = options.context
-    this.#onGone = options.onGone
-    this.#generation = options.status.generation
-    for (const status of options.status.replicas) this.#adopt(status)
-  }
+/**
+ * Keeps one process set in its wanted state and writes its status. Continues from `initial`, which is empty for a new set.
+ * `onReplicaGone` runs after a replica has gone.
+ */
+export function createSetRunner(context: RunnerContext, initial: SetStatus, onReplicaGone: () => void) {
+  const runners = new Map<number, ReplicaRunner>()
+  let { generation } = initial
+  let written = ''
 
-  get replicas(): readonly ReplicaRunner[] {
-    return [...this.#replicas.values()]
-  }
-
-  /** Sets the wanted state; a set that is no longer wanted is drained. */
-  want(desired: DesiredSet | undefined): void {
-    const retry = desired !== undefined && desired.generation > this.#generation
-    if (desired !== undefined) this.#generation = desired.generation
-    const inherited = desired?.inherited ?? {}
-    for (const replica of desired?.replicas ?? []) {
-      if (!this.#replicas.has(replica.ordinal)) this.#adopt(statusOfNew(replica))
-    }
-    for (const [ordinal, runner] of this.#replicas) {
-      const wanted = desired?.replicas.find((replica) => replica.ordinal === ordinal)
-      runner.want(wanted, { inherited, retry })
-    }
-    this.#write()
-  }
-
-  #adopt(status: ReplicaStatus): void {
-    const onGone = () => {
-      this.#replicas.delete(status.ordinal)
-      this.#write()
-      this.#onGone()
-    }
-    const onChange = () => this.#write()
-    this.#replicas.set(status.ordinal, new ReplicaRunner({ context: this.#context, status, onChange, onGone }))
-  }
-
-  #write(): void {
-    const replicas = this.replicas.map((runner) => runner.status).toSorted((a, b) => a.ordinal - b.ordinal)
-    const { id } = this
-    const component = this.#component
-    const supervisor = this.#supervisor
-    const status = { id, component, supervisor, generation: this.#generation, replicas }
+  const write = (): void => {
+    const replicas = [...runners.values()].map((runner) => runner.status).toSorted((a, b) => a.ordinal - b.ordinal)
+    const status = { ...initial, generation, replicas }
     const text = JSON.stringify(status)
-    if (text === this.#written) return
+    if (text === written) return
     try {
-      writeSetStatus(this.#context.home, status)
-      this.#written = text
+      writeSetStatus(context.home, status)
+      written = text
     } catch (error) {
-      this.#context.log('cannot write status', { set: this.id, error: describeError(error) })
+      context.log('cannot write status', { set: initial.id, error: describeError(error) })
     }
+  }
+  const adopt = (status: ReplicaStatus): void => {
+    const onGone = () => {
+      runners.delete(status.ordinal)
+      write()
+      onReplicaGone()
+    }
+    runners.set(status.ordinal, new ReplicaRunner({ context, status, onChange: write, onGone }))
+  }
+  for (const status of initial.replicas) adopt(status)
+  return {
+    id: initial.id,
+    get replicas(): readonly ReplicaRunner[] {
+      return [...runners.values()]
+    },
+    /** Sets the wanted state; a set that is no longer wanted is drained. */
+    want(desired: DesiredSet | undefined): void {
+      const { replicas = [], inherited = {} } = desired ?? {}
+      const retry = desired !== undefined && desired.generation > generation
+      generation = desired?.generation ?? generation
+      for (const replica of replicas) if (!runners.has(replica.ordinal)) adopt(statusOfNew(replica))
+      for (const [ordinal, runner] of runners) {
+        const wanted = replicas.find((replica) => replica.ordinal === ordinal)
+        runner.want(wanted, { inherited, retry })
+      }
+      write()
+    },
   }
 }
 

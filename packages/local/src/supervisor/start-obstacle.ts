@@ -33,20 +33,16 @@ export async function findStartObstacle(
   }
   for (const [name, port] of Object.entries(ports)) {
     const holder = await findPortHolder(port)
-    if (holder !== undefined) return takenPort({ home, running: running(), name, port, holder })
+    if (holder !== undefined) return takenPort(home, running(), { what: `Port ${port} (${name})`, holder })
   }
   return undefined
 }
 
-function takenPort(options: {
-  readonly home: Home
-  readonly running: RunningReplicas
-  readonly name: string
-  readonly port: number
-  readonly holder: PortHolder
-}): StartObstacle {
-  const { home, running, name, port, holder } = options
-  const what = `Port ${port} (${name})`
+function takenPort(
+  home: Home,
+  running: RunningReplicas,
+  { what, holder }: { what: string; holder: PortHolder },
+): StartObstacle {
   const group = holder.pid === undefined ? undefined : groupOf(holder.pid)
   const replica = group === undefined ? undefined : running.get(group)
   if (replica?.draining) {

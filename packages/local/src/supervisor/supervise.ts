@@ -9,7 +9,7 @@ import { findStrays } from '../processes/stray-processes.ts'
 import { type DesiredSet, readDesiredSets } from '../state/desired-set.ts'
 import { readSetStatus, type SetStatus, statusPath } from '../state/set-status.ts'
 import type { RunnerContext, SupervisorLog } from './replica-runner.ts'
-import { SetRunner } from './set-runner.ts'
+import { createSetRunner, type SetRunner } from './set-runner.ts'
 import type { RunningReplicas } from './start-obstacle.ts'
 
 /**
@@ -44,7 +44,7 @@ export async function supervise(options: {
     if ([...sets.values()].every((set) => set.replicas.length === 0)) idle.abort()
   }
   const add = (status: SetStatus): void => {
-    sets.set(status.id, new SetRunner({ context, status: { ...status, supervisor: number }, onGone: reconcile }))
+    sets.set(status.id, createSetRunner(context, { ...status, supervisor: number }, reconcile))
   }
   const forget = (id: string): void => {
     sets.delete(id)
