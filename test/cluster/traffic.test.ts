@@ -1,43 +1,13 @@
-import { once } from 'node:events'
-import { get, type IncomingMessage } from 'node:http'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
-import { apiServer } from './harness/api-server.ts'
 import { CommandPlace } from './harness/command-place.ts'
-import { smallResources } from './harness/stand-in-components.ts'
 import { SteadyClient } from './harness/steady-client.ts'
+import { askVersion, gatewayTo, traefikAddress, version, versionedApi } from './harness/versioned-api.ts'
 
 const host = 'api.windlass.test'
 const perSecond = Number(process.env['REQUESTS_PER_SECOND'] ?? 50)
 
-/** Answers with its version, or fails as often as it is told to. */
-const program = `
-const server = require('node:http').createServer((asked, answer) => {
-  answer.writeHead(Math.random() < Number(process.env.FAILS) ? 500 : 200).end(process.env.VERSION)
-}).listen(8080)
-process.on('SIGTERM', () => server.close())`
-
-const version = (number: number, fails = 0) => ({ env: { VERSION: `${number}`, FAILS: `${fails}` } })
-const canary = { strategy: 'canary', steps: [20, 50], requests: 1_000 }
-const api = {
-  kind: 'service',
-  image: 'node:24-bookworm-slim',
-  args: ['node', '--eval', program],
-  ports: { http: 8080 },
-  replicas: 2,
-  resources: smallResources,
-  rollout: canary,
-  ...version(1),
-}
-const entry = {
-  kind: 'ingress',
-  form: 'gateway',
-  class: 'traefik',
-  controller: { kind: 'traefik', namespace: 'ingress', labels: { app: 'traefik' } },
-  host,
-  rateLimitPerSecond: 10_000,
-  connectionsPerClient: 1_000,
-  routes: [{ component: 'api', port: 'http' }],
-}
+const api = { ...versionedApi, rollout: { strategy: 'canary', steps: [20, 50], requests: 1_000 } }
+const entry = gatewayTo(host)
 
 interface Route {
   readonly spec: { readonly rules: readonly { readonly backendRefs: readonly { readonly name: string }[] }[] }
@@ -50,9 +20,7 @@ describe('a new version of a service behind Traefik', () => {
   beforeAll(async () => {
     place = await CommandPlace.make({ stack: { components: { api, entry } } })
     await place.ends(0, 'deploy')
-    const { body } = await apiServer().get('/api/v1/namespaces/ingress/services/traefik')
-    const { status } = body as { status: { loadBalancer: { ingress: readonly { ip: string }[] } } }
-    url = `http://${status.loadBalancer.ingress[0]?.ip}/`
+    url = `http://${await traefikAddress()}/`
     // Every pod of the controller has to know the route.
     const answers = () => Promise.all(Array.from({ length: 20 }, () => ask('x-release', 'old')))
     await vi.waitFor(async () => expect(new Set(await answers())).toEqual(new Set(['1'])), { timeout: 60_000 })
@@ -60,16 +28,13 @@ describe('a new version of a service behind Traefik', () => {
 
   afterAll(() => place?.[Symbol.asyncDispose]())
 
-  const ask = async (header: string, value: string) => {
-    const [response] = (await once(get(url, { headers: { host, [header]: value } }), 'response')) as [IncomingMessage]
-    return (await response.toArray()).join('')
-  }
+  const ask = async (header: string, value: string) => (await askVersion(url, { host, [header]: value })).version
 
   /** The share of the new version according to the route, in percent. */
   const share = async () => {
     const [route] = await place.objects('/apis/gateway.networking.k8s.io/v1', 'httproutes')
     const name = (route as unknown as Route | undefined)?.spec.rules[0]?.backendRefs[0]?.name ?? ''
-    return name.endsWith('-next') ? 100 : Number(/-next-(\d+)-/.exec(name)?.[1] ?? 0)
+    return Number(/-next-(\d+)-/.exec(name)?.[1] ?? 0)
   }
 
   /** Deploys under steady requests, and returns the share of each version that clients saw at every step. */
