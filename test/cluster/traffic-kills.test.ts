@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { WebSocket } from 'ws'
 import { CommandPlace } from './harness/command-place.ts'
 import { SteadyClient } from './harness/steady-client.ts'
@@ -10,7 +10,10 @@ const host = `api-${randomUUID().slice(0, 8)}.windlass.test`
 const perSecond = Number(process.env['REQUESTS_PER_SECOND'] ?? 100)
 const requests = 20_000
 
-describe('a release whose command is killed at each step, under 20,000 requests', { tags: 'rare' }, () => {
+describe('a release whose command is killed at each step, under 20,000 requests', {
+  tags: 'rare',
+  timeout: 1_800_000,
+}, () => {
   let place: CommandPlace
   let url: string
   const ask = (headers = {}) => askVersion(url, { host, ...headers })
@@ -24,7 +27,10 @@ describe('a release whose command is killed at each step, under 20,000 requests'
     place = await CommandPlace.make({ stack: { components: { api: versionedApi, entry } } })
     await place.ends(0, 'deploy')
     url = `http://${await traefikAddress()}/`
-    await expect.poll(async () => new Set(await versions(20))).toEqual(new Set(['1']))
+    await vi.waitFor(async () => expect(new Set(await versions(20))).toEqual(new Set(['1'])), {
+      timeout: 120_000,
+      interval: 1_000,
+    })
   })
 
   afterAll(() => place?.[Symbol.asyncDispose]())
@@ -51,7 +57,7 @@ describe('a release whose command is killed at each step, under 20,000 requests'
       await command.line(waits)
       command.signal('SIGKILL')
       await command.ended
-      expect((await place.ends(1, 'promote')).stdout).toContain(`was killed at ${percent} % of requests`)
+      const refused = place.run('promote')
       // The controller follows a changed route after some seconds.
       await expect.poll(() => Math.abs(shareSince(-200) - Number(percent))).toBeLessThan(2)
       const from = answers.length
@@ -59,6 +65,8 @@ describe('a release whose command is killed at each step, under 20,000 requests'
       await expect.poll(() => answers.length - from).toBeGreaterThan(requests / Object.keys(steps).length)
       console.info(`step ${percent}: ${shareSince(from).toFixed(2)} % of ${answers.length - from} requests`)
       expect(Math.abs(shareSince(from) - Number(percent))).toBeLessThan(2)
+      const said = await refused
+      expect([said.exitCode, said.stdout], said.stderr).toEqual([1, expect.stringContaining(`killed at ${percent} %`)])
       command = place.start(['deploy'])
       await command.line(waits)
       await place.ends(0, 'promote')

@@ -1,5 +1,5 @@
 import { writeFile } from 'node:fs/promises'
-import { bytesText, cpuText } from '@windlass/rollout/amount-text'
+import { bytesText } from '@windlass/rollout/amount-text'
 import { type Capacity, capacityOf, takeSamples } from '@windlass/rollout/capacity'
 import { fullRequests, pastSurveys } from '@windlass/rollout/capacity-history'
 import { systemClock } from '@windlass/rollout/clock'
@@ -8,7 +8,7 @@ import type { StackChange } from '@windlass/stack/change'
 import type { Stack } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
 import { openRunningTarget, type RunningFlags, stackOfRunning } from '../release/running-release.ts'
-import { capacityLines } from '../reporters/capacity-lines.ts'
+import { amountTexts, capacityLines } from '../reporters/capacity-lines.ts'
 import { changedFile } from './set.ts'
 
 interface CapacityFlags extends RunningFlags {
@@ -49,7 +49,7 @@ export async function capacity(options: CapacityFlags, context: CommandContext):
     await writeFile(write, await changedFile({ path: write, changes, environment: stack.environment }))
   return {
     exitCode: isMeasured && fits ? exitCode.done : exitCode.failed,
-    data: { target: target.description, ...report, ...(since !== undefined && { full }) },
+    data: { target: target.description, ...report, full: since === undefined ? undefined : full },
     lines: [
       ...capacityLines(report),
       ...full.map((text) => `forecast: ${text}`),
@@ -63,26 +63,26 @@ function namespaceOf(stack: Stack | undefined): string {
   throw usageError('The history of use is read from the Prometheus of a cluster.', 'Name the stack file with --file.')
 }
 
-/** The advice as changes to the description; only for fields that the component has. */
-function changesOf({ containers, replicas, volumes }: Capacity, { components }: Stack): readonly StackChange[] {
-  const put = (component: string, path: readonly string[], value: unknown) =>
-    ({ kind: 'field', component, path, value }) as const
-  return [
-    ...containers.flatMap(({ component, container, advice }) =>
-      // Sidecars have no such fields.
-      component !== container
-        ? []
-        : advice
-            .filter(({ verdict }) => verdict !== 'keep')
-            .map(({ amount, of, should }) =>
-              put(component, ['resources', `${of}s`, amount], amount === 'cpu' ? cpuText(should) : bytesText(should)),
-            ),
-    ),
-    ...replicas
-      .filter(({ present, should }) => should !== present)
-      .map((one) => put(one.component, ['replicas'], one.should)),
-    ...volumes
-      .filter(({ requestedBytes, shouldBytes }) => shouldBytes > requestedBytes)
-      .map((one) => put(one.component, ['storage', 'size'], bytesText(one.shouldBytes))),
-  ].filter(({ component }) => components[component] !== undefined)
+/**
+ * The advice as changes to the description. It leaves out the replicas, which are the alternative to other requests, and
+ * sidecars, which have no such fields.
+ */
+function changesOf({ containers, volumes }: Capacity, { components }: Stack): readonly StackChange[] {
+  const amounts = containers
+    .filter(({ component, container }) => component === container)
+    .flatMap(({ component, advice }) => advice.map((one) => ({ component, ...one })))
+    .filter(({ verdict }) => verdict !== 'keep')
+    .map(({ component, amount, of, should }) => ({
+      component,
+      path: ['resources', `${of}s`, amount],
+      value: amountTexts[amount](should),
+    }))
+  // All replicas have volumes of one size: the largest need comes last.
+  const sizes = volumes
+    .filter(({ requestedBytes, shouldBytes }) => shouldBytes > requestedBytes)
+    .toSorted((one, other) => one.shouldBytes - other.shouldBytes)
+    .map(({ component, shouldBytes }) => ({ component, path: ['storage', 'size'], value: bytesText(shouldBytes) }))
+  return [...amounts, ...sizes].flatMap((change) =>
+    components[change.component] ? [{ kind: 'field', ...change }] : [],
+  )
 }

@@ -5,9 +5,8 @@ import { createClusterTarget } from '@windlass/cluster/cluster-target'
 import { runGoLive } from '@windlass/cluster/go-live'
 import { goLiveChecks } from '@windlass/render/kubernetes/go-live'
 import { renderObjects } from '@windlass/render/kubernetes/render-kubernetes'
-import { podTemplateOf } from '@windlass/render/object/demand'
-import { expectedRelease, readRecentReleases } from '@windlass/rollout/history'
-import type { Stack } from '@windlass/stack/stack'
+import { expectedRelease, readHistory } from '@windlass/rollout/history'
+import type { Release } from '@windlass/rollout/release'
 import type { Drill } from '@windlass/target/drill'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
 import { readConfirmations, recordConfirmations, withConfirmation } from '../release/confirmations.ts'
@@ -35,7 +34,7 @@ interface GoLiveFlags {
 }
 
 /** A result as `--json` prints it: the remedy is called `how`. */
-export type GoLiveResult = Omit<CheckResult, 'remedy'> & { readonly how?: string }
+export type GoLiveResult = Omit<CheckResult, 'remedy'> & { readonly how?: string | undefined }
 
 const usualProbeImage = 'node:24-bookworm-slim'
 
@@ -69,30 +68,27 @@ export async function goLive(options: GoLiveFlags, context: CommandContext): Pro
     probeImage: probe !== undefined ? (probe === true ? usualProbeImage : probe) : undefined,
     signal,
   })
-  const drilled = new Set(checks.flatMap(({ id, kind }) => (kind === 'restore-drilled' ? [id] : [])))
   const stored = { records: target.records, signal }
   const remember = async () => {
-    const release = expectedRelease(await readRecentReleases(stored))?.number ?? 0
+    const { releases } = await readHistory(stored)
+    const release = expectedRelease(releases)?.number ?? 0
     await recordConfirmations(stored, confirmed, { atMs: connection.now(), release, days: expires, note })
-    const drills = new Map((await readDrills(target.records, signal)).map((drill) => [drill.component, drill]))
-    return { release, drills, confirmations: await readConfirmations(stored) }
+    const drills = await readDrills(target.records, signal)
+    return { release, releases, drills, confirmations: await readConfirmations(stored) }
   }
-  const { release, drills, confirmations } = await remember().catch((error: unknown) => {
+  const { release, releases, drills, confirmations } = await remember().catch((error: unknown) => {
     // Who may not read the records of the release can still run its checks.
     if (confirmed.length > 0 || signal.aborted) throw error
-    return { release: 0, drills: new Map<string, Drill>(), confirmations: new Map() }
+    return { release: 0, releases: [], drills: [], confirmations: new Map() }
   })
   const now = { atMs: connection.now(), release }
-  const results = seen.map((result) =>
-    withConfirmation(
-      drilled.has(result.id) ? withDrill(result, drills.get(result.component ?? '')) : result,
-      confirmations.get(result.id),
-      now,
-    ),
-  )
+  const results = seen.map((result) => {
+    const drill = drills.find(({ component }) => result.id.startsWith(`restore-drilled/${component}/`))
+    return withConfirmation(drill ? withDrill(result, drill, releases) : result, confirmations.get(result.id), now)
+  })
   if (report !== undefined) {
     const title = `${stack.name} in ${stack.environment}, release ${release}`
-    await writeFile(report, goLiveReport({ title, atMs: now.atMs, checks, results, images: imagesOf(stack) }))
+    await writeFile(report, goLiveReport({ title, atMs: now.atMs, checks, results, objects: renderObjects({ stack }) }))
   }
   const isOpen = results.some(({ state }) => state === 'fail' || state === 'confirm')
   return {
@@ -108,26 +104,19 @@ function withId(result: CheckResult): CheckResult {
 }
 
 function printed({ remedy, ...result }: CheckResult): GoLiveResult {
-  return { ...result, ...(remedy !== undefined && { how: remedy }) }
+  return { ...result, how: remedy }
 }
 
-/** The last drill of a component replaces the confirmation that its backup was restored. */
-function withDrill(result: CheckResult, drill: Drill | undefined): CheckResult {
-  if (drill === undefined) return result
-  const { remedy: _, ...rest } = result
+/** The last drill of a component replaces the confirmation that its backup was restored, until the component changes. */
+function withDrill(result: CheckResult, drill: Drill, releases: readonly Release[]): CheckResult {
   const detail = `${drillText(drill)}, on ${new Date(drill.atMs).toISOString().slice(0, 10)}`
-  return isGood(drill)
-    ? { ...rest, state: 'pass', detail }
-    : { ...rest, state: 'fail', detail, remedy: 'Run `windlass drill` again.' }
-}
-
-/** The image references of every component, as they are rendered. */
-function imagesOf(stack: Stack): ReadonlyMap<string, ReadonlySet<string>> {
-  const images = new Map<string, Set<string>>()
-  for (const { component, object } of renderObjects({ stack })) {
-    const { containers = [], initContainers = [] } = podTemplateOf(object)?.spec ?? {}
-    for (const { image } of [...containers, ...initContainers])
-      if (image !== undefined) images.set(component, (images.get(component) ?? new Set()).add(image))
-  }
-  return images
+  const remedy = `Run \`windlass drill ${drill.component}\` again.`
+  if (!isGood(drill)) return { ...result, state: 'fail', detail, remedy }
+  const [then, now] = [releases.filter(({ createdAtMs }) => createdAtMs <= drill.atMs), releases].map((known) =>
+    expectedRelease(known)
+      ?.rendered.resources.flatMap(({ component, digest }) => (component === drill.component ? [digest] : []))
+      .join(),
+  )
+  if (then === now) return { ...result, state: 'pass', detail, remedy: undefined }
+  return { ...result, detail: `${detail}, but ${drill.component} has changed since`, remedy }
 }

@@ -36,6 +36,7 @@ const requestsSchema = z
   .min(1)
 type Request = z.infer<typeof requestsSchema>[number]
 
+const refusedCall = /^\{("jsonrpc":"2.0",|"id":\w+,)+"error":/
 const partSeconds = 10
 /** Once the wanted rate was borne, each part has this many times the rate of the one before. */
 const growth = 1.4
@@ -47,7 +48,7 @@ export async function loadTest(options: LoadTestFlags, context: CommandContext):
   const signal = context.interruption.drain
   const { stack } = await loadWanted(options, context)
   const { name, ingress } = testedEntry(stack)
-  const { host, tls, rateLimitPerSecond } = ingress
+  const { host, tls, rateLimitPerSecond, connectionsPerClient } = ingress
   const sent = options.requests === undefined ? usualRequests(stack, ingress) : await requestsIn(options.requests)
   await using target = await openTarget(stack, context)
   sayTarget(target, context, 'load-test', options.file)
@@ -58,28 +59,32 @@ export async function loadTest(options: LoadTestFlags, context: CommandContext):
       url: `${tls === undefined ? 'http' : 'https'}://${address ?? host}`,
       servername: host,
       requests: sent.map((request) => ({ ...request, headers: { ...request.headers, host } })),
-      connections: Math.min(50, perSecond),
+      // A node answers a call that it refuses with status 200.
+      verifyBody: (body) => !refusedCall.test(String(body)),
+      connections: Math.min(50, connectionsPerClient, perSecond),
       overallRate: perSecond,
       duration: partSeconds,
     })
   }
-  const parts = [await measure(rate)]
-  let problem = problemOf(rate, parts[0], parts[0])
+  const first = await measure(rate)
+  const parts = [first]
+  let problem = problemOf(rate, first, first)
   while (problem === undefined && parts.length * partSeconds * 1000 < options.for) {
-    parts.push(await measure(rate))
-    problem = problemOf(rate, parts.at(-1), parts[0])
+    const part = await measure(rate)
+    parts.push(part)
+    problem = problemOf(rate, part, first)
   }
   const isBorne = problem === undefined
   let most = rate
   for (let part = 0; part < mostParts && problem === undefined; part++) {
-    most = Math.round(most * growth)
-    problem = problemOf(most, await measure(most), parts[0])
+    most = Math.ceil(most * growth)
+    problem = problemOf(most, await measure(most), first)
   }
   const seconds = parts.length * partSeconds
   const errors = parts.reduce((sum, part) => sum + failuresOf(part), 0)
   const p99Ms = Math.max(...parts.map(({ latency }) => latency.p99))
   const time = seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} min`
-  const held = `${rate} requests/s for ${time}: ${errors} errors, p99 ${Math.round(p99Ms)} ms`
+  const held = `${rate} requests/s for ${time}: ${errors} error${errors === 1 ? '' : 's'}, p99 ${Math.round(p99Ms)} ms`
   const limit = problem === undefined ? `${most}/s are answered as well` : `at ${most}/s ${problem}`
   if (isBorne && rate >= rateLimitPerSecond) {
     const stored = { records: target.records, signal }
@@ -94,16 +99,24 @@ export async function loadTest(options: LoadTestFlags, context: CommandContext):
   }
 }
 
-function failuresOf({ errors, non2xx }: Result): number {
-  return errors + non2xx
+function failuresOf({ errors, non2xx, mismatches }: Result): number {
+  return errors + non2xx + mismatches
+}
+
+/** `312 with status 429, 2 without an answer` */
+function failureKinds({ errors, mismatches, statusCodeStats = {} }: Result): string {
+  const statuses = Object.entries(statusCodeStats).filter(([status]) => Number(status) >= 300)
+  const kinds = statuses.map(([status, { count }]) => `${count} with status ${status}`)
+  return [...kinds, mismatches && `${mismatches} with a JSON-RPC error`, errors && `${errors} without an answer`]
+    .filter(Boolean)
+    .join(', ')
 }
 
 /** Why a test stops; a doubled latency below 20 ms is noise. */
-function problemOf(perSecond: number, part?: Result, first?: Result): string | undefined {
-  if (part === undefined || failuresOf(part) > 0.01 * part.requests.total || part.requests.total === 0)
-    return 'more than 1 % fail'
+function problemOf(perSecond: number, part: Result, first: Result): string | undefined {
+  if (failuresOf(part) > 0.01 * part.requests.total) return `more than 1 % fail (${failureKinds(part)})`
   if (part.requests.total < 0.9 * perSecond * partSeconds) return 'not all requests are answered in time'
-  const isSlow = part.latency.p50 > 2 * Math.max(20, first?.latency.p50 ?? 0)
+  const isSlow = part.latency.p50 > 2 * Math.max(20, first.latency.p50)
   return isSlow ? 'answers take twice as long' : undefined
 }
 

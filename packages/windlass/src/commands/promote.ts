@@ -1,3 +1,4 @@
+import { systemClock } from '@windlass/rollout/clock'
 import { readRecentReleases } from '@windlass/rollout/history'
 import { readStep, writeDecision } from '@windlass/rollout/traffic-decision'
 import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
@@ -25,14 +26,16 @@ async function decide(
   const data = { target: target.description, release: release?.number, answer, component, percent }
   if (step === undefined)
     return { exitCode: exitCode.failed, data, lines: ['No new version is being tried: there is nothing to decide.'] }
-  if ((await target.lock.inspect({ signal: stored.signal })) === undefined) {
+  await writeDecision(stored, { release: step.release, gate: step.gate, answer, by: currentUser() })
+  // The lock of a killed command expires only after a while: until then, only its answer shows that it runs.
+  while ((await readStep(stored, release))?.gate === step.gate) {
     const lines = [
       `The command of release ${step.release} was killed at ${percent} % of requests, and ${component} keeps its share.`,
       'Deploy again to continue, or use `windlass rollback` to go back.',
     ]
-    return { exitCode: exitCode.failed, data, lines }
+    if ((await target.lock.inspect(stored)) === undefined) return { exitCode: exitCode.failed, data, lines }
+    await systemClock.sleep({ ms: 1_000, signal: stored.signal })
   }
-  await writeDecision(stored, { release: step.release, gate: step.gate, answer, by: currentUser() })
   const effect =
     answer === 'promote'
       ? `goes on from ${percent} % of requests to its next step`

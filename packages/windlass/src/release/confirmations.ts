@@ -66,8 +66,7 @@ export function withConfirmation(
   if (expiresAtMs <= now.atMs) return { ...result, detail: `${said}, which expired on ${dateOf(expiresAtMs)}` }
   if (ofOneRelease.test(result.id) && release !== now.release)
     return { ...result, detail: `${said}, but for release ${release}; now release ${now.release} runs` }
-  const { remedy: _, ...rest } = result
-  return { ...rest, state: 'confirmed', detail: `${said} (until ${dateOf(expiresAtMs)})` }
+  return { ...result, remedy: undefined, state: 'confirmed', detail: `${said} (until ${dateOf(expiresAtMs)})` }
 }
 
 function dateOf(atMs: number): string {

@@ -48,40 +48,30 @@ function windowLine({ window }: Capacity): string {
   return `From ${samples} measurements over ${durationText(toMs - fromMs)}.`
 }
 
-const containerHeader = [
-  'CONTAINER',
-  'REPLICAS',
-  'CPU MEAN',
-  'PEAK',
-  'REQUEST',
-  'LIMIT',
-  'MEMORY MEAN',
-  'PEAK',
-  'REQUEST',
-  'LIMIT',
-]
+const amountHeader = (amount: string) => [`${amount} MEAN`, 'PEAK', 'REQUEST', 'LIMIT']
+const containerHeader = ['CONTAINER', 'REPLICAS', ...amountHeader('CPU'), ...amountHeader('MEMORY')]
 
 function containerCells(container: ContainerAdvice): string[] {
-  const { component, container: name, replicas, cpu, memory, advice } = container
-  const cell = (amount: AmountAdvice['amount'], of: AmountAdvice['of']) =>
-    adviceText(advice.find((one) => one.amount === amount && one.of === of))
-  return [
-    component === name ? component : `${component}/${name}`,
-    String(replicas),
-    ...[cpu?.mean, cpu?.peak].map((value) => (value === undefined ? '-' : cpuText(value))),
-    cell('cpu', 'request'),
-    cell('cpu', 'limit'),
-    ...[memory?.mean, memory?.peak].map((value) => (value === undefined ? '-' : bytesText(value))),
-    cell('memory', 'request'),
-    cell('memory', 'limit'),
-  ]
+  const { component, container: name, replicas, advice } = container
+  const cells = (amount: AmountAdvice['amount']) => {
+    const used = container[amount]
+    const advised = (of: AmountAdvice['of']) => adviceText(advice.find((one) => one.amount === amount && one.of === of))
+    return [
+      ...(used ? [used.mean, used.peak].map(amountTexts[amount]) : ['-', '-']),
+      advised('request'),
+      advised('limit'),
+    ]
+  }
+  return [component === name ? component : `${component}/${name}`, `${replicas}`, ...cells('cpu'), ...cells('memory')]
 }
+
+export const amountTexts = { cpu: cpuText, memory: bytesText }
 
 /** `100m → 350m`, or `100m` if that value is right. */
 function adviceText(advice: AmountAdvice | undefined): string {
   if (advice === undefined) return '-'
   const { amount, present, should, verdict } = advice
-  const text = amount === 'cpu' ? cpuText : bytesText
+  const text = amountTexts[amount]
   if (verdict === 'keep') return text(should)
   return `${present === undefined ? 'none' : text(present)} → ${text(should)}`
 }

@@ -1,5 +1,9 @@
 import type { CheckResult } from '@windlass/cluster/check-result'
+import type { renderObjects } from '@windlass/render/kubernetes/render-kubernetes'
+import { podTemplateOf } from '@windlass/render/object/demand'
 import type { GoLiveCheck, GoLiveRight } from '@windlass/target/go-live-check'
+
+type Objects = ReturnType<typeof renderObjects>
 
 /** One page in Markdown for a security review: what a release may do, what it runs, and what is still open. */
 export function goLiveReport(options: {
@@ -7,10 +11,9 @@ export function goLiveReport(options: {
   readonly atMs: number
   readonly checks: readonly GoLiveCheck[]
   readonly results: readonly CheckResult[]
-  /** Image references by component. */
-  readonly images: ReadonlyMap<string, ReadonlySet<string>>
+  readonly objects: Objects
 }): string {
-  const { title, atMs, checks, results, images } = options
+  const { title, atMs, checks, results, objects } = options
   const found = new Map(results.map((result) => [result.id, result]))
   const of = <Kind extends GoLiveCheck['kind']>(kind: Kind) =>
     checks.flatMap((check) => {
@@ -20,7 +23,6 @@ export function goLiveReport(options: {
   const rightsText = ({ verbs, resources }: GoLiveRight) => `${verbs.join(', ')} ${resources.join(', ')}`
   const open = results.filter(({ state }) => state === 'fail' || state === 'confirm')
   const confirmed = results.filter(({ state }) => state === 'confirmed')
-  const references = [...images].flatMap(([component, all]) => [...all].map((one) => [component, ...one.split('@')]))
   const sections = [
     section(
       'Open points',
@@ -33,15 +35,12 @@ export function goLiveReport(options: {
       of('rights-exact').map((one) => [one.serviceAccount, one.rights.map(rightsText).join('; ') || 'none', one.state]),
     ),
     section(
-      'Connections',
+      'Connections between components',
       'from, to, port, checked',
       of('connection-allowed').map((one) => [one.from, one.to, `${one.port}`, one.state]),
     ),
-    section(
-      'Images',
-      'component, image, digest',
-      references.map(([component = '', image = '', digest = 'none: the tag may change']) => [component, image, digest]),
-    ),
+    section('Connections with the outside', 'network policy, direction, peers, ports', objects.flatMap(outsideRows)),
+    section('Images', 'component, image, digest', objects.flatMap(imageRows)),
     section(
       'Certificates',
       'host, state, finding',
@@ -54,6 +53,36 @@ export function goLiveReport(options: {
     ),
   ]
   return `# ${plain(title)}\n\nMade on ${new Date(atMs).toISOString()}.\n\n${sections.join('\n')}`
+}
+
+function imageRows({ component, object }: Objects[number]): readonly string[][] {
+  const { containers = [], initContainers = [] } = podTemplateOf(object)?.spec ?? {}
+  const references = new Set([...containers, ...initContainers].flatMap(({ image }) => image ?? []))
+  return [...references].map((one) => [component, ...[...one.split('@'), 'none: the tag may change'].slice(0, 2)])
+}
+
+interface Peer {
+  readonly ipBlock?: { readonly cidr: string; readonly except?: readonly string[] }
+  readonly namespaceSelector?: { readonly matchLabels?: Readonly<Record<string, string>> }
+}
+type PolicyRule = Partial<Record<'from' | 'to', readonly Peer[]>> & { readonly ports?: readonly { port?: unknown }[] }
+
+/** The rules of a NetworkPolicy that allow more than pods of its own namespace. */
+function outsideRows({ object }: Objects[number]): readonly string[][] {
+  if (object.kind !== 'NetworkPolicy') return []
+  const { spec } = object as { readonly spec?: Partial<Record<'ingress' | 'egress', readonly PolicyRule[]>> }
+  return (['ingress', 'egress'] as const).flatMap((direction) =>
+    (spec?.[direction] ?? []).flatMap(({ from, to = from ?? [], ports = [] }) => {
+      const peers = to.length === 0 ? ['anyone'] : [...new Set(to.flatMap(outsideName))]
+      const numbers = [...new Set(ports.map(({ port = 'all' }) => port))].join(', ') || 'all'
+      return peers.length === 0 ? [] : [[object.metadata.name, direction, peers.join(', '), numbers]]
+    }),
+  )
+}
+
+function outsideName({ ipBlock, namespaceSelector }: Peer): readonly string[] {
+  if (ipBlock) return [ipBlock.except?.length ? `${ipBlock.cidr} (without ${ipBlock.except.join(', ')})` : ipBlock.cidr]
+  return namespaceSelector ? [`namespace ${Object.values(namespaceSelector.matchLabels ?? {}).join(' ') || 'any'}`] : []
 }
 
 function section(title: string, columns: string, rows: readonly (readonly string[])[]): string {
