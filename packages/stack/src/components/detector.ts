@@ -8,6 +8,7 @@ import { healthPaths } from '@windlass/contract/health'
 import { tcpPortSchema } from '@windlass/contract/quantities'
 import { z } from 'zod'
 import { detectorAutoscalingSchema } from './autoscaling.ts'
+import { backupSchema } from './backup.ts'
 import { describedSettings } from './described-settings.ts'
 import { secretNameSchema } from './name.ts'
 import { placementFields } from './placement.ts'
@@ -121,6 +122,7 @@ export const detectorSchema = z
     ...workloadFields,
     resources: resourcesDefault({ cpu: '250m', memory: '512Mi' }, { cpu: '1', memory: '2Gi' }),
     storage: storageSchema.optional(),
+    backup: backupSchema.optional(),
     probes: probesSchema.default({
       startup: { port: 'api', path: healthPaths.startup },
       ready: { port: 'api', path: healthPaths.ready },
