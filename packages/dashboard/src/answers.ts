@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import type { BlockDetail, TransactionDetail, TransactionRow } from './chain-records.ts'
 import type { DashboardState, Rollout, SectionName } from './dashboard-state.ts'
 
 const releaseNumber = z.int().min(1)
@@ -55,11 +56,11 @@ interface Results {
   readonly release: ReleaseDetail
   readonly comparison: Comparison
   readonly plan: PlannedChange
-  readonly run: null
-  readonly decide: null
+  readonly run: unknown
+  readonly decide: unknown
   readonly drills: readonly { component: string; atMs: number; isGood: boolean; text: string }[]
   readonly access: readonly ChainAccess[]
-  readonly label: null
+  readonly label: unknown
 }
 
 export type Answers = {
@@ -85,48 +86,6 @@ export type Found =
   | { readonly kind: 'block'; readonly component: string; readonly block: BlockDetail }
   | { readonly kind: 'transaction'; readonly component: string; readonly transaction: TransactionDetail }
   | { readonly kind: 'address'; readonly component: string; readonly address: AddressDetail }
-
-export interface BlockDetail {
-  readonly height: number
-  readonly hash: string
-  readonly parent: string
-  readonly miner: string
-  readonly atMs: number
-  readonly gasUsed: string
-  readonly gasLimit: string
-  readonly transactions: readonly TransactionRow[]
-}
-
-export interface TransactionRow {
-  readonly hash: string
-  readonly from: string
-  /** `null` if it creates a contract. */
-  readonly to: string | null
-  readonly valueWei: string
-  /** `null` while it is pending. */
-  readonly height: number | null
-}
-
-export interface TransactionDetail extends TransactionRow {
-  readonly nonce: number
-  readonly gasPriceWei: string
-  /** Hexadecimal; the beginning if it is long. */
-  readonly input: string
-  readonly inputBytes: number
-  /** Left out while it is pending. */
-  readonly receipt?: {
-    readonly isSuccessful: boolean
-    /** Why it failed, if the node can tell. */
-    readonly reason?: string | undefined
-    readonly gasUsed: string
-    readonly feeWei: string
-    /** Address of the contract that it created. */
-    readonly contract?: string | undefined
-    /** Number of events that contracts emitted. */
-    readonly events: number
-  }
-  readonly atMs?: number
-}
 
 export interface AddressDetail {
   readonly address: string
@@ -160,7 +119,7 @@ interface FieldDifferences {
   readonly more: number
 }
 
-export interface ComponentDifference extends FieldDifferences {
+interface ComponentDifference extends FieldDifferences {
   readonly component: string
   readonly resource: string
   readonly change: 'added' | 'removed' | 'changed'

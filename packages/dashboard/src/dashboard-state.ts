@@ -1,3 +1,6 @@
+import type { SourceStatus, StreamStatus } from '@windlass/contract/stream-status'
+import type { BlockSummary } from './chain-records.ts'
+
 /**
  * The live state that the page shows, as plain JSON, by section. Texts come from logs, transactions and clusters: never
  * treat them as HTML.
@@ -149,7 +152,7 @@ export interface NextStep {
 export interface Chain {
   readonly component: string
   /** Left out if the description is not known. */
-  readonly chainId?: number
+  readonly chainId?: number | undefined
   readonly blockTimeSeconds: number
   /** When its newest block was made or, if that was seen, when it arrived: the clocks of the nodes may be wrong. */
   readonly advancedAtMs: number
@@ -161,27 +164,16 @@ export interface Chain {
 export interface ChainNode {
   readonly name: string
   /** Why nothing else is known of it. */
-  readonly silence?: string
+  readonly silence?: string | undefined
   readonly height?: number
   readonly peers?: number
   readonly poolTransactions?: number
   readonly isMining?: boolean
   readonly isSyncing?: boolean
   /** Why it refused the last block that broke its rules. */
-  readonly refusal?: string
+  readonly refusal?: string | undefined
   /** Hashes of its latest blocks, from its head down. */
   readonly hashes: readonly string[]
-}
-
-export interface BlockSummary {
-  readonly height: number
-  readonly hash: string
-  readonly parent: string
-  readonly miner: string
-  readonly transactions: number
-  /** Share of the gas limit, 0 to 1. */
-  readonly fullness: number
-  readonly atMs: number
 }
 
 export interface ScoringRate {
@@ -189,19 +181,11 @@ export interface ScoringRate {
   readonly transactionsPerSecond: number
 }
 
-export interface Detector {
+export interface Detector extends Pick<StreamStatus, 'model' | 'transactionsScored'> {
   readonly component: string
   /** Why it could not be asked; the rest is from before, or empty. */
   readonly silence?: string
-  readonly model?: { readonly id: string; readonly trainedAtMs: number; readonly transactions: number } | undefined
-  readonly sources: readonly {
-    readonly name: string
-    readonly phase: string
-    readonly transactionsScored: number
-    readonly lag?: string
-    readonly error?: string
-  }[]
-  readonly transactionsScored: number
+  readonly sources: readonly SourceStatus[]
   /** How quickly it scored, the latest last. */
   readonly rates: readonly ScoringRate[]
   readonly alertsPerDay: number
@@ -239,7 +223,7 @@ export interface ReleaseRow {
   readonly createdAtMs: number
   readonly tookMs?: number
   /** Why it failed. */
-  readonly paragraph?: string
+  readonly paragraph?: string | undefined
 }
 
 /** A change or a check that was started from the page. */
@@ -247,12 +231,6 @@ export interface Task {
   /** In words: `roll back to release 3` */
   readonly what: string
   readonly startedAtMs: number
-  /** Set once it has ended. */
-  readonly outcome?: TaskOutcome
-}
-
-interface TaskOutcome {
-  readonly isGood: boolean
-  /** The output of the command, line by line. */
-  readonly lines: readonly string[]
+  /** Set once it has ended, with the output of the command. */
+  readonly outcome?: { readonly isGood: boolean; readonly lines: readonly string[] }
 }

@@ -26,15 +26,9 @@ export function readPageFiles(): Promise<PageFiles> {
 
 async function bundlePage(): Promise<PageFiles> {
   const read = (name: string) => readFile(new URL(name, page), 'utf8')
-  const [html, charts, frame, tables, views, { script, modules }] = await Promise.all([
-    read('index.html'),
-    readFile(createRequire(import.meta.url).resolve('uplot/dist/uPlot.min.css'), 'utf8'),
-    read('frame.css'),
-    read('tables.css'),
-    read('views.css'),
-    bundleScript(),
-  ])
-  return { html, css: charts + frame + tables + views, script, modules }
+  const charts = createRequire(import.meta.url).resolve('uplot/dist/uPlot.min.css')
+  const styles = await Promise.all([readFile(charts, 'utf8'), ...['frame.css', 'tables.css', 'views.css'].map(read)])
+  return { html: await read('index.html'), css: styles.join(''), ...(await bundleScript()) }
 }
 
 async function bundleScript(): Promise<Pick<PageFiles, 'script' | 'modules'>> {

@@ -126,7 +126,7 @@ test('keeps what is open up to date', async () => {
   const { page } = browser
   const sent = { hash: `0x${'5'.repeat(64)}`, from: '0x1', to: '0x2', valueWei: '1', height: null, nonce: 0 }
   const transaction = { ...sent, gasPriceWei: '1', input: '0x', inputBytes: 0 }
-  const receipt = { isSuccessful: true, gasUsed: '21000', feeWei: '1', events: 0 }
+  const receipt = { isSuccessful: true, gasUsed: '21000', feeWei: '1', events: 0, contract: undefined }
   let isMined = false
   const chains: DashboardSource['live']['chains'] = async (signal) =>
     (await source.live.chains(signal)).map((chain) => ({

@@ -4,8 +4,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { createHttpServer, type HttpServer } from '@windlass/service/http-server'
 import { createLogger } from '@windlass/service/logger'
 import { z } from 'zod'
-import type { DashboardSource } from './answers.ts'
-import { type Answers, questionSchemas } from './answers.ts'
+import { type Answers, type DashboardSource, questionSchemas } from './answers.ts'
 import { LiveSections } from './live-sections.ts'
 import { readPageFiles } from './page-files.ts'
 
@@ -90,10 +89,10 @@ export async function startDashboard(options: DashboardOptions): Promise<Dashboa
     for (const name of Object.keys(questionSchemas) as (keyof Answers)[])
       app.post(`/ask/${name}`, async ({ body }, reply) => {
         try {
-          const answer = await ask({ source, name, question: body, signal })
+          const answer = await ask(source, name, { question: body, signal })
           if (name === 'run') await sections.refresh('task')
           if (name === 'label') await sections.refresh('detectors')
-          return reply.type('application/json').send(JSON.stringify(answer))
+          return reply.type('application/json').send(JSON.stringify(answer ?? null))
         } catch (error) {
           // A coded error is the answer to a request that cannot be met; any other is a fault of the server.
           if (error instanceof CodedError) reply.code(422)
@@ -115,19 +114,14 @@ export async function startDashboard(options: DashboardOptions): Promise<Dashboa
   }
 }
 
-async function ask<Name extends keyof Answers>(options: {
-  readonly source: DashboardSource
-  readonly name: Name
-  readonly question: unknown
-  readonly signal: AbortSignal
-}): Promise<Answers[Name]['answer']> {
-  const { source, name, question, signal } = options
+async function ask(source: DashboardSource, name: keyof Answers, asked: { question: unknown; signal: AbortSignal }) {
+  const { question, signal } = asked
   const parsed = questionSchemas[name].safeParse(question)
   if (!parsed.success)
     throw new CodedError('DASHBOARD_QUESTION_INVALID', `The page cannot ask this: ${z.prettifyError(parsed.error)}`, {
       hint: 'Reload the page: it may belong to another version.',
     })
-  return source.answers[name](parsed.data as Answers[Name]['question'], signal)
+  return source.answers[name](parsed.data as never, signal)
 }
 
 /** Compares in a time that says nothing about where two texts differ. */

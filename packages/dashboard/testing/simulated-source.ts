@@ -1,5 +1,6 @@
-import type { BlockDetail, DashboardSource, TransactionRow } from '../src/answers.ts'
-import type { Alert, BlockSummary, Component, DashboardState } from '../src/dashboard-state.ts'
+import type { DashboardSource } from '../src/answers.ts'
+import type { BlockDetail, BlockSummary, TransactionRow } from '../src/chain-records.ts'
+import type { Alert, Component, DashboardState } from '../src/dashboard-state.ts'
 
 const startMs = Date.now()
 
@@ -50,7 +51,7 @@ export function simulatedSource(amounts: Amounts, state: Partial<DashboardState>
               {
                 component: 'detector',
                 model: { id: '20261220-071500', trainedAtMs: startMs - 3_600_000, transactions: 1_589 },
-                sources: [{ name: 'node', phase: 'reading', transactionsScored: 12_345, lag: '0 blocks' }],
+                sources: [{ kind: 'node', name: 'node', phase: 'reading', transactionsScored: 12_345, lagBlocks: 0 }],
                 transactionsScored: 13_934,
                 rates: listOf(60, (index) => ({
                   atMs: startMs - (60 - index) * 2_000,

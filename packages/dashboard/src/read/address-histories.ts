@@ -1,5 +1,6 @@
-import type { AddressDetail, TransactionRow } from '../answers.ts'
-import { type Ask, fullBlockSchema, rowOf } from './ask-nodes.ts'
+import type { AddressDetail } from '../answers.ts'
+import { blockSchema, type TransactionRow } from '../chain-records.ts'
+import { type Ask, blocksFrom } from './ask-nodes.ts'
 
 /** Blocks read at once, and in all. */
 const scannedAtOnce = 20
@@ -64,12 +65,9 @@ async function scan({ ask, address, toHeight }: Place, lowest: number): Promise<
   const isEnough = () => transactions.length >= enoughTransactions || performance.now() - startedMs > enoughMs
   while (fromHeight > lowest && !isEnough()) {
     const count = Math.min(scannedAtOnce, fromHeight - lowest)
-    const heights = Array.from({ length: count }, (_, below) => fromHeight - 1 - below)
-    const answers = await ask(
-      ...heights.map((height) => ['eth_getBlockByNumber', `0x${height.toString(16)}`, true] as const),
-    )
-    const blocks = answers.map((answer) => fullBlockSchema.safeParse(answer).data)
-    const rows = blocks.flatMap((block) => block?.transactions.map(rowOf) ?? [])
+    const answers = await ask(...blocksFrom(fromHeight - 1, count, true))
+    const blocks = answers.map((answer) => blockSchema.safeParse(answer).data)
+    const rows = blocks.flatMap((block) => block?.transactions ?? [])
     transactions.push(...rows.filter(({ from, to }) => [from, to ?? ''].some((one) => one.toLowerCase() === address)))
     fromHeight -= count
     fromHash = blocks.at(-1)?.hash

@@ -3,8 +3,6 @@ import type { Release } from '@windlass/rollout/release'
 import { callRpc } from '@windlass/rollout/replica-call'
 import type { ChainGateSpec } from '@windlass/target/gate-spec'
 import type { Target } from '@windlass/target/target'
-import { z } from 'zod'
-import type { TransactionRow } from '../answers.ts'
 
 /** A node of a chain, as it can be asked. */
 export interface NodePlace {
@@ -37,71 +35,24 @@ export async function findNodes(
   )
 }
 
-/** Asks one node. The answer to a call that it refuses is `undefined`; all are if it does not answer. */
-export async function askNode(options: {
-  readonly target: Target
-  readonly node: NodePlace
-  readonly calls: readonly { readonly method: string; readonly params: readonly unknown[] }[]
-  readonly signal: AbortSignal
-}): Promise<readonly unknown[]> {
-  const { target, node, calls, signal } = options
-  const { component, ordinal, spec } = node
-  const answers = await callRpc({ target, clock: systemClock, signal, component, ordinal, port: spec.rpcPort, calls })
-  return answers.state === 'answered' ? answers.results : calls.map(() => undefined)
+type Call = readonly [method: string, ...params: unknown[]]
+
+/** Asks one node several things at once. The answer to a call that it refuses is `undefined`; all are if it is silent. */
+export type Ask = (...calls: readonly Call[]) => Promise<readonly unknown[]>
+
+export function askerOf(target: Target, { component, ordinal, spec }: NodePlace, signal: AbortSignal): Ask {
+  return async (...asked) => {
+    const calls = asked.map(([method, ...params]) => ({ method, params }))
+    const answers = await callRpc({ target, clock: systemClock, signal, component, ordinal, port: spec.rpcPort, calls })
+    return answers.state === 'answered' ? answers.results : []
+  }
 }
 
-/** Asks one node several things at once. The answer to a call that it refuses is `undefined`. */
-export type Ask = (
-  ...calls: readonly (readonly [method: string, ...params: readonly unknown[]])[]
-) => Promise<readonly unknown[]>
-
-const quantity = z.string().regex(/^0x[0-9a-f]+$/i)
-
-/** A block with the hashes of its transactions, as JSON-RPC answers it. */
-export const blockSchema = z.object({
-  number: quantity,
-  hash: z.string(),
-  parentHash: z.string(),
-  miner: z.string(),
-  timestamp: quantity,
-  gasUsed: quantity,
-  gasLimit: quantity,
-  transactions: z.array(z.unknown()),
-})
-
-export const transactionSchema = z.object({
-  hash: z.string(),
-  from: z.string(),
-  to: z.string().nullish(),
-  value: quantity,
-  nonce: quantity,
-  gasPrice: quantity.default('0x0'),
-  input: z.string().default('0x'),
-  blockNumber: quantity.nullish(),
-})
-
-/** A block with its whole transactions. */
-export const fullBlockSchema = blockSchema.extend({ transactions: z.array(transactionSchema) })
-
-export const receiptSchema = z.object({
-  status: quantity.optional(),
-  gasUsed: quantity,
-  effectiveGasPrice: quantity.default('0x0'),
-  contractAddress: z.string().nullish(),
-  logs: z.array(z.unknown()).default([]),
-})
-
-/** The outermost call of a transaction, as the call tracer reports it. */
-export const callSchema = z.object({ error: z.string().optional(), revertReason: z.string().optional() })
-
-export const quantitySchema = quantity
-
-export function rowOf(transaction: z.infer<typeof transactionSchema>): TransactionRow {
-  const { hash, from, to, value, blockNumber } = transaction
-  return { hash, from, to: to ?? null, valueWei: digitsOf(value), height: blockNumber ? Number(blockNumber) : null }
-}
-
-/** A quantity as decimal digits. */
-export function digitsOf(quantity: string): string {
-  return BigInt(quantity).toString()
+/** The calls for so many blocks from a height down, with their whole transactions or only with their hashes. */
+export function blocksFrom(top: number, count: number, isWhole: boolean): readonly Call[] {
+  return Array.from({ length: count }, (_, below) => [
+    'eth_getBlockByNumber',
+    `0x${(top - below).toString(16)}`,
+    isWhole,
+  ])
 }

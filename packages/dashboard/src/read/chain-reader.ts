@@ -1,10 +1,11 @@
-import { type AnsweringNode, collectChainFacts, type NodeFacts } from '@windlass/rollout/chain-facts'
+import { collectChainFacts, type NodeFacts } from '@windlass/rollout/chain-facts'
 import { systemClock } from '@windlass/rollout/clock'
 import type { Release } from '@windlass/rollout/release'
 import { chainIdOf } from '@windlass/stack/chain'
 import type { Target } from '@windlass/target/target'
-import type { BlockSummary, Chain, ChainNode } from '../dashboard-state.ts'
-import { askNode, blockSchema, findNodes, type NodePlace } from './ask-nodes.ts'
+import { type BlockSummary, summarySchema } from '../chain-records.ts'
+import type { Chain, ChainNode } from '../dashboard-state.ts'
+import { type Ask, askerOf, blocksFrom, findNodes } from './ask-nodes.ts'
 import { describedStack } from './release-log.ts'
 
 /** The widest screen has room for this many. */
@@ -27,33 +28,22 @@ export class ChainReader {
     const target = this.#target
     const chains = await findNodes(target, release, signal)
     const { components = {} } = describedStack(release) ?? {}
+    const context = { target, clock: systemClock, signal }
     return Promise.all(
-      [...chains].map(async ([component, { spec, nodes: places }]) => {
+      [...chains].map(async ([component, { spec, nodes: replicas }]) => {
         const described = components[component]
-        const facts = await collectChainFacts({
-          target,
-          clock: systemClock,
-          signal,
-          component,
-          spec,
-          replicas: places,
-        })
+        const { nodes: facts } = await collectChainFacts({ ...context, component, spec, replicas })
+        const factsOf = new Map(facts.map((node) => [node.name, node]))
         const nodes = await Promise.all(
-          places.map((place) =>
-            this.#nodeOf(
-              place,
-              facts.nodes.find(({ name }) => name === place.name),
-              signal,
-            ),
-          ),
+          replicas.map((place) => this.#nodeOf(place.name, factsOf.get(place.name), askerOf(target, place, signal))),
         )
         const known = new Map(
-          places.flatMap(({ name }) => (this.#blocks.get(name) ?? []).map((one) => [one.hash, one])),
+          replicas.flatMap(({ name }) => this.#blocks.get(name) ?? []).map((one) => [one.hash, one]),
         )
         const blocks = [...known.values()].toSorted((one, other) => other.height - one.height)
         return {
           component,
-          ...(described?.kind === 'chain' && { chainId: chainIdOf(described) }),
+          chainId: described?.kind === 'chain' ? chainIdOf(described) : undefined,
           blockTimeSeconds: spec.blockTimeSeconds,
           advancedAtMs: this.#advancedAtMs(component, blocks[0]),
           nodes,
@@ -71,11 +61,11 @@ export class ChainReader {
     return atMs
   }
 
-  async #nodeOf(place: NodePlace, facts: NodeFacts | undefined, signal: AbortSignal): Promise<ChainNode> {
-    const { name } = place
-    if (facts?.state !== 'answers') return { name, hashes: [], ...(facts && { silence: facts.reason }) }
-    const { height, peers, poolTransactions, mining, syncing, lastRefusal } = facts.status
-    const blocks = await this.#update(place, facts, signal)
+  async #nodeOf(name: string, facts: NodeFacts | undefined, ask: Ask): Promise<ChainNode> {
+    if (facts?.state !== 'answers') return { name, hashes: [], silence: facts?.reason }
+    const { height, headHash, peers, poolTransactions, mining, syncing, lastRefusal } = facts.status
+    const known = this.#blocks.get(name) ?? []
+    const blocks = known[0]?.hash === headHash ? known : await latestBlocks(ask, known, height)
     this.#blocks.set(name, blocks)
     return {
       name,
@@ -84,58 +74,23 @@ export class ChainReader {
       poolTransactions,
       isMining: mining,
       isSyncing: syncing,
-      ...(lastRefusal && { refusal: lastRefusal.reason }),
+      refusal: lastRefusal?.reason,
       hashes: blocks.map(({ hash }) => hash),
     }
   }
-
-  /** The latest blocks: the new ones on top of the known ones, or all of them again if these do not fit together. */
-  async #update(place: NodePlace, facts: AnsweringNode, signal: AbortSignal): Promise<readonly BlockSummary[]> {
-    const { height, headHash } = facts.status
-    const known = this.#blocks.get(place.name) ?? []
-    if (known[0]?.hash === headHash) return known
-    const knownHeight = known[0]?.height ?? Number.NEGATIVE_INFINITY
-    const news = await this.#fetch({
-      place,
-      from: height,
-      to: Math.max(knownHeight + 1, height - shownBlocks + 1),
-      signal,
-    })
-    if (news.length > 0 && news.at(-1)?.parent === known[0]?.hash) return [...news, ...known].slice(0, shownBlocks)
-    return this.#fetch({ place, from: height, to: height - shownBlocks + 1, signal })
-  }
-
-  /** Blocks from a height down to another, as far as the node has them. */
-  async #fetch(options: {
-    readonly place: NodePlace
-    readonly from: number
-    readonly to: number
-    readonly signal: AbortSignal
-  }): Promise<readonly BlockSummary[]> {
-    const { place: node, from, to, signal } = options
-    const heights = Array.from({ length: Math.max(0, from - Math.max(0, to) + 1) }, (_, below) => from - below)
-    if (heights.length === 0) return []
-    const calls = heights.map((height) => ({
-      method: 'eth_getBlockByNumber',
-      params: [`0x${height.toString(16)}`, false],
-    }))
-    return (await askNode({ target: this.#target, node, calls, signal })).flatMap(summaryOf)
-  }
 }
 
-function summaryOf(answer: unknown): readonly BlockSummary[] {
-  const { data } = blockSchema.safeParse(answer)
-  if (data === undefined) return []
-  const { number, hash, parentHash, miner, timestamp, transactions, gasUsed, gasLimit } = data
-  return [
-    {
-      height: Number(number),
-      hash,
-      parent: parentHash,
-      miner,
-      transactions: transactions.length,
-      fullness: Number(gasUsed) / Math.max(1, Number(gasLimit)),
-      atMs: Number(timestamp) * 1_000,
-    },
-  ]
+/** The new blocks on top of the known ones, or all of them again if these do not fit together. */
+async function latestBlocks(
+  ask: Ask,
+  known: readonly BlockSummary[],
+  height: number,
+): Promise<readonly BlockSummary[]> {
+  const above = async (lower: number) => {
+    const answers = await ask(...blocksFrom(height, Math.min(shownBlocks, height - lower), false))
+    return answers.flatMap((answer) => summarySchema.safeParse(answer).data ?? [])
+  }
+  const [top] = known
+  const news = top !== undefined && top.height < height ? await above(top.height) : []
+  return news.length > 0 && news.at(-1)?.parent === top?.hash ? [...news, ...known].slice(0, shownBlocks) : above(-1)
 }

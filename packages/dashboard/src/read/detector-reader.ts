@@ -1,4 +1,4 @@
-import { type SourceStatus, streamStatusPath, streamStatusSchema } from '@windlass/contract/stream-status'
+import { streamStatusPath, streamStatusSchema } from '@windlass/contract/stream-status'
 import { describeError } from '@windlass/errors/describe-error'
 import type { Release } from '@windlass/rollout/release'
 import type { CallRequest } from '@windlass/target/target'
@@ -30,21 +30,14 @@ const alertsSchema = z.object({
 })
 const labelsSchema = z.object({ labels: z.array(z.object({ hash: z.string(), label: z.enum(['attack', 'benign']) })) })
 
-interface Reading {
-  readonly atMs: number
-  readonly transactionsScored: number
-}
-
 /** Sends a request to a detector and returns the body of its answer. Throws what it answers with. */
 export type AskDetector = (component: string, request: CallRequest, signal: AbortSignal) => Promise<unknown>
 
 /** Follows the detectors of a release, and remembers how quickly they scored. */
 export class DetectorReader {
   readonly #ask: AskDetector
-  readonly #last = new Map<string, Reading>()
-  readonly #rates = new Map<string, readonly ScoringRate[]>()
-  /** The last answer of each detector. */
-  readonly #answers = new Map<string, Detector>()
+  /** The last answer of each detector, and when it came. */
+  readonly #last = new Map<string, { readonly answer: Detector; readonly atMs: number }>()
 
   constructor(ask: AskDetector) {
     this.#ask = ask
@@ -53,19 +46,30 @@ export class DetectorReader {
   read(release: Release | undefined, signal: AbortSignal): Promise<readonly Detector[]> {
     const described = Object.entries(describedStack(release)?.components ?? {})
     return Promise.all(
-      described.flatMap(([component, { kind, ...detector }]) =>
-        kind === 'detector' ? [this.#detectorOf(component, alertBudget(detector), signal)] : [],
+      described.flatMap(([name, one]) =>
+        one.kind === 'detector' ? [this.#detectorOf(name, one.config.alertsPerDay ?? 0, signal)] : [],
       ),
     )
   }
 
   async #detectorOf(component: string, alertsPerDay: number, signal: AbortSignal): Promise<Detector> {
     const get = (path: string) => this.#ask(component, { method: 'GET', path }, signal)
-    const nothing = { sources: [], transactionsScored: 0, rates: [], alertsToday: 0, totalAlerts: 0, alerts: [] }
+    const last = this.#last.get(component)
+    const nothing = {
+      model: null,
+      sources: [],
+      transactionsScored: 0,
+      rates: [],
+      alertsToday: 0,
+      totalAlerts: 0,
+      alerts: [],
+    }
     try {
       const { model, sources, transactionsScored } = streamStatusSchema.parse(await get(streamStatusPath))
-      const [{ found, problem: alertsProblem }, labels] = await Promise.all([
-        get(`/api/v1/anomalies?limit=${shownAlerts}`).then(alertsSchema.parse).then(allRead, noneRead),
+      const [found, labels] = await Promise.all([
+        get(`/api/v1/anomalies?limit=${shownAlerts}`)
+          .then((body) => ({ ...alertsSchema.parse(body), problem: undefined }))
+          .catch(noneRead),
         get('/api/v1/labels').then(labelsSchema.parse, () => ({ labels: [] })),
       ])
       const verdicts = new Map(labels.labels.map(({ hash, label }) => [hash, label]))
@@ -77,81 +81,35 @@ export class DetectorReader {
       }))
       const answer: Detector = {
         component,
-        model: model || undefined,
-        sources: sources.map(sourceOf),
+        model,
+        sources,
         transactionsScored,
-        rates: this.#ratesAfter(component, { atMs: Date.now(), transactionsScored }),
+        rates: last ? ratesAfter(last.answer, Date.now() - last.atMs, transactionsScored) : [],
         alertsPerDay,
         alertsToday: alerts.filter(({ atMs }) => atMs > Date.now() - dayMs).length,
         totalAlerts: found.total,
         alerts,
-        alertsProblem,
+        alertsProblem: found.problem,
       }
-      this.#answers.set(component, answer)
+      this.#last.set(component, { answer, atMs: Date.now() })
       return answer
     } catch (error) {
       signal.throwIfAborted()
-      const silence = error instanceof Error ? error.message : String(error)
-      return { ...(this.#answers.get(component) ?? { component, alertsPerDay, ...nothing }), silence }
+      return { ...(last?.answer ?? { component, alertsPerDay, ...nothing }), silence: describeError(error).message }
     }
   }
-
-  #ratesAfter(component: string, now: Reading): readonly ScoringRate[] {
-    const last = this.#last.get(component)
-    this.#last.set(component, now)
-    const before = this.#rates.get(component) ?? []
-    // Since a restart the detector counts from 0 again.
-    if (last === undefined || now.transactionsScored < last.transactionsScored) return before
-    const seconds = Math.max(0.001, (now.atMs - last.atMs) / 1_000)
-    const perSecond = (now.transactionsScored - last.transactionsScored) / seconds
-    const rate = { atMs: now.atMs, transactionsPerSecond: Math.round(perSecond * 10) / 10 }
-    const rates = [...before, rate].slice(-shownRates)
-    this.#rates.set(component, rates)
-    return rates
-  }
 }
 
-interface ReadAlerts {
-  readonly found: z.infer<typeof alertsSchema>
-  readonly problem?: string
-}
-
-function allRead(found: ReadAlerts['found']): ReadAlerts {
-  return { found }
+function ratesAfter({ rates, transactionsScored }: Detector, tookMs: number, scored: number): readonly ScoringRate[] {
+  // Since a restart the detector counts from 0 again.
+  if (scored < transactionsScored) return rates
+  const perSecond = ((scored - transactionsScored) * 1_000) / Math.max(1, tookMs)
+  return [...rates, { atMs: Date.now(), transactionsPerSecond: Math.round(perSecond * 10) / 10 }].slice(-shownRates)
 }
 
 /** A detector that only consumes has no such route, because it lists no alerts. */
-function noneRead(error: unknown): ReadAlerts {
-  const found = { total: 0, anomalies: [] }
+function noneRead(error: unknown) {
   const { message, details } = describeError(error)
-  if (details?.status === 404) return { found }
   const remedy = details?.status === 401 ? ' `windlass dashboard --key-file FILE` sends the key in a file.' : ''
-  return { found, problem: `${message}${remedy}` }
-}
-
-function alertBudget(detector: object): number {
-  const { data } = z.object({ config: z.object({ alertsPerDay: z.number() }) }).safeParse(detector)
-  return data?.config.alertsPerDay ?? 0
-}
-
-function sourceOf(source: SourceStatus): Detector['sources'][number] {
-  const { name, phase, transactionsScored, lagBlocks, lagMessages, lastError } = source
-  const lag =
-    lagBlocks !== undefined
-      ? counted(lagBlocks, 'block')
-      : lagMessages !== undefined
-        ? counted(lagMessages, 'message')
-        : undefined
-  return {
-    name,
-    phase,
-    transactionsScored,
-    ...(lag !== undefined && { lag }),
-    // The detector keeps the last error after the source has recovered.
-    ...(lastError && (phase === 'away' || phase === 'failed') && { error: lastError.message }),
-  }
-}
-
-function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`
+  return { total: 0, anomalies: [], problem: details?.status === 404 ? undefined : `${message}${remedy}` }
 }

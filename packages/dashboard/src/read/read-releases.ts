@@ -5,20 +5,16 @@ import type { Release } from '@windlass/rollout/release'
 import { withoutContentHash } from '@windlass/rollout/secrets'
 import type { Target } from '@windlass/target/target'
 import { z } from 'zod'
-import type { Comparison, ComponentDifference, FieldDifference, ReleaseDetail } from '../answers.ts'
+import type { Comparison, FieldDifference, ReleaseDetail } from '../answers.ts'
 import type { ReleaseRow } from '../dashboard-state.ts'
-import type { Words } from './rollout-of.ts'
-import { rolloutOf, rolloutState } from './rollout-of.ts'
+import { rolloutOf, rolloutState, type Words } from './rollout-of.ts'
 
 /** More fields of one change are not sent: a new dashboard has thousands. */
 const shownFields = 40
 
 /** The timeline, the latest first. */
 export function releaseRows(releases: readonly Release[]): readonly ReleaseRow[] {
-  return releases.toReversed().map((release) => ({
-    ...releaseSummary(release, releases),
-    ...(release.paragraph !== undefined && { paragraph: release.paragraph }),
-  }))
+  return releases.toReversed().map((one) => ({ ...releaseSummary(one, releases), paragraph: one.paragraph }))
 }
 
 const evidenceSchema = z.object({
@@ -26,6 +22,9 @@ const evidenceSchema = z.object({
   chains: z.array(z.unknown()).default([]),
   gaps: z.array(z.string()).default([]),
 })
+
+/** What the history does not keep of a plan. */
+const unstored = { ends: 'verified', warnings: [], obstacles: [], failedBefore: new Map() } as const
 
 /** The changes of one release and how they went, with the evidence that was stored if it failed. */
 export async function readReleaseDetail(options: {
@@ -51,17 +50,7 @@ export async function readReleaseDetail(options: {
   ]
   return {
     rollout: rolloutOf({ release, journal, state: rolloutState(release, holder !== undefined), words }),
-    plan: plannedComponents(
-      describePlan({
-        intent: release.intent,
-        ends: 'verified',
-        rendered: release.rendered,
-        operations: release.operations,
-        warnings: [],
-        obstacles: [],
-        failedBefore: new Map(),
-      }),
-    ),
+    plan: plannedComponents(describePlan({ ...release, ...unstored })),
     evidence: [...files, ...more],
     runbook: release.runbook,
   }
@@ -87,7 +76,7 @@ export function compareReleases(from: Release, to: Release): Comparison {
   const byName = ({ rendered }: Release) =>
     new Map(rendered.resources.map((resource) => [withoutContentHash(resource.id), resource]))
   const [before, after] = [byName(from), byName(to)]
-  const resources = [...new Set([...before.keys(), ...after.keys()])].flatMap((id): ComponentDifference[] => {
+  const resources = [...new Set([...before.keys(), ...after.keys()])].flatMap((id): Comparison['resources'] => {
     const [old, now] = [before.get(id), after.get(id)]
     const component = now?.component ?? old?.component ?? ''
     if (old === undefined || now === undefined)

@@ -1,10 +1,8 @@
 import { logText } from '@windlass/contract/log-text'
 import { readRelease } from '@windlass/rollout/history'
-import { writeDecision } from '@windlass/rollout/traffic-decision'
 import type { Stack } from '@windlass/stack/stack'
 import type { Target } from '@windlass/target/target'
-import type { Answers, DashboardSource } from '../answers.ts'
-import type { Task } from '../dashboard-state.ts'
+import type { DashboardSource } from '../answers.ts'
 import { AddressHistories } from './address-histories.ts'
 import { ChainReader } from './chain-reader.ts'
 import { type AskDetector, DetectorReader } from './detector-reader.ts'
@@ -15,15 +13,6 @@ import type { Words } from './rollout-of.ts'
 import { RolloutReader } from './rollout-reader.ts'
 import { searchChain } from './search-chain.ts'
 
-/** Runs what the page asks for, by the commands of the same names. */
-export interface PageActions {
-  readonly task: Task | null
-  plan(action: Answers['plan']['question']): Promise<Answers['plan']['answer']>
-  start(action: Answers['run']['question']['action'], shownPlan: string | undefined): Promise<void>
-  /** Throws if the page only reads. */
-  refuseUnlessAllowed(): void
-}
-
 /** More would not fit into a dialog, and `windlass logs` has them. */
 const logLines = 500
 
@@ -33,15 +22,14 @@ export function releaseSource(options: {
   /** The stack file that selected the release, if there is one. */
   readonly described: Stack | undefined
   readonly allowsChanges: boolean
-  readonly actions: PageActions
+  readonly task: DashboardSource['live']['task']
   readonly askDetector: AskDetector
-  readonly answers: Pick<DashboardSource['answers'], 'access' | 'drills'>
-  /** Who has started the page: `sam on build-3` */
-  readonly user: string
+  /** Those that change something, or that only the command can give. */
+  readonly answers: Omit<DashboardSource['answers'], 'search' | 'logs' | 'release' | 'comparison'>
   readonly words: Words
   readonly signal: AbortSignal
 }): DashboardSource {
-  const { target, actions, askDetector, words } = options
+  const { target, task, askDetector, words } = options
   const { records } = target
   const log = new ReleaseLog({ records, signal: options.signal })
   const rollouts = new RolloutReader(options)
@@ -55,7 +43,7 @@ export function releaseSource(options: {
       chains: async (signal) => chains.read(await log.running(), signal),
       detectors: async (signal) => detectors.read(await log.running(), signal),
       releases: async () => releaseRows(await log.read()),
-      task: async () => actions.task,
+      task,
     },
     answers: {
       search: async (question, signal) =>
@@ -72,22 +60,6 @@ export function releaseSource(options: {
         return compareReleases(...(await Promise.all([read(from), read(to)])))
       },
       ...options.answers,
-      // Not an action, of which only one runs at a time: the deploy that waits may be one.
-      async decide(decision, signal) {
-        actions.refuseUnlessAllowed()
-        await writeDecision({ records, signal }, { ...decision, by: options.user })
-        return null
-      },
-      plan: (action) => actions.plan(action),
-      async run({ action, plan }) {
-        await actions.start(action, plan)
-        return null
-      },
-      async label({ component, ...label }, signal) {
-        actions.refuseUnlessAllowed()
-        await askDetector(component, { method: 'POST', path: '/api/v1/labels', body: JSON.stringify(label) }, signal)
-        return null
-      },
     },
   }
 }

@@ -13,6 +13,12 @@ export interface ReleaseRecords {
   readonly file?: string | undefined
 }
 
+interface Described extends ReleaseRecords {
+  readonly words: Words
+  /** `false` if there is no good release to go back to. */
+  readonly canRollBack?: boolean
+}
+
 const states: Readonly<Record<Release['status'], Rollout['state']>> = {
   running: 'running',
   deployed: 'succeeded',
@@ -30,15 +36,8 @@ export function rolloutState({ status }: Release, isHeld: boolean): Rollout['sta
 }
 
 /** A release with its steps, from its records and the last verdicts on the operations in progress. */
-export function rolloutOf(
-  options: ReleaseRecords & {
-    readonly verdicts?: ReadonlyMap<string, Verdict>
-    readonly words: Words
-    /** Whether there is a good release to go back to. */
-    readonly canRollBack?: boolean
-  },
-): Rollout {
-  const { release, state, file, verdicts = new Map(), words, canRollBack = true } = options
+export function rolloutOf(options: Described & { readonly verdicts?: ReadonlyMap<string, Verdict> }): Rollout {
+  const { release, state, verdicts = new Map() } = options
   const { number, by, createdAtMs, finishedAtMs, failure } = release
   const { forward, back } = stageRecords(options)
   const hasFailed = failure !== undefined || (state !== 'running' && state !== 'succeeded')
@@ -53,7 +52,7 @@ export function rolloutOf(
       { name: 'release', phases: stageProgress({ ...forward, verdicts }) },
       ...(back ? [{ name: 'rollback' as const, phases: stageProgress({ ...back, verdicts }) }] : []),
     ],
-    failure: hasFailed ? failureOf({ release, state, file, words, canRollBack }) : undefined,
+    failure: hasFailed ? failureOf(options) : undefined,
   }
 }
 
@@ -83,16 +82,14 @@ export function stageRecords({ release, journal, state }: ReleaseRecords): {
   }
 }
 
-function failureOf(
-  options: Parameters<typeof nextReleaseSteps>[0] & { readonly canRollBack: boolean },
-): NonNullable<Rollout['failure']> {
+function failureOf({ canRollBack = true, ...options }: Described): NonNullable<Rollout['failure']> {
   const { failure, paragraph, evidence } = options.release
   return {
     component: failure?.component,
     paragraph: paragraph ?? failure?.detail ?? 'Its command ended before the release was complete.',
     hint: failure?.hint,
     hasEvidence: evidence !== undefined,
-    steps: nextReleaseSteps(options).filter(({ command = '' }) => options.canRollBack || !/ rollback\b/.test(command)),
+    steps: nextReleaseSteps(options).filter(({ command = '' }) => canRollBack || !/ rollback\b/.test(command)),
   }
 }
 
@@ -100,17 +97,8 @@ function failureOf(
 export type Words = (command: string, file?: string) => string
 
 /** The steps to take after a release that did not succeed. */
-function nextReleaseSteps(options: {
-  readonly release: Release
-  readonly state: Rollout['state']
-  readonly file: string | undefined
-  readonly words: Words
-}): readonly NextStep[] {
-  const { release, state, file, words } = options
-  const correct = {
-    what: 'Correct the description, then see what it would change.',
-    command: words('plan', file),
-  }
+function nextReleaseSteps({ release, state, file, words }: Described): readonly NextStep[] {
+  const correct = { what: 'Correct the description, then see what it would change.', command: words('plan', file) }
   // The rollback comes next by itself.
   if (state === 'running') return []
   if (state === 'rolled-back') {

@@ -63,6 +63,11 @@ const sourceSchema = z.object({ file: z.string().optional() })
 /** Most gates ask replicas, which costs requests: of a large release only this many are asked at once. */
 const askedGates = 20
 
+interface Watched {
+  readonly plan: Pick<Plan, 'rendered' | 'operations'>
+  readonly signal: AbortSignal
+}
+
 interface Followed {
   readonly stop: AbortController
   verdict?: Verdict | undefined
@@ -80,12 +85,7 @@ export class WaitWatch {
   }
 
   /** Follows these operations until the next call, or until `signal` aborts because no page is open any more. */
-  follow(options: {
-    readonly operations: readonly Operation[]
-    readonly plan: Pick<Plan, 'rendered' | 'operations'>
-    readonly signal: AbortSignal
-  }): void {
-    const { operations, ...rest } = options
+  follow({ operations, ...rest }: Watched & { readonly operations: readonly Operation[] }): void {
     const wanted = new Set(operations.map(({ id }) => id))
     for (const [id, { stop }] of this.#followed) {
       if (wanted.has(id)) continue
@@ -106,12 +106,7 @@ export class WaitWatch {
     return new Map([...this.#followed].flatMap(([id, { verdict }]) => (verdict === undefined ? [] : [[id, verdict]])))
   }
 
-  async #ask(options: {
-    readonly operation: Operation
-    readonly plan: Pick<Plan, 'rendered' | 'operations'>
-    readonly signal: AbortSignal
-  }): Promise<void> {
-    const { operation, plan } = options
+  async #ask({ operation, plan, ...options }: Watched & { readonly operation: Operation }): Promise<void> {
     const stop = new AbortController()
     const signal = AbortSignal.any([stop.signal, options.signal])
     const { verdict: last } = this.#followed.get(operation.id) ?? {}
@@ -126,11 +121,8 @@ export class WaitWatch {
     }
     followed.hasEnded = true
     // When a page is opened again, what was true before may not be any more.
-    if (options.signal.aborted && followed.verdict?.state !== 'pass') this.#forget(operation.id, followed)
-  }
-
-  #forget(id: string, followed: Followed): void {
-    if (this.#followed.get(id) === followed) this.#followed.delete(id)
+    const isStale = options.signal.aborted && followed.verdict?.state !== 'pass'
+    if (isStale && this.#followed.get(operation.id) === followed) this.#followed.delete(operation.id)
   }
 }
 

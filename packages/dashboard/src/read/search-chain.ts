@@ -1,23 +1,17 @@
 import type { Release } from '@windlass/rollout/release'
 import type { Target } from '@windlass/target/target'
-import type { AddressDetail, Found, TransactionDetail } from '../answers.ts'
-import type { AddressHistories } from './address-histories.ts'
+import { z } from 'zod'
+import type { AddressDetail, Found } from '../answers.ts'
 import {
-  type Ask,
-  askNode,
   blockSchema,
-  callSchema,
-  digitsOf,
-  findNodes,
-  fullBlockSchema,
-  quantitySchema,
+  countSchema,
+  digitsSchema,
   receiptSchema,
-  rowOf,
+  summarySchema,
   transactionSchema,
-} from './ask-nodes.ts'
-
-/** The page shows the beginning of longer input. */
-const shownInputBytes = 512
+} from '../chain-records.ts'
+import type { AddressHistories } from './address-histories.ts'
+import { type Ask, askerOf, blocksFrom, findNodes } from './ask-nodes.ts'
 
 /**
  * Finds a block by number or hash, a transaction or an address. Every node is asked until one knows it: a block of a
@@ -36,20 +30,14 @@ export async function searchChain(options: {
   const text = options.text.trim().toLowerCase()
   const look = lookFor(text, histories)
   if (look === undefined)
-    return {
-      kind: 'nothing',
-      reason: 'Search for the number of a block, or for a whole hash or address.',
-    }
+    return { kind: 'nothing', reason: 'Search for the number of a block, or for a whole hash or address.' }
   const all = await findNodes(target, release, signal)
   const chains = chain === undefined ? all : new Map([...all].filter(([component]) => component === chain))
   let unused: Found | undefined
   for (const [component, { nodes }] of chains)
     for (const node of nodes) {
-      const ask: Ask = (...calls) =>
-        askNode({ target, node, signal, calls: calls.map(([method, ...params]) => ({ method, params })) })
-      const found = await look(ask, component)
-      if (found === undefined) continue
-      const one: Found = { component, ...found }
+      const one = await look(askerOf(target, node, signal), component)
+      if (one === undefined) continue
       // Every chain has every address: the one where it was used is meant.
       if (one.kind !== 'address' || one.address.transactions.length > 0 || one.address.balanceWei !== '0') return one
       unused ??= one
@@ -60,67 +48,39 @@ export async function searchChain(options: {
   return { kind: 'nothing', reason: `No node knows ${text}. It may be on another chain, or not be mined yet.` }
 }
 
-type FoundOn = Found extends infer One ? (One extends { component: string } ? Omit<One, 'component'> : never) : never
-
-type Look = (ask: Ask, chain: string) => Promise<FoundOn | undefined>
+type Look = (ask: Ask, component: string) => Promise<Found | undefined>
 
 function lookFor(text: string, histories: AddressHistories): Look | undefined {
-  if (/^0x[0-9a-f]{40}$/.test(text)) return (ask, chain) => findAddress({ ask, chain, address: text, histories })
+  if (/^0x[0-9a-f]{40}$/.test(text)) return addressLook(text, histories)
   if (/^0x[0-9a-f]{64}$/.test(text))
-    return async (ask) => (await findBlock(ask, 'eth_getBlockByHash', text)) ?? findTransaction(ask, text)
+    return async (...on) => (await blockLook('eth_getBlockByHash', text)(...on)) ?? transactionLook(text)(...on)
   const digits = text.replaceAll(/[,_\s]/g, '')
-  if (/^(\d{1,15}|0x[0-9a-f]{1,12})$/.test(digits))
-    return (ask) => findBlock(ask, 'eth_getBlockByNumber', `0x${Number(digits).toString(16)}`)
-  return undefined
+  const isHeight = /^(\d{1,15}|0x[0-9a-f]{1,12})$/.test(digits)
+  return isHeight ? blockLook('eth_getBlockByNumber', `0x${Number(digits).toString(16)}`) : undefined
 }
 
-async function findBlock(ask: Ask, method: string, key: string): Promise<FoundOn | undefined> {
-  const { data } = fullBlockSchema.safeParse((await ask([method, key, true]))[0])
-  if (data === undefined) return undefined
-  const { number, hash, parentHash, miner, timestamp, gasUsed, gasLimit, transactions } = data
-  return {
-    kind: 'block',
-    block: {
-      height: Number(number),
-      hash,
-      parent: parentHash,
-      miner,
-      atMs: Number(timestamp) * 1_000,
-      gasUsed: digitsOf(gasUsed),
-      gasLimit: digitsOf(gasLimit),
-      transactions: transactions.map(rowOf),
-    },
+function blockLook(method: string, key: string): Look {
+  return async (ask, component) => {
+    const { data: block } = blockSchema.safeParse((await ask([method, key, true]))[0])
+    return block && { kind: 'block', component, block }
   }
 }
 
-async function findTransaction(ask: Ask, hash: string): Promise<FoundOn | undefined> {
-  const [found, receipt] = await ask(['eth_getTransactionByHash', hash], ['eth_getTransactionReceipt', hash])
-  const { data } = transactionSchema.safeParse(found)
-  if (data === undefined) return undefined
-  const block = data.blockNumber ? (await ask(['eth_getBlockByNumber', data.blockNumber, false]))[0] : undefined
-  const { data: mined } = blockSchema.safeParse(block)
-  const { data: run } = receiptSchema.safeParse(receipt)
-  const reason = run?.status === '0x0' ? await failureReason(ask, hash) : undefined
-  const transaction: TransactionDetail = {
-    ...rowOf(data),
-    nonce: Number(data.nonce),
-    gasPriceWei: digitsOf(data.gasPrice),
-    input: data.input.slice(0, 2 + 2 * shownInputBytes),
-    inputBytes: data.input.length / 2 - 1,
-    ...(mined && { atMs: Number(mined.timestamp) * 1_000 }),
-    ...(run && {
-      receipt: {
-        isSuccessful: run.status !== '0x0',
-        reason,
-        gasUsed: digitsOf(run.gasUsed),
-        feeWei: `${BigInt(run.gasUsed) * BigInt(run.effectiveGasPrice)}`,
-        events: run.logs.length,
-        contract: run.contractAddress || undefined,
-      },
-    }),
+function transactionLook(hash: string): Look {
+  return async (ask, component) => {
+    const answers = await ask(['eth_getTransactionByHash', hash], ['eth_getTransactionReceipt', hash])
+    const { data: found } = transactionSchema.safeParse(answers[0])
+    if (found === undefined) return undefined
+    const { data: run } = receiptSchema.safeParse(answers[1])
+    const [block] = found.height === null ? [] : await ask(...blocksFrom(found.height, 1, false))
+    const receipt = run && { ...run, reason: run.isSuccessful ? undefined : await failureReason(ask, hash) }
+    const transaction = { ...found, receipt, atMs: summarySchema.safeParse(block).data?.atMs }
+    return { kind: 'transaction', component, transaction }
   }
-  return { kind: 'transaction', transaction }
 }
+
+/** The outermost call of a transaction, as the call tracer reports it. */
+const callSchema = z.object({ error: z.string().optional(), revertReason: z.string().optional() })
 
 /** Runs a transaction again to find out why it failed: its receipt does not say. */
 async function failureReason(ask: Ask, hash: string): Promise<string | undefined> {
@@ -129,28 +89,18 @@ async function failureReason(ask: Ask, hash: string): Promise<string | undefined
   return data?.revertReason ?? data?.error
 }
 
-async function findAddress(options: {
-  readonly ask: Ask
-  readonly chain: string
-  readonly address: string
-  readonly histories: AddressHistories
-}): Promise<FoundOn | undefined> {
-  const { ask, chain, address, histories } = options
-  const [head, balance, sent, code] = await ask(
-    ['eth_blockNumber'],
-    ['eth_getBalance', address, 'latest'],
-    ['eth_getTransactionCount', address, 'latest'],
-    ['eth_getCode', address, 'latest'],
-  )
-  const { data: top } = quantitySchema.safeParse(head)
-  const { data: balanceWei } = quantitySchema.safeParse(balance)
-  if (top === undefined || balanceWei === undefined) return undefined
-  const detail: AddressDetail = {
-    address,
-    balanceWei: digitsOf(balanceWei),
-    sentTransactions: Number(quantitySchema.catch('0x0').parse(sent)),
-    isContract: typeof code === 'string' && code !== '0x',
-    ...(await histories.read({ ask, chain, address, toHeight: Number(top) })),
+const accountSchema = z.tuple([countSchema, digitsSchema, countSchema.catch(0), z.string().catch('0x')])
+
+function addressLook(address: string, histories: AddressHistories): Look {
+  return async (ask, component) => {
+    const calls = ['eth_getBalance', 'eth_getTransactionCount', 'eth_getCode'].map(
+      (one) => [one, address, 'latest'] as const,
+    )
+    const { data } = accountSchema.safeParse(await ask(['eth_blockNumber'], ...calls))
+    if (data === undefined) return undefined
+    const [toHeight, balanceWei, sentTransactions, code] = data
+    const history = await histories.read({ ask, chain: component, address, toHeight })
+    const detail: AddressDetail = { address, balanceWei, sentTransactions, isContract: code !== '0x', ...history }
+    return { kind: 'address', component, address: detail }
   }
-  return { kind: 'address', address: detail }
 }

@@ -72,7 +72,8 @@ function componentProgress(
   const shown = (operation: Operation, index: number): OperationProgress => {
     const { id, kind, reason } = operation
     const is = ownStates[index] ?? 'waiting'
-    const running = is === 'running' ? (progress.verdicts.get(id)?.reason ?? begun(operation)) : undefined
+    const begun = kind === 'gate' ? 'is being asked' : 'has begun'
+    const running = is === 'running' ? (progress.verdicts.get(id)?.reason ?? begun) : undefined
     const waiting = running ?? (is === 'waiting' && !isOver ? turnOf(operation) : undefined)
     return { kind, reason, state: is, waiting }
   }
@@ -84,11 +85,6 @@ function componentProgress(
     waitsFor: isWaiting ? needed(own) : [],
     operations: isActive || operations.length <= shownOperations ? own.map(shown) : [],
   }
-}
-
-/** What is known of an operation before the first look at it. */
-function begun({ kind }: Operation): string {
-  return kind === 'gate' ? 'is being asked' : 'has begun'
 }
 
 /** The state of a group from those of its parts. */

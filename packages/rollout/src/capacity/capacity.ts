@@ -144,7 +144,7 @@ interface VolumeAdvice {
   readonly claim: string
   readonly requestedBytes: number
   /** Omitted if unknown. */
-  readonly usedBytes?: number
+  readonly usedBytes?: number | undefined
   readonly shouldBytes: number
   readonly reason: string
 }
@@ -162,24 +162,16 @@ function adviseVolumes(samples: readonly Survey[]): readonly VolumeAdvice[] {
 
 function adviseVolume(volume: VolumeUse, growsPerDay: number | undefined): VolumeAdvice {
   const { component, name, requestedBytes, capacityBytes } = volume
-  const keep = (reason: string, usedBytes?: number): VolumeAdvice => ({
-    component,
-    claim: name,
-    requestedBytes,
-    shouldBytes: requestedBytes,
-    reason,
-    ...(usedBytes !== undefined && { usedBytes }),
-  })
+  const same = { component, claim: name, requestedBytes, shouldBytes: requestedBytes }
   const used = usedBytesOf(volume)
-  if (used === undefined || capacityBytes === undefined) return keep('its usage could not be measured')
+  if (used === undefined || capacityBytes === undefined) return { ...same, reason: 'its usage could not be measured' }
   if (capacityBytes > volumeRules.sharedFrom * requestedBytes)
-    return keep(`its file system of ${bytesText(capacityBytes)} is shared, so its own usage is unknown`)
+    return { ...same, reason: `its file system of ${bytesText(capacityBytes)} is shared, so its own usage is unknown` }
   const days = growsPerDay === undefined || growsPerDay <= 0 ? undefined : (capacityBytes - used) / growsPerDay
   const grows = days === undefined ? '' : `; at this rate it is full in ${Math.floor(days)} days`
   const share = `${Math.round((used / capacityBytes) * 100)} % is used, the target is at most ${volumeRules.targetShare * 100} %${grows}`
   const needed = Math.ceil(used / volumeRules.targetShare / gibibyte) * gibibyte
-  if (needed <= requestedBytes) return keep(share, used)
-  return { component, claim: name, requestedBytes, usedBytes: used, shouldBytes: needed, reason: share }
+  return { ...same, usedBytes: used, shouldBytes: Math.max(needed, requestedBytes), reason: share }
 }
 
 function usedBytesOf({ capacityBytes, availableBytes }: VolumeUse): number | undefined {
@@ -196,11 +188,7 @@ function growthPerDay(before: VolumeUse, after: VolumeUse, ms: number): number |
 const intervalMs = 10_000
 
 /** Takes surveys during `forMs`, the first at once; 0 takes a single one. Throws only the reason of `signal`. */
-export async function takeSamples(
-  options: TargetContext & {
-    readonly forMs: number
-  },
-): Promise<readonly Survey[]> {
+export async function takeSamples(options: TargetContext & { readonly forMs: number }): Promise<readonly Survey[]> {
   const { target, clock, signal, forMs } = options
   const endMs = clock.nowMs() + forMs
   const samples = [await target.survey({ parts: ['use', 'volumes', 'machines'], signal })]

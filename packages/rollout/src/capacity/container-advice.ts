@@ -36,7 +36,7 @@ export interface AmountAdvice {
   readonly amount: 'cpu' | 'memory'
   readonly of: 'request' | 'limit'
   /** Omitted if none is set. */
-  readonly present?: number
+  readonly present?: number | undefined
   readonly should: number
   readonly verdict: 'keep' | 'raise' | 'lower' | 'set'
 }
@@ -46,8 +46,8 @@ export interface ContainerAdvice {
   readonly container: string
   readonly replicas: number
   /** Usage of a single replica, in thousandths of a CPU and in bytes; omitted if it was not measured. */
-  readonly cpu?: Measured
-  readonly memory?: Measured
+  readonly cpu?: Measured | undefined
+  readonly memory?: Measured | undefined
   readonly advice: readonly AmountAdvice[]
   /** Whether the CPU limit throttles the container, so that its real demand is unknown. */
   readonly isThrottled: boolean
@@ -61,22 +61,18 @@ export function adviseContainers(samples: readonly Survey[]): readonly Container
 }
 
 function adviseContainer(uses: readonly ContainerUse[]): ContainerAdvice {
-  const [first] = uses
-  const { component = '', container = '', requests = {}, limits = {} } = first ?? {}
+  const { component, container, ...set } = uses[0] as ContainerUse
   const cpu = measuredOf(uses, 'cpuMillis')
   const memory = measuredOf(uses, 'memoryBytes')
-  const isThrottled = cpu !== undefined && cpu.peak >= containerRules.atLimit * (limits.cpuMillis ?? Infinity)
+  const isThrottled = cpu !== undefined && cpu.peak >= containerRules.atLimit * (set.limits.cpuMillis ?? Infinity)
   return {
     component,
     container,
     isThrottled,
     replicas: new Set(uses.map(({ replica }) => replica)).size,
-    ...(cpu && { cpu }),
-    ...(memory && { memory }),
-    advice: [
-      ...(cpu ? cpuAdvice({ cpu, requests, limits, isThrottled }) : []),
-      ...(memory ? memoryAdvice(memory, requests, limits) : []),
-    ],
+    cpu,
+    memory,
+    advice: [...(cpu ? cpuAdvice(cpu, set, isThrottled) : []), ...(memory ? memoryAdvice(memory, set) : [])],
   }
 }
 
@@ -86,13 +82,9 @@ function measuredOf(uses: readonly ContainerUse[], amount: keyof Amounts): Measu
   return { mean: values.reduce((sum, value) => sum + value, 0) / values.length, peak: Math.max(...values) }
 }
 
-function cpuAdvice(options: {
-  readonly cpu: Measured
-  readonly requests: Amounts
-  readonly limits: Amounts
-  readonly isThrottled: boolean
-}): readonly AmountAdvice[] {
-  const { cpu, requests, limits, isThrottled } = options
+type Settings = Pick<ContainerUse, 'requests' | 'limits'>
+
+function cpuAdvice(cpu: Measured, { requests, limits }: Settings, isThrottled: boolean): readonly AmountAdvice[] {
   const { headroom, targetUtilisation } = containerRules
   const needed = Math.max(cpu.peak * headroom, cpu.mean / targetUtilisation, leastCpuMillis)
   const request = judged({ amount: 'cpu', of: 'request', should: roundUp(needed, 10), present: requests.cpuMillis })
@@ -102,7 +94,7 @@ function cpuAdvice(options: {
   return [request, judged({ amount: 'cpu', of: 'limit', should, present: limits.cpuMillis })]
 }
 
-function memoryAdvice(memory: Measured, requests: Amounts, limits: Amounts): readonly AmountAdvice[] {
+function memoryAdvice(memory: Measured, { requests, limits }: Settings): readonly AmountAdvice[] {
   const { headroom, memoryLimitHeadroom } = containerRules
   const needed = roundUp(Math.max(memory.peak * headroom, leastMemoryBytes), memoryStepBytes)
   const request = judged({ amount: 'memory', of: 'request', should: needed, present: requests.memoryBytes })
@@ -112,13 +104,7 @@ function memoryAdvice(memory: Measured, requests: Amounts, limits: Amounts): rea
   return [request, judged({ amount: 'memory', of: 'limit', should, present: limits.memoryBytes })]
 }
 
-function judged(options: {
-  readonly amount: AmountAdvice['amount']
-  readonly of: AmountAdvice['of']
-  readonly should: number
-  readonly present: number | undefined
-}): AmountAdvice {
-  const { amount, of, should, present } = options
+function judged({ amount, of, should, present }: Omit<AmountAdvice, 'verdict'>): AmountAdvice {
   if (present === undefined) return { amount, of, should, verdict: 'set' }
   const isClose = Math.abs(should - present) <= containerRules.tolerance * present
   // A limit that is too low is never kept, however close it is.

@@ -1,6 +1,5 @@
 import type { Draft } from '../draft.ts'
 import type { Finding } from '../finding.ts'
-import type { Path } from '../path.ts'
 import { eachComponent, type System } from './system.ts'
 
 type IngressDraft = Extract<Draft, { kind: 'ingress' }>
@@ -8,128 +7,102 @@ type IngressDraft = Extract<Draft, { kind: 'ingress' }>
 /** Key of the Secret that ingress-nginx reads users from. */
 const usersKey = 'auth'
 
+interface Rule extends Finding {
+  readonly isBroken: boolean
+}
+
+function broken(rules: readonly Rule[]): readonly Finding[] {
+  return rules.flatMap(({ isBroken, ...finding }) => (isBroken ? [finding] : []))
+}
+
 /**
  * Reports routes without a listening port, settings that the ingress controller does not support, and new versions whose
  * traffic it cannot divide.
  */
 export function checkIngresses(system: System): readonly Finding[] {
+  /** By each address, the first ingress that serves it. */
   const answered = new Map<string, string>()
-  const findings = [...system.drafts].flatMap(([name, draft]) => {
+  const checkEach = eachComponent(({ name, draft }) => {
     if (draft.kind !== 'ingress') return []
-    const path = ['components', name]
-    return [
-      ...checkRoutes(system, path, draft),
-      ...checkAddresses(answered, name, draft),
-      ...checkPasswords(path, draft),
-      ...checkBalancing(path, draft),
-      ...checkClass(path, draft),
-    ]
+    const routes = (draft.routes ?? []).flatMap(({ component, path }, index): readonly Rule[] => {
+      const callee = system.drafts.get(component)
+      const isElsewhere = callee?.kind === 'broker' && callee.form === 'external'
+      const address = `${draft.host}${path}`
+      const other = answered.get(address)
+      answered.set(address, other ?? name)
+      return [
+        {
+          path: ['routes', index, 'component'],
+          isBroken: callee !== undefined && (!('ports' in callee) || isElsewhere),
+          message: `\`${component}\` has no ports to route to`,
+          hint: 'Choose a component that has ports.',
+        },
+        {
+          path: ['routes', index],
+          isBroken: draft.host !== undefined && other !== undefined,
+          message: `\`${address}\` is already routed to \`${other}\``,
+          hint: 'Choose another path or host.',
+        },
+      ]
+    })
+    return broken([...routes, ...controllerRules(draft)])
   })
-  return [...findings, ...checkStrategies(system)]
+  return [...checkEach(system), ...checkStrategies(system)]
 }
 
-/** Records the addresses of an ingress in `answered`, by the ingress that serves them, and reports duplicates. */
-function checkAddresses(
-  answered: Map<string, string>,
-  name: string,
-  { host, routes = [] }: IngressDraft,
-): readonly Finding[] {
-  return routes.flatMap((route, index): readonly Finding[] => {
-    const address = `${host}${route.path}`
-    const other = answered.get(address)
-    answered.set(address, other ?? name)
-    if (host === undefined || other === undefined) return []
-    return [
-      {
-        path: ['components', name, 'routes', index],
-        at: 'value',
-        message: `\`${address}\` is already routed to \`${other}\``,
-        hint: 'Choose another path or host.',
-      },
-    ]
-  })
-}
-
-function checkRoutes(system: System, path: Path, { routes = [] }: IngressDraft): readonly Finding[] {
-  return routes.flatMap(({ component }, index): readonly Finding[] => {
-    const callee = system.drafts.get(component)
-    if (callee === undefined) return []
-    const isElsewhere = callee.kind === 'broker' && callee.form === 'external'
-    if ('ports' in callee && !isElsewhere) return []
-    return [
-      {
-        path: [...path, 'routes', index, 'component'],
-        at: 'value',
-        message: `\`${component}\` has no ports to route to`,
-        hint: 'Choose a component that has ports.',
-      },
-    ]
-  })
-}
-
-/** Without support for passwords, the ingress would let everybody in. */
-function checkPasswords(path: Path, { form, controller, basicAuth }: IngressDraft): readonly Finding[] {
-  if (basicAuth === undefined) return []
+/** Without support for passwords, the ingress would let everybody in. Descriptions without a class still select ingress-nginx. */
+function controllerRules({ form, controller, basicAuth, balancing, ...draft }: IngressDraft): readonly Rule[] {
   const isTraefik = controller?.kind === 'traefik'
-  if (isTraefik ? controller?.middlewares === false : form === 'gateway')
-    return [
-      {
-        path: [...path, 'basicAuth'],
-        at: 'key',
-        message: isTraefik
-          ? 'needs Middleware objects, but `controller.middlewares` says that the cluster does not support them'
-          : 'is not supported by the Gateway API',
-        hint: isTraefik
-          ? 'Install the CRDs of Traefik and remove `middlewares: false`, or remove the passwords.'
-          : 'Use `form: ingress`, set `controller.kind` to Traefik, or remove the passwords.',
-      },
-    ]
-  if (isTraefik || basicAuth.from !== 'existing' || basicAuth.key === usersKey) return []
+  const lacksObjects = isTraefik && controller.middlewares === false
+  const isGateway = form === 'gateway'
   return [
     {
-      path: [...path, 'basicAuth', 'key'],
-      at: 'value',
+      path: ['basicAuth'],
+      at: 'key',
+      isBroken: basicAuth !== undefined && lacksObjects,
+      message: 'needs Middleware objects, but `controller.middlewares` says that the cluster does not support them',
+      hint: 'Install the CRDs of Traefik and remove `middlewares: false`, or remove the passwords.',
+    },
+    {
+      path: ['basicAuth'],
+      at: 'key',
+      isBroken: basicAuth !== undefined && !isTraefik && isGateway,
+      message: 'is not supported by the Gateway API',
+      hint: 'Use `form: ingress`, set `controller.kind` to Traefik, or remove the passwords.',
+    },
+    {
+      path: ['basicAuth', 'key'],
+      isBroken: !isTraefik && !isGateway && basicAuth?.from === 'existing' && basicAuth.key !== usersKey,
       message: `must be \`${usersKey}\`, the key that ingress-nginx reads`,
       hint: `Store the users in the Secret under the key \`${usersKey}\`.`,
     },
-  ]
-}
-
-/** Descriptions without a class were written for ingress-nginx, and still select it. */
-function checkClass(path: Path, { form, class: name }: IngressDraft): readonly Finding[] {
-  if (name !== undefined || form === 'gateway') return []
-  return [
+    {
+      path: ['balancing'],
+      isBroken: isGateway && (!isTraefik || lacksObjects) && balancing !== undefined && balancing !== 'round-robin',
+      message: 'is not supported by the Gateway API',
+      hint: 'Use `form: ingress`, or keep round-robin.',
+    },
+    {
+      path: ['balancing'],
+      isBroken: !isGateway && lacksObjects && balancing === 'ewma',
+      message: 'needs an IngressRoute, but `controller.middlewares` says that the cluster has no objects of Traefik',
+      hint: 'Use round-robin or sticky.',
+    },
     {
       severity: 'warning',
-      path,
+      path: [],
       at: 'key',
+      isBroken: draft.class === undefined && !isGateway,
       message: 'has no `class` and defaults to `nginx`, the class of ingress-nginx, which was retired in March 2026',
       hint: 'Use the class of a maintained controller, such as `class: traefik` with `controller: {kind: traefik, namespace: traefik}`.',
     },
   ]
 }
 
-function checkBalancing(path: Path, { form, controller, balancing }: IngressDraft): readonly Finding[] {
-  const unknown = { path: [...path, 'balancing'], at: 'value' as const }
-  const hasObjects = controller?.kind === 'traefik' && controller.middlewares !== false
-  if (form === 'gateway' && !hasObjects && balancing !== undefined && balancing !== 'round-robin')
-    return [
-      { ...unknown, message: 'is not supported by the Gateway API', hint: 'Use `form: ingress`, or keep round-robin.' },
-    ]
-  if (balancing !== 'ewma' || controller?.kind !== 'traefik' || controller.middlewares !== false) return []
-  const message = 'needs an IngressRoute, but `controller.middlewares` says that the cluster has no objects of Traefik'
-  return [{ ...unknown, message, hint: 'Use round-robin or sticky.' }]
-}
-
 type ServiceDraft = Extract<Draft, { kind: 'service' | 'detector' }>
 
-interface Rule {
-  /** Field of the strategy that breaks it, if it is a single one. */
-  readonly key?: string
-  readonly isBroken: boolean
-  readonly message: string
-  readonly hint: string
-}
+/** `key` is the field of the strategy that breaks it, if it is a single one. */
+type StrategyRule = Omit<Rule, 'path'> & { readonly key?: string }
 
 /** An HTTPRoute has 16 rules at most, and a trial adds two for its testers to each that leads to the service. */
 const mostRules = 16
@@ -144,12 +117,10 @@ const checkStrategies = eachComponent(({ draft, system, name }) => {
     ...dataRules(system, draft),
     ...watchRules(system, draft),
   ]
-  return rules
-    .filter(({ isBroken }) => isBroken)
-    .map(({ key, message, hint }) => ({ path: ['rollout', ...(key ? [key] : [])], at: 'key' as const, message, hint }))
+  return broken(rules.map(({ key, ...rule }) => ({ ...rule, path: ['rollout', ...(key ? [key] : [])], at: 'key' })))
 })
 
-function ownRules(draft: ServiceDraft): readonly Rule[] {
+function ownRules(draft: ServiceDraft): readonly StrategyRule[] {
   const { rollout, storage } = draft
   const { strategy = 'canary', steps } = rollout ?? {}
   return [
@@ -179,7 +150,7 @@ function ownRules(draft: ServiceDraft): readonly Rule[] {
 }
 
 /** What stops a release must be part of it. */
-function watchRules({ drafts }: System, { rollout }: ServiceDraft): readonly Rule[] {
+function watchRules({ drafts }: System, { rollout }: ServiceDraft): readonly StrategyRule[] {
   const { reverts, detector } = rollout ?? {}
   const alerting = drafts.get(detector ?? '')
   return [
@@ -199,7 +170,7 @@ function watchRules({ drafts }: System, { rollout }: ServiceDraft): readonly Rul
 }
 
 /** Each rule needs those before it. */
-function routeRules({ drafts }: System, name: string): readonly Rule[] {
+function routeRules({ drafts }: System, name: string): readonly StrategyRule[] {
   const entries = [...drafts].flatMap(([entry, draft]) =>
     draft.kind === 'ingress' && draft.routes?.some(({ component }) => component === name) ? [{ entry, draft }] : [],
   )
@@ -236,8 +207,8 @@ function routeRules({ drafts }: System, name: string): readonly Rule[] {
 }
 
 /** A job that prepares a database runs before the new version, while the old one still uses the database. */
-function dataRules({ drafts }: System, { needs = [], talksTo = [] }: ServiceDraft): readonly Rule[] {
-  return [...drafts].flatMap(([job, draft]): readonly Rule[] => {
+function dataRules({ drafts }: System, { needs = [], talksTo = [] }: ServiceDraft): readonly StrategyRule[] {
+  return [...drafts].flatMap(([job, draft]): readonly StrategyRule[] => {
     if (draft.kind !== 'job' || draft.schedule !== undefined) return []
     const shared = [...needs, ...talksTo].find(
       (one) => drafts.get(one)?.kind === 'database' && draft.needs?.includes(one),

@@ -1,5 +1,5 @@
 import { useMemo } from 'preact/hooks'
-import type { BlockSummary, Chain, ChainNode } from '../../dashboard-state.ts'
+import type { Chain, ChainNode } from '../../dashboard-state.ts'
 import { linkTo } from '../route.ts'
 import { numberText } from '../words.ts'
 import { branchesOf, hashAt } from './chain-findings.ts'
@@ -12,13 +12,7 @@ const brief = new Intl.NumberFormat('en', { notation: 'compact', maximumFraction
  * One row for each node, one column for each height, the newest on the right: what fits is visible. With `most`, only so
  * many nodes are shown, first the silent ones and those on a fork or behind.
  */
-export function BlockGrid({
-  chain,
-  most = Number.POSITIVE_INFINITY,
-}: {
-  readonly chain: Chain
-  readonly most?: number
-}) {
+export function BlockGrid({ chain, most = chain.nodes.length }: { readonly chain: Chain; readonly most?: number }) {
   return useMemo(() => {
     const top = Math.max(0, ...chain.nodes.map(({ height }) => height ?? 0))
     const columns = Math.max(0, ...chain.nodes.map(({ hashes }) => hashes.length))
@@ -29,6 +23,19 @@ export function BlockGrid({
     const rank = ({ height, hashes }: ChainNode) =>
       height === undefined || hashes.some((hash) => branches.get(hash) !== 0) ? 0 : height
     const shown = nodes.length > most ? nodes.toSorted((one, other) => rank(one) - rank(other)).slice(0, most) : nodes
+    const cell = (node: ChainNode, height: number) => {
+      const hash = hashAt(node, height)
+      if (hash === undefined)
+        return <span key={height} class="block missing" title={`${node.name} has no block ${height}`} />
+      const transactions = blocks.get(hash)?.transactions
+      const title = `Block ${height} ${hash}: ${transactions ?? '?'} transactions`
+      const branch = Math.min(3, branches.get(hash) ?? 0)
+      return (
+        <a key={height} class={`block branch-${branch}`} href={linkTo('chain', hash)} tabIndex={-1} title={title}>
+          {transactions ? brief.format(transactions) : ''}
+        </a>
+      )
+    }
     return (
       <ul class="blocks">
         {shown.map((node) => (
@@ -43,9 +50,7 @@ export function BlockGrid({
             </span>
             {/* The list of blocks has the same links for the keyboard. */}
             <span class="row" aria-hidden="true">
-              {heights.map((height) => (
-                <BlockCell key={height} height={height} node={node} blocks={blocks} branches={branches} />
-              ))}
+              {heights.map((height) => cell(node, height))}
             </span>
           </li>
         ))}
@@ -53,27 +58,4 @@ export function BlockGrid({
       </ul>
     )
   }, [chain, most])
-}
-
-function BlockCell(options: {
-  readonly height: number
-  readonly node: ChainNode
-  readonly blocks: ReadonlyMap<string, BlockSummary>
-  readonly branches: ReadonlyMap<string, number>
-}) {
-  const { height, node, blocks, branches } = options
-  const hash = hashAt(node, height)
-  if (hash === undefined) return <span class="block missing" title={`${node.name} has no block ${height}`} />
-  const branch = Math.min(3, branches.get(hash) ?? 0)
-  const transactions = blocks.get(hash)?.transactions
-  return (
-    <a
-      class={`block branch-${branch}`}
-      href={linkTo('chain', hash)}
-      tabIndex={-1}
-      title={`Block ${height} ${hash}: ${transactions ?? '?'} transactions`}
-    >
-      {transactions ? brief.format(transactions) : ''}
-    </a>
-  )
 }

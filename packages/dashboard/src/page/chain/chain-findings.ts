@@ -1,4 +1,5 @@
-import type { BlockSummary, Chain, ChainNode } from '../../dashboard-state.ts'
+import type { BlockSummary } from '../../chain-records.ts'
+import type { Chain, ChainNode } from '../../dashboard-state.ts'
 import { useLive } from '../live-state.ts'
 import type { Tone } from '../parts/mark.tsx'
 import { useNow } from '../parts/now.ts'
@@ -38,28 +39,19 @@ export function chainFindings(
   const fork = forkOf(chain)
   const pauseMs = nowMs - advancedAtMs
   const isStalled = pauseMs > stallBlocks * blockTimeSeconds * 1_000
+  const isForked = fork.depth > ordinaryForkBlocks
   const found = [
-    ...(fork.depth > ordinaryForkBlocks
-      ? [
-          `The nodes disagree since height ${numberText(fork.height)}: ${listText(fork.others)} ${follows(fork.others)} another chain.`,
-        ]
-      : []),
-    ...(isStalled ? [`No new block for ${durationText(pauseMs)}, expected every ${blockTimeSeconds} s.`] : []),
-    ...(silent.length > 0 ? [`${listText(silent)} ${silent.length === 1 ? 'does' : 'do'} not answer.`] : []),
+    isForked &&
+      `The nodes disagree since height ${numberText(fork.height)}: ${listText(fork.others)} ${fork.others.length === 1 ? 'follows' : 'follow'} another chain.`,
+    isStalled && `No new block for ${durationText(pauseMs)}, expected every ${blockTimeSeconds} s.`,
+    silent.length > 0 && `${listText(silent)} ${silent.length === 1 ? 'does' : 'do'} not answer.`,
     ...behind.map(({ name, height = 0 }) => `${name} is ${countText(top - height, 'block')} behind.`),
-  ]
+  ].filter(Boolean)
   if (found.length > 0)
-    return {
-      tone: fork.depth > ordinaryForkBlocks || isStalled ? 'bad' : isChanging ? 'busy' : 'warn',
-      sentence: found.join(' '),
-    }
+    return { tone: isForked || isStalled ? 'bad' : isChanging ? 'busy' : 'warn', sentence: found.join(' ') }
   const race = fork.depth > 0 ? ' Two new blocks compete, which the next one decides.' : ''
   const who = nodes.length === 1 ? 'The node is' : `All ${nodes.length} nodes agree,`
   return { tone: 'good', sentence: `${who} at height ${numberText(top)}.${race}` }
-}
-
-function follows(names: readonly string[]): string {
-  return names.length === 1 ? 'follows' : 'follow'
 }
 
 interface Fork {

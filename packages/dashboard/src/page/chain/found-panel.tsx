@@ -1,4 +1,5 @@
-import type { AddressDetail, BlockDetail, Found, TransactionDetail } from '../../answers.ts'
+import type { AddressDetail, Found } from '../../answers.ts'
+import type { BlockDetail, TransactionDetail } from '../../chain-records.ts'
 import type { Chain } from '../../dashboard-state.ts'
 import { useAnswer } from '../ask.ts'
 import { useLive } from '../live-state.ts'

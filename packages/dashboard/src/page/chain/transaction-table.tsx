@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import type { TransactionRow } from '../../answers.ts'
+import type { TransactionRow } from '../../chain-records.ts'
 import { Hash } from '../parts/hash.tsx'
 import { Columns } from '../parts/panel.tsx'
 import { linkTo } from '../route.ts'

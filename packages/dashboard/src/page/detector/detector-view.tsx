@@ -34,6 +34,8 @@ export function DetectorView() {
 /** Blocks come in bursts: a single reading says little. */
 const averagedRates = 20
 
+const lagText = (lag: number | undefined, noun: string) => (lag === undefined ? undefined : countText(lag, noun))
+
 function DetectorPanels({ detector }: { readonly detector: Detector }) {
   const { component, model, sources, transactionsScored, rates, alertsPerDay, alertsToday } = detector
   const latest = rates.slice(-averagedRates)
@@ -48,7 +50,7 @@ function DetectorPanels({ detector }: { readonly detector: Detector }) {
             Scored: countText(transactionsScored, 'transaction'),
             'Alert budget': `${alertsToday} of ${alertsPerDay} a day`,
             Model:
-              model === undefined ? (
+              model === null ? (
                 'none yet: still learning'
               ) : (
                 <>
@@ -73,15 +75,16 @@ function DetectorPanels({ detector }: { readonly detector: Detector }) {
         <table>
           <Columns names={['Source', 'State', 'Scored', 'Behind']} />
           <tbody>
-            {sources.map(({ name, phase, transactionsScored: count, lag, error }) => (
+            {sources.map(({ name, phase, transactionsScored: count, lagBlocks, lagMessages, lastError }) => (
               <tr key={name}>
                 <th scope="row">{name}</th>
                 <td>
                   {phase}
-                  {error !== undefined && <div class="warn text">{error}</div>}
+                  {/* The detector keeps the last error after the source has recovered. */}
+                  {(phase === 'away' || phase === 'failed') && <div class="warn text">{lastError?.message}</div>}
                 </td>
                 <td>{numberText(count)}</td>
-                <td>{lag ?? '–'}</td>
+                <td>{lagText(lagBlocks, 'block') ?? lagText(lagMessages, 'message') ?? '–'}</td>
               </tr>
             ))}
           </tbody>

@@ -1,5 +1,5 @@
 import { useMemo, useState } from 'preact/hooks'
-import type { Component } from '../../dashboard-state.ts'
+import type { Overview } from '../../dashboard-state.ts'
 import { Columns, Panel } from '../parts/panel.tsx'
 import { countText, numberText } from '../words.ts'
 import { ComponentRows, isWhole } from './component-rows.tsx'
@@ -10,12 +10,8 @@ const openReplicas = 12
 const shownComponents = 50
 
 /** All components by phase: problems first if there are many. */
-export function ComponentsPanel(options: {
-  readonly components: readonly Component[]
-  /** Whether it is known what runs of them. */
-  readonly isRead: boolean
-}) {
-  const { components, isRead } = options
+export function ComponentsPanel({ components, state }: Overview) {
+  const isRead = state !== 'reading'
   const [wanted, setWanted] = useState('')
   const [most, setMost] = useState(shownComponents)
   const isLarge = components.length > shownComponents
@@ -51,13 +47,8 @@ export function ComponentsPanel(options: {
                 {phase}
               </th>
             </tr>
-            {those.map((component) => (
-              <ComponentRows
-                key={component.name}
-                component={component}
-                isOpen={replicas <= openReplicas}
-                isRead={isRead}
-              />
+            {those.map((one) => (
+              <ComponentRows key={one.name} component={one} isOpen={replicas <= openReplicas} isRead={isRead} />
             ))}
           </tbody>
         ))}

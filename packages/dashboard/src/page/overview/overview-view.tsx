@@ -35,9 +35,7 @@ export function OverviewView() {
           ))}
         </div>
       )}
-      {overview.components.length > 0 && (
-        <ComponentsPanel components={overview.components} isRead={overview.state !== 'reading'} />
-      )}
+      {overview.components.length > 0 && <ComponentsPanel {...overview} />}
       <DrillsPanel />
       {chains.length > 0 && overview.isChanging !== true && <WalletPanels />}
       {rollout != null && !isNew && <RolloutPanel rollout={rollout} />}

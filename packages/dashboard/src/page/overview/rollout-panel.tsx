@@ -1,20 +1,19 @@
 import type { Rollout, Stage } from '../../dashboard-state.ts'
 import { StepNotice } from '../actions/step-notice.tsx'
 import { Ago, Elapsed } from '../parts/ago.tsx'
-import { Mark, type Tone } from '../parts/mark.tsx'
+import { Mark } from '../parts/mark.tsx'
 import { Panel } from '../parts/panel.tsx'
 import { linkTo } from '../route.ts'
 import { durationText } from '../words.ts'
 import { hasRollback } from './headline.ts'
 import { PhaseCard } from './phase-card.tsx'
 
-const endings: Readonly<Record<Exclude<Rollout['state'], 'running'>, { readonly tone: Tone; readonly text: string }>> =
-  {
-    succeeded: { tone: 'good', text: 'succeeded' },
-    failed: { tone: 'bad', text: 'failed' },
-    'rolled-back': { tone: 'warn', text: 'failed and was rolled back' },
-    abandoned: { tone: 'warn', text: 'was interrupted' },
-  }
+const endings = {
+  succeeded: 'succeeded',
+  failed: 'failed',
+  'rolled-back': 'failed and was rolled back',
+  abandoned: 'was interrupted',
+}
 
 /** The newest release: its phases while it is made, the cause and the next steps after a failure. */
 export function RolloutPanel({ rollout }: { readonly rollout: Rollout }) {
@@ -23,7 +22,7 @@ export function RolloutPanel({ rollout }: { readonly rollout: Rollout }) {
   const running = hasRollback(rollout) ? 'is being rolled back' : 'is being rolled out'
   return (
     <Panel
-      title={`Release ${release} ${isRunning ? running : endings[state].text}`}
+      title={`Release ${release} ${isRunning ? running : endings[state]}`}
       class="wide"
       aside={<RolloutSummary rollout={rollout} />}
     >

@@ -24,7 +24,10 @@ export function LineChart({ x, y, isTime = false, names: [xName, yName], label }
     const element = frame.current as HTMLDivElement
     const size = () => ({ width: element.clientWidth, height: heightPx })
     // Read for every drawing, because the colours follow the system between light and dark.
-    const color = (name: string) => () => getComputedStyle(element).getPropertyValue(name)
+    const color = (name: string) => () => {
+      element.style.color = `var(${name})`
+      return getComputedStyle(element).color
+    }
     const grid = { stroke: color('--line'), width: 1 }
     const axis = { stroke: color('--faint'), font: '12px system-ui', grid, ticks: { show: false } }
     const xText = isTime ? clockText : numberText
@@ -33,13 +36,7 @@ export function LineChart({ x, y, isTime = false, names: [xName, yName], label }
         ...size(),
         scales: { x: { time: isTime }, y: { range: (_plot, _lowest, highest) => [0, 1.15 * Math.max(1, highest)] } },
         axes: [
-          {
-            ...axis,
-            size: axisHeightPx,
-            space: 80,
-            grid: { show: false },
-            values: (_plot, marks) => marks.map(xText),
-          },
+          { ...axis, size: axisHeightPx, space: 80, grid: { show: false }, values: (_plot, marks) => marks.map(xText) },
           { ...axis, size: axisWidthPx, space: 35 },
         ],
         series: [

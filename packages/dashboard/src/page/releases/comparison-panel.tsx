@@ -1,13 +1,13 @@
-import type { Comparison, ComponentDifference } from '../../answers.ts'
+import type { Comparison } from '../../answers.ts'
 import { useAnswer } from '../ask.ts'
-import { Mark, type Tone } from '../parts/mark.tsx'
+import { Mark } from '../parts/mark.tsx'
 import { Panel } from '../parts/panel.tsx'
 import { Waiting } from '../parts/waiting.tsx'
 import { linkTo } from '../route.ts'
 import { countText } from '../words.ts'
 import { FieldTable } from './planned-components.tsx'
 
-const tones: Readonly<Record<ComponentDifference['change'], Tone>> = { added: 'good', removed: 'bad', changed: 'warn' }
+const tones = { added: 'good', removed: 'bad', changed: 'warn' } as const
 
 /** The differences between two releases. */
 export function ComparisonPanel({ from, to }: { readonly from: number; readonly to: number }) {
@@ -30,7 +30,7 @@ function Differences({ comparison: { description, resources } }: { readonly comp
     <>
       <h3>The description</h3>
       {description.fields.length === 0 && <p class="faint">It is the same.</p>}
-      <Fields difference={description} />
+      <FieldTable {...description} />
       {resources.length > 0 && (
         <details>
           <summary>Changes in {countText(resources.length, 'object')}</summary>
@@ -42,20 +42,11 @@ function Differences({ comparison: { description, resources } }: { readonly comp
                   {resource} {change}
                 </span>
               </h4>
-              <Fields difference={difference} />
+              <FieldTable {...difference} />
             </section>
           ))}
         </details>
       )}
-    </>
-  )
-}
-
-function Fields({ difference: { fields, more } }: { readonly difference: Comparison['description'] }) {
-  return (
-    <>
-      <FieldTable fields={fields} />
-      {more > 0 && <p class="faint">and {countText(more, 'further field')}</p>}
     </>
   )
 }

@@ -1,4 +1,5 @@
 import type { FieldDifference, PlannedComponent } from '../../answers.ts'
+import { countText } from '../words.ts'
 
 /** The changes of a plan by component, in the order in which they run, with the gates after them. */
 export function PlannedComponents({ components }: { readonly components: readonly PlannedComponent[] }) {
@@ -30,7 +31,13 @@ export function PlannedComponents({ components }: { readonly components: readonl
 }
 
 /** Fields with their values before and after. */
-export function FieldTable({ fields }: { readonly fields: readonly FieldDifference[] }) {
+export function FieldTable({
+  fields,
+  more = 0,
+}: {
+  readonly fields: readonly FieldDifference[]
+  readonly more?: number
+}) {
   return (
     <dl class="fields">
       {fields.map(({ path, from, to }) => (
@@ -48,6 +55,7 @@ export function FieldTable({ fields }: { readonly fields: readonly FieldDifferen
           )}
         </div>
       ))}
+      {more > 0 && <dd class="faint">and {countText(more, 'further field')}</dd>}
     </dl>
   )
 }

@@ -22,12 +22,7 @@ import { stickyCookie } from './sticky-cookie.ts'
 import { trafficMiddlewares } from './traefik-middlewares.ts'
 
 /** Ports of the listeners. For Traefik, these are the ports that its process listens on behind its Service. */
-const listenerPorts: Readonly<
-  Record<ComponentOf<'ingress'>['controller']['kind'], { readonly http: number; readonly https: number }>
-> = {
-  nginx: { http: 80, https: 443 },
-  traefik: { http: 8000, https: 8443 },
-}
+const listenerPorts = { nginx: { http: 80, https: 443 }, traefik: { http: 8000, https: 8443 } }
 
 /** Maximum number of rules in one HTTPRoute. */
 const maxRules = 16
@@ -52,24 +47,22 @@ export function gatewayObjects(
     ruleOf(route, filters, isBalanced ? balancerRef(balancerName(route.service)) : route.service),
   )
   const isSecure = ingress.tls !== undefined
-  const chunks = Array.from({ length: Math.ceil(rules.length / maxRules) }, (_, index) =>
-    rules.slice(index * maxRules, (index + 1) * maxRules),
-  )
+  const route = (name: string, sectionName: string, own: readonly IHTTPRouteRule[]): Manifest<IHTTPRoute> => ({
+    apiVersion: 'gateway.networking.k8s.io/v1',
+    kind: 'HTTPRoute',
+    metadata: { name, namespace, labels },
+    spec: { parentRefs: [{ name: objectName, sectionName }], hostnames: [ingress.host], rules: [...own] },
+  })
+  const chunks = Map.groupBy(rules, (_, index) => Math.floor(index / maxRules) + 1)
   return [
     ...certificateObjects(context),
     gateway(context),
     ...middlewares,
     ...[...services].map(([name, service]) => balancer(ingress, { name, namespace, labels }, { services: [service] })),
-    ...chunks.map((chunk, index) =>
-      httpRoute(context, {
-        name: index === 0 ? objectName : `${objectName}-${index + 1}`,
-        listener: isSecure ? 'https' : 'http',
-        rules: chunk,
-      }),
+    ...[...chunks].map(([nth, own]) =>
+      route(nth === 1 ? objectName : `${objectName}-${nth}`, isSecure ? 'https' : 'http', own),
     ),
-    ...(isSecure
-      ? [httpRoute(context, { name: `${objectName}-redirect`, listener: 'http', rules: [redirectRule] })]
-      : []),
+    ...(isSecure ? [route(`${objectName}-redirect`, 'http', [redirectRule])] : []),
   ]
 }
 
@@ -98,44 +91,14 @@ function gateway(context: ComponentContext<'ingress'>): Manifest<IGateway> {
   const { secret } = certificateOf(context)
   const ports = listenerPorts[ingress.controller.kind]
   const shared = { hostname: ingress.host, allowedRoutes: { namespaces: { from: 'Same' as const } } }
+  const tls = { mode: 'Terminate' as const, certificateRefs: [{ kind: 'Secret', name: secret ?? '' }] }
+  const http = { name: 'http', protocol: 'HTTP', port: ports.http, ...shared }
+  const https = { name: 'https', protocol: 'HTTPS', port: ports.https, ...shared, tls }
   return {
     apiVersion: 'gateway.networking.k8s.io/v1',
     kind: 'Gateway',
     metadata: { name: objectName, namespace, labels },
-    spec: {
-      gatewayClassName: ingressClassOf(ingress),
-      listeners: [
-        { name: 'http', protocol: 'HTTP', port: ports.http, ...shared },
-        ...(secret === undefined
-          ? []
-          : [
-              {
-                name: 'https',
-                protocol: 'HTTPS',
-                port: ports.https,
-                ...shared,
-                tls: { mode: 'Terminate' as const, certificateRefs: [{ kind: 'Secret', name: secret }] },
-              },
-            ]),
-      ],
-    },
-  }
-}
-
-function httpRoute(
-  context: ComponentContext<'ingress'>,
-  options: { readonly name: string; readonly listener: string; readonly rules: readonly IHTTPRouteRule[] },
-): Manifest<IHTTPRoute> {
-  const { component: ingress, objectName, namespace, labels } = context
-  return {
-    apiVersion: 'gateway.networking.k8s.io/v1',
-    kind: 'HTTPRoute',
-    metadata: { name: options.name, namespace, labels },
-    spec: {
-      parentRefs: [{ name: objectName, sectionName: options.listener }],
-      hostnames: [ingress.host],
-      rules: [...options.rules],
-    },
+    spec: { gatewayClassName: ingressClassOf(ingress), listeners: secret === undefined ? [http] : [http, https] },
   }
 }
 

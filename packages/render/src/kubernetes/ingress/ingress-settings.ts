@@ -61,28 +61,19 @@ export function certificateObjects(context: ComponentContext<'ingress'>): readon
   ]
 }
 
-/** Cross-origin rules (CORS): the permissions of pages from other origins. */
-interface CrossOriginRules {
-  readonly origins: readonly string[]
-  readonly methods: readonly ('GET' | 'POST' | 'PUT' | 'DELETE' | 'OPTIONS')[]
-  readonly headers: readonly string[]
-  /** Whether browsers may send the user's password with a request. */
-  readonly credentials: boolean
-  /** How long a browser caches these rules. */
-  readonly maxAgeSeconds: number
-}
-
 /**
- * The cross-origin rules of an ingress. Undefined if it names no origins: browsers then block pages of any other
+ * The cross-origin rules (CORS) of an ingress. Undefined if it names no origins: browsers then block pages of any other
  * origin.
  */
-export function crossOriginRules({ origins, basicAuth }: ComponentOf<'ingress'>): CrossOriginRules | undefined {
+export function crossOriginRules({ origins, basicAuth }: ComponentOf<'ingress'>) {
   if (origins.length === 0) return undefined
   return {
     origins,
-    methods: ['GET', 'POST', 'PUT', 'DELETE', 'OPTIONS'],
+    methods: ['GET', 'POST', 'PUT', 'DELETE', 'OPTIONS'] as const,
     headers: ['Authorization', 'Content-Type'],
+    /** Whether browsers may send the user's password with a request. */
     credentials: basicAuth !== undefined,
+    /** How long a browser caches these rules. */
     maxAgeSeconds: 3600,
   }
 }

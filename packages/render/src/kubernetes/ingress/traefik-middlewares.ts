@@ -19,35 +19,20 @@ export function trafficMiddlewares(
   const { component: ingress } = context
   if (ingress.controller.kind !== 'traefik' || !ingress.controller.middlewares) return []
   const origins = crossOriginRules(ingress)
+  const { rateLimitPerSecond: average, connectionsPerClient: amount } = ingress
+  const headers = origins && {
+    accessControlAllowOriginList: [...origins.origins],
+    accessControlAllowMethods: [...origins.methods],
+    accessControlAllowHeaders: [...origins.headers],
+    accessControlAllowCredentials: origins.credentials,
+    accessControlMaxAge: origins.maxAgeSeconds,
+    addVaryHeader: true,
+  }
   return [
-    middleware(context, 'rate-limit', {
-      rateLimit: {
-        average: ingress.rateLimitPerSecond,
-        period: '1s',
-        burst: ingress.rateLimitPerSecond * burstFactor,
-      },
-    }),
-    middleware(context, 'connections', {
-      inFlightReq: {
-        amount: ingress.connectionsPerClient,
-        // Counts by the address of the client; the default is by host.
-        sourceCriterion: { ipStrategy: { depth: 0 } },
-      },
-    }),
-    ...(origins === undefined
-      ? []
-      : [
-          middleware(context, 'origins', {
-            headers: {
-              accessControlAllowOriginList: [...origins.origins],
-              accessControlAllowMethods: [...origins.methods],
-              accessControlAllowHeaders: [...origins.headers],
-              accessControlAllowCredentials: origins.credentials,
-              accessControlMaxAge: origins.maxAgeSeconds,
-              addVaryHeader: true,
-            },
-          }),
-        ]),
+    middleware(context, 'rate-limit', { rateLimit: { average, period: '1s', burst: average * burstFactor } }),
+    // Counts by the address of the client; the default is by host.
+    middleware(context, 'connections', { inFlightReq: { amount, sourceCriterion: { ipStrategy: { depth: 0 } } } }),
+    ...(headers === undefined ? [] : [middleware(context, 'origins', { headers })]),
     ...(secret === undefined ? [] : [middleware(context, 'passwords', { basicAuth: { secret } })]),
   ]
 }

@@ -2,7 +2,6 @@ import { createHash } from 'node:crypto'
 import type { Action, PlannedChange } from '@windlass/dashboard/answers'
 import type { Task } from '@windlass/dashboard/dashboard-state'
 import { plannedComponents } from '@windlass/dashboard/read-releases'
-import type { PageActions } from '@windlass/dashboard/release-source'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { PlanDescription } from '@windlass/rollout/describe-plan'
 import { type CommandContext, type CommandResult, exitCode } from '../../command.ts'
@@ -19,21 +18,17 @@ export interface PageFlags {
 }
 
 /** Makes plans and runs actions by the commands of the same names, so that plan, checks and lock are theirs. */
-export class CommandActions implements PageActions, AsyncDisposable {
+export class CommandActions implements AsyncDisposable {
   readonly #flags: PageFlags
   readonly #context: CommandContext
   readonly #words: (command: string) => string
   #task: Task | null = null
   #running: Promise<void> = Promise.resolve()
 
-  constructor(options: {
-    readonly flags: PageFlags
-    readonly context: CommandContext
-    readonly words: (command: string) => string
-  }) {
-    this.#flags = options.flags
-    this.#context = { ...options.context, format: 'text', terminal: silentTerminal(options.context) }
-    this.#words = options.words
+  constructor(flags: PageFlags, context: CommandContext, words: (command: string) => string) {
+    this.#flags = flags
+    this.#context = { ...context, format: 'text', terminal: silentTerminal(context) }
+    this.#words = words
   }
 
   get task(): Task | null {
@@ -151,14 +146,8 @@ const looks: Partial<Record<Action['kind'], string>> = {
 }
 
 function commandOf(action: Action): string {
-  switch (action.kind) {
-    case 'rollback':
-      return `rollback ${action.release}`
-    case 'scale':
-      return `scale ${action.component} ${action.replicas}`
-    default:
-      return action.kind
-  }
+  if (action.kind === 'rollback') return `rollback ${action.release}`
+  return action.kind === 'scale' ? `scale ${action.component} ${action.replicas}` : action.kind
 }
 
 /** Changes if anything in the plan does that a person has to agree to. */

@@ -3,7 +3,9 @@ import { relative } from 'node:path'
 import { releaseSource } from '@windlass/dashboard/release-source'
 import { startDashboard } from '@windlass/dashboard/start-dashboard'
 import { findPortHolder } from '@windlass/local/port-holder'
+import { writeDecision } from '@windlass/rollout/traffic-decision'
 import type { Stack } from '@windlass/stack/stack'
+import type { CallRequest } from '@windlass/target/target'
 import type { CommandContext } from '../../command.ts'
 import { callDetector } from '../../release/call-detector.ts'
 import { commandWords } from '../../release/command-words.ts'
@@ -41,17 +43,29 @@ export async function servePage(options: {
     const selected = file !== undefined && existsSync(file) ? { ...own, file: relative(context.directory, file) } : own
     return commandWords(selected, undefined, context).windlass(command)
   }
-  const actions = new CommandActions({ flags, context, words })
+  const actions = new CommandActions(flags, context, words)
+  const askDetector = (component: string, request: CallRequest, ended: AbortSignal) => {
+    const headers = { ...authorization, 'content-type': 'application/json' }
+    return callDetector({ target, component, signal: ended, request: { ...request, headers } })
+  }
   const source = releaseSource({
     target,
     described: stack,
     allowsChanges: flags.allowChanges,
-    actions,
-    askDetector: (component, request, ended) => {
-      const headers = { ...authorization, 'content-type': 'application/json' }
-      return callDetector({ target, component, signal: ended, request: { ...request, headers } })
-    },
+    task: async () => actions.task,
+    askDetector,
     answers: {
+      plan: (action) => actions.plan(action),
+      run: ({ action, plan }) => actions.start(action, plan),
+      // Not an action, of which only one runs at a time: the deploy that waits may be one.
+      async decide(decision, ended) {
+        actions.refuseUnlessAllowed()
+        await writeDecision({ records: target.records, signal: ended }, { ...decision, by: currentUser() })
+      },
+      async label({ component, ...label }, ended) {
+        actions.refuseUnlessAllowed()
+        await askDetector(component, { method: 'POST', path: '/api/v1/labels', body: JSON.stringify(label) }, ended)
+      },
       async access(_, ended) {
         const running = isLocal ? await runningStack(target.records, ended) : undefined
         if (running === undefined) return []
@@ -60,7 +74,6 @@ export async function servePage(options: {
       drills: async (_, ended) =>
         (await readDrills(target.records, ended)).map((one) => ({ ...one, isGood: isGood(one), text: drillText(one) })),
     },
-    user: currentUser(),
     words,
     signal,
   })
