@@ -51,9 +51,9 @@ export interface ObservedReplica {
   readonly readiness: Readiness
   readonly restarts: number
   /** How its previous run ended, if it was restarted: `exited with code 1: no such device`, `was killed (out of memory)`. */
-  readonly lastEnd?: { readonly atMs: number; readonly detail: string }
+  readonly lastEnd?: { readonly atMs: number; readonly detail: string } | undefined
   /** Resident memory in bytes, if the target knows it. */
-  readonly memoryBytes?: number
+  readonly memoryBytes?: number | undefined
   /** Named ports as reachable from this host: `rpc` → `127.0.0.1:8546`. Empty if none is directly reachable. */
   readonly addresses: Readonly<Record<string, string>>
 }

@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events'
 import type { Observation } from '@windlass/target/observation'
 import type { Informed } from '../api/live/informer.ts'
 import { inventoryName, kindsIn } from '../api/live/kind-inventory.ts'
@@ -36,7 +37,8 @@ export class Mirror {
   readonly #subscribers = new Set<() => void>()
   /** Generations of applied objects, by uid. */
   readonly #applied = new Map<string, number>()
-  #stop = abortedController()
+  /** Aborted while no watches run. */
+  #stop = new AbortController()
   #latest: { readonly observation: Observation; readonly text: string } | undefined
   /** Whether something was applied after the latest observation. */
   #isOutdated = false
@@ -48,6 +50,7 @@ export class Mirror {
 
   constructor(context: MirrorContext) {
     this.#context = context
+    this.#stop.abort()
   }
 
   /** Yields the current observation and then each changed one, until `signal` aborts. */
@@ -56,7 +59,7 @@ export class Mirror {
     let wake: () => void = () => {}
     const look = () => wake()
     this.#subscribers.add(look)
-    signal.addEventListener('abort', look)
+    using _ = addAbortListener(signal, look)
     clearTimeout(this.#lingering)
     if (this.#stop.signal.aborted || this.#failure !== undefined) this.#start()
     try {
@@ -73,7 +76,6 @@ export class Mirror {
         } else await promise
       }
     } finally {
-      signal.removeEventListener('abort', look)
       this.#subscribers.delete(look)
       this.#linger()
     }
@@ -165,8 +167,7 @@ export class Mirror {
   #attend(kinds: Parameters<typeof watchedCollections>[1]): void {
     for (const watched of watchedCollections(this.#context.place, kinds)) {
       const key = `${watched.role} ${watched.collection.path}`
-      if (this.#sights.has(key)) continue
-      this.#begin(key, watched)
+      if (!this.#sights.has(key)) this.#begin(key, watched)
     }
     this.#touch()
   }
@@ -191,14 +192,10 @@ export class Mirror {
     if (this.#gathering !== undefined || this.#stop.signal.aborted) return
     this.#gathering = setTimeout(() => {
       this.#gathering = undefined
-      this.#observe()
+      const startedMs = performance.now()
+      this.#look()
+      this.#pauseMs = Math.max(gatherMs, (performance.now() - startedMs) / busyShare)
     }, this.#pauseMs)
-  }
-
-  #observe(): void {
-    const startedMs = performance.now()
-    this.#look()
-    this.#pauseMs = Math.max(gatherMs, (performance.now() - startedMs) / busyShare)
   }
 
   #look(): void {
@@ -245,10 +242,4 @@ function unknown(observation: Observation, sinceMs: number): Observation {
       replicas: resource.replicas.map((replica) => ({ ...replica, readiness })),
     })),
   }
-}
-
-function abortedController(): AbortController {
-  const controller = new AbortController()
-  controller.abort()
-  return controller
 }

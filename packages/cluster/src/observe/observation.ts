@@ -127,33 +127,24 @@ export function detachedSets(place: Pick<Place, 'stack'>, index: ObjectIndex): r
     applied.filter(({ kind }) => kind.kind === 'StatefulSet').map(({ object }) => object.metadata.name),
   )
   const detached = stackPods(place, pods).filter((pod) => isDetached(pod) && !there.has(setNameOf(pod)))
-  return [...Map.groupBy(detached, setNameOf)].flatMap(([name, ofSet]) => {
+  return [...Map.groupBy(detached, setNameOf)].flatMap(([name, ofSet]): ObservedResource | [] => {
     const made = ofSet.flatMap((pod) => {
       const revision = index.revisionNamed(revisionOf(pod) ?? '')
       return revision?.metadata.annotations?.[digestAnnotation] === undefined ? [] : [{ pod, revision }]
     })
     const [first] = made
-    return first === undefined ? [] : [detachedSet({ name, revision: first.revision, made, index })]
+    if (first === undefined) return []
+    const sinceMs = Math.max(...made.map(({ pod }) => timeMs(pod.metadata.creationTimestamp)))
+    // A ControllerRevision has the annotations of its workload.
+    const replicas = made.map(({ pod, revision }) => observedReplica(revision, index, { pod, ordinal: ordinalOf(pod) }))
+    return {
+      id: resourceIdOf({ apiVersion: 'apps/v1', kind: 'StatefulSet', name }),
+      component: first.revision.metadata.annotations?.[componentAnnotation] ?? '',
+      area: 'workloads',
+      // The StatefulSet does not exist, so nothing is applied.
+      digest: '',
+      readiness: failed('Detached', 'its replicas continue to run without it', sinceMs),
+      replicas: replicas.toSorted((a, b) => a.ordinal - b.ordinal),
+    }
   })
-}
-
-function detachedSet(options: {
-  readonly name: string
-  readonly revision: LiveObject
-  readonly made: readonly { readonly pod: Live<IPod>; readonly revision: LiveObject }[]
-  readonly index: ObjectIndex
-}): ObservedResource {
-  const { name, revision, made, index } = options
-  const sinceMs = Math.max(...made.map(({ pod }) => timeMs(pod.metadata.creationTimestamp)))
-  // A ControllerRevision has the annotations of its workload.
-  const replicas = made.map(({ pod, revision }) => observedReplica(revision, index, { pod, ordinal: ordinalOf(pod) }))
-  return {
-    id: resourceIdOf({ apiVersion: 'apps/v1', kind: 'StatefulSet', name }),
-    component: revision.metadata.annotations?.[componentAnnotation] ?? '',
-    area: 'workloads',
-    // The StatefulSet does not exist, so nothing is applied.
-    digest: '',
-    readiness: failed('Detached', 'its replicas continue to run without it', sinceMs),
-    replicas: replicas.toSorted((a, b) => a.ordinal - b.ordinal),
-  }
 }

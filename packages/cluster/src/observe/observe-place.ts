@@ -2,7 +2,7 @@ import type { Observation } from '@windlass/target/observation'
 import type { AppliedResource } from '@windlass/target/resource'
 import type { ObserveOptions } from '@windlass/target/target'
 import { appliedFields } from '../api/live/applied-fields.ts'
-import { listCollection } from '../api/live/collection.ts'
+import { listCollection, listObjects } from '../api/live/collection.ts'
 import type { Kind, KindInventory } from '../api/live/kind-inventory.ts'
 import { isGoing, resourceIdOf } from '../api/live/live-object.ts'
 import type { ServedKind, ServedKinds } from '../api/live/served-kinds.ts'
@@ -66,9 +66,9 @@ export async function observedKinds(
   return Promise.all(there.map(async (kind) => ({ ...kind, silent: await silentKinds.has(kind, signal) })))
 }
 
-interface PodMetrics {
+export interface PodMetrics {
   readonly metadata: { readonly name: string }
-  readonly containers?: readonly { readonly usage?: { readonly memory?: string } }[]
+  readonly containers?: readonly { readonly name: string; readonly usage?: Readonly<Record<string, string>> }[]
 }
 
 /** Time limit for the metrics server. It may run on a lost node, and nothing else depends on it. */
@@ -111,8 +111,7 @@ export async function appliedObjects(
   const kinds = await observedKinds(context, await inventory.read(signal), signal)
   const applied = watchedCollections(place, kinds).filter(({ role }) => role === 'applied')
   const found = applied.map(async ({ kind, collection }) => {
-    const whole = { ...collection, detail: 'whole' } as const
-    const { objects } = await listCollection({ connection: place.connection, collection: whole, signal })
+    const objects = await listObjects({ ...collection, detail: 'whole', connection: place.connection, signal })
     const own = objects.filter((object) => isIn(place, object) && !isGoing(object))
     return own.map((object): AppliedResource => {
       const { name, annotations = {} } = object.metadata

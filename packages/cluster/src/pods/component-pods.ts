@@ -2,7 +2,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import type { IDeployment } from 'kubernetes-models/apps/v1'
 import type { IPod } from 'kubernetes-models/v1'
 import { type LabelSelector, selects } from '../api/label-selector.ts'
-import { type Collection, listCollection } from '../api/live/collection.ts'
+import { type Collection, listObjects } from '../api/live/collection.ts'
 import { informer } from '../api/live/informer.ts'
 import { hasEnded, isGoing, type Live, type LiveObject } from '../api/live/live-object.ts'
 import type { SharedInformers } from '../api/live/shared-informers.ts'
@@ -31,9 +31,9 @@ export async function listReplicaPods(
 ): Promise<readonly ReplicaPod[]> {
   const { component, foreign = false, signal } = options
   const workloads = foreign ? await foreignWorkloads(place, component, signal) : []
-  const collection = podsCollection(place, { component, workloads })
-  const { objects } = await listCollection({ connection: place.connection, collection, signal })
-  return replicaPods(chosenPods(place, { component, workloads, pods: objects as readonly Live<IPod>[] }), workloads)
+  const choice = { component, workloads }
+  const pods = await listObjects<Live<IPod>>({ ...podsCollection(place, choice), connection: place.connection, signal })
+  return replicaPods(chosenPods(place, { ...choice, pods }), workloads)
 }
 
 /** The last known pods of a stack, from a watch of all pods in its namespace that others use too. */
@@ -159,22 +159,20 @@ async function foreignWorkloads(
   signal: AbortSignal,
 ): Promise<readonly ForeignWorkload[]> {
   const { connection, namespace, stack } = place
+  const labelSelector = stackSelector(place)
   const lists = await Promise.all(
     workloadPaths.map((kind) => {
       const path = `/apis/${kind.replace(/[^/]*$/, `namespaces/${namespace}/$&`)}`
-      const collection = { path, labelSelector: stackSelector(place), detail: 'whole', ifAllowed: true } as const
-      return listCollection({ connection, collection, signal })
+      return listObjects<Live<IDeployment>>({ connection, path, labelSelector, ifAllowed: true, signal })
     }),
   )
-  return lists.flatMap(({ objects }) =>
-    (objects as readonly Live<IDeployment>[]).flatMap(({ metadata, spec }) => {
-      const component = metadata.annotations?.[componentAnnotation]
-      if (component === undefined || spec?.selector === undefined) return []
-      const { labels = {} } = spec.template.metadata ?? {}
-      const isLabelled = labels[stackLabel] === stack && labels[componentLabel] === component
-      return component === (wanted ?? component) && !isLabelled ? [{ component, selector: spec.selector }] : []
-    }),
-  )
+  return lists.flat().flatMap(({ metadata, spec }) => {
+    const component = metadata.annotations?.[componentAnnotation]
+    if (component === undefined || spec?.selector === undefined) return []
+    const { labels = {} } = spec.template.metadata ?? {}
+    const isLabelled = labels[stackLabel] === stack && labels[componentLabel] === component
+    return component === (wanted ?? component) && !isLabelled ? [{ component, selector: spec.selector }] : []
+  })
 }
 
 /** The component of such a workload that a pod belongs to. */

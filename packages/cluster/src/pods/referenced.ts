@@ -25,9 +25,9 @@ export function secretKeysOfPods(pods: readonly PodLike[]): readonly WantedSecre
       ...(spec?.imagePullSecrets ?? []),
     ]
     return [
-      ...variables.flatMap((of) => keysOf(of, of && [{ key: of.key }])),
-      ...files.flatMap((of) => keysOf(of, of?.items)),
-      ...whole.flatMap((of) => keysOf(of, undefined)),
+      ...variables.flatMap((source) => keysOf(source, source && [source])),
+      ...files.flatMap((source) => keysOf(source, source?.items)),
+      ...whole.flatMap((source) => keysOf(source, undefined)),
     ]
   })
 }
@@ -45,19 +45,19 @@ function keysOf(
 
 /** Names of the Secrets that pods read. */
 export function secretsOfPods(pods: readonly PodLike[]): readonly string[] {
-  return [...new Set(secretKeysOfPods(pods).map(({ secret }) => secret))].toSorted()
+  return distinct(secretKeysOfPods(pods).map(({ secret }) => secret))
 }
 
 /** Names of the claims that pods mount. */
 export function claimsOfPods(pods: readonly Live<IPod>[]): readonly string[] {
-  const names = pods.flatMap(({ spec }) =>
-    (spec?.volumes ?? []).map(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName),
-  )
-  return [...new Set(names.filter((name) => name !== undefined))].toSorted()
+  return distinct(pods.flatMap(({ spec }) => spec?.volumes ?? []).map((one) => one.persistentVolumeClaim?.claimName))
 }
 
 /** Names of the nodes that pods run on. */
 export function nodesOfPods(pods: readonly Live<IPod>[]): readonly string[] {
-  const names = pods.map(({ spec }) => spec?.nodeName)
+  return distinct(pods.map(({ spec }) => spec?.nodeName))
+}
+
+function distinct(names: readonly (string | undefined)[]): readonly string[] {
   return [...new Set(names.filter((name) => name !== undefined))].toSorted()
 }

@@ -2,7 +2,9 @@ import { isDeepStrictEqual } from 'node:util'
 import type { IStatefulSet, IStatefulSetSpec } from 'kubernetes-models/apps/v1'
 import type { IPod } from 'kubernetes-models/v1'
 import type { Connection } from '../api/connection.ts'
-import { type Live, type LiveObject, ownerUid } from '../api/live/live-object.ts'
+import { listObjects } from '../api/live/collection.ts'
+import { untilObject } from '../api/live/informer.ts'
+import { isObserved, type Live, type LiveObject, ownerUid } from '../api/live/live-object.ts'
 
 export type LiveStatefulSet = Live<IStatefulSet>
 export type LivePod = Live<IPod>
@@ -27,18 +29,27 @@ export interface NamespaceRequest {
   readonly signal: AbortSignal
 }
 
+export type NamedRequest = NamespaceRequest & { readonly name: string }
+
+/** Selects the pods of a workload in its namespace. */
+export function podsCollectionOf({ namespace }: NamespaceRequest, workload: Pick<LiveStatefulSet, 'spec'>) {
+  const labelSelector = Object.entries(workload.spec?.selector.matchLabels ?? {}).map((pair) => pair.join('='))
+  return { path: `/api/v1/namespaces/${namespace}/pods`, labelSelector: labelSelector.join(), detail: 'whole' } as const
+}
+
 /** The pods that a StatefulSet created, by ordinal. */
 export async function podsOf(request: NamespaceRequest, set: LiveStatefulSet): Promise<readonly LivePod[]> {
-  const { connection, namespace, signal } = request
-  const labels = Object.entries(set.spec?.selector.matchLabels ?? {})
-  const { body } = await connection.request({
-    method: 'GET',
-    path: `/api/v1/namespaces/${namespace}/pods`,
-    query: { labelSelector: labels.map(([name, value]) => `${name}=${value}`).join(',') },
-    signal,
-  })
-  const { items } = body as { readonly items: readonly LivePod[] }
-  return items.filter((pod) => ownerUid(pod) === set.metadata.uid).toSorted((a, b) => ordinalOf(a) - ordinalOf(b))
+  const { connection, signal } = request
+  const pods = await listObjects<LivePod>({ ...podsCollectionOf(request, set), connection, signal })
+  return pods.filter((pod) => ownerUid(pod) === set.metadata.uid).toSorted((a, b) => ordinalOf(a) - ordinalOf(b))
+}
+
+/** Waits until the controller has observed the last change, and at least `generation`; `undefined` if the set is gone. */
+export function untilObserved({ connection, namespace, name, signal }: NamedRequest, generation = 0) {
+  const path = `/apis/apps/v1/namespaces/${namespace}/statefulsets`
+  const is = (set: LiveStatefulSet | undefined) =>
+    set === undefined || (isObserved(set) && (set.metadata.generation ?? 0) >= generation)
+  return untilObject({ connection, path, name, is, signal })
 }
 
 /**

@@ -2,7 +2,7 @@ import { logText } from '@windlass/contract/log-text'
 import type { Readiness } from '@windlass/target/observation'
 import type { IContainerStatus } from 'kubernetes-models/v1'
 import { timeMs } from '../api/live/live-object.ts'
-import { failed, progressing } from './judge.ts'
+import { failed, failsAfter, progressing } from './judge.ts'
 
 export interface ContainerView {
   readonly status: IContainerStatus
@@ -55,13 +55,9 @@ export function judgeContainer(view: ContainerView): Readiness | undefined {
     case 'ErrImageNeverPull':
       return failed(reason, detail, scheduledMs)
     case 'CreateContainerConfigError':
-      return nowMs - scheduledMs < (refusalMs ?? configGraceMs)
-        ? progressing('ContainerConfig', detail, scheduledMs)
-        : failed('ContainerConfig', detail, scheduledMs)
+      return failsAfter(refusalMs ?? configGraceMs, nowMs)('ContainerConfig', detail, scheduledMs)
     case 'CreateContainerError':
-      return nowMs - refusedMs < (refusalMs ?? creationGraceMs)
-        ? progressing('ContainerRefused', detail, refusedMs)
-        : failed('ContainerRefused', detail, refusedMs)
+      return failsAfter(refusalMs ?? creationGraceMs, nowMs)('ContainerRefused', detail, refusedMs)
     case 'CrashLoopBackOff':
       return progressing('Restarting', `${status.name} ${endOf(view)}`, lastEndMs(status))
     case 'PodInitializing':

@@ -107,8 +107,8 @@ export class Explainer {
       }),
     ])
     const printed = isProbedInVain(pod) ? lastEvent(events, ['Unhealthy'])?.message : undefined
-    const said = probe && answer ? await probeAnswer(probe.path, answer, mask) : printed && (await mask(printed))
-    return { probe: said || undefined, lastLines: Object.fromEntries(lines) }
+    const output = probe && answer ? await probeAnswer(probe.path, answer, mask) : printed && (await mask(printed))
+    return { probe: output || undefined, lastLines: Object.fromEntries(lines) }
   }
 
   #linesOf({ metadata, status }: Live<IPod>, container: string, signal: AbortSignal): Promise<string> {

@@ -26,6 +26,11 @@ export function failed(reason: string, detail: string, sinceMs: number): Readine
   return { state: 'failed', reason, detail, sinceMs }
 }
 
+/** A problem that may pass by itself, and is a failure once it has lasted `limitMs`. */
+export function failsAfter(limitMs: number, nowMs: number): typeof failed {
+  return (reason, detail, sinceMs) => (nowMs - sinceMs < limitMs ? progressing : failed)(reason, detail, sinceMs)
+}
+
 const severity = { failed: 0, unknown: 1, progressing: 2, ready: 3 } as const
 
 /** The worst of several findings; the first one if several are equally bad. */

@@ -6,7 +6,7 @@ import type { IPodDisruptionBudget } from 'kubernetes-models/policy/v1'
 import type { INamespace, IPersistentVolumeClaim, IResourceQuota, IService } from 'kubernetes-models/v1'
 import { conditionOf, firstSeenMs, isObserved, type Live, lastEvent, timeMs } from '../api/live/live-object.ts'
 import { appliedAtMs } from '../api/ownership.ts'
-import { failed, type Judge, progressing, ready } from './judge.ts'
+import { failed, failsAfter, type Judge, progressing, ready } from './judge.ts'
 import type { ObjectIndex } from './object-index.ts'
 import { defaultLimits, isHopeless } from './pod.ts'
 import { judgeJob } from './workloads.ts'
@@ -35,10 +35,12 @@ export const judgeClaim: Judge<Live<IPersistentVolumeClaim>> = (claim, index) =>
   const events = index.eventsOf(claim)
   const refused = lastEvent(events, ['ProvisioningFailed', 'FailedBinding'])
   const isBegun = lastEvent(events, ['Provisioning']) !== undefined
-  if (isBegun && !(refused && isHopeless(refused))) {
-    const judge = nowMs - createdMs < provisioningMs ? progressing : failed
-    return judge('Provisioning', refused?.message ?? 'its volume is being created', createdMs)
-  }
+  if (isBegun && !(refused && isHopeless(refused)))
+    return failsAfter(provisioningMs, nowMs)(
+      'Provisioning',
+      refused?.message ?? 'its volume is being created',
+      createdMs,
+    )
   if (refused !== undefined) {
     const sinceMs = firstSeenMs(refused)
     const judge = nowMs - sinceMs > refusalMs ? failed : progressing
@@ -65,11 +67,11 @@ export const judgeService: Judge<Live<IService>> = (service, index) => {
   if (type === 'ExternalName') return ready(`is an alias for ${service.spec?.externalName}`, appliedMs)
   const addresses = (service.status?.loadBalancer?.ingress ?? []).map(({ ip, hostname }) => ip ?? hostname)
   if (type === 'LoadBalancer' && addresses.length === 0) {
-    const said = lastEvent(index.eventsOf(service), ['SyncLoadBalancerFailed'])?.message
+    const refusal = lastEvent(index.eventsOf(service), ['SyncLoadBalancerFailed'])?.message
     // A controller adds a finalizer before it starts to create a load balancer.
-    const isTaken = said !== undefined || (service.metadata.finalizers ?? []).length > 0
+    const isTaken = refusal !== undefined || (service.metadata.finalizers ?? []).length > 0
     if (isTaken || index.seen.nowMs - appliedMs < controllerMs)
-      return progressing('NoAddress', said ?? 'waiting for the address of its load balancer', appliedMs)
+      return progressing('NoAddress', refusal ?? 'waiting for the address of its load balancer', appliedMs)
     return ready('no controller has set its address', appliedMs)
   }
   const at = addresses.length === 0 ? '' : `at ${addresses.join(', ')}, `

@@ -11,7 +11,7 @@ import {
   timeMs,
 } from '../api/live/live-object.ts'
 import { type ContainerView, endOf, judgeContainer, judgeSteadiness } from './container.ts'
-import { failed, progressing, ready, worst } from './judge.ts'
+import { failed, failsAfter, progressing, ready, worst } from './judge.ts'
 import type { PodExplanation, PodLimits } from './object-index.ts'
 
 export interface PodView {
@@ -80,25 +80,24 @@ function unscheduled({ pod, events, nowMs, limits }: PodView): Readiness {
   const ofNow = events.filter((event) => lastSeenMs(event) >= sinceMs)
   const refused = lastEvent(ofNow, ['ProvisioningFailed', 'FailedBinding'])
   const provisioning = lastEvent(ofNow, ['Provisioning'])
-  const orFailed = (afterMs: number) => (nowMs - sinceMs < afterMs ? progressing : failed)
   if (refused !== undefined && (provisioning === undefined || isHopeless(refused))) {
     const detail = `${refused.involvedObject.name}: ${refused.message}`
-    return orFailed(isHopeless(refused) ? refusalMs : schedulingMs)('NoVolume', detail, sinceMs)
+    return failsAfter(isHopeless(refused) ? refusalMs : schedulingMs, nowMs)('NoVolume', detail, sinceMs)
   }
   if (provisioning !== undefined) {
     const detail = `${provisioning.involvedObject.name}: ${refused?.message ?? 'its volume is being created'}`
-    return orFailed(provisioningMs)('Provisioning', detail, sinceMs)
+    return failsAfter(provisioningMs, nowMs)('Provisioning', detail, sinceMs)
   }
   const claims = (pod.spec?.volumes ?? []).flatMap((volume) => volume.persistentVolumeClaim?.claimName ?? [])
   if ((reason === undefined || unbound.test(message)) && claims.length > 0) {
     const detail = `${claims.join(', ')}: no volume has been created yet; check the provisioner of its class`
-    return orFailed(schedulingMs)('NoVolume', detail, sinceMs)
+    return failsAfter(schedulingMs, nowMs)('NoVolume', detail, sinceMs)
   }
   if (reason !== 'Unschedulable') return progressing('Pending', message || 'waiting for a machine', sinceMs)
   const comesSoon = pod.status?.nominatedNodeName || lastEvent(events, addsMachine)
-  if (comesSoon) return orFailed(provisioningMs)('AddingMachine', `a machine is being added: ${message}`, sinceMs)
-  if (nowMs - sinceMs < schedulingMs) return progressing('Unschedulable', message, sinceMs)
-  return failed('Unschedulable', message, sinceMs)
+  if (comesSoon)
+    return failsAfter(provisioningMs, nowMs)('AddingMachine', `a machine is being added: ${message}`, sinceMs)
+  return failsAfter(schedulingMs, nowMs)('Unschedulable', message, sinceMs)
 }
 
 function eachContainer(view: PodView, judge: typeof judgeUnready): readonly Readiness[] {
@@ -121,7 +120,7 @@ function knownOf({ name, state }: IContainerStatus, { pod, events, explanation }
     refusedMs: refusal && firstSeenMs(refusal),
     pullError: lastEvent(ofPull, ['Failed'])?.message,
     lastLines: explanation?.lastLines?.[name],
-    ...(memoryLimit !== undefined && { memoryLimit: String(memoryLimit) }),
+    memoryLimit: memoryLimit?.toString(),
     unprobedMs: !isService(pod) || isProbed(container) ? 0 : containers.some(isProbed) ? besideProbedMs : unprobedMs,
   }
 }
@@ -196,8 +195,8 @@ function sourcesOf({ spec }: Live<IPod>, message = ''): string {
   const { secret, configMap, projected } = volume ?? {}
   const secrets = [secret?.secretName, ...(projected?.sources ?? []).map((source) => source.secret?.name)]
   const configMaps = [configMap?.name, ...(projected?.sources ?? []).map((source) => source.configMap?.name)]
-  const mentioned = [...secrets.map((of) => of && `secret ${of}`), ...configMaps.map((of) => of && `config map ${of}`)]
-  const found = mentioned.filter((source) => source !== undefined && source !== '')
+  const named = (kind: string, names: typeof secrets) => names.filter(Boolean).map((one) => `${kind} ${one}`)
+  const found = [...named('secret', secrets), ...named('config map', configMaps)]
   return found.length === 0 ? '' : `, of ${found.join(', ')}`
 }
 

@@ -16,7 +16,7 @@ import {
 import { appliedAtMs, digestAnnotation, restartBudgetAnnotation } from '../api/ownership.ts'
 import { inOrder, presentPods } from '../pods/component-pods.ts'
 import { type LiveStatefulSet, ordinalOf, revisionOf } from '../pods/stateful-set.ts'
-import { failed, type Judgement, progressing, ready, type WorkloadJudge, worst } from './judge.ts'
+import { failed, progressing, ready, type WorkloadJudge, worst } from './judge.ts'
 import type { ObjectIndex } from './object-index.ts'
 import { lastEndOf, podReadiness, restartsOf } from './pod.ts'
 
@@ -33,7 +33,10 @@ export const judgeDeployment: WorkloadJudge<Live<IDeployment>> = (deployment, in
     const isCurrent = moves && revision !== undefined && revision === current
     return observedReplica(deployment, index, { pod, ordinal, revision, isCurrent, moves })
   })
-  return judgeWorkload(deployment, index, { wanted: deployment.spec?.replicas ?? 1, replicas })
+  return {
+    replicas,
+    readiness: workloadReadiness(deployment, index, { wanted: deployment.spec?.replicas ?? 1, replicas }),
+  }
 }
 
 /** Ready if every node that should run a pod has a ready pod of the current template. */
@@ -48,7 +51,10 @@ export const judgeDaemonSet: WorkloadJudge<Live<IDaemonSet>> = (set, index) => {
     const isCurrent = observed && labels['pod-template-generation'] === generation
     return observedReplica(set, index, { pod, ordinal, revision, isCurrent, moves })
   })
-  return judgeWorkload(set, index, { wanted: set.status?.desiredNumberScheduled ?? 0, replicas })
+  return {
+    replicas,
+    readiness: workloadReadiness(set, index, { wanted: set.status?.desiredNumberScheduled ?? 0, replicas }),
+  }
 }
 
 /** Ready if all desired pods exist and are ready, and all that are not held run the current revision. */
@@ -65,15 +71,9 @@ export const judgeStatefulSet: WorkloadJudge<LiveStatefulSet> = (set, index) => 
       const ordinal = ordinalOf(pod)
       const revision = name === undefined ? undefined : index.revisionNamed(name)
       const isCurrent = observed && name !== undefined && name === set.status?.updateRevision
-      return observedReplica(set, index, {
-        pod,
-        ordinal,
-        revision,
-        isCurrent,
-        moves: observed && ordinal >= partition,
-      })
+      return observedReplica(set, index, { pod, ordinal, revision, isCurrent, moves: observed && ordinal >= partition })
     })
-  return judgeWorkload(set, index, { wanted: set.spec?.replicas ?? 1, replicas })
+  return { replicas, readiness: workloadReadiness(set, index, { wanted: set.spec?.replicas ?? 1, replicas }) }
 }
 
 /** Judges a pod that was applied directly. No controller replaces it once it has ended. */
@@ -144,11 +144,7 @@ interface Replicas {
   readonly replicas: readonly ObservedReplica[]
 }
 
-/** A workload with its replicas, ready by their readiness and their number. */
-function judgeWorkload(workload: LiveObject, index: ObjectIndex, of: Replicas): Judgement {
-  return { replicas: of.replicas, readiness: workloadReadiness(workload, index, of) }
-}
-
+/** The readiness of a workload, by that of its replicas and by their number. */
 function workloadReadiness(workload: LiveObject, index: ObjectIndex, { wanted, replicas }: Replicas): Readiness {
   const { nowMs, limits } = index.seen
   const appliedMs = appliedAtMs(workload)
@@ -198,10 +194,10 @@ interface WorkloadPod {
 }
 
 /** Describes a pod of a workload as one of its replicas. */
-export function observedReplica(workload: LiveObject, index: ObjectIndex, of: WorkloadPod): ObservedReplica {
-  const { pod, ordinal, revision, moves = false } = of
+export function observedReplica(workload: LiveObject, index: ObjectIndex, member: WorkloadPod): ObservedReplica {
+  const { pod, ordinal, revision, moves = false } = member
   const { name, uid } = pod.metadata
-  const isCurrent = (of.isCurrent ?? true) || isOfOnlyTemplate(workload, pod)
+  const isCurrent = (member.isCurrent ?? true) || isOfOnlyTemplate(workload, pod)
   const { explanations, nowMs, limits = {}, memoryBytes } = index.seen
   const found = podReadiness({
     pod,
@@ -213,16 +209,14 @@ export function observedReplica(workload: LiveObject, index: ObjectIndex, of: Wo
     limits,
   })
   const updates = moves && !isCurrent && found.state === 'ready'
-  const usedBytes = memoryBytes.get(name)
-  const lastEnd = lastEndOf(pod, explanations.get(uid))
   return {
     ordinal,
     name,
     digest: podDigest(workload, revision, isCurrent),
     readiness: updates ? progressing('Updating', 'still runs an older revision', found.sinceMs) : found,
     restarts: restartsOf(pod),
-    ...(lastEnd && { lastEnd }),
-    ...(usedBytes !== undefined && { memoryBytes: usedBytes }),
+    lastEnd: lastEndOf(pod, explanations.get(uid)),
+    memoryBytes: memoryBytes.get(name),
     addresses: {},
   }
 }

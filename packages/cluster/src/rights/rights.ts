@@ -114,11 +114,7 @@ export function rightInWords({ verb, name, ...right }: Omit<NeededRight, 'namesp
   return [verb, resourceInWords(right), ...(name === undefined ? [] : [name])].join(' ')
 }
 
-function resourceInWords({
-  group,
-  resource,
-  subresource,
-}: Pick<NeededRight, 'group' | 'resource' | 'subresource'>): string {
+function resourceInWords({ group, resource, subresource }: Omit<NeededRight, 'verb' | 'namespaced'>): string {
   const whole = subresource === undefined ? resource : `${resource}/${subresource}`
   return group === '' ? whole : `${whole}.${group}`
 }
@@ -144,7 +140,11 @@ export async function missingRights(
   { place, signal }: { readonly place: Place; readonly signal: AbortSignal },
   needed: readonly NeededRight[],
 ): Promise<readonly NeededRight[]> {
-  const isAllowed = (right: Omit<NeededRight, 'optional'>) => reviewed(place, right, signal)
+  const isAllowed = async ({ namespaced, optional: _, ...right }: NeededRight) => {
+    const resourceAttributes = { ...right, namespace: namespaced ? place.namespace : undefined }
+    const reviewed = await review(place, 'SelfSubjectAccessReview', { resourceAttributes }, signal)
+    return reviewSchema.parse(reviewed).status.allowed
+  }
   const [granted, all] = await Promise.all([
     review(place, 'SelfSubjectRulesReview', { namespace: place.namespace }, signal),
     isAllowed({ group: '*', resource: '*', verb: '*', namespaced: false }),
@@ -172,23 +172,6 @@ export function grants(
     has(resources, '*', whole, ...(subresource === undefined ? [] : [`*/${subresource}`])) &&
     (!resourceNames?.length || (name !== undefined && resourceNames.includes(name)))
   )
-}
-
-async function reviewed(
-  place: Place,
-  { group, resource, subresource, verb, namespaced, name }: Omit<NeededRight, 'optional'>,
-  signal: AbortSignal,
-): Promise<boolean> {
-  const resourceAttributes = {
-    group,
-    resource,
-    subresource,
-    verb,
-    namespace: namespaced ? place.namespace : undefined,
-    name,
-  }
-  return reviewSchema.parse(await review(place, 'SelfSubjectAccessReview', { resourceAttributes }, signal)).status
-    .allowed
 }
 
 async function review(place: Place, kind: string, spec: object, signal: AbortSignal): Promise<unknown> {

@@ -2,7 +2,7 @@ import { looksSecret, maskValues, passwordOfAddress } from '@windlass/contract/s
 import { describeError } from '@windlass/errors/describe-error'
 import type { INode } from 'kubernetes-models/v1'
 import { stringify } from 'yaml'
-import { listCollection, readObject } from '../../api/live/collection.ts'
+import { listObjects, readObject } from '../../api/live/collection.ts'
 import {
   firstSeenMs,
   type Live,
@@ -13,6 +13,7 @@ import {
 } from '../../api/live/live-object.ts'
 import { collectionPath } from '../../api/live/served-kinds.ts'
 import { claimOwnerLabel, componentAnnotation, formerStateAnnotation, stackSelector } from '../../api/ownership.ts'
+import { claimsPath } from '../../change/apply/claim-sizes.ts'
 import { type ObserveContext, observePlace } from '../../observe/observe-place.ts'
 import { listReplicaPods, type ReplicaPod, readLog } from '../../pods/component-pods.ts'
 import { claimsOfPods, nodesOfPods, secretsOfPods } from '../../pods/referenced.ts'
@@ -151,12 +152,8 @@ async function appliedObjects({ context, component, signal }: Look): Promise<rea
       if (served === undefined) return []
       const { apiVersion, kind } = served
       const detail = kind === 'Secret' ? 'metadata' : 'whole'
-      const collection = {
-        path: collectionPath(served, namespace),
-        labelSelector: stackSelector(place),
-        detail,
-      } as const
-      const { objects } = await listCollection({ connection, collection, signal })
+      const path = collectionPath(served, namespace)
+      const objects = await listObjects({ connection, path, labelSelector: stackSelector(place), detail, signal })
       return objects.map((object) => ({ ...object, apiVersion, kind }))
     }),
   )
@@ -171,7 +168,8 @@ async function claimsOf(
 ): Promise<readonly LiveObject[]> {
   const mounted = new Set(claimsOfPods(live))
   const makers = new Set(objects.map(({ metadata }) => metadata.name))
-  const claims = await listNamespace(look, 'api/v1/persistentvolumeclaims')
+  const { connection, namespace } = look.context.place
+  const claims = await listObjects({ connection, path: claimsPath(namespace), signal: look.signal })
   return claims.filter(
     ({ metadata }) => mounted.has(metadata.name) || makers.has(metadata.labels?.[claimOwnerLabel] ?? ''),
   )
@@ -191,28 +189,16 @@ async function nodesOf({ context: { place }, signal }: Look, names: readonly str
 }
 
 /** Events about these objects and about the ReplicaSets and Jobs they own, oldest first. */
-async function eventsOf(look: Look, subjects: readonly LiveObject[]): Promise<readonly LiveEvent[]> {
+async function eventsOf({ context, signal }: Look, subjects: readonly LiveObject[]): Promise<readonly LiveEvent[]> {
+  const { connection, namespace } = context.place
   const uids = new Set(subjects.map(({ metadata }) => metadata.uid))
-  const between = ['apis/apps/v1/replicasets', 'apis/batch/v1/jobs'].map((kind) =>
-    listNamespace(look, kind, 'metadata'),
-  )
-  for (const object of (await Promise.all(between)).flat())
-    if (uids.has(ownerUid(object) ?? '')) uids.add(object.metadata.uid)
-  const events = (await listNamespace(look, 'api/v1/events')) as readonly LiveEvent[]
+  const paths = [`/apis/apps/v1/namespaces/${namespace}/replicasets`, `/apis/batch/v1/namespaces/${namespace}/jobs`]
+  const between = await Promise.all(paths.map((path) => listObjects({ connection, path, detail: 'metadata', signal })))
+  for (const object of between.flat()) if (uids.has(ownerUid(object) ?? '')) uids.add(object.metadata.uid)
+  const events = await listObjects<LiveEvent>({ connection, path: `/api/v1/namespaces/${namespace}/events`, signal })
   return events
     .filter(({ involvedObject }) => uids.has(involvedObject.uid ?? ''))
     .toSorted((a, b) => lastSeenMs(a) - lastSeenMs(b))
-}
-
-/** `plural`: `apis/apps/v1/replicasets` */
-async function listNamespace(
-  { context, signal }: Look,
-  plural: string,
-  detail: 'whole' | 'metadata' = 'whole',
-): Promise<readonly LiveObject[]> {
-  const { connection, namespace } = context.place
-  const collection = { path: `/${plural.replace(/[^/]+$/, `namespaces/${namespace}/$&`)}`, detail }
-  return (await listCollection({ connection, collection, signal })).objects
 }
 
 const mask = '***'

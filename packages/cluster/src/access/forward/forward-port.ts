@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { createServer, type Socket } from 'node:net'
+import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { pipeline } from 'node:stream/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import { CodedError } from '@windlass/errors/coded-error'
@@ -148,14 +148,14 @@ type Wanted = Pick<ForwardOptions, 'component' | 'replica' | 'signal'>
 export async function* followReadyPod(place: Place, wanted: Wanted): AsyncGenerator<ReadyPod> {
   const { component, replica, signal } = wanted
   let reported: string | undefined
-  for await (const of of watchReplicaPods(place, component, signal)) {
-    const meant = of.filter(
+  for await (const pods of watchReplicaPods(place, component, signal)) {
+    const meant = pods.filter(
       ({ ordinal, pod }) => replica === undefined || replica === String(ordinal) || replica === pod.metadata.name,
     )
-    if (reported === undefined && meant.length === 0) throw unknownReplica(wanted, of)
+    if (reported === undefined && meant.length === 0) throw unknownReplica(wanted, pods)
     const ready = meant.filter(({ pod }) => isUsable(pod))
     // Keep the same pod while it is ready: ordinals are reassigned when another pod goes away.
-    const kept = of.find(({ pod }) => pod.metadata.uid === reported && isUsable(pod))
+    const kept = pods.find(({ pod }) => pod.metadata.uid === reported && isUsable(pod))
     const found = kept ?? ready[0]
     const key = found?.pod.metadata.uid ?? ''
     if (key === reported) continue
@@ -175,9 +175,9 @@ function whyNone({ component, replica }: Wanted, [first]: readonly ReplicaPod[],
   return `${name} is ready: ${first.pod.metadata.name} ${detail}`
 }
 
-function unknownReplica({ component, replica }: Wanted, of: readonly ReplicaPod[]): CodedError {
+function unknownReplica({ component, replica }: Wanted, pods: readonly ReplicaPod[]): CodedError {
   const name = replica === undefined ? 'replica' : `replica ${replica}`
-  const names = of.map(({ pod }) => pod.metadata.name)
+  const names = pods.map(({ pod }) => pod.metadata.name)
   return new CodedError('CLUSTER_REPLICA_UNKNOWN', `There is no ${name} of ${component}.`, {
     hint: names.length === 0 ? '`windlass status` lists all replicas.' : `Its replicas are ${names.join(', ')}.`,
   })
@@ -211,8 +211,7 @@ class ForwardListener implements AsyncDisposable {
         cause,
       })
     }
-    const address = this.#server.address()
-    return typeof address === 'object' ? (address?.port ?? port) : port
+    return (this.#server.address() as AddressInfo).port
   }
 
   /** Forwards new connections to this target. Without a target they wait for the next one. */
@@ -248,9 +247,6 @@ class ForwardListener implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     for (const client of this.#clients) client.destroy()
     this.#arrival.resolve()
-    if (!this.#server.listening) return
-    const closed = once(this.#server, 'close')
-    this.#server.close()
-    await closed
+    if (this.#server.listening) await this.#server[Symbol.asyncDispose]()
   }
 }

@@ -1,50 +1,46 @@
 import { expect, test } from 'vitest'
+import { type Answer, answers, opened } from '../../../testing/api-server.ts'
 import { linesOf } from '../../api/connection/exchange.ts'
-import { LineQueue, parseStamped, RecentStamps } from './read-logs.ts'
+import { parseStamped, RecentStamps, readLogs } from './read-logs.ts'
 
-test('a fast producer waits for its consumer', async () => {
-  const queue = new LineQueue<number>(2)
-  const put: number[] = []
-  const produce = async () => {
-    for (let item = 0; item < 10; item++) {
-      await queue.put(item)
-      put.push(item)
-    }
-    queue.end()
+/** Follows a pod whose log has these lines, and whose second request for the log is refused. */
+async function* followed(texts: readonly string[], signal: AbortSignal) {
+  const status = { containerStatuses: [{ name: 'main', restartCount: 0, state: { running: {} } }] }
+  const labels = { 'app.kubernetes.io/name': 'api' }
+  const pod = { metadata: { name: 'api-0', uid: 'uid', labels }, spec: { containers: [{ name: 'main' }] }, status }
+  const list = (items: readonly object[]) => answers(200, { items, metadata: { resourceVersion: '1' } })
+  let logs = 0
+  const answer: Answer = (request, reply) => {
+    const { url } = request
+    if (url.includes('watch=true')) return
+    if (!url.includes('/pods')) return list([])(request, reply)
+    if (!url.includes('/api-0')) return list([pod])(request, reply)
+    if (!url.includes('/log?')) return answers(200, pod)(request, reply)
+    if (logs++ > 0) return answers(401, { kind: 'Status', message: 'Unauthorized' })(request, reply)
+    reply.end(texts.map((text) => `2026-01-31T12:00:00Z ${text}\n`).join(''))
   }
-  const produced = produce()
-  await new Promise(setImmediate)
-  expect(put).toEqual([0, 1])
-  const taken: number[] = []
-  for await (const item of queue.take()) {
-    taken.push(item)
-    await new Promise(setImmediate)
-    expect(put.length - taken.length).toBeLessThanOrEqual(2)
+  await using to = await opened([answer])
+  const place = { connection: to.connection, namespace: 'shop', stack: 'shop' }
+  for await (const { text } of readLogs(place, { tailLines: 10, follow: true, signal })) yield text
+}
+
+// More lines than are read ahead of the consumer.
+const many = Array.from({ length: 3_000 }, (_, index) => `line ${index}`)
+
+test('all lines that were read are delivered in order before the error that ends the logs', async () => {
+  const seen: string[] = []
+  const read = async () => {
+    for await (const text of followed(many, new AbortController().signal)) seen.push(text)
   }
-  expect(taken).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8, 9])
-  await produced
+  await expect(read()).rejects.toMatchObject({ code: 'CLUSTER_UNAUTHENTICATED' })
+  expect(seen).toEqual(many)
 })
 
-test('queued lines are delivered before the error that ended the queue', async () => {
-  const queue = new LineQueue<string>(10)
-  await queue.put('last words')
-  queue.end({ error: new Error('broken') })
-  const taken: string[] = []
-  const take = async () => {
-    for await (const item of queue.take()) taken.push(item)
-  }
-  await expect(take()).rejects.toThrow('broken')
-  expect(taken).toEqual(['last words'])
-})
-
-test('no producer waits for a consumer that has stopped', async () => {
-  const queue = new LineQueue<string>(1)
-  await queue.put('one')
-  const waiting = queue.put('two')
-  queue.end()
-  await waiting
-  await queue.put('three')
-  expect(await Array.fromAsync(queue.take())).toEqual(['one'])
+test('an abort ends the logs without an error, although lines are waiting', async () => {
+  const stop = new AbortController()
+  const seen: string[] = []
+  for await (const text of followed(many, stop.signal)) if (seen.push(text) === 2) stop.abort()
+  expect(seen).toEqual(many.slice(0, 2))
 })
 
 async function* pieces(...texts: readonly (string | Uint8Array)[]): AsyncGenerator<Uint8Array> {

@@ -24,23 +24,12 @@ async function* lastLogs(place: Place, options: LogOptions): AsyncGenerator<LogL
     if (replica !== undefined && ordinal !== replica) continue
     for (const run of containerRuns(pod)) {
       if (tailLines === 0 || (previous && !run.hasPrevious)) continue
-      const name = runName(pod, run)
-      const text = await readLog(place, {
-        pod: pod.metadata.name,
-        container: run.container,
-        tailLines,
-        previous,
-        signal,
-      })
-      for (const line of linesIn(text)) yield { component, replica: name, text: line }
+      const request = { pod: pod.metadata.name, container: run.container, tailLines, previous, signal }
+      const lines = (await readLog(place, request)).split('\n')
+      if (lines.at(-1) === '') lines.pop()
+      for (const text of lines) yield { component, replica: runName(pod, run), text }
     }
   }
-}
-
-function linesIn(text: string): readonly string[] {
-  const lines = text.split('\n')
-  if (lines.at(-1) === '') lines.pop()
-  return lines
 }
 
 /** Maximum number of lines to read ahead of the consumer. */
@@ -53,53 +42,63 @@ async function* followLogs(place: Place, options: LogOptions): AsyncGenerator<Lo
   options.signal.throwIfAborted()
   const stop = new AbortController()
   const signal = AbortSignal.any([options.signal, stop.signal])
-  const queue = new LineQueue<LogLine>(capacity)
-  followRuns(place, { ...options, signal }, queue).catch((error) => queue.end({ error }))
+  const { readable, writable } = new TransformStream<LogLine, LogLine>({}, {}, { highWaterMark: capacity })
+  const writer = writable.getWriter()
+  const failures: unknown[] = []
+  const fail = (error: unknown) => {
+    failures.push(error)
+    // Lines that were read before are still delivered. The stream is closed already after an earlier failure.
+    writer.close().catch(() => undefined)
+  }
+  followRuns(place, { ...options, signal }, { writer, fail }).catch(fail)
   try {
-    for await (const line of queue.take()) {
+    for await (const line of readable) {
       if (options.signal.aborted) return
       yield line
     }
-  } catch (error) {
-    if (!options.signal.aborted) throw error
+    if (!options.signal.aborted) throw failures[0]
   } finally {
     stop.abort()
-    queue.end()
   }
 }
 
+/** Where the lines of all runs go. Writes wait while the consumer is behind. */
+interface Output {
+  readonly writer: WritableStreamDefaultWriter<LogLine>
+  readonly fail: (error: unknown) => void
+}
+
 /** Follows every run of every container as soon as it appears. Ends only with an error. */
-async function followRuns(place: Place, options: LogOptions, queue: LineQueue<LogLine>): Promise<void> {
+async function followRuns(place: Place, options: LogOptions, { writer, fail }: Output): Promise<void> {
   const { component, replica, tailLines, signal } = options
   const followed = new Set<string>()
   let isFirst = true
   for await (const pods of watchReplicaPods(place, component, signal)) {
     const wanted = pods.filter(({ ordinal }) => ordinal === (replica ?? ordinal))
-    for (const { run, ...of } of wanted.flatMap((of) => containerRuns(of.pod).map((run) => ({ ...of, run })))) {
+    for (const { run, one } of wanted.flatMap((one) => containerRuns(one.pod).map((run) => ({ one, run })))) {
       const key = `${run.uid} ${run.container} ${run.restarts}`
       if (followed.has(key)) continue
       followed.add(key)
       const tail = isFirst ? tailLines : undefined
-      followRun({ tailLines: tail, place, of, run, queue, signal }).catch((error) => queue.end({ error }))
+      followRun({ tailLines: tail, place, replica: one, run, writer, signal }).catch(fail)
     }
     isFirst = false
   }
 }
 
-interface FollowedRun {
+interface FollowedRun extends Pick<Output, 'writer'> {
   readonly place: Place
-  readonly of: ReplicaPod
+  readonly replica: ReplicaPod
   readonly run: ContainerRun
   /** If omitted, the log is read from its beginning. */
   readonly tailLines: number | undefined
-  readonly queue: LineQueue<LogLine>
   readonly signal: AbortSignal
 }
 
 /** Follows one run to its end. After a broken connection it continues after the last line received. */
 async function followRun(followed: FollowedRun): Promise<void> {
-  const { place, of, run, tailLines, queue, signal } = followed
-  const { component, pod } = of
+  const { place, run, tailLines, writer, signal } = followed
+  const { component, pod } = followed.replica
   const replica = runName(pod, run)
   const recent = new RecentStamps()
   do {
@@ -113,7 +112,8 @@ async function followRun(followed: FollowedRun): Promise<void> {
           container: run.container,
           follow: true,
           timestamps: true,
-          ...(sinceTime === undefined ? { tailLines } : { sinceTime }),
+          tailLines: sinceTime === undefined ? tailLines : undefined,
+          sinceTime,
         },
         accept: '*/*',
         signal,
@@ -123,7 +123,7 @@ async function followRun(followed: FollowedRun): Promise<void> {
         // A line without a timestamp is a message of the node about a missing log, not program output.
         if (stamp === '' || repeated.has(stamp)) continue
         recent.add(stamp)
-        await queue.put({ component, replica, text })
+        await writer.write({ component, replica, text })
       }
     } catch (error) {
       signal.throwIfAborted()
@@ -134,8 +134,8 @@ async function followRun(followed: FollowedRun): Promise<void> {
 }
 
 /** Whether this run still goes on. Its pod name or its container's log may belong to another run by now. */
-async function goesOn({ place, of, run, signal }: FollowedRun): Promise<boolean> {
-  const path = `${podsPath(place)}/${of.pod.metadata.name}`
+async function goesOn({ place, replica, run, signal }: FollowedRun): Promise<boolean> {
+  const path = `${podsPath(place)}/${replica.pod.metadata.name}`
   try {
     const pod = await readObject<Live<IPod>>({ connection: place.connection, path, signal })
     if (pod === undefined) return false
@@ -148,50 +148,6 @@ async function goesOn({ place, of, run, signal }: FollowedRun): Promise<boolean>
     // An unreachable API server does not mean that the run has ended.
     if (isCodedError(error, 'CLUSTER_UNREACHABLE') || isCodedError(error, 'CLUSTER_UNAVAILABLE')) return true
     throw error
-  }
-}
-
-/** Passes items from several producers to one consumer. Producers wait while the queue holds `capacity` items. */
-export class LineQueue<Item> {
-  readonly #items: Item[] = []
-  readonly #capacity: number
-  #filled = Promise.withResolvers<void>()
-  #emptied = Promise.withResolvers<void>()
-  #end: { readonly error?: unknown } | undefined
-
-  constructor(capacity: number) {
-    this.#capacity = capacity
-  }
-
-  /** Resolves when there is room. Items put after the end are dropped. */
-  async put(item: Item): Promise<void> {
-    while (this.#items.length >= this.#capacity && this.#end === undefined) await this.#emptied.promise
-    if (this.#end !== undefined) return
-    this.#items.push(item)
-    this.#filled.resolve()
-  }
-
-  /** Ends the queue: the consumer still gets the remaining items, then the error if there is one. */
-  end(reason: { readonly error?: unknown } = {}): void {
-    this.#end ??= reason
-    this.#filled.resolve()
-    this.#emptied.resolve()
-  }
-
-  async *take(): AsyncGenerator<Item> {
-    for (;;) {
-      for (let item = this.#items.shift(); item !== undefined; item = this.#items.shift()) {
-        this.#emptied.resolve()
-        this.#emptied = Promise.withResolvers()
-        yield item
-      }
-      if (this.#end !== undefined) {
-        if ('error' in this.#end) throw this.#end.error
-        return
-      }
-      await this.#filled.promise
-      this.#filled = Promise.withResolvers()
-    }
   }
 }
 

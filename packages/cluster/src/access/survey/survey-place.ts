@@ -9,6 +9,7 @@ import { quantityOf } from '../../api/quantity.ts'
 import { claimsPath, type LiveClaim } from '../../change/apply/claim-sizes.ts'
 import { takesPods } from '../../checks/preflight/checks/nodes.ts'
 import { demandOf, podDemand, sumDemand } from '../../checks/preflight/quota-usage.ts'
+import type { PodMetrics } from '../../observe/observe-place.ts'
 import { isOfRelease, listReplicaPods, type ReplicaPod } from '../../pods/component-pods.ts'
 import { claimsOfPods } from '../../pods/referenced.ts'
 
@@ -43,14 +44,6 @@ async function podsOf({ place, signal, gaps }: PartLook, parts: readonly SurveyP
     gaps.push(...parts.map((part) => ({ part, reason })))
     return []
   }
-}
-
-interface PodMetrics {
-  readonly metadata: { readonly name: string }
-  readonly containers?: readonly {
-    readonly name: string
-    readonly usage?: { readonly cpu?: string; readonly memory?: string }
-  }[]
 }
 
 /** The metrics server's measurements of the pods in the namespace. */

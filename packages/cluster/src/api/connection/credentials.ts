@@ -3,7 +3,7 @@ import type { RequestOptions } from 'node:https'
 import { type ConnectionOptions, getCACertificates } from 'node:tls'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { KubeCluster, KubeContext, KubeUser } from './kubeconfig.ts'
-import { type LoginPlugin, type PluginCredentials, runLoginPlugin } from './login-plugin.ts'
+import { type PluginRun, runLoginPlugin } from './login-plugin.ts'
 
 /** Headers and TLS settings that authenticate a request to the API server. */
 export interface Credentials {
@@ -32,7 +32,7 @@ export async function credentialSource(
   const authority = await readAuthority(cluster)
   const tls = {
     ...(context.server.protocol === 'https:' && { ca: authority ?? publicAuthorities() }),
-    ...(cluster['tls-server-name'] !== undefined && { servername: cluster['tls-server-name'] }),
+    servername: cluster['tls-server-name'],
     ...(cluster['insecure-skip-tls-verify'] === true && { rejectUnauthorized: false }),
   }
   const login = await loginOf(context, { environment, signal, authority })
@@ -41,7 +41,7 @@ export async function credentialSource(
     const { authorization, cert, key } = await login(refused)
     return {
       headers: { ...impersonation, ...(authorization !== undefined && { authorization }) },
-      tls: { ...tls, ...(cert !== undefined && { cert }), ...(key !== undefined && { key }) },
+      tls: { ...tls, cert, key },
     }
   }
 }
@@ -62,11 +62,7 @@ type LoginSource = (refused?: Credentials) => Promise<Login>
 
 async function loginOf(
   context: KubeContext,
-  options: {
-    readonly environment: NodeJS.ProcessEnv
-    readonly signal: AbortSignal
-    readonly authority: Buffer | undefined
-  },
+  options: Pick<PluginRun, 'environment' | 'signal'> & { readonly authority: Buffer | undefined },
 ): Promise<LoginSource> {
   const { cluster, user } = context
   const { exec } = user
@@ -117,15 +113,10 @@ function secretSource(path: string | undefined, initial: Buffer | undefined): ()
 }
 
 /** One plugin run serves all requests until its credentials expire or are refused. */
-function pluginLogin(options: {
-  readonly plugin: LoginPlugin
-  readonly cluster: Readonly<Record<string, unknown>>
-  readonly environment: NodeJS.ProcessEnv
-  readonly signal: AbortSignal
-}): LoginSource {
+function pluginLogin(options: PluginRun): LoginSource {
   let run: Promise<Login & { readonly expiresMs: number }> | undefined
   const start = async () => {
-    const { token, expirationTimestamp, ...pair }: PluginCredentials = await runLoginPlugin(options)
+    const { token, expirationTimestamp, ...pair } = await runLoginPlugin(options)
     return {
       authorization: token && `Bearer ${token}`,
       cert: pair.clientCertificateData,

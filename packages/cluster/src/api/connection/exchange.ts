@@ -1,5 +1,7 @@
+import { addAbortListener } from 'node:events'
 import type { Agent as HttpAgent, IncomingMessage } from 'node:http'
 import { request as httpsRequest } from 'node:https'
+import { text } from 'node:stream/consumers'
 import type { Credentials } from './credentials.ts'
 
 /** Node's HTTP client. An `import` would also evaluate all of `fetch`: a tenth of a second of CPU time per command. */
@@ -49,12 +51,6 @@ export function exchangeOver(agent: Agent, exchange: Exchange): Promise<Incoming
   })
 }
 
-export async function readText(reply: IncomingMessage): Promise<string> {
-  const chunks: Buffer[] = []
-  for await (const chunk of reply) chunks.push(chunk)
-  return Buffer.concat(chunks).toString('utf8')
-}
-
 /** Splits a stream of text into lines, including a last line without a line break. */
 export async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
   const decoder = new TextDecoder()
@@ -69,8 +65,8 @@ export async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerato
 
 /** Reads the whole body of a reply: parsed JSON if the server declares it as such, otherwise text. */
 export async function readBody(reply: IncomingMessage): Promise<unknown> {
-  const text = await readText(reply)
-  return reply.headers['content-type']?.startsWith('application/json') ? JSON.parse(text) : text
+  const body = await text(reply)
+  return reply.headers['content-type']?.startsWith('application/json') ? JSON.parse(body) : body
 }
 
 /** Texts of `Warning` headers of the form `299 - "text"`. */
@@ -90,11 +86,6 @@ export async function orAborted<Value>(work: Promise<Value>, signal: AbortSignal
   work.catch(() => undefined)
   signal.throwIfAborted()
   const { promise: aborted, reject } = Promise.withResolvers<never>()
-  const abort = () => reject(signal.reason)
-  signal.addEventListener('abort', abort, { once: true })
-  try {
-    return await Promise.race([work, aborted])
-  } finally {
-    signal.removeEventListener('abort', abort)
-  }
+  using _ = addAbortListener(signal, () => reject(signal.reason))
+  return await Promise.race([work, aborted])
 }

@@ -11,8 +11,10 @@ const haveOwnNames = (entries: readonly { readonly name: string }[]) =>
   new Set(entries.map(({ name }) => name)).size === entries.length
 
 /** Named entries. Only the ones that a context uses are checked further, as by kubectl. */
-const named = <Entry extends z.ZodType<{ readonly name: string }>>(entry: Entry) =>
-  z.array(entry).refine(haveOwnNames, 'two entries have the same name').nullish()
+const entriesSchema = z
+  .array(z.looseObject({ name: z.string() }))
+  .refine(haveOwnNames, 'two entries have the same name')
+  .nullish()
 
 /** In YAML 1.1, `yes` and `on` are booleans too. */
 const booleanSchema = z.union([z.boolean(), z.stringbool({ truthy: ['yes', 'on'], falsy: ['no', 'off'] })])
@@ -50,9 +52,9 @@ const contextSchema = z.looseObject({ cluster: z.string(), user: z.string().opti
 const kubeconfigSchema = z.looseObject({
   apiVersion: z.literal('v1').nullish(),
   kind: z.literal('Config').nullish(),
-  clusters: named(z.object({ name: z.string(), cluster: z.unknown().optional() })),
-  users: named(z.object({ name: z.string(), user: z.unknown().optional() })),
-  contexts: named(z.object({ name: z.string(), context: z.unknown().optional() })),
+  clusters: entriesSchema,
+  users: entriesSchema,
+  contexts: entriesSchema,
 })
 
 export type KubeCluster = z.infer<typeof clusterSchema>
@@ -81,7 +83,11 @@ export async function readKubeContext(
   environment: NodeJS.ProcessEnv,
 ): Promise<KubeContext> {
   const configs = (await Promise.all(paths.map(readKubeconfig))).filter((config) => config !== undefined)
-  const withContext = configs.find(({ contexts }) => contexts.some((candidate) => candidate.name === name))
+  const entryOf = (section: 'contexts' | 'clusters' | 'users', wanted: string | undefined) =>
+    configs
+      .flatMap((config) => config[section].map((entry) => ({ entry, path: config.path })))
+      .find(({ entry }) => entry.name === wanted)
+  const withContext = entryOf('contexts', name)
   const pod = podContext(environment)
   if (withContext === undefined && name === pod?.name) return pod
   if (withContext === undefined) {
@@ -96,18 +102,13 @@ export async function readKubeContext(
       hint: `Set the context of the environment to an existing one, or KUBECONFIG to another file.${here}`,
     })
   }
-  const context = checked(contextSchema, withContext, withContext.contexts.find((one) => one.name === name)?.context)
-  const withCluster = configs.find(({ clusters }) => clusters.some((cluster) => cluster.name === context.cluster))
+  const context = checked(contextSchema, withContext, withContext.entry['context'])
+  const withCluster = entryOf('clusters', context.cluster)
   if (withCluster === undefined)
     throw invalid(paths.join(', '), `context ${name} refers to the cluster ${context.cluster}, which is not defined`)
-  const cluster = checked(
-    clusterSchema,
-    withCluster,
-    withCluster.clusters.find((candidate) => candidate.name === context.cluster)?.cluster,
-  )
-  const withUser = configs.find(({ users }) => users.some((user) => user.name === context.user))
-  const described = withUser?.users.find((candidate) => candidate.name === context.user)?.user ?? {}
-  const user = checked(userSchema, withUser ?? withCluster, described)
+  const cluster = checked(clusterSchema, withCluster, withCluster.entry['cluster'])
+  const withUser = entryOf('users', context.user)
+  const user = checked(userSchema, withUser ?? withCluster, withUser?.entry['user'] ?? {})
   const userPath = withUser?.path ?? withCluster.path
   const settings = {
     cluster: absolute(withoutEmpty(cluster), withCluster.path, ['certificate-authority']),

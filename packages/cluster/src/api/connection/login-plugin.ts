@@ -1,4 +1,6 @@
 import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { text } from 'node:stream/consumers'
 import { isatty } from 'node:tty'
 import { CodedError } from '@windlass/errors/coded-error'
 import { systemCode } from '@windlass/errors/describe-error'
@@ -39,25 +41,26 @@ const answerSchema = z.looseObject({
 /** Credentials from a plugin: a token, a certificate with its key, or both. */
 export type PluginCredentials = z.infer<typeof answerSchema>['status']
 
+export interface PluginRun {
+  readonly plugin: LoginPlugin
+  /** The cluster in the form of `ExecCredential`, for plugins that request it. */
+  readonly cluster: Readonly<Record<string, unknown>>
+  readonly environment: NodeJS.ProcessEnv
+  readonly signal: AbortSignal
+}
+
 /**
  * Runs a login plugin of a kubeconfig as kubectl does: its stderr, for example a login code, is shown at once, and it
  * may prompt on a terminal. Throws `CLUSTER_CREDENTIALS`.
  *
  * Source: https://kubernetes.io/docs/reference/access-authn-authz/authentication/#client-go-credential-plugins
  */
-export async function runLoginPlugin(options: {
-  readonly plugin: LoginPlugin
-  /** The cluster in the form of `ExecCredential`, for plugins that request it. */
-  readonly cluster: Readonly<Record<string, unknown>>
-  readonly environment: NodeJS.ProcessEnv
-  readonly signal: AbortSignal
-}): Promise<PluginCredentials> {
-  const { plugin, cluster, environment, signal } = options
+export async function runLoginPlugin({ plugin, cluster, environment, signal }: PluginRun): Promise<PluginCredentials> {
   const { apiVersion, command, args, env, provideClusterInfo, interactiveMode = 'IfAvailable' } = plugin
   const interactive = interactiveMode !== 'Never' && isatty(0)
   if (interactiveMode === 'Always' && !interactive)
     throw noCredentials(plugin, 'needs interactive input, but standard input is not a terminal')
-  const spec = { ...(provideClusterInfo && { cluster }), interactive }
+  const spec = { cluster: provideClusterInfo ? cluster : undefined, interactive }
   const child = spawn(command, args ?? [], {
     env: {
       ...environment,
@@ -67,25 +70,20 @@ export async function runLoginPlugin(options: {
     stdio: [interactive ? 'inherit' : 'ignore', 'pipe', 'inherit'],
     signal,
   })
-  const { promise: ended, resolve, reject } = Promise.withResolvers<number | string>()
-  child.once('error', reject)
-  child.once('close', (code, killedBy) => resolve(code ?? killedBy ?? ''))
-  const said: Buffer[] = []
-  child.stdout.on('data', (chunk: Buffer) => said.push(chunk))
-  const end = await ended.catch((error: unknown) => {
+  const [[code, killedBy], output] = await Promise.all([once(child, 'close'), text(child.stdout)]).catch((error) => {
     signal.throwIfAborted()
     const isMissing = systemCode(error) === 'ENOENT'
     throw noCredentials(plugin, isMissing ? 'is not installed' : 'cannot be started', error)
   })
-  if (end !== 0) throw noCredentials(plugin, `exited with ${end}`)
-  return credentialsIn(plugin, Buffer.concat(said).toString('utf8'))
+  if (code !== 0) throw noCredentials(plugin, `exited with ${code ?? killedBy}`)
+  return credentialsIn(plugin, output)
 }
 
-function credentialsIn(plugin: LoginPlugin, text: string): PluginCredentials {
+function credentialsIn(plugin: LoginPlugin, output: string): PluginCredentials {
   let answer: unknown
   try {
     // Plugins may also print YAML, of which JSON is a part.
-    answer = parse(text)
+    answer = parse(output)
   } catch {
     // The parse error would quote the output, which may be a secret.
     throw noCredentials(plugin, 'printed neither JSON nor YAML')

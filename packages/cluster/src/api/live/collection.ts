@@ -33,10 +33,8 @@ export interface Listing {
   readonly isHidden?: true
 }
 
-export type WatchEvent =
-  | { readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'; readonly object: LiveObject }
-  /** No changes up to the version of this object. */
-  | { readonly type: 'BOOKMARK'; readonly object: LiveObject }
+/** `BOOKMARK`: there are no changes up to the version of its object. */
+export type WatchEvent = { readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK'; readonly object: LiveObject }
 
 const pageSize = 500
 
@@ -62,6 +60,15 @@ export async function listCollection({ connection, collection, signal }: Collect
     next = metadata.continue
     if (!next) return { objects, resourceVersion: metadata.resourceVersion }
   }
+}
+
+/** The objects of a collection, whole unless `detail` says otherwise. */
+export async function listObjects<Kind extends LiveObject = LiveObject>(
+  request: ObjectRequest & Partial<Collection>,
+): Promise<readonly Kind[]> {
+  const { connection, signal, detail = 'whole', ...selected } = request
+  // The API server returns the kind that the path names.
+  return (await listCollection({ connection, collection: { ...selected, detail }, signal })).objects as readonly Kind[]
 }
 
 interface ObjectRequest {
@@ -99,13 +106,8 @@ export function createObject(
   content: unknown,
   rest: RequestRest,
 ): Promise<ApiReply> {
-  return connection.request({
-    method: 'POST',
-    path,
-    body: { type: 'application/json', content },
-    repeatable: true,
-    ...rest,
-  })
+  const body = { type: 'application/json', content }
+  return connection.request({ method: 'POST', path, body, repeatable: true, ...rest })
 }
 
 /** Changes these fields of an object. */
@@ -132,13 +134,8 @@ export function requestDeletion(
   },
   rest: RequestRest,
 ): Promise<ApiReply> {
-  return connection.request({
-    method: 'DELETE',
-    path,
-    body: { type: 'application/json', content },
-    answers: [404, 409],
-    ...rest,
-  })
+  const body = { type: 'application/json', content }
+  return connection.request({ method: 'DELETE', path, body, answers: [404, 409], ...rest })
 }
 
 /** Reads the single object of a collection, for which a Role in its namespace may suffice. */

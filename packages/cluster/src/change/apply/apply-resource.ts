@@ -1,10 +1,9 @@
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
-import type { FieldOwner } from '@windlass/target/difference'
-import type { Resource } from '@windlass/target/resource'
+import type { Target } from '@windlass/target/target'
 import { readObject } from '../../api/live/collection.ts'
-import { untilGone, untilObject } from '../../api/live/informer.ts'
+import { untilGone } from '../../api/live/informer.ts'
 import type { KindInventory } from '../../api/live/kind-inventory.ts'
-import { isGoing, isObserved, isReady, type LiveObject, parseResourceId } from '../../api/live/live-object.ts'
+import { isGoing, isReady, type LiveObject, parseResourceId } from '../../api/live/live-object.ts'
 import { collectionPath, objectPath, type ServedKinds } from '../../api/live/served-kinds.ts'
 import {
   fieldManager,
@@ -18,10 +17,12 @@ import {
   holdingStrategy,
   type LiveStatefulSet,
   makesSamePods,
+  type NamedRequest,
   ordinalOf,
   podsOf,
   revisionOf,
   type UpdateStrategy,
+  untilObserved,
 } from '../../pods/stateful-set.ts'
 import { deletePod, listDetached } from '../remove/delete-exactly.ts'
 import { sizedClaims, withKeptSize } from './claim-sizes.ts'
@@ -41,15 +42,8 @@ interface ApplyContext {
  */
 export async function applyResource(
   { place, kinds, inventory }: ApplyContext,
-  options: {
-    readonly resource: Resource
-    readonly replicas: 'all' | 'hold'
-    readonly takes?: readonly FieldOwner[]
-    readonly adopts?: true | undefined
-    readonly signal: AbortSignal
-  },
+  { resource, replicas, takes = [], adopts, signal }: Parameters<Target['apply']>[0],
 ): Promise<LiveObject> {
-  const { resource, replicas, takes = [], adopts, signal } = options
   signal.throwIfAborted()
   const { apiVersion, kind, name } = parseResourceId(resource.id)
   if (replicas === 'hold' && movesAtOnce.has(kind)) throw cannotHold(resource.id)
@@ -62,12 +56,11 @@ export async function applyResource(
   const sized = withKeptSize(described, claims)
   const path = objectPath(served, namespace, name)
   const object = adopts ? await withFormerState({ connection, path, object: sized, signal }) : sized
-  const collection = collectionPath(served, namespace)
   const request = { connection, path, object, takes, signal }
   const applyOnce = async (): Promise<LiveObject> => {
     await takeAddedFields(request)
     if (`${apiVersion}/${kind}` === 'apps/v1/StatefulSet') {
-      const set = { ...request, namespace, name, collection }
+      const set = { ...request, namespace, name }
       return replicas === 'hold' ? holdStatefulSet(set) : moveStatefulSet(set)
     }
     if (kind === 'Deployment') await leaveReplicas(request)
@@ -77,7 +70,7 @@ export async function applyResource(
     for (;;) {
       const applied = await applyOnce()
       if (!isGoing(applied)) return startReplicas(request, applied)
-      await untilGone({ connection, path: collection, name, uid: applied.metadata.uid, signal })
+      await untilGone({ connection, path: collectionPath(served, namespace), name, uid: applied.metadata.uid, signal })
     }
   } catch (error) {
     if (!isCodedError(error, 'CLUSTER_INVALID')) throw error
@@ -130,11 +123,7 @@ interface WantedRequest extends ApplyOptions {
   readonly object: WantedObject
 }
 
-interface StatefulSetRequest extends WantedRequest {
-  readonly namespace: string
-  readonly name: string
-  readonly collection: string
-}
+type StatefulSetRequest = WantedRequest & NamedRequest
 
 /** Changes a StatefulSet but keeps pods of an older revision at that revision. */
 async function holdStatefulSet(request: StatefulSetRequest): Promise<LiveObject> {
@@ -156,15 +145,13 @@ async function holdStatefulSet(request: StatefulSetRequest): Promise<LiveObject>
 
 /** Recreates a StatefulSet around the pods of a deleted one. All of them are held until their revisions are known. */
 async function takeOver(request: StatefulSetRequest, detached: readonly LiveObject[]): Promise<LiveObject> {
-  const { connection, collection: path, name, object, signal } = request
   const partition = Math.max(...detached.map(ordinalOf)) + 1
   const made = await applyWith(request, { type: 'RollingUpdate', rollingUpdate: { partition } })
   // The controller adopts the pods before it reports the generation as observed.
-  const is = (set: LiveStatefulSet | undefined) => set === undefined || isObserved(set)
-  const set = await untilObject<LiveStatefulSet>({ connection, path, name, is, signal })
+  const set = await untilObserved(request)
   if (set === undefined) return made
   const pods = await podsOf(request, set)
-  return applyWith(request, holdingStrategy(describedStrategy(object), pods, set.status?.updateRevision ?? ''))
+  return applyWith(request, holdingStrategy(describedStrategy(request.object), pods, set.status?.updateRevision ?? ''))
 }
 
 function applyWith(request: StatefulSetRequest, updateStrategy: UpdateStrategy): Promise<LiveObject> {
@@ -178,15 +165,12 @@ function applyWith(request: StatefulSetRequest, updateStrategy: UpdateStrategy):
  * forever if the revision is what breaks it. Such pods are deleted, so that they are recreated at the new revision.
  */
 async function moveStatefulSet(request: StatefulSetRequest): Promise<LiveObject> {
-  const { connection, collection, name, signal } = request
   await leaveReplicas(request)
   const applied = (await applyObject(request)) as LiveStatefulSet
   if (isGoing(applied) || (applied.status?.replicas ?? 0) === 0) return applied
   const broken = (await podsOf(request, applied)).filter((pod) => !isReady(pod))
   if (broken.length === 0) return applied
-  const is = (live: LiveStatefulSet | undefined) => live === undefined || isObserved(live)
-  const observed = await untilObject<LiveStatefulSet>({ connection, path: collection, name, is, signal })
-  const updateRevision = observed?.status?.updateRevision
+  const updateRevision = (await untilObserved(request))?.status?.updateRevision
   const stale = broken.filter((pod) => revisionOf(pod) !== updateRevision)
   await Promise.all(stale.map((pod) => deletePod(request, pod)))
   return applied
@@ -209,10 +193,7 @@ async function leaveReplicas(request: WantedRequest): Promise<void> {
   if ((object['spec'] as Replicated['spec'])?.replicas !== undefined) return
   const live = await readObject<LiveObject & Replicated>({ connection, path, signal })
   if (live === undefined || !setsReplicas(live, (manager) => manager === fieldManager)) return
-  const { apiVersion, kind, metadata } = object
-  const { replicas } = live.spec ?? {}
-  const kept = { apiVersion, kind, metadata: { name: metadata.name }, spec: { replicas } }
-  await applyObject({ ...request, object: kept, manager: replicasManager })
+  await applyReplicas(request, live.spec?.replicas)
 }
 
 /**
@@ -226,9 +207,13 @@ async function startReplicas(request: WantedRequest, applied: LiveObject) {
   const { replicas = 0 } = spec ?? {}
   if (replicas === 0 || replicas >= least || setsReplicas(applied, (manager) => manager !== replicasManager))
     return applied
-  const { apiVersion, kind } = request.object
-  const started = { apiVersion, kind, metadata: { name: metadata.name }, spec: { replicas: least } }
-  return applyObject({ ...request, object: started, manager: replicasManager })
+  return applyReplicas(request, least)
+}
+
+function applyReplicas(request: WantedRequest, replicas: number | undefined): Promise<LiveObject> {
+  const { apiVersion, kind, metadata } = request.object
+  const object = { apiVersion, kind, metadata: { name: metadata.name }, spec: { replicas } }
+  return applyObject({ ...request, object, manager: replicasManager })
 }
 
 function setsReplicas({ metadata }: LiveObject, isMeant: (manager: string) => boolean): boolean {

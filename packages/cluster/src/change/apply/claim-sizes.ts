@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { isCodedError } from '@windlass/errors/coded-error'
 import type { Resource } from '@windlass/target/resource'
 import type { IPersistentVolumeClaim } from 'kubernetes-models/v1'
-import { listCollection, patchObject, readObject } from '../../api/live/collection.ts'
+import { listObjects, patchObject, readObject } from '../../api/live/collection.ts'
 import { untilObject } from '../../api/live/informer.ts'
 import { conditionOf, type Live, parseResourceId } from '../../api/live/live-object.ts'
 import type { ServedKinds } from '../../api/live/served-kinds.ts'
@@ -40,9 +40,8 @@ export async function sizedClaims(
     (object['spec'] as { readonly volumeClaimTemplates?: readonly ClaimSpec[] }).volumeClaimTemplates ?? []
   if (templates.length === 0) return []
   const labelSelector = `${claimOwnerLabel}=${metadata.name}`
-  const { objects } = await listCollection({ connection, collection: { path, labelSelector, detail: 'whole' }, signal })
-  return (objects as readonly LiveClaim[]).flatMap((claim) => {
-    const template = templates.find(({ metadata: of }) => isMadeFrom(claim, `${of?.name}-${metadata.name}-`))
+  return (await listObjects<LiveClaim>({ connection, path, labelSelector, signal })).flatMap((claim) => {
+    const template = templates.find((one) => isMadeFrom(claim, `${one.metadata?.name}-${metadata.name}-`))
     const wanted = template && sizeOf(template)
     return wanted === undefined ? [] : [{ claim, wanted }]
   })
@@ -107,12 +106,11 @@ async function growClaim({ connection, namespace }: Place, sized: SizedClaim, si
 const quotaPatienceMs = 15_000
 const askAgainMs = 500
 
-async function withinQuota(change: () => Promise<unknown>, signal: AbortSignal): Promise<void> {
+async function withinQuota(change: () => Promise<unknown>, signal: AbortSignal): Promise<unknown> {
   const startedMs = performance.now()
   for (;;) {
     try {
-      await change()
-      return
+      return await change()
     } catch (error) {
       const waits = isCodedError(error, 'CLUSTER_QUOTA_EXCEEDED') && performance.now() - startedMs < quotaPatienceMs
       if (!waits) throw error

@@ -43,7 +43,7 @@ export async function applyObject(options: ApplyOptions): Promise<LiveObject> {
   const refused = conflictsOf(path, first).filter((conflict) => {
     const { manager, field } = conflict
     const isOurs = manager.startsWith(fieldManager) || isAutoscaled(conflict)
-    return !isOurs && !takes.some((taken) => taken.owner === manager && taken.field === field)
+    return !isOurs && !isIn(takes, { owner: manager, field })
   })
   if (refused.length > 0) throw conflictError(path, refused)
   return (await send(options, { force: true })).body as LiveObject
@@ -124,22 +124,17 @@ export async function takeAddedFields(request: ApplyOptions): Promise<void> {
   if (!takes.some(({ owner }) => editors.has(owner))) return
   for (;;) {
     const live = await readObject({ connection, path, signal })
-    const added = live === undefined ? [] : addedFields(live, object).filter((field) => isIn(takes, field))
+    const added =
+      live === undefined ? [] : addedFields(live, object).filter((field) => isIn(takes, ownerOfField(field)))
     if (live === undefined || added.length === 0) return
     const { managedFields = [], resourceVersion } = live.metadata
     const content = { metadata: { resourceVersion, managedFields: withOwner(managedFields, added) } }
-    try {
-      await patchObject(connection, path, content, { signal })
-      return
-    } catch (error) {
-      // The object has changed since it was read.
-      if (!isCodedError(error, 'CLUSTER_CONFLICT')) throw error
-    }
+    // With a conflict, the object has changed since it was read.
+    if ((await patchObject(connection, path, content, { answers: [409], signal })).status !== 409) return
   }
 }
 
-function isIn(takes: readonly FieldOwner[], added: AddedField): boolean {
-  const { owner, field } = ownerOfField(added)
+function isIn(takes: readonly FieldOwner[], { owner, field }: FieldOwner): boolean {
   return takes.some((taken) => taken.owner === owner && taken.field === field)
 }
 

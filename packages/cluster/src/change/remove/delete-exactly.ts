@@ -1,28 +1,24 @@
 import type { Connection } from '../../api/connection.ts'
-import { listCollection, readObject, requestDeletion } from '../../api/live/collection.ts'
+import { listObjects, readObject, requestDeletion } from '../../api/live/collection.ts'
 import { untilGone } from '../../api/live/informer.ts'
 import type { LiveObject } from '../../api/live/live-object.ts'
 import { collectionPath, objectPath, type ServedKind } from '../../api/live/served-kinds.ts'
 import { type Place, stackLabel } from '../../api/ownership.ts'
 import { podsPath } from '../../pods/component-pods.ts'
-import { isDetached, type NamespaceRequest, setNameOf } from '../../pods/stateful-set.ts'
+import { isDetached, type NamespaceRequest, podNameLabel, setNameOf } from '../../pods/stateful-set.ts'
 
-/**
- * Requests the deletion of exactly this object, never of another one with the same name. Returns `another` if the name
- * belongs to another object by now; otherwise the object is being deleted or gone.
- */
-export async function deleteExactly(options: {
-  readonly connection: Connection
-  /** Path of the object. */
-  readonly path: string
-  readonly uid: string
-  readonly propagationPolicy?: 'Foreground' | 'Orphan'
-  readonly gracePeriodSeconds?: number | undefined
-  readonly signal: AbortSignal
-}): Promise<'done' | 'another'> {
-  const { connection, path, uid, signal, ...rest } = options
-  const { status } = await requestDeletion(connection, path, { preconditions: { uid }, ...rest }, { signal })
-  return status === 409 ? 'another' : 'done'
+/** Deletes exactly this object, never a namesake, and waits until it is gone from the collection `path`. */
+export async function deleteAndWait(
+  {
+    connection,
+    path,
+    signal,
+  }: { readonly connection: Connection; readonly path: string; readonly signal: AbortSignal },
+  { metadata: { name, uid } }: LiveObject,
+  propagationPolicy?: 'Foreground' | 'Orphan',
+): Promise<void> {
+  await requestDeletion(connection, `${path}/${name}`, { preconditions: { uid }, propagationPolicy }, { signal })
+  await untilGone({ connection, path, name, uid, signal })
 }
 
 /**
@@ -34,7 +30,8 @@ export async function deletePod(
   { metadata: { name, uid } }: LiveObject,
   gracePeriodSeconds?: 0,
 ): Promise<void> {
-  await deleteExactly({ connection, path: `${podsPath({ namespace })}/${name}`, uid, gracePeriodSeconds, signal })
+  const path = `${podsPath({ namespace })}/${name}`
+  await requestDeletion(connection, path, { preconditions: { uid }, gracePeriodSeconds }, { signal })
 }
 
 export interface ObjectRequest {
@@ -49,9 +46,7 @@ export async function detachPods(place: Place, { served, name, signal }: ObjectR
   const path = objectPath(served, namespace, name)
   const set = await readObject({ connection, path, signal })
   if (set?.metadata.labels?.[stackLabel] !== stack) return
-  const { uid } = set.metadata
-  await deleteExactly({ connection, path, uid, propagationPolicy: 'Orphan', signal })
-  await untilGone({ connection, path: collectionPath(served, namespace), name, uid, signal })
+  await deleteAndWait({ connection, path: collectionPath(served, namespace), signal }, set, 'Orphan')
 }
 
 /** The pods of a deleted StatefulSet that have no controller. */
@@ -59,22 +54,13 @@ export async function listDetached(
   { connection, namespace }: Pick<Place, 'connection' | 'namespace'>,
   { name, signal }: Pick<ObjectRequest, 'name' | 'signal'>,
 ): Promise<readonly LiveObject[]> {
-  const labelSelector = 'statefulset.kubernetes.io/pod-name'
-  const collection = { path: podsPath({ namespace }), labelSelector, detail: 'metadata' } as const
-  const { objects } = await listCollection({ connection, collection, signal })
-  return objects.filter((pod) => isDetached(pod) && setNameOf(pod) === name)
+  const path = podsPath({ namespace })
+  const pods = await listObjects({ connection, path, labelSelector: podNameLabel, detail: 'metadata', signal })
+  return pods.filter((pod) => isDetached(pod) && setNameOf(pod) === name)
 }
 
 /** Deletes the pods that a deleted StatefulSet left behind, and waits until they are drained. */
 export async function deleteDetached(place: Place, request: Pick<ObjectRequest, 'name' | 'signal'>): Promise<void> {
-  const { connection, namespace } = place
-  const { signal } = request
-  const pods = await listDetached(place, request)
-  await Promise.all(
-    pods.map(async (pod) => {
-      await deletePod({ connection, namespace, signal }, pod)
-      const { name, uid } = pod.metadata
-      await untilGone({ connection, path: podsPath(place), name, uid, signal })
-    }),
-  )
+  const pods = { connection: place.connection, path: podsPath(place), signal: request.signal }
+  await Promise.all((await listDetached(place, request)).map((pod) => deleteAndWait(pods, pod)))
 }

@@ -47,22 +47,21 @@ async function forceLost(
 ): Promise<void> {
   const { connection, namespace } = place
   const givenUp = new Set<string>()
-  const listed = async (collection: Collection): Promise<readonly LiveObject[]> => [
-    ...(await informers.list(collection, signal)).values(),
-  ]
+  const listed = async <Kind>(collection: Collection) =>
+    [...(await informers.list(collection, signal)).values()] as Kind[]
   try {
     for (;;) {
-      const nodes = await listed({ path: '/api/v1/nodes', detail: 'whole', ifAllowed: true })
-      const pods = await listed({ path: podsPath(place), detail: 'whole' })
-      const lostMachines = lostAmong(nodes as readonly Live<INode>[])
-      for (const pod of pods as readonly Live<IPod>[]) {
+      const nodes = await listed<Live<INode>>({ path: '/api/v1/nodes', detail: 'whole', ifAllowed: true })
+      const pods = await listed<Live<IPod>>({ path: podsPath(place), detail: 'whole' })
+      const lostMachines = lostAmong(nodes)
+      for (const pod of pods) {
         const { uid } = pod.metadata
         if (givenUp.has(uid) || !waitsFor(pod) || !cannotEnd(pod, { lostMachines, nowMs: now() })) continue
         await deletePod({ connection, namespace, signal }, pod, 0)
         givenUp.add(uid)
       }
       // Pods need nodes, so an empty list means that we may not list them.
-      const left = (pods as readonly Live<IPod>[]).filter((pod) => !givenUp.has(pod.metadata.uid) && waitsFor(pod))
+      const left = pods.filter((pod) => !givenUp.has(pod.metadata.uid) && waitsFor(pod))
       const overdue = nodes.length === 0 ? left.find((pod) => isOverdue(pod, now())) : undefined
       if (overdue !== undefined) throw mayBeLost(overdue, namespace)
       await delay(lookAgainMs, undefined, { signal })

@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import { type Collection, listCollection, patchObject, readObject, requestDeletion } from '../../api/live/collection.ts'
+import type { Target } from '@windlass/target/target'
+import { type Collection, listObjects, patchObject, readObject, requestDeletion } from '../../api/live/collection.ts'
 import { untilGone } from '../../api/live/informer.ts'
 import { type LiveObject, parseResourceId } from '../../api/live/live-object.ts'
 import { collectionPath, objectPath, type ServedKind, type ServedKinds } from '../../api/live/served-kinds.ts'
@@ -17,7 +18,7 @@ import {
 import { isDetached, setNameOf } from '../../pods/stateful-set.ts'
 import { claimsPath, type LiveClaim, sizedClaims, withKeptSize } from '../apply/claim-sizes.ts'
 import type { WantedObject } from '../apply/wanted-object.ts'
-import { deleteDetached, deleteExactly, detachPods, type ObjectRequest } from './delete-exactly.ts'
+import { deleteDetached, detachPods, type ObjectRequest } from './delete-exactly.ts'
 import { type GiveUpContext, giveUpLost, isMadeFor } from './give-up-lost.ts'
 
 interface RemoveContext extends GiveUpContext {
@@ -35,16 +36,9 @@ const sharedKinds: ReadonlySet<string> = new Set(['CustomResourceDefinition', 'N
  */
 export async function removeResource(
   context: RemoveContext,
-  options: {
-    readonly id: string
-    readonly volumes: 'keep' | 'delete'
-    readonly replicas?: 'keep' | 'give-up-lost' | undefined
-    readonly restores?: true | undefined
-    readonly signal: AbortSignal
-  },
+  { id, volumes, replicas, restores, signal }: Parameters<Target['remove']>[0],
 ): Promise<readonly string[]> {
   const { place, kinds } = context
-  const { id, volumes, replicas, restores, signal } = options
   signal.throwIfAborted()
   const { apiVersion, kind, name } = parseResourceId(id)
   const served = await kinds.find({ apiVersion, kind, signal })
@@ -89,15 +83,15 @@ async function releaseObject({ connection, namespace }: Place, { served, name, s
   await patchObject(connection, path, { metadata: { annotations } }, { answers: [404], signal })
 }
 
+function labelled({ namespace }: Place, served: ServedKind, labelSelector: string): Collection {
+  return { path: collectionPath(served, namespace), labelSelector, detail: 'metadata' }
+}
+
 /** Deletes an object unless it has another owner: a release that was refused the object may have to be rolled back. */
 async function deleteOwn(context: RemoveContext, request: Deletion): Promise<readonly string[]> {
   const { place, informers } = context
   const { served, name, signal } = request
-  const collection = {
-    path: collectionPath(served, place.namespace),
-    labelSelector: stackSelector(place),
-    detail: 'metadata',
-  } as const
+  const collection = labelled(place, served, stackSelector(place))
   const seen = (await informers.list(collection, signal)).get(name)
   if (seen !== undefined) {
     const deleted = await deleteObject(context, { ...request, collection, uid: seen.metadata.uid })
@@ -120,8 +114,8 @@ async function deleteObject(
   const { served, name, givesUpLost, uid, collection, signal } = request
   const path = objectPath(served, namespace, name)
   // With this policy, the object is gone only after its pods.
-  const deleted = await deleteExactly({ connection, path, uid, propagationPolicy: 'Foreground', signal })
-  if (deleted === 'another') return 'another'
+  const exactly = { preconditions: { uid }, propagationPolicy: 'Foreground' } as const
+  if ((await requestDeletion(connection, path, exactly, { signal })).status === 409) return 'another'
   const gone = endOf(context, { served, name, uid, collection, signal })
   const waitsFor = (pod: LiveObject) => isMadeFor(pod, { kind: served.kind, name })
   return givesUpLost ? giveUpLost(context, { gone, waitsFor, signal }) : gone
@@ -133,11 +127,7 @@ async function deleteClaims(
   { served, name: owner, signal }: ObjectRequest,
 ): Promise<readonly string[]> {
   const { place, informers } = context
-  const collection = {
-    path: collectionPath(served, place.namespace),
-    labelSelector: `${claimOwnerLabel}=${owner}`,
-    detail: 'metadata',
-  } as const
+  const collection = labelled(place, served, `${claimOwnerLabel}=${owner}`)
   const claims = [...(await informers.list(collection, signal)).values()]
   const deleted = await Promise.all(
     claims.map(({ metadata: { name, uid } }) => deleteObject(context, { served, name, uid, collection, signal })),
@@ -189,9 +179,9 @@ function finalizersOf({ metadata: { deletionTimestamp, finalizers = [] } }: Live
 export async function deleteUnboundClaims(place: Place, { served, name, signal }: ObjectRequest): Promise<void> {
   const { connection, namespace } = place
   const path = claimsPath(namespace)
-  const collection = { path, labelSelector: `${claimOwnerLabel}=${name}`, detail: 'whole', ifAllowed: true } as const
-  const { objects } = await listCollection({ connection, collection, signal })
-  await Promise.all((objects as readonly LiveClaim[]).map((claim) => deleteIfUnbound(place, { served, claim, signal })))
+  const labelSelector = `${claimOwnerLabel}=${name}`
+  const claims = await listObjects<LiveClaim>({ connection, path, labelSelector, ifAllowed: true, signal })
+  await Promise.all(claims.map((claim) => deleteIfUnbound(place, { served, claim, signal })))
 }
 
 /** Deletes this claim if it never got a volume. Resolves with whether it is gone. */

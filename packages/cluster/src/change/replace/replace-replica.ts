@@ -1,16 +1,8 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { IJob } from 'kubernetes-models/batch/v1'
-import type { Connection } from '../../api/connection.ts'
-import { listCollection, patchObject } from '../../api/live/collection.ts'
-import { informer, untilGone, untilObject } from '../../api/live/informer.ts'
-import {
-  isGoing,
-  isObserved,
-  isReady,
-  type Live,
-  type LiveObject,
-  parseResourceId,
-} from '../../api/live/live-object.ts'
+import { listObjects, patchObject } from '../../api/live/collection.ts'
+import { informer, untilObject } from '../../api/live/informer.ts'
+import { isGoing, isReady, type Live, type LiveObject, parseResourceId } from '../../api/live/live-object.ts'
 import { objectPath, type ServedKinds } from '../../api/live/served-kinds.ts'
 import type { Place } from '../../api/ownership.ts'
 import { presentPods } from '../../pods/component-pods.ts'
@@ -18,16 +10,18 @@ import {
   holdingStrategy,
   type LivePod,
   type LiveStatefulSet,
-  type NamespaceRequest,
+  type NamedRequest,
   ordinalOf,
+  podsCollectionOf,
   podsOf,
   revisionOf,
   type UpdateStrategy,
+  untilObserved,
 } from '../../pods/stateful-set.ts'
 import { podReadiness } from '../../readiness/pod.ts'
 import { restartBudgetOf } from '../../readiness/workloads.ts'
 import { applyObject } from '../apply/server-side-apply.ts'
-import { deleteExactly, deletePod } from '../remove/delete-exactly.ts'
+import { deleteAndWait, deletePod } from '../remove/delete-exactly.ts'
 
 interface ReplaceContext {
   readonly place: Place
@@ -47,51 +41,38 @@ export async function replaceReplica(
   const served = await kinds.require({ apiVersion, kind, signal })
   const { connection, namespace } = place
   const { body } = await connection.request({ method: 'GET', path: objectPath(served, namespace, name), signal })
-  const request = { connection, namespace, name, ordinal, now, signal }
   const restartBudget = restartBudgetOf(body as LiveObject)
+  const request = { connection, namespace, name, ordinal, restartBudget, now, signal }
+  const type = `${apiVersion}/${kind}`
   // Two replacements at once would overwrite each other's update strategy.
-  if (`${apiVersion}/${kind}` === 'apps/v1/StatefulSet')
-    return turns.take(id, () => replaceInStatefulSet({ ...request, restartBudget }))
-  if (['apps/v1/Deployment', 'apps/v1/DaemonSet'].includes(`${apiVersion}/${kind}`))
-    return replaceByDeletion({ ...request, workload: body as AlikePods })
-  if (`${apiVersion}/${kind}` === 'batch/v1/Job')
-    return runJobAgain({ ...request, path: objectPath(served, namespace, name), job: body as LiveJob })
+  if (type === 'apps/v1/StatefulSet') return turns.take(id, () => replaceInStatefulSet(request))
+  if (type === 'apps/v1/Deployment' || type === 'apps/v1/DaemonSet') return replaceByDeletion(request, body as Workload)
+  if (type === 'batch/v1/Job') return runJobAgain(request, body as LiveJob)
   throw new CodedError('CLUSTER_NO_REPLICAS', `The replicas of ${id} cannot be replaced one by one.`, {
     hint: 'Apply it as a whole.',
   })
 }
 
 /** A workload with interchangeable pods: a Deployment or a DaemonSet. */
-interface AlikePods extends LiveObject {
-  readonly spec?: { readonly selector?: { readonly matchLabels?: Readonly<Record<string, string>> } }
-}
+type Workload = Parameters<typeof podsCollectionOf>[1]
 
 /** Replaces a pod by deleting it, unless it is ready. The controller itself updates pods of an older revision. */
-async function replaceByDeletion(
-  request: NamespaceRequest & {
-    readonly workload: AlikePods
-    readonly ordinal: number
-    readonly now: () => number
-  },
-): Promise<void> {
-  const { connection, namespace, workload, ordinal, now, signal } = request
-  const labels = Object.entries(workload.spec?.selector?.matchLabels ?? {})
-  const labelSelector = labels.map(([name, value]) => `${name}=${value}`).join(',')
-  const collection = { path: `/api/v1/namespaces/${namespace}/pods`, labelSelector, detail: 'whole' } as const
-  const pods = (await listCollection({ connection, collection, signal })).objects as readonly LivePod[]
+async function replaceByDeletion(request: ReplaceRequest, workload: Workload): Promise<void> {
+  const { connection, name, ordinal, signal } = request
+  const collection = podsCollectionOf(request, workload)
+  const pods = await listObjects<LivePod>({ ...collection, connection, signal })
   const pod = presentPods(pods)[ordinal]
   if (pod === undefined) {
-    throw new CodedError('CLUSTER_REPLICA_UNKNOWN', `${workload.metadata.name} has no replica ${ordinal}.`, {
+    throw new CodedError('CLUSTER_REPLICA_UNKNOWN', `${name} has no replica ${ordinal}.`, {
       hint: 'Check `windlass status`, then run the command again.',
     })
   }
   if (isReady(pod)) return
-  const restartBudget = restartBudgetOf(workload)
   const before = new Set(pods.map(({ metadata }) => metadata.uid))
   await deletePod(request, pod)
   for await (const { objects } of informer<LivePod>({ connection, collection, signal })) {
     const others = [...objects.values()].filter(({ metadata }) => !before.has(metadata.uid))
-    if (others.some((other) => isStarted(other, { restartBudget, nowMs: now() }))) return
+    if (others.some((other) => isStarted(other, request))) return
   }
 }
 
@@ -101,19 +82,10 @@ type LiveJob = Live<IJob>
 const ownLabels = /^(batch\.kubernetes\.io\/)?(controller-uid|job-name)$/
 
 /** Recreates a failed Job as it was applied: a Job that has ended cannot be restarted. */
-async function runJobAgain(options: {
-  readonly connection: Connection
-  readonly path: string
-  readonly name: string
-  readonly job: LiveJob
-  readonly signal: AbortSignal
-}): Promise<void> {
-  const { connection, path, name, job, signal } = options
-  const { uid } = job.metadata
-  await deleteExactly({ connection, path, uid, propagationPolicy: 'Foreground', signal })
-  const collection = path.slice(0, path.lastIndexOf('/'))
-  await untilGone({ connection, path: collection, name, uid, signal })
-  await applyObject({ connection, path, object: asApplied(job), signal })
+async function runJobAgain({ connection, namespace, name, signal }: ReplaceRequest, job: LiveJob): Promise<void> {
+  const path = `/apis/batch/v1/namespaces/${namespace}/jobs`
+  await deleteAndWait({ connection, path, signal }, job, 'Foreground')
+  await applyObject({ connection, path: `${path}/${name}`, object: asApplied(job), signal })
 }
 
 function asApplied({ metadata, spec }: LiveJob): object {
@@ -144,8 +116,7 @@ export class Turns {
   }
 }
 
-interface ReplaceRequest extends NamespaceRequest {
-  readonly name: string
+interface ReplaceRequest extends NamedRequest {
   readonly ordinal: number
   readonly restartBudget: number
   readonly now: () => number
@@ -160,9 +131,13 @@ interface ReplaceRequest extends NamespaceRequest {
  */
 async function replaceInStatefulSet(request: ReplaceRequest): Promise<void> {
   for (;;) {
-    const state = await stateOf(request)
-    if (state === undefined) return
-    const { set, pod, updateRevision, holding } = state
+    const set = await untilObserved(request)
+    if (set === undefined) return
+    const updateRevision = set.status?.updateRevision ?? ''
+    const pods = await podsOf(request, set)
+    const pod = pods.find((candidate) => ordinalOf(candidate) === request.ordinal)
+    const others = pods.filter((candidate) => candidate !== pod)
+    const holding = holdingStrategy(undefined, others, updateRevision)
     if (pod !== undefined && isAsWanted(pod, updateRevision, request)) {
       await setStrategy(request, set, holding)
       return
@@ -174,32 +149,9 @@ async function replaceInStatefulSet(request: ReplaceRequest): Promise<void> {
   }
 }
 
-/** The state of a StatefulSet once its controller has observed the last change; `undefined` if it is gone. */
-async function stateOf(request: ReplaceRequest) {
-  const set = await untilObserved(request, 0)
-  if (set === undefined) return undefined
-  const updateRevision = set.status?.updateRevision ?? ''
-  const pods = await podsOf(request, set)
-  const pod = pods.find((candidate) => ordinalOf(candidate) === request.ordinal)
-  const others = pods.filter((candidate) => candidate !== pod)
-  return { set, pod, updateRevision, holding: holdingStrategy(undefined, others, updateRevision) }
-}
-
 function isAsWanted(pod: LivePod, updateRevision: string, { restartBudget, now }: ReplaceRequest): boolean {
   if (revisionOf(pod) !== updateRevision || isGoing(pod)) return false
   return podReadiness({ pod, events: [], restartBudget, nowMs: now() }).state !== 'failed'
-}
-
-/** Waits until the controller has observed a generation; `undefined` if the StatefulSet is gone. */
-async function untilObserved(request: ReplaceRequest, generation: number): Promise<LiveStatefulSet | undefined> {
-  const { connection, namespace, name, signal } = request
-  return untilObject<LiveStatefulSet>({
-    connection,
-    path: `/apis/apps/v1/namespaces/${namespace}/statefulsets`,
-    name,
-    is: (set) => set === undefined || (isObserved(set) && (set.metadata.generation ?? 0) >= generation),
-    signal,
-  })
 }
 
 async function setStrategy(request: ReplaceRequest, set: LiveStatefulSet, strategy: UpdateStrategy): Promise<void> {
@@ -219,7 +171,7 @@ async function untilReplaced(
   before: LivePod | undefined,
   updateRevision: string,
 ): Promise<void> {
-  const { connection, namespace, name, ordinal, restartBudget, now, signal } = request
+  const { connection, namespace, name, ordinal, signal } = request
   await untilObject<LivePod>({
     connection,
     path: `/api/v1/namespaces/${namespace}/pods`,
@@ -227,19 +179,19 @@ async function untilReplaced(
     is: (pod) =>
       pod !== undefined &&
       pod.metadata.uid !== before?.metadata.uid &&
-      (revisionOf(pod) !== updateRevision || isStarted(pod, { restartBudget, nowMs: now() })),
+      (revisionOf(pod) !== updateRevision || isStarted(pod, request)),
     signal,
   })
 }
 
 /** Whether the program of a pod has started. Throws `CLUSTER_REPLICA_NOT_STARTED` if it never will. */
-function isStarted(pod: LivePod, options: { readonly restartBudget: number; readonly nowMs: number }): boolean {
+function isStarted(pod: LivePod, { restartBudget, now }: ReplaceRequest): boolean {
   const { phase, containerStatuses = [] } = pod.status ?? {}
   const hasRun = containerStatuses.some(({ state, lastState }) => {
     return state?.running || state?.terminated || lastState?.terminated
   })
   if (phase === 'Succeeded' || hasRun) return true
-  const { state, reason, detail } = podReadiness({ pod, events: [], ...options })
+  const { state, reason, detail } = podReadiness({ pod, events: [], restartBudget, nowMs: now() })
   if (state !== 'failed') return false
   throw new CodedError('CLUSTER_REPLICA_NOT_STARTED', `${pod.metadata.name} could not be started: ${detail}`, {
     hint: 'Correct the cause, or roll back to the previous release.',

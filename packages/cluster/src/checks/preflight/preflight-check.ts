@@ -1,5 +1,5 @@
 import type { INamespace, INode, IPod } from 'kubernetes-models/v1'
-import { listCollection, readIfAllowed, readObject } from '../../api/live/collection.ts'
+import { listCollection, listObjects, readIfAllowed, readObject } from '../../api/live/collection.ts'
 import { hasEnded, type Live, type LiveObject } from '../../api/live/live-object.ts'
 import type { Place } from '../../api/ownership.ts'
 import type { CheckResult, Problem } from '../check-result.ts'
@@ -52,15 +52,12 @@ export class ClusterFacts {
 
   /** The nodes; `undefined` if we may not list them. */
   nodes(): Promise<readonly Live<INode>[] | undefined> {
-    return this.#once('/api/v1/nodes', (path) => this.#seen<Live<INode>>(path))
+    return this.ifAllowed('/api/v1/nodes')
   }
 
   /** Pods of all namespaces that are assigned to a node and have not ended; `undefined` if we may not list them. */
-  pods(): Promise<readonly Live<IPod>[] | undefined> {
-    return this.#once('/api/v1/pods', async (path) => {
-      const pods = await this.#seen<Live<IPod>>(path)
-      return pods?.filter((pod) => pod.spec?.nodeName && !hasEnded(pod))
-    })
+  async pods(): Promise<readonly Live<IPod>[] | undefined> {
+    return (await this.ifAllowed<Live<IPod>>('/api/v1/pods'))?.filter((pod) => pod.spec?.nodeName && !hasEnded(pod))
   }
 
   /** The namespace of the release; `undefined` if it does not exist yet. */
@@ -80,20 +77,21 @@ export class ClusterFacts {
   }
 
   /** All objects of a path; `undefined` if we may not list them. */
-  ifAllowed<Kind extends LiveObject>(path: string): Promise<readonly Kind[] | undefined> {
-    return this.#once(path, () => this.#seen<Kind>(path))
+  ifAllowed<Kind extends LiveObject>(path: string, labelSelector?: string): Promise<readonly Kind[] | undefined> {
+    return this.#once(`${path}?${labelSelector}`, async () => {
+      const collection = { path, labelSelector, detail: 'whole', ifAllowed: true } as const
+      const listing = await listCollection({ connection: this.place.connection, collection, signal: this.signal })
+      return listing.isHidden ? undefined : (listing.objects as readonly Kind[])
+    })
   }
 
   /** The objects with a label; empty if we may not list them. */
   async labelled<Kind extends LiveObject>(path: string, labelSelector: string): Promise<readonly Kind[]> {
-    return (await this.#once(`${path}?${labelSelector}`, () => this.#seen<Kind>(path, labelSelector))) ?? []
+    return (await this.ifAllowed<Kind>(path, labelSelector)) ?? []
   }
 
-  async list<Kind extends LiveObject>(path: string): Promise<readonly Kind[]> {
-    const { connection } = this.place
-    const collection = { path, detail: 'whole' } as const
-    return (await listCollection({ connection, collection, signal: this.signal }))
-      .objects as readonly LiveObject[] as readonly Kind[]
+  list<Kind extends LiveObject>(path: string): Promise<readonly Kind[]> {
+    return listObjects({ connection: this.place.connection, path, signal: this.signal })
   }
 
   /** An object; `undefined` if it does not exist. */
@@ -104,13 +102,6 @@ export class ClusterFacts {
   /** Reads an object that the user may not be allowed to read. */
   getIfAllowed<Kind extends LiveObject>(path: string): Promise<Kind | 'missing' | 'forbidden'> {
     return readIfAllowed<Kind>({ connection: this.place.connection, path, signal: this.signal })
-  }
-
-  async #seen<Kind extends LiveObject>(path: string, labelSelector?: string): Promise<readonly Kind[] | undefined> {
-    const { connection } = this.place
-    const collection = { path, labelSelector, detail: 'whole', ifAllowed: true } as const
-    const { objects, isHidden } = await listCollection({ connection, collection, signal: this.signal })
-    return isHidden ? undefined : (objects as readonly LiveObject[] as readonly Kind[])
   }
 
   #once<Fact>(path: string, ask: (path: string) => Promise<Fact>): Promise<Fact> {

@@ -17,10 +17,8 @@ export function addDemand(a: Demand, b: Demand): Demand {
   return { cpuMillis: a.cpuMillis + b.cpuMillis, memoryBytes: a.memoryBytes + b.memoryBytes }
 }
 
-export function sumDemand(demands: Iterable<Demand>): Demand {
-  let sum = noDemand
-  for (const demand of demands) sum = addDemand(sum, demand)
-  return sum
+export function sumDemand(demands: readonly Demand[]): Demand {
+  return demands.reduce(addDemand, noDemand)
 }
 
 function maxDemand(a: Demand, b: Demand): Demand {

@@ -17,11 +17,11 @@ import {
   stackLabel,
 } from '../../api/ownership.ts'
 import { tryApply } from '../../change/apply/server-side-apply.ts'
-import { type WantedObject, wantedObject } from '../../change/apply/wanted-object.ts'
+import { wantedObject } from '../../change/apply/wanted-object.ts'
 import type { AppliedObject, ObservedObjects } from '../../readiness/object-index.ts'
 import { isJudgedByContent } from '../../readiness/readiness-of.ts'
 import { parseNamedSecret } from '../../state/secrets/resolve-secrets.ts'
-import { isRefusal, keptVolumes, noDifference, objectDifference } from './object-difference.ts'
+import { type DifferenceOptions, isRefusal, keptVolumes, noDifference, objectDifference } from './object-difference.ts'
 
 /**
  * Finds the changes that applying the resources would make in the cluster, by server-side dry runs. An existing object
@@ -55,7 +55,7 @@ export async function differencesOf(
       const isOutside = !served.namespaced && !(kind === 'Namespace' && name === place.namespace)
       if (!isOutside && !namespaceTakes) return undefined
       const former = kind === 'ConfigMap' ? own.find((one) => precedes(one, name, wanted)) : undefined
-      return newDifference(place, { id, path, object, former: former?.object.metadata.name, signal })
+      return newDifference(place, { id, path, object, signal }, former?.object.metadata.name)
     }
     const isSame = there.object.metadata.annotations?.[digestAnnotation] === resource.digest
     if (isSame && ownsAll(there.object, object) && addedFields(there.object, object).length === 0) return undefined
@@ -88,16 +88,10 @@ function precedes({ kind, object }: AppliedObject, name: string, wanted: readonl
  */
 async function newDifference(
   place: Place,
-  options: {
-    readonly id: string
-    readonly path: string
-    readonly object: WantedObject
-    /** Name of the ConfigMap that this one replaces. */
-    readonly former: string | undefined
-    readonly signal: AbortSignal
-  },
+  { id, path, object, signal }: Omit<DifferenceOptions, 'holder' | 'live'>,
+  /** Name of the ConfigMap that this one replaces. */
+  former: string | undefined,
 ): Promise<ResourceDifference | undefined> {
-  const { id, path, object, former, signal } = options
   const { connection } = place
   let refused: CodedError | undefined
   try {

@@ -19,7 +19,7 @@ import {
 import { type FieldConflict, isAutoscaled, tryApply } from '../../change/apply/server-side-apply.ts'
 import type { WantedObject } from '../../change/apply/wanted-object.ts'
 
-interface DifferenceOptions {
+export interface DifferenceOptions {
   readonly id: string
   readonly holder: Holder
   readonly path: string
@@ -103,18 +103,18 @@ const refusals: ReadonlySet<string> = new Set([
   'CLUSTER_WEBHOOK_AWAY',
 ])
 
+/** An object whose change the API server refused because of immutable fields. */
+type Refused = DifferenceOptions & {
+  readonly plain: ResourceDifference
+  readonly claims: readonly SizedClaim[]
+  readonly error: Error
+}
+
 /** The difference for an object with changed immutable fields. Its other fields are dry-run separately if possible. */
-async function fixedDifference(
-  place: Place,
-  options: DifferenceOptions & {
-    readonly plain: ResourceDifference
-    readonly claims: readonly SizedClaim[]
-    readonly error: Error
-  },
-): Promise<ResourceDifference> {
-  const { live, object, plain, claims, error, signal } = options
+async function fixedDifference(place: Place, options: Refused): Promise<ResourceDifference> {
+  const { live, object, plain, claims } = options
   const fields = fixedFields(live, object)
-  const way = await changeWay(place, { kind: object.kind, fields, claims, error, signal })
+  const way = await changeWay(place, options, fields)
   const shrinks = claims.length > 0 && way.kind === 'around-replicas' && fields.some(isSmaller)
   const volumes = shrinks ? 'larger' : plain.volumes
   const changeable = withFixedFieldsOf(live, object)
@@ -166,22 +166,13 @@ function byHand(live: LiveObject, conflicts: readonly FieldConflict[]) {
 }
 
 /** How a change of immutable fields can be made. */
-async function changeWay(
-  place: Place,
-  options: {
-    readonly kind: string
-    readonly fields: readonly FixedField[]
-    readonly claims: readonly SizedClaim[]
-    readonly error: Error
-    readonly signal: AbortSignal
-  },
-): Promise<ChangeWay> {
-  const { kind, fields, claims, error, signal } = options
+async function changeWay(place: Place, refused: Refused, fields: readonly FixedField[]): Promise<ChangeWay> {
+  const { object, claims, error, signal } = refused
   const paths = fields.map(({ path }) => path)
-  switch (recipeOf(kind, fields)) {
+  switch (recipeOf(object.kind, fields)) {
     case 'none': {
       const changed = fields.map(fixedInWords).join(', ') || error.message
-      if (kind === 'CustomResourceDefinition')
+      if (object.kind === 'CustomResourceDefinition')
         return {
           kind: 'none',
           why: `all objects of its kind would be deleted with it: ${changed}`,

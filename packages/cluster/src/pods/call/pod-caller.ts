@@ -1,9 +1,10 @@
 import type { AgentOptions, ClientRequest, ClientRequestArgs } from 'node:http'
 import type { Duplex } from 'node:stream'
+import { text } from 'node:stream/consumers'
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { systemCode } from '@windlass/errors/describe-error'
 import type { CallOptions, CallReply, CallRequest } from '@windlass/target/target'
-import { Agent, readText, request } from '../../api/connection/exchange.ts'
+import { Agent, request } from '../../api/connection/exchange.ts'
 import type { Connection } from '../../api/connection.ts'
 import { SharedInformers } from '../../api/live/shared-informers.ts'
 import type { Place } from '../../api/ownership.ts'
@@ -56,7 +57,12 @@ export class PodCaller implements Disposable {
     const known = await knownReplicaPods(this.#place, this.#informers, signal)
     const found = known.find((one) => one.component === component && one.ordinal === replica)
     if (found?.pod.status?.phase === 'Running') return found
-    return findReplica(await listReplicaPods(this.#place, { component, signal }), component, replica)
+    const pods = await listReplicaPods(this.#place, { component, signal })
+    const listed = pods.find(({ ordinal }) => ordinal === replica)
+    if (listed !== undefined) return listed
+    throw new CodedError('CLUSTER_REPLICA_UNKNOWN', `${component} has no replica ${replica}.`, {
+      hint: `It has ${pods.length} pods; \`windlass status\` lists them.`,
+    })
   }
 
   /** Sends one request to a port of exactly this pod, whatever it belongs to. */
@@ -68,53 +74,39 @@ export class PodCaller implements Disposable {
     readonly onConnected?: () => void
     readonly signal: AbortSignal
   }): Promise<CallReply> {
-    const { name, uid, port, request, onConnected, signal } = options
-    return this.#send({
+    const { name, uid, port, onConnected, signal } = options
+    const { method, path, headers, body } = options.request
+    const forwarded: ForwardedRequest = {
       agent: this.#agent,
       forwarded: { namespace: this.#place.namespace, pod: name, port },
       host: uid,
       port,
-      method: request.method,
-      path: request.path,
+      method,
+      path,
       // Servers that reject foreign host names accept this one.
-      headers: { host: `localhost:${port}`, ...request.headers },
-      body: request.body,
-      onConnected,
+      headers: { host: `localhost:${port}`, ...headers },
       connecting: signal,
       signal,
+    }
+    return new Promise((resolve, reject) => {
+      const outgoing = request(forwarded, (reply) => {
+        text(reply).then((body) => resolve({ status: reply.statusCode ?? 0, body }), reject)
+      })
+      // The agent provides the stream once the API server has connected it to the pod.
+      outgoing.once('socket', () => onConnected?.())
+      outgoing.on('error', (error) => {
+        // The server may close a kept-alive connection just as it is reused.
+        const again = outgoing.reusedSocket && method === 'GET' && systemCode(error) === 'ECONNRESET'
+        if (again) this.callPod(options).then(resolve, reject)
+        else reject(error)
+      })
+      outgoing.end(body)
     })
   }
 
   [Symbol.dispose](): void {
     this.#agent.destroy()
   }
-
-  #send(
-    options: ForwardedRequest & { readonly body: string | undefined; readonly onConnected: (() => void) | undefined },
-  ): Promise<CallReply> {
-    return new Promise((resolve, reject) => {
-      const outgoing = request(options, (reply) => {
-        readText(reply).then((body) => resolve({ status: reply.statusCode ?? 0, body }), reject)
-      })
-      // The agent provides the stream once the API server has connected it to the pod.
-      outgoing.once('socket', () => options.onConnected?.())
-      outgoing.on('error', (error) => {
-        // The server may close a kept-alive connection just as it is reused.
-        const again = outgoing.reusedSocket && options.method === 'GET' && systemCode(error) === 'ECONNRESET'
-        if (again) this.#send(options).then(resolve, reject)
-        else reject(error)
-      })
-      outgoing.end(options.body)
-    })
-  }
-}
-
-function findReplica(pods: readonly ReplicaPod[], component: string, replica: number): ReplicaPod {
-  const found = pods.find(({ ordinal }) => ordinal === replica)
-  if (found !== undefined) return found
-  throw new CodedError('CLUSTER_REPLICA_UNKNOWN', `${component} has no replica ${replica}.`, {
-    hint: `It has ${pods.length} pods; \`windlass status\` lists them.`,
-  })
 }
 
 function notRunning(pod: string, phase = 'Unknown'): CodedError {

@@ -1,4 +1,4 @@
-import { once } from 'node:events'
+import { addAbortListener, once } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 import { Duplex } from 'node:stream'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -44,13 +44,12 @@ export async function openPortForward(
   url.pathname = server.pathname.replace(/\/$/, '') + path
   url.search = `ports=${port}`
   signal.throwIfAborted()
-  const socket = new WebSocket(url, [protocol], { ...tls, headers, perMessageDeflate: false, ...(agent && { agent }) })
+  const socket = new WebSocket(url, [protocol], { ...tls, headers, perMessageDeflate: false, agent })
   const { promise, resolve, reject } = Promise.withResolvers<PortForward>()
-  const abort = () => {
+  using _ = addAbortListener(signal, () => {
     reject(signal.reason)
     socket.terminate()
-  }
-  signal.addEventListener('abort', abort, { once: true })
+  })
   socket.once('open', () => resolve(new PortForward(socket, target)))
   socket.once('error', (cause) => reject(noWay(target, cause)))
   socket.once('unexpected-response', (_request, reply: IncomingMessage) => {
@@ -59,11 +58,7 @@ export async function openPortForward(
       .catch((cause) => reject(noWay(target, cause)))
       .finally(() => socket.terminate())
   })
-  try {
-    return await promise
-  } finally {
-    signal.removeEventListener('abort', abort)
-  }
+  return await promise
 }
 
 /** The shortest wait for the refusal of a connection. */
@@ -106,7 +101,7 @@ function noWay({ pod, port }: PodPort, cause: unknown): CodedError {
 export class PortForward extends Duplex {
   readonly #socket: WebSocket
   readonly #opened = new Set<number>()
-  readonly #said: string[] = []
+  readonly #errors: string[] = []
 
   constructor(socket: WebSocket, target: PodPort) {
     super({ allowHalfOpen: false })
@@ -114,7 +109,7 @@ export class PortForward extends Duplex {
     socket.on('message', (message: Buffer) => this.#take(message))
     socket.on('error', (error) => this.destroy(error))
     socket.on('close', () => {
-      if (this.#said.length > 0) this.destroy(notListening(target, this.#said.join('')))
+      if (this.#errors.length > 0) this.destroy(notListening(target, this.#errors.join('')))
       else this.push(null)
     })
   }
@@ -122,7 +117,7 @@ export class PortForward extends Duplex {
   #take(message: Buffer): void {
     const channel = message[0] ?? 0
     if (!this.#opened.has(channel)) this.#opened.add(channel)
-    else if (channel === errorChannel) this.#said.push(message.toString('utf8', 1))
+    else if (channel === errorChannel) this.#errors.push(message.toString('utf8', 1))
     else if (channel === dataChannel && !this.push(message.subarray(1))) this.#socket.pause()
   }
 
@@ -146,13 +141,13 @@ export class PortForward extends Duplex {
   }
 }
 
-function notListening({ pod, port }: PodPort, said: string): CodedError {
-  const refused = said.includes('connection refused')
+function notListening({ pod, port }: PodPort, reported: string): CodedError {
+  const refused = reported.includes('connection refused')
   const message = refused
     ? `${pod} does not listen on port ${port}.`
-    : `Port ${port} of ${pod} was closed: ${said.trim()}`
+    : `Port ${port} of ${pod} was closed: ${reported.trim()}`
   return new CodedError(refused ? 'CLUSTER_NOT_LISTENING' : 'CLUSTER_FORWARD_FAILED', message, {
     hint: 'See its logs: it has not started, has exited, or listens on an address other than its loopback.',
-    details: { said: said.trim() },
+    details: { said: reported.trim() },
   })
 }

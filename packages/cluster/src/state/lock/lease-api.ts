@@ -120,20 +120,25 @@ function microTime(atMs: number): string {
 export class LeaseApi {
   readonly now: () => number
   readonly #place: Place
+  /** Path of all Leases in the namespace. */
+  readonly #leases: string
+  readonly #path: string
 
-  constructor(place: Place, options: { readonly now: () => number }) {
+  constructor(place: Place, now: () => number) {
     this.#place = place
-    this.now = options.now
+    this.#leases = `/apis/coordination.k8s.io/v1/namespaces/${place.namespace}/leases`
+    this.#path = `${this.#leases}/${leaseName(place.stack)}`
+    this.now = now
   }
 
   get followed(): Omit<CollectionRequest, 'signal'> {
     const { connection, stack } = this.#place
-    return { connection, collection: { path: this.#path(), name: leaseName(stack), detail: 'whole' } }
+    return { connection, collection: { path: this.#leases, name: leaseName(stack), detail: 'whole' } }
   }
 
   async read(signal: AbortSignal): Promise<{ readonly found: StoredLease | undefined; readonly serverTimeMs: number }> {
     const { connection } = this.#place
-    const path = this.#path(leaseName(this.#place.stack))
+    const path = this.#path
     const { status, body, serverTimeMs } = await connection.request({ method: 'GET', path, answers: [404], signal })
     return { found: status === 404 ? undefined : parseLease(body), serverTimeMs }
   }
@@ -142,7 +147,7 @@ export class LeaseApi {
   async create(wanted: WantedLease, signal: AbortSignal): Promise<StoredLease | undefined> {
     const { connection, stack } = this.#place
     const rest = { query: { fieldManager }, answers: [404, 409], signal }
-    const create = () => createObject(connection, this.#path(), leaseObject(stack, wanted), rest)
+    const create = () => createObject(connection, this.#leases, leaseObject(stack, wanted), rest)
     const first = await create()
     if (first.status !== 404) return first.status === 409 ? undefined : parseLease(first.body)
     await this.#createNamespace(signal)
@@ -155,7 +160,7 @@ export class LeaseApi {
     const { connection, stack } = this.#place
     const { status, body } = await connection.request({
       method: 'PUT',
-      path: this.#path(leaseName(stack)),
+      path: this.#path,
       query: { fieldManager },
       body: { type: 'application/json', content: leaseObject(stack, wanted, before) },
       answers: [404, 409],
@@ -166,16 +171,10 @@ export class LeaseApi {
 
   /** Deletes the Lease if it still belongs to the same acquisition. */
   async remove(before: StoredLease, signal: AbortSignal): Promise<void> {
-    const { connection, stack } = this.#place
     for (let present: StoredLease | undefined = before; present?.acquisition === before.acquisition; ) {
       const { uid, resourceVersion } = present
-      const path = this.#path(leaseName(stack))
-      const { status } = await requestDeletion(
-        connection,
-        path,
-        { preconditions: { uid, resourceVersion } },
-        { signal },
-      )
+      const exactly = { preconditions: { uid, resourceVersion } }
+      const { status } = await requestDeletion(this.#place.connection, this.#path, exactly, { signal })
       if (status !== 409) return
       present = (await this.read(signal)).found
     }
@@ -194,10 +193,5 @@ export class LeaseApi {
     const { connection, namespace } = this.#place
     const content = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } }
     await createObject(connection, '/api/v1/namespaces', content, { query: { fieldManager }, answers: [409], signal })
-  }
-
-  #path(name?: string): string {
-    const collection = `/apis/coordination.k8s.io/v1/namespaces/${this.#place.namespace}/leases`
-    return name === undefined ? collection : `${collection}/${name}`
   }
 }

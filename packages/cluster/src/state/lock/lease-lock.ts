@@ -27,7 +27,7 @@ export class KubernetesLock implements LeaseLock, Permit {
   #held: HeldLease | undefined
 
   constructor(place: Place, options: KubernetesLockOptions) {
-    this.#api = new LeaseApi(place, options)
+    this.#api = new LeaseApi(place, options.now)
     this.#options = options
   }
 

@@ -1,7 +1,7 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { RecordStore } from '@windlass/target/target'
 import type { ApiReply } from '../../api/connection.ts'
-import { createObject, listCollection, metadataOnly, readObject } from '../../api/live/collection.ts'
+import { createObject, listObjects, metadataOnly, readObject } from '../../api/live/collection.ts'
 import type { LiveObject } from '../../api/live/live-object.ts'
 import type { Place } from '../../api/ownership.ts'
 import {
@@ -117,10 +117,9 @@ export class SecretRecords implements RecordStore {
   }
 
   async remove({ name, signal }: { readonly name: string; readonly signal: AbortSignal }): Promise<void> {
-    const { head } = this.#names(name)
     this.#known.delete(name)
     // The head owns its chunks, so the cluster deletes them too.
-    await this.#place.connection.request({ method: 'DELETE', path: this.#path(head), answers: [404], signal })
+    await this.#discard([this.#names(name).head], signal)
   }
 
   async #look(names: RecordNames, signal: AbortSignal): Promise<Found> {
@@ -140,13 +139,7 @@ export class SecretRecords implements RecordStore {
     const size = this.#chunkBytes
     const count = Math.ceil(bytes.length / size)
     const chunks = Array.from({ length: count }, (_, index) =>
-      chunkSecret({
-        names,
-        write,
-        index,
-        bytes: bytes.subarray(index * size, (index + 1) * size),
-        head,
-      }),
+      chunkSecret({ names, write, index, bytes: bytes.subarray(index * size, (index + 1) * size), head }),
     )
     await Promise.all(chunks.map((chunk) => this.#create(chunk, signal)))
     const written = await this.#replaceHead({ ...options, found, chunks: count })
@@ -186,17 +179,16 @@ export class SecretRecords implements RecordStore {
     return found.length < chunks ? undefined : Buffer.concat(found.map(chunkContent))
   }
 
-  async #discard(chunks: readonly string[], signal: AbortSignal): Promise<void> {
+  async #discard(secrets: readonly string[], signal: AbortSignal): Promise<void> {
     const { connection } = this.#place
     await Promise.all(
-      chunks.map((name) => connection.request({ method: 'DELETE', path: this.#path(name), answers: [404], signal })),
+      secrets.map((name) => connection.request({ method: 'DELETE', path: this.#path(name), answers: [404], signal })),
     )
   }
 
-  async #list(labelSelector: string, signal: AbortSignal): Promise<readonly LiveObject[]> {
+  #list(labelSelector: string, signal: AbortSignal): Promise<readonly LiveObject[]> {
     const { connection } = this.#place
-    const collection = { path: this.#path(), labelSelector, detail: 'metadata' } as const
-    return (await listCollection({ connection, collection, signal })).objects
+    return listObjects({ connection, path: this.#path(), labelSelector, detail: 'metadata', signal })
   }
 
   #get(secret: string, signal: AbortSignal, accept = 'application/json'): Promise<LiveObject | undefined> {

@@ -119,7 +119,7 @@ export async function resolveSecrets(
   const resolved: ResolvedSecret[] = []
   const problems: SecretProblem[] = []
   for (const secret of secrets) {
-    const found: [string, Uint8Array][] = Object.entries(secret.literals).map(([key, text]) => [key, encode(text)])
+    const found: [string, Uint8Array][] = Object.entries(secret.literals).map(([key, text]) => [key, Buffer.from(text)])
     for (const [key, origin] of Object.entries(secret.origins)) {
       const value = await findValue(origin, places)
       if (value.kind === 'found') found.push([key, value.bytes])
@@ -136,20 +136,17 @@ type FoundValue =
   | { readonly kind: 'missing' | 'placeholder'; readonly cause?: unknown }
 
 async function findValue(origin: SecretOrigin, places: SecretPlaces): Promise<FoundValue> {
-  let bytes: Uint8Array | undefined
+  let bytes: Uint8Array
   try {
-    bytes = origin.from === 'env' ? encode(places.environment[origin.variable]) : await places.readFile(origin.path)
+    bytes =
+      origin.from === 'env'
+        ? Buffer.from(places.environment[origin.variable] ?? '')
+        : await places.readFile(origin.path)
   } catch (cause) {
     return { kind: 'missing', cause }
   }
-  if (bytes === undefined || bytes.length === 0) return { kind: 'missing' }
+  if (bytes.length === 0) return { kind: 'missing' }
   return places.isPlaceholder(new TextDecoder().decode(bytes)) ? { kind: 'placeholder' } : { kind: 'found', bytes }
-}
-
-function encode(text: string): Uint8Array
-function encode(text: string | undefined): Uint8Array | undefined
-function encode(text: string | undefined): Uint8Array | undefined {
-  return text === undefined ? undefined : new TextEncoder().encode(text)
 }
 
 /** `secret lucid-auth-secrets, key jwt: the variable JWT_SECRET is not set` */

@@ -4,7 +4,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import type { Rendered, Resource } from '@windlass/target/resource'
 import type { RecordStore } from '@windlass/target/target'
 import { z } from 'zod'
-import { createObject, listCollection, metadataOnly, patchObject, readObject } from '../../api/live/collection.ts'
+import { createObject, listObjects, metadataOnly, patchObject, readObject } from '../../api/live/collection.ts'
 import { type LiveObject, parseResourceId, resourceIdOf } from '../../api/live/live-object.ts'
 import { type Place, stackLabel, stackSelector } from '../../api/ownership.ts'
 import {
@@ -106,8 +106,7 @@ export class SecretKeeper {
   /** Deletes the kept Secrets that no record references any more. */
   async discard(records: Pick<RecordStore, 'list' | 'read'>, signal: AbortSignal): Promise<void> {
     const { connection, stack } = this.#place
-    const collection = { path: this.#path(), labelSelector: `${keptLabel}=${stack}`, detail: 'metadata' } as const
-    const { objects } = await listCollection({ connection, collection, signal })
+    const objects = await this.#list(`${keptLabel}=${stack}`, signal)
     if (objects.length === 0) return
     const names = await records.list({ prefix: '', signal })
     const history = JSON.stringify(await Promise.all(names.map((name) => records.read({ name, signal }))))
@@ -121,17 +120,19 @@ export class SecretKeeper {
 
   /** Names of the Secrets in use, by their names in the description's objects. */
   async #running(signal: AbortSignal): Promise<Map<string, string>> {
-    const { connection } = this.#place
-    const collection = { path: this.#path(), labelSelector: stackSelector(this.#place), detail: 'metadata' } as const
-    const { objects } = await listCollection({ connection, collection, signal })
     return new Map(
-      objects
+      (await this.#list(stackSelector(this.#place), signal))
         .toSorted((a, b) => (a.metadata.creationTimestamp < b.metadata.creationTimestamp ? -1 : 1))
         .flatMap(({ metadata }) => {
           const baseName = metadata.annotations?.[secretNameAnnotation]
           return baseName === undefined ? [] : [[baseName, metadata.name] as const]
         }),
     )
+  }
+
+  #list(labelSelector: string, signal: AbortSignal): Promise<readonly LiveObject[]> {
+    const { connection } = this.#place
+    return listObjects({ connection, path: this.#path(), labelSelector, detail: 'metadata', signal })
   }
 
   #get(name: string, signal: AbortSignal): Promise<LiveObject | undefined> {

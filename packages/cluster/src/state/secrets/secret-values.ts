@@ -33,22 +33,16 @@ export class SecretValues {
   #valuesOf(name: string): Promise<readonly string[]> {
     const known = this.#read.get(name)
     if (known !== undefined && performance.now() - known.atMs < heldMs) return known.values
-    const signal = AbortSignal.any([this.#place.connection.closed, AbortSignal.timeout(readMs)])
-    const values = readSecret(this.#place, name, signal)
+    const { connection, namespace } = this.#place
+    const signal = AbortSignal.any([connection.closed, AbortSignal.timeout(readMs)])
+    const path = `/api/v1/namespaces/${namespace}/secrets/${name}`
+    const values = readObject<Live<ISecret>>({ connection, path, signal }).then((secret) =>
+      Object.values(secret?.data ?? {}).map((value) => textOf(Buffer.from(value, 'base64'))),
+    )
     this.#read.set(name, { atMs: performance.now(), values })
     values.catch(() => this.#read.delete(name))
     return values
   }
-}
-
-async function readSecret(
-  { connection, namespace }: Place,
-  name: string,
-  signal: AbortSignal,
-): Promise<readonly string[]> {
-  const path = `/api/v1/namespaces/${namespace}/secrets/${name}`
-  const { data = {} } = (await readObject<Live<ISecret>>({ connection, path, signal })) ?? {}
-  return Object.values(data).map((value) => textOf(Buffer.from(value, 'base64')))
 }
 
 function textOf(bytes: Uint8Array): string {

@@ -2,6 +2,7 @@ import type { Rendered } from '@windlass/target/resource'
 import type { IHorizontalPodAutoscaler } from 'kubernetes-models/autoscaling/v2'
 import type { IIngress, IIngressClass } from 'kubernetes-models/networking.k8s.io/v1'
 import { conditionOf, type Live, type LiveObject } from '../../../api/live/live-object.ts'
+import type { Conditioned } from '../../../readiness/readiness-of.ts'
 import { type CheckResult, fails, type Problem, warns } from '../../check-result.ts'
 import { type ClusterFacts, checkOf } from '../preflight-check.ts'
 import { bodiesOf } from '../rendered-pods.ts'
@@ -95,42 +96,34 @@ async function gatewayApi(facts: ClusterFacts, rendered: Rendered): Promise<read
   return [fails(detail, remedy)]
 }
 
-interface MetricsApi {
-  /** One path for each version; one that answers is enough. */
-  readonly paths: readonly string[]
-  readonly detail: string
-  readonly remedy: string
-}
-
-const resourceMetrics: MetricsApi = {
-  paths: ['/apis/metrics.k8s.io/v1beta1'],
-  detail: 'The cluster has no pod metrics (metrics.k8s.io), so autoscalers do not work.',
-  remedy: 'Install the metrics server.',
-}
-const customMetrics: MetricsApi = {
-  paths: ['/apis/custom.metrics.k8s.io/v1beta2', '/apis/custom.metrics.k8s.io/v1beta1'],
-  detail: 'The cluster has no custom metrics (custom.metrics.k8s.io), which autoscalers of the release need.',
-  remedy: 'Install prometheus-adapter, or another server of this API.',
-}
-const externalMetrics: MetricsApi = {
-  paths: ['/apis/external.metrics.k8s.io/v1beta1'],
-  detail: 'The cluster has no external metrics (external.metrics.k8s.io), which autoscalers of the release need.',
-  remedy: 'Install KEDA, prometheus-adapter, or another server of this API.',
-}
-const sources: Readonly<Record<string, MetricsApi>> = {
-  Resource: resourceMetrics,
-  ContainerResource: resourceMetrics,
-  Pods: customMetrics,
-  Object: customMetrics,
-  External: externalMetrics,
-}
+/** The APIs for each type of metric. `paths` has one for each version; one that answers is enough. */
+const metricsSources = [
+  {
+    types: ['Resource', 'ContainerResource'],
+    paths: ['/apis/metrics.k8s.io/v1beta1'],
+    detail: 'The cluster has no pod metrics (metrics.k8s.io), so autoscalers do not work.',
+    remedy: 'Install the metrics server.',
+  },
+  {
+    types: ['Pods', 'Object'],
+    paths: ['/apis/custom.metrics.k8s.io/v1beta2', '/apis/custom.metrics.k8s.io/v1beta1'],
+    detail: 'The cluster has no custom metrics (custom.metrics.k8s.io), which autoscalers of the release need.',
+    remedy: 'Install prometheus-adapter, or another server of this API.',
+  },
+  {
+    types: ['External'],
+    paths: ['/apis/external.metrics.k8s.io/v1beta1'],
+    detail: 'The cluster has no external metrics (external.metrics.k8s.io), which autoscalers of the release need.',
+    remedy: 'Install KEDA, prometheus-adapter, or another server of this API.',
+  },
+]
 
 /** Checks the APIs from which the autoscalers of a release read their metrics. */
 async function metricsApis(facts: ClusterFacts, rendered: Rendered): Promise<readonly Problem[]> {
   const types = bodiesOf<IHorizontalPodAutoscaler>(rendered, 'HorizontalPodAutoscaler').flatMap(
     ({ spec }) => spec?.metrics?.map(({ type }) => type) ?? ['Resource'],
   )
-  const wanted = new Set(types.flatMap((type) => sources[type] ?? []))
+  const wanted = new Set(types.flatMap((type) => metricsSources.filter((source) => source.types.includes(type))))
   const looks = [...wanted].map(async ({ paths, detail, remedy }): Promise<readonly Problem[]> => {
     const found = await Promise.all(paths.map((path) => answers(facts, path)))
     return found.includes(true) ? [] : [warns(detail, remedy)]
@@ -191,12 +184,6 @@ function referencesOf(body: unknown): readonly Reference[] {
     ...(own === undefined ? [] : [{ apiVersion: issuing, kind: 'Issuer', name: own } as const]),
     ...(shared === undefined ? [] : [{ apiVersion: issuing, kind: 'ClusterIssuer', name: shared } as const]),
   ]
-}
-
-interface Conditioned extends LiveObject {
-  readonly status?: {
-    readonly conditions?: readonly { readonly type: string; readonly status: string; readonly message?: string }[]
-  }
 }
 
 /** Checks that the secret stores and certificate issuers named by a release exist and are ready. */

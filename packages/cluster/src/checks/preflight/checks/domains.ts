@@ -1,4 +1,5 @@
 import { Resolver } from 'node:dns/promises'
+import { addAbortListener } from 'node:events'
 import { systemCode } from '@windlass/errors/describe-error'
 import type { Rendered } from '@windlass/target/resource'
 import { type CheckResult, type Problem, warns } from '../../check-result.ts'
@@ -41,18 +42,13 @@ function exampleFinding(host: string): Problem {
 }
 
 function findingOf(host: string, found: FoundHost): readonly Problem[] {
-  switch (found.state) {
-    case 'found':
-      return []
-    case 'missing': {
-      const remedy = 'Point its DNS record at the ingress controller. If that happens after the deploy, ignore this.'
-      return [warns(`${host} has no DNS record.`, remedy)]
-    }
-    case 'unknown': {
-      const remedy = 'If clients can resolve the name and only this machine cannot, ignore this.'
-      return [warns(`Cannot look up ${host}: ${found.reason}.`, remedy)]
-    }
+  if (found.state === 'found') return []
+  if (found.state === 'missing') {
+    const remedy = 'Point its DNS record at the ingress controller. If that happens after the deploy, ignore this.'
+    return [warns(`${host} has no DNS record.`, remedy)]
   }
+  const remedy = 'If clients can resolve the name and only this machine cannot, ignore this.'
+  return [warns(`Cannot look up ${host}: ${found.reason}.`, remedy)]
 }
 
 /** Whether a host name has an address; `unknown` if no name server could tell. */
@@ -68,10 +64,8 @@ const missingCodes: ReadonlySet<string> = new Set(['ENOTFOUND', 'ENODATA'])
 export async function findHost(host: string, signal: AbortSignal, servers?: readonly string[]): Promise<FoundHost> {
   const resolver = new Resolver(waiting)
   if (servers !== undefined) resolver.setServers(servers)
-  const cancel = () => resolver.cancel()
-  signal.addEventListener('abort', cancel, { once: true })
+  using _ = addAbortListener(signal, () => resolver.cancel())
   const answers = await Promise.allSettled([resolver.resolve4(host), resolver.resolve6(host)])
-  signal.removeEventListener('abort', cancel)
   signal.throwIfAborted()
   if (answers.some(({ status }) => status === 'fulfilled')) return { state: 'found' }
   const codes = answers.map((answer) => systemCode(answer.status === 'rejected' ? answer.reason : undefined) ?? '')

@@ -14,36 +14,26 @@ export async function checkImages(
   mirrors: readonly RegistryMirror[],
 ): Promise<CheckResult> {
   const { signal } = facts
-  const groups = podGroups(rendered)
-  const used = new Map<
-    string,
-    { readonly image: string; readonly by: Set<string>; readonly names: readonly string[] }
-  >()
-  for (const group of groups) {
+  const uses: { readonly image: string; readonly by: string; readonly names: readonly string[] }[] = []
+  for (const group of podGroups(rendered)) {
     const names = await pullSecrets(facts, rendered, group)
     const { initContainers = [], containers } = group.template.spec
-    for (const { image } of [...initContainers, ...containers]) {
-      if (image === undefined) continue
-      const key = [image, ...names].join(' ')
-      const one = used.get(key) ?? { image, by: new Set(), names }
-      one.by.add(group.name)
-      used.set(key, one)
-    }
+    for (const { image } of [...initContainers, ...containers])
+      if (image !== undefined) uses.push({ image, by: group.name, names })
   }
-  const found = await Promise.all(
-    [...used.values()].map(async ({ image, by, names }) => {
+  const pulls = Map.groupBy(uses, ({ image, names }) => [image, ...names].join(' '))
+  const findings = await Promise.all(
+    pulls.values().map(async (same) => {
+      const { image = '', names = [] } = same[0] ?? {}
       const secrets = await Promise.all(names.map((name) => facts.named<Live<ISecret>>('secrets', name)))
       const credentials = registryCredentials(secrets.filter((secret) => typeof secret !== 'string'))
       const unseen = names.find((name, index) => isUnseen(name, secrets[index], rendered))
-      return { image, by, unseen, found: await findImage({ image, mirrors, credentials, signal }) }
+      const users = [...new Set(same.map(({ by }) => by))].toSorted().join(', ')
+      return findingOf(`${image} (${users})`, await findImage({ image, mirrors, credentials, signal }), unseen)
     }),
   )
-  const findings = found.flatMap((look) => findingOf(look))
-  return checkOf(
-    'images',
-    findings,
-    `All ${new Set(found.map(({ image }) => image)).size} images are in their registries.`,
-  )
+  const passed = `All ${new Set(uses.map(({ image }) => image)).size} images are in their registries.`
+  return checkOf('images', findings.flat(), passed)
 }
 
 /** Whether the content of a pull secret is unknown here: the user may not read it, or the release is to create it. */
@@ -64,32 +54,25 @@ async function pullSecrets(facts: ClusterFacts, rendered: Rendered, group: PodGr
   return [...new Set(named.flatMap(({ name }) => name ?? []))]
 }
 
-function findingOf(look: {
-  readonly image: string
-  readonly by: ReadonlySet<string>
-  /** Name of a pull secret that could not be read. */
-  readonly unseen: string | undefined
-  readonly found: FoundImage
-}): readonly Problem[] {
-  const { image, unseen, found } = look
-  const by = [...look.by].toSorted().join(', ')
+/** `unseen` is the name of a pull secret that could not be read. */
+function findingOf(image: string, found: FoundImage, unseen: string | undefined): readonly Problem[] {
   switch (found.state) {
     case 'found':
       return []
     case 'missing':
-      return [fails(`${image} (${by}) is not in its registry.`, 'Push the image, or correct its name.')]
+      return [fails(`${image} is not in its registry.`, 'Push the image, or correct its name.')]
     case 'denied': {
       if (unseen !== undefined) {
-        const detail = `The registry has ${image} (${by}) only for users that log in, and the pull secret ${unseen} cannot be read.`
+        const detail = `The registry has ${image} only for users that log in, and the pull secret ${unseen} cannot be read.`
         return [warns(detail, `Check that ${unseen} contains credentials for the registry.`)]
       }
       const remedy =
         'Add a Secret with credentials for the registry to `pullSecrets` of the components, or to their ServiceAccount.'
-      return [fails(`The registry denies access to ${image} (${by}).`, remedy)]
+      return [fails(`The registry denies access to ${image}.`, remedy)]
     }
     case 'unknown': {
       const remedy = 'If the machines of the cluster can reach the registry and only this one cannot, ignore this.'
-      return [warns(`Cannot reach the registry of ${image} (${by}): ${found.reason}.`, remedy)]
+      return [warns(`Cannot reach the registry of ${image}: ${found.reason}.`, remedy)]
     }
   }
 }

@@ -36,11 +36,10 @@ export async function checkMonitoring(
     ...(await facts.namespace())?.metadata.labels,
     ...namespaceLabels({ resources }),
   }
+  const namespace = { name: facts.place.namespace, labels }
   const misses = (prometheuses ?? []).map((prometheus) => ({
     prometheus,
-    missed: objects.flatMap(
-      (object) => missedBy(prometheus, { ...object, place: facts.place.namespace, labels }) ?? [],
-    ),
+    missed: objects.flatMap((object) => missedBy(prometheus, object, namespace) ?? []),
   }))
   const reader = misses.find(({ missed }) => missed.length === 0)?.prometheus
   const findings = reader ? [] : [unread(prometheuses, new Set(misses.flatMap(({ missed }) => missed)))]
@@ -50,18 +49,15 @@ export async function checkMonitoring(
 /** The selector with which a Prometheus excludes an object; `undefined` if it reads the object. */
 function missedBy(
   { metadata, spec = {} }: Prometheus,
-  object: Monitor & {
-    readonly place: string
-    /** Labels of the namespace. */
-    readonly labels: Readonly<Record<string, string>>
-  },
+  object: Monitor,
+  namespace: { readonly name: string; readonly labels: Readonly<Record<string, string>> },
 ): Selector | undefined {
   const [ofObject, ofNamespace] = selectors[object.kind]
   // Without an object selector, a Prometheus reads no objects; without a namespace selector, only its own namespace.
   const chosen = spec[ofObject]
   if (!chosen || !selects(chosen, object.metadata.labels ?? {})) return ofObject
   const namespaces = spec[ofNamespace]
-  const reads = namespaces ? selects(namespaces, object.labels) : metadata.namespace === object.place
+  const reads = namespaces ? selects(namespaces, namespace.labels) : metadata.namespace === namespace.name
   return reads ? undefined : ofNamespace
 }
 

@@ -51,7 +51,7 @@ export function judgeRoom(
     for (const machine of machines) if (mayRunOn(group.template.spec, machine.node)) machine.take(group)
 
   const counted = groups.filter(({ kind }) => kind !== 'CronJob' && kind !== 'DaemonSet')
-  const pods = counted.flatMap((group) => repeated(group, Number(group.replicas)))
+  const pods = repeated(counted, 'replicas')
   const missing = place(machines, pods)
   const free = sumDemand(machines.map((machine) => machine.free))
   const total = sumDemand(pods.map(demandOfGroup))
@@ -61,14 +61,8 @@ export function judgeRoom(
     const detail = `${missing.length} pods do not fit on any machine: ${names(missing)}. Without them the machines have ${demandInWords(free)} left, but not in one place, and accept ${places} more pods.`
     findings.push(fails(detail, remedy))
   } else {
-    const surging = place(
-      machines,
-      counted.flatMap((group) => repeated(group, group.surge)),
-    )
-    const growing = place(
-      machines,
-      counted.flatMap((group) => repeated(group, group.growth)),
-    )
+    const surging = place(machines, repeated(counted, 'surge'))
+    const growing = place(machines, repeated(counted, 'growth'))
     if (surging.length > 0) {
       const detail = `There is room for all pods, but not for the additional ones during an update: ${names(surging)}. They would wait for each other.`
       findings.push(warns(detail, remedy))
@@ -133,8 +127,8 @@ function isApart({ template }: PodGroup): boolean {
   return required.some(({ topologyKey }) => topologyKey === 'kubernetes.io/hostname')
 }
 
-function repeated(group: PodGroup, times: number): readonly PodGroup[] {
-  return Array.from({ length: times }, () => group)
+function repeated(groups: readonly PodGroup[], times: 'replicas' | 'surge' | 'growth'): readonly PodGroup[] {
+  return groups.flatMap((group) => Array.from({ length: Number(group[times]) }, () => group))
 }
 
 function demandOfGroup({ template }: PodGroup): Demand {
@@ -147,7 +141,7 @@ function lessDemand(a: Demand, b: Demand): Demand {
 
 function names(pods: readonly PodGroup[]): string {
   const byName = Map.groupBy(pods, ({ name }) => name)
-  return [...byName].map(([name, of]) => (of.length === 1 ? name : `${name} (${of.length})`)).join(', ')
+  return [...byName].map(([name, { length }]) => (length === 1 ? name : `${name} (${length})`)).join(', ')
 }
 
 /** Checks that quotas and limit ranges of the namespace that are not part of the release leave room for it. */
@@ -229,20 +223,16 @@ const boundedResources = ['cpu', 'memory'] as const
 
 /** The containers of a group that a limit range would refuse. */
 function outOfRange(range: Live<ILimitRange>, { name, template }: PodGroup): Problem[] {
+  // A quantity that is not set is NaN, which exceeds nothing.
+  const exceeds = (one: unknown, other: unknown) => quantityOf(String(one)) > quantityOf(String(other))
   const bounds = (range.spec?.limits ?? []).filter(({ type }) => type === 'Container')
   return bounds.flatMap(({ max = {}, min = {} }) =>
     template.spec.containers.flatMap(({ name: container, resources = {} }) =>
       boundedResources.flatMap((resource): Problem[] => {
         const limit = resources.limits?.[resource]
         const request = resources.requests?.[resource] ?? limit
-        const above =
-          max[resource] !== undefined &&
-          limit !== undefined &&
-          quantityOf(String(limit)) > quantityOf(String(max[resource]))
-        const below =
-          min[resource] !== undefined &&
-          request !== undefined &&
-          quantityOf(String(request)) < quantityOf(String(min[resource]))
+        const above = exceeds(limit, max[resource])
+        const below = exceeds(min[resource], request)
         if (!above && !below) return []
         const bound = above ? `at most ${max[resource]}` : `at least ${min[resource]}`
         const detail = `The limit range ${range.metadata.name} allows ${bound} of ${resource}; ${container} of ${name} has ${above ? limit : request}.`

@@ -33,18 +33,16 @@ export async function checkSecrets(
     wanted.filter(({ secret, optional }) => !optional && !made.has(secret)),
     ({ secret }) => secret,
   )
-  for (const [name, keys] of needed) findings.push(...(await judgeExisting({ facts, places, name, keys })))
+  for (const secret of needed) findings.push(...(await judgeExisting(facts, secret, places)))
   const count = sourcedSecrets(rendered.resources).length + needed.size
   return checkOf('secrets', findings, `All ${count} Secrets with values from outside the stack file are complete.`)
 }
 
-async function judgeExisting(options: {
-  readonly facts: ClusterFacts
-  readonly places: SecretPlaces
-  readonly name: string
-  readonly keys: readonly WantedSecretKey[]
-}): Promise<readonly Problem[]> {
-  const { facts, places, name, keys } = options
+async function judgeExisting(
+  facts: ClusterFacts,
+  [name, keys]: [string, readonly WantedSecretKey[]],
+  places: SecretPlaces,
+) {
   const { namespace } = facts.place
   const secret = await facts.named<Live<ISecret>>('secrets', name)
   if (secret === 'forbidden') {
