@@ -63,7 +63,13 @@ export async function observedKinds(
 ): Promise<readonly (ServedKind & ObservedKind)[]> {
   const served = await Promise.all(entered.map((kind) => kinds.find({ ...kind, signal })))
   const there = served.filter((kind) => kind !== undefined)
-  return Promise.all(there.map(async (kind) => ({ ...kind, silent: await silentKinds.has(kind, signal) })))
+  return Promise.all(
+    there.map(async (kind) => ({
+      ...kind,
+      silent: await silentKinds.has(kind, signal),
+      storedAs: await silentKinds.storedAs(kind, signal),
+    })),
+  )
 }
 
 export interface PodMetrics {
@@ -109,7 +115,9 @@ export async function appliedObjects(
 ): Promise<readonly AppliedResource[]> {
   const { place, inventory } = context
   const kinds = await observedKinds(context, await inventory.read(signal), signal)
-  const applied = watchedCollections(place, kinds).filter(({ role }) => role === 'applied')
+  // An object can only be applied again in the version that it was applied in.
+  const converted = kinds.map((kind) => ({ ...kind, storedAs: undefined }))
+  const applied = watchedCollections(place, converted).filter(({ role }) => role === 'applied')
   const found = applied.map(async ({ kind, collection }) => {
     const objects = await listObjects({ ...collection, detail: 'whole', connection: place.connection, signal })
     const own = objects.filter((object) => isIn(place, object) && !isGoing(object))

@@ -19,7 +19,7 @@ export function watchedCollections(
   const labelSelector = stackSelector(place)
   const applied = kinds.map((kind): WatchedCollection => {
     const detail = isJudgedByContent(kind) ? 'whole' : 'metadata'
-    const path = collectionPath(kind, place.namespace)
+    const path = collectionPath({ ...kind, apiVersion: kind.storedAs ?? kind.apiVersion }, place.namespace)
     // Rights in the namespace are enough to observe the rest.
     const ifAllowed = !kind.namespaced
     return { role: 'applied', kind, collection: { path, labelSelector, detail, ifAllowed: ifAllowed || undefined } }

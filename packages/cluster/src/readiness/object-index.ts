@@ -16,7 +16,11 @@ import { isDetached, setNameOf } from '../pods/stateful-set.ts'
 
 /** A kind, and whether its objects have no field in which a controller must report their state. */
 export type ObservedKind = Pick<ServedKind, 'apiVersion' | 'kind'> &
-  Partial<Pick<ServedKind, 'hasStatus'>> & { readonly silent?: boolean }
+  Partial<Pick<ServedKind, 'hasStatus'>> & {
+    readonly silent?: boolean
+    /** The API version in which its objects are observed, if a webhook converts them to its own. */
+    readonly storedAs?: string | undefined
+  }
 
 /** An applied object with its kind, which lists omit. */
 export interface AppliedObject {

@@ -67,17 +67,17 @@ export function refusal(options: {
   readonly missingUser?: string | undefined
 }): CodedError {
   const { status, body, what, missingUser } = options
-  const said = apiStatus(body)
-  const { code, hint } = judge(status, said)
+  const answer = apiStatus(body)
+  const { code, hint } = judge(status, answer)
   const rejected = `The API server rejected ${what} with status ${status}`
   // Text without a `Status` comes from something in between, and says little on its own.
-  const text = typeof body === 'string' && said.message !== '' ? `${rejected}: ${said.message}` : said.message
+  const text = typeof body === 'string' && answer.message !== '' ? `${rejected}: ${answer.message}` : answer.message
   return new CodedError(code, text === '' ? `${rejected}.` : text, {
     hint:
       missingUser !== undefined && (status === 401 || status === 403)
         ? `The kubeconfig has no user ${missingUser}, so the request was sent without credentials. Correct the user of the context.`
         : hint,
-    details: { request: what, status, reason: said.reason, causes: said.details.causes },
+    details: { request: what, status, reason: answer.reason, causes: answer.details.causes },
   })
 }
 
@@ -85,6 +85,7 @@ function judge(status: number, { message, details }: ApiStatus): { readonly code
   // The API server reports a patch that violates the schema of its kind as an internal error.
   if (message.startsWith('failed to create typed patch object')) return refusals.invalid
   if (message.includes('failed calling webhook')) return refusals.webhook
+  if (message.includes('conversion webhook for')) return refusals.conversion
   if (/^admission webhook|denied (the )?request|violates PodSecurity/.test(message)) return refusals.admission
   switch (status) {
     case 401:
@@ -115,6 +116,10 @@ const refusals = {
   webhook: {
     code: 'CLUSTER_WEBHOOK_AWAY',
     hint: 'Check the admission webhook in the message and its pods, then run the command again.',
+  },
+  conversion: {
+    code: 'CLUSTER_WEBHOOK_AWAY',
+    hint: 'Check the conversion webhook in the CustomResourceDefinition of this kind and its pods, then run the command again.',
   },
   unauthenticated: {
     code: 'CLUSTER_UNAUTHENTICATED',
@@ -174,9 +179,9 @@ export function unreachable(options: {
 }): CodedError {
   const { server, proxy, attemptMs, cause } = options
   const code = systemCode(cause) ?? ''
-  const said = cause instanceof Error ? cause.message : String(cause)
+  const message = cause instanceof Error ? cause.message : String(cause)
   if (unusableCodes.test(code))
-    return new CodedError('CLUSTER_CREDENTIALS', `The client certificate for ${server} cannot be used: ${said}.`, {
+    return new CodedError('CLUSTER_CREDENTIALS', `The client certificate for ${server} cannot be used: ${message}.`, {
       hint: 'Correct the client certificate and its key in the kubeconfig, or log in to the cluster again.',
       cause,
       details: { server },
@@ -184,7 +189,7 @@ export function unreachable(options: {
   if (isUntrusted(cause))
     return new CodedError(
       'CLUSTER_UNTRUSTED',
-      `The certificate of the API server at ${server} is not trusted: ${said}.`,
+      `The certificate of the API server at ${server} is not trusted: ${message}.`,
       {
         hint: 'Correct the server, the certificate authority or `tls-server-name` in the kubeconfig, then run the command again: it continues where it stopped.',
         cause,
@@ -202,7 +207,9 @@ export function unreachable(options: {
         details: { server },
       },
     )
-  const why = said.includes('wrong version number') ? 'it does not use TLS, although its address says so' : code || said
+  const why = message.includes('wrong version number')
+    ? 'it does not use TLS, although its address says so'
+    : code || message
   return new CodedError('CLUSTER_UNREACHABLE', `The API server at ${server} does not answer${way}: ${why}.`, {
     hint:
       proxy === undefined

@@ -5,7 +5,7 @@ import { systemCode } from '@windlass/errors/describe-error'
 const awayStatuses: ReadonlySet<number> = new Set([502, 503, 504])
 /** Transient internal errors: the database or a webhook of the server is unavailable. All others are permanent. */
 const transientFault =
-  /etcdserver|failed calling webhook|timeout|timed out|deadline exceeded|connection refused|rpc error/i
+  /etcdserver|failed calling webhook|conversion webhook for|timeout|timed out|deadline exceeded|connection refused|rpc error/i
 
 /**
  * Whether a refusal is transient. A busy server (429) has not started on the request, so any request may be repeated.

@@ -47,3 +47,17 @@ test('a built-in kind is not requested', async () => {
   expect(await kinds.has({ ...monitor, apiVersion: 'apps/v1', kind: 'Deployment' }, signal)).toBe(false)
   expect(to.server.received).toEqual([])
 })
+
+test.each([
+  ['a webhook converts from the only stored version', 'Webhook', ['v2'], 'monitoring.example.com/v2'],
+  ['no webhook converts', 'None', ['v2'], undefined],
+  ['its own version is stored', 'Webhook', ['v1'], undefined],
+  ['several versions are stored', 'Webhook', ['v2', 'v1'], undefined],
+  ['the stored version is not served', 'Webhook', ['v3'], undefined],
+])('the version to observe a kind in, if %s', async (_what, strategy, storedVersions, expected) => {
+  const versions = ['v1', 'v2', 'v3'].map((name) => ({ name, served: name !== 'v3' }))
+  await using to = await opened([
+    answers(200, { spec: { conversion: { strategy }, versions }, status: { storedVersions } }),
+  ])
+  expect(await new SilentKinds(to.connection).storedAs(monitor, signal)).toBe(expected)
+})

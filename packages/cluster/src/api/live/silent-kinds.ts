@@ -11,25 +11,30 @@ import { groupOf, type ServedKind } from './served-kinds.ts'
 const statusFields = ['ancestors', 'conditions', 'parents', 'readyToUse']
 
 const definitionSchema = z.looseObject({
+  status: z.looseObject({ storedVersions: z.array(z.string()).nullish() }).optional(),
   spec: z.looseObject({
+    conversion: z.looseObject({ strategy: z.string() }).optional(),
     versions: z.array(
       z.looseObject({
         name: z.string(),
+        served: z.boolean().optional(),
         schema: z.looseObject({ openAPIV3Schema: z.unknown() }).optional(),
       }),
     ),
   }),
 })
 
+type Definition = z.infer<typeof definitionSchema>
+
 const fieldsSchema = z.looseObject({
   properties: z.record(z.string(), z.unknown()).default({}),
   'x-kubernetes-preserve-unknown-fields': z.boolean().default(false),
 })
 
-/** Kinds whose objects never report their state, according to their definitions. Each definition is read once. */
+/** What their definitions say about custom kinds, above all which never report their state. Each is read once. */
 export class SilentKinds {
   readonly #connection: Connection
-  readonly #known = new Map<string, Promise<boolean>>()
+  readonly #known = new Map<string, Promise<Definition | undefined>>()
 
   constructor(connection: Connection) {
     this.#connection = connection
@@ -40,26 +45,36 @@ export class SilentKinds {
     const group = groupOf(kind.apiVersion)
     if (ownGroups.has(group)) return false
     if (!kind.hasStatus) return true
-    const key = `${kind.plural}.${group}/${kind.apiVersion}`
-    let reading = this.#known.get(key)
-    if (reading === undefined) {
-      reading = this.#read(kind, group).catch((error) => {
-        this.#known.delete(key)
-        throw error
-      })
-      this.#known.set(key, reading)
-    }
-    return orAborted(reading, signal)
+    const definition = await this.#definition(kind, signal)
+    const version = definition?.spec.versions.find(({ name }) => `${group}/${name}` === kind.apiVersion)
+    return isSilent(version?.schema?.openAPIV3Schema)
   }
 
-  async #read({ plural, apiVersion }: ServedKind, group: string): Promise<boolean> {
+  /**
+   * The API version in which all objects of a kind are stored, if a webhook converts them to the version of `kind`. In
+   * that version they can be listed and watched while the webhook does not answer.
+   */
+  async storedAs(kind: ServedKind, signal: AbortSignal): Promise<string | undefined> {
+    const group = groupOf(kind.apiVersion)
+    const definition = ownGroups.has(group) ? undefined : await this.#definition(kind, signal)
+    if (definition?.spec.conversion?.strategy !== 'Webhook') return undefined
+    const [stored, ...others] = definition.status?.storedVersions ?? []
+    const isServed = definition.spec.versions.some(({ name, served }) => name === stored && served)
+    const apiVersion = `${group}/${stored}`
+    return isServed && others.length === 0 && apiVersion !== kind.apiVersion ? apiVersion : undefined
+  }
+
+  #definition({ plural, apiVersion }: ServedKind, signal: AbortSignal): Promise<Definition | undefined> {
     const connection = this.#connection
-    const path = `/apis/apiextensions.k8s.io/v1/customresourcedefinitions/${plural}.${group}`
-    const definition = await readIfAllowed({ connection, path, signal: connection.closed })
-    if (typeof definition === 'string') return false
-    const { versions } = definitionSchema.parse(definition).spec
-    const version = versions.find(({ name }) => `${group}/${name}` === apiVersion)
-    return isSilent(version?.schema?.openAPIV3Schema)
+    const path = `/apis/apiextensions.k8s.io/v1/customresourcedefinitions/${plural}.${groupOf(apiVersion)}`
+    const known = this.#known.get(path)
+    if (known !== undefined) return orAborted(known, signal)
+    const reading = readIfAllowed({ connection, path, signal: connection.closed }).then((found) =>
+      typeof found === 'string' ? undefined : definitionSchema.parse(found),
+    )
+    this.#known.set(path, reading)
+    reading.catch(() => this.#known.delete(path))
+    return orAborted(reading, signal)
   }
 }
 

@@ -3,6 +3,7 @@ import type { Holder, ResourceDifference } from '@windlass/target/difference'
 import type { Resource } from '@windlass/target/resource'
 import type { ObserveOptions } from '@windlass/target/target'
 import type { INamespace } from 'kubernetes-models/v1'
+import { apiStatus } from '../../api/connection/refusal.ts'
 import { addedFields, type FieldSet } from '../../api/live/added-fields.ts'
 import { isItem } from '../../api/live/applied-fields.ts'
 import { readIfAllowed, readObject } from '../../api/live/collection.ts'
@@ -59,10 +60,16 @@ export async function differencesOf(
     }
     const isSame = there.object.metadata.annotations?.[digestAnnotation] === resource.digest
     if (isSame && ownsAll(there.object, object) && addedFields(there.object, object).length === 0) return undefined
-    const live = isJudgedByContent(there.kind)
-      ? there.object
-      : await readObject({ connection: place.connection, path, signal })
-    return live && objectDifference(place, { id, holder: { kind: 'this-release' }, path, live, object, signal })
+    const holder = { kind: 'this-release' } as const
+    const isConverted = there.kind.storedAs !== undefined
+    if (isJudgedByContent(there.kind) && !isConverted)
+      return objectDifference(place, { id, holder, path, live: there.object, object, signal })
+    // The plan may be what repairs a conversion webhook, and must not wait for it.
+    const answers = isConverted ? [404, 500] : [404]
+    const { status, body } = await place.connection.request({ method: 'GET', path, answers, signal })
+    if (status === 404) return undefined
+    if (status === 500) return { ...noDifference, id, holder, replicas: 'unknown', refused: apiStatus(body).message }
+    return objectDifference(place, { id, holder, path, live: body as LiveObject, object, signal })
   })
   return (await Promise.all(found)).filter((difference) => difference !== undefined)
 }
