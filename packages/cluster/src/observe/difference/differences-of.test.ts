@@ -128,3 +128,13 @@ test.each([
   const fields = JSON.parse(JSON.stringify(ownedFields(changed)))
   expect(ownsAll(live(['windlass', fields], ['kubectl-edit', ownedFields(container)]), wanted)).toBe(false)
 })
+
+test.each([
+  ['shop', true],
+  ['another', false],
+])('labels that a write of the status left without an owner are compared by value: %s', (team, isUnchanged) => {
+  const managedFields = [{ manager: 'windlass', fieldsV1: { 'f:spec': {} } }]
+  const metadata = { name: 'one', uid: 'uid', resourceVersion: '1', creationTimestamp: '', managedFields }
+  const wanted = { metadata: { labels: { team: 'shop' } }, spec: { port: 1 } }
+  expect(ownsAll({ metadata: { ...metadata, labels: { team } } }, wanted)).toBe(isUnchanged)
+})

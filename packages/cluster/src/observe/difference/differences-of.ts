@@ -174,7 +174,12 @@ export function ownsAll(live: LiveObject, wanted: Readonly<Record<string, unknow
     .map(({ fieldsV1 = {} }) => fieldsV1 as FieldSet)
   const { apiVersion: _, kind: __, metadata, status: ___, ...content } = wanted
   const { labels = {}, annotations = {} } = metadata as { readonly labels?: object; readonly annotations?: object }
-  return owns(ours, { ...content, metadata: { labels, annotations } })
+  // An operator that writes the status of a custom resource can leave its labels and annotations without any owner.
+  const isOwnerless = ours.length > 0 && !ours.some((set) => 'f:metadata' in set)
+  const has = (entries: object, found: Readonly<Record<string, string>> = {}) =>
+    Object.entries(entries).every(([key, value]) => found[key] === value)
+  const isKept = isOwnerless && has(labels, live.metadata.labels) && has(annotations, live.metadata.annotations)
+  return owns(ours, isKept ? content : { ...content, metadata: { labels, annotations } })
 }
 
 function owns(sets: readonly FieldSet[], wanted: unknown): boolean {
