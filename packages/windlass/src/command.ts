@@ -39,6 +39,11 @@ export interface CommandResult {
   readonly lines: readonly string[]
 }
 
+/** The result of a command that has succeeded. */
+export function done(data: unknown, lines: readonly string[] = []): CommandResult {
+  return { exitCode: exitCode.done, data, lines }
+}
+
 /** Runs a command with its options. */
 export type Execute<Options> = (options: Options, context: CommandContext) => CommandResult | Promise<CommandResult>
 

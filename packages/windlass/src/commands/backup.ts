@@ -7,7 +7,7 @@ import { expectedRelease, readRecentReleases } from '@windlass/rollout/history'
 import { withLock } from '@windlass/rollout/with-lock'
 import { copiesOf, isStandby, moves } from '@windlass/stack/failover'
 import { parseStack, type Stack } from '@windlass/stack/stack'
-import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
+import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
 import { procedureOf } from '../release/procedure.ts'
 import { renderStack } from '../release/render-stack.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
@@ -23,7 +23,11 @@ export interface BackupFlags extends RunningFlags {
  * Opens the release of a cluster, or what a deploy of the stack file would make if the release was lost. Throws
  * `WINDLASS_USAGE` for a release on this machine.
  */
-export async function openBackups(flags: BackupFlags & { readonly dryRun?: boolean }, context: CommandContext, command: string) {
+export async function openBackups(
+  flags: BackupFlags & { readonly dryRun?: boolean },
+  context: CommandContext,
+  command: string,
+) {
   const words = flags.component === undefined ? [command] : [command, flags.component]
   const target = await openRunningTarget(flags, context, ...words)
   const { place } = target
@@ -48,11 +52,7 @@ export async function openBackups(flags: BackupFlags & { readonly dryRun?: boole
     await target.apply({ resource, replicas: 'all', signal })
   const isElsewhere = isStandby(stack) && (flags.component ? moves(stack, flags.component) : all.length === 0)
   const lines = [`a standby: its data is backed up in ${stack.failover?.active}`]
-  const elsewhere = isElsewhere && {
-    exitCode: exitCode.done,
-    data: { target: target.description, isStandby: true },
-    lines,
-  }
+  const elsewhere = isElsewhere && done({ target: target.description, isStandby: true }, lines)
   const say = (step: string) => void context.terminal.stderr.write(`${step}\n`)
   const locked = <T>(task: (signal: AbortSignal) => Promise<T>) =>
     withLock({
@@ -92,11 +92,10 @@ export async function backup(options: BackupFlags, context: CommandContext): Pro
     await takeBackup(place, of, { signal: context.interruption.drain })
     taken.push({ component: of.component, tookMs: Date.now() - startedMs })
   }
-  return {
-    exitCode: exitCode.done,
-    data: { target: target.description, taken },
-    lines: taken.map(({ component, tookMs }) => `${component} was backed up in ${durationText(tookMs)}`),
-  }
+  return done(
+    { target: target.description, taken },
+    taken.map(({ component, tookMs }) => `${component} was backed up in ${durationText(tookMs)}`),
+  )
 }
 
 /** Lists the backups of components, the newest first. */
@@ -113,12 +112,10 @@ export async function backupList(options: BackupFlags, context: CommandContext):
     backup.from,
     backup.problem === undefined ? backup.id.slice(0, 60) : `unusable: ${backup.problem}`,
   ])
-  return {
-    exitCode: exitCode.done,
-    data: { target: target.description, backups: found },
-    lines:
-      rows.length === 0 ? ['there are no backups'] : tableLines([['REPLICA', 'TIME', 'AGE', 'FROM', 'ID'], ...rows]),
-  }
+  return done(
+    { target: target.description, backups: found },
+    rows.length === 0 ? ['there are no backups'] : tableLines([['REPLICA', 'TIME', 'AGE', 'FROM', 'ID'], ...rows]),
+  )
 }
 
 /** Creates the passwords of copies that the description expects in Secrets, and shows each of them this once. */
@@ -140,9 +137,5 @@ export async function backupPassword(options: BackupFlags, context: CommandConte
   const advice =
     'Keep new passwords outside the cluster, too: they are not shown again, and nothing can be restored without them.'
   const none = 'no copies have a password `from: existing`'
-  return {
-    exitCode: exitCode.done,
-    data: { target: target.description, lines },
-    lines: lines.length > 0 ? [...lines, advice] : [none],
-  }
+  return done({ target: target.description, lines }, lines.length > 0 ? [...lines, advice] : [none])
 }

@@ -3,7 +3,7 @@ import { dirname, relative, resolve, sep } from 'node:path'
 import { renderDrillWorkflow, renderGithubWorkflow } from '@windlass/render/workflow/render-github-workflow'
 import { loadEveryStack } from '@windlass/stack/load-stack'
 import { invalidStack } from '@windlass/stack/problem'
-import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
+import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
 import { stackFiles } from '../release/text-file.ts'
 
 /** Generates a GitHub Actions workflow for a description and prints it, or writes it to `output`. */
@@ -17,11 +17,11 @@ export async function ciGithub(
   const { stacks, ci } = loaded
   const render = options.drill ? renderDrillWorkflow : renderGithubWorkflow
   const { workflow, text } = render({ stacks, ci, file: repositoryPath(file, context.directory) })
-  if (output === undefined) return { exitCode: exitCode.done, data: workflow, lines: [text.trimEnd()] }
+  if (output === undefined) return done(workflow, [text.trimEnd()])
   const path = resolve(context.directory, output)
   await mkdir(dirname(path), { recursive: true })
   await writeFile(path, text)
-  return { exitCode: exitCode.done, data: { written: output, workflow }, lines: [`Wrote ${output}.`] }
+  return done({ written: output, workflow }, [`Wrote ${output}.`])
 }
 
 /** Path of the description relative to the root of the repository, where a CI job looks for it. */

@@ -1,4 +1,4 @@
-import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
+import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { untilAborted } from '../interruption.ts'
 import { authorizationOf, type DetectorFlags } from '../release/call-detector.ts'
 import { openRunningTarget } from '../release/running-release.ts'
@@ -30,5 +30,5 @@ export async function dashboard(options: DashboardFlags, context: CommandContext
   const { url } = page
   terminal.stdout.write(format === 'json' ? `${JSON.stringify({ url })}\n` : `Open ${url}\nPress Ctrl-C to stop.\n`)
   await untilAborted(interruption.drain)
-  return { exitCode: exitCode.done, data: undefined, lines: [] }
+  return done(undefined)
 }

@@ -2,7 +2,7 @@ import { writeFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { type Evaluation, evaluate as evaluateDetector } from '@windlass/detect/evaluate'
 import { figureText, htmlReport } from '@windlass/detect/evaluation-report'
-import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
+import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { tableLines } from '../reporters/text-layout.ts'
 
 interface EvaluateFlags {
@@ -27,7 +27,7 @@ export async function evaluate(options: EvaluateFlags, context: CommandContext):
     onProgress: (done) => stderr.isTerminal && stderr.write(`${done}\n`),
   })
   if (report !== undefined) await writeFile(resolve(context.directory, report), htmlReport(evaluation))
-  return { exitCode: exitCode.done, data: plainResult(evaluation), lines: evaluationLines(evaluation) }
+  return done(plainResult(evaluation), evaluationLines(evaluation))
 }
 
 /** Omits the scores of single rows. */

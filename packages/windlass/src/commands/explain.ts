@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises'
-import { type CommandResult, exitCode, usageError } from '../command.ts'
+import { type CommandResult, done, usageError } from '../command.ts'
 import { shippedFile } from '../release/text-file.ts'
 
 /** Prints what the documentation says about an error code. */
@@ -9,5 +9,5 @@ export async function explain({ code }: { readonly code: string }): Promise<Comm
   const [, ...lines] = entries.find((entry) => entry.startsWith(`${wanted}\n`))?.split('\n') ?? []
   const text = lines.join('\n').trim()
   if (text === '') throw usageError(`There is no error code ${code}.`, 'Copy it from the last line of the error.')
-  return { exitCode: exitCode.done, data: { code: wanted, explanation: text }, lines: [text] }
+  return done({ code: wanted, explanation: text }, [text])
 }

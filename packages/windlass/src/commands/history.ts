@@ -8,7 +8,7 @@ import {
   shownStatus,
 } from '@windlass/rollout/history'
 import type { Release } from '@windlass/rollout/release'
-import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
+import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 import { durationText } from '../reporters/duration-text.ts'
 import { tableLines } from '../reporters/text-layout.ts'
@@ -23,7 +23,7 @@ export async function history(
   const signal = context.interruption.drain
   if (options.prune !== undefined) {
     const pruned = await pruneReleases({ records, signal, keep: options.prune })
-    return { exitCode: exitCode.done, data: { pruned }, lines: [`deleted ${pruned.length} releases`] }
+    return done({ pruned }, [`deleted ${pruned.length} releases`])
   }
   if (options.release !== undefined) {
     const found = await readRelease({ records, signal, number: options.release })
@@ -31,18 +31,17 @@ export async function history(
     const listed = releases.find(({ number }) => number === options.release) ?? found.release
     const status = shownStatus(listed, releases)
     const data = { ...found, release: { ...found.release, status } }
-    return { exitCode: exitCode.done, data, lines: releaseLines(found.release, status) }
+    return done(data, releaseLines(found.release, status))
   }
   const { releases, damaged } = await readHistory({ records, signal })
   const rows = releases.map((release) => releaseSummary(release, releases))
-  return {
-    exitCode: exitCode.done,
-    data: {
+  return done(
+    {
       target: target.description,
       releases: rows,
       ...(damaged.length > 0 && { damaged: damaged.map(({ record, error }) => ({ record, reason: error.message })) }),
     },
-    lines: [
+    [
       ...(rows.length === 0
         ? ['no release yet']
         : tableLines([
@@ -58,7 +57,7 @@ export async function history(
           ])),
       ...damagedLines(damaged),
     ],
-  }
+  )
 }
 
 function damagedLines(damaged: readonly DamagedRecord[]): readonly string[] {

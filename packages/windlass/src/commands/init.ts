@@ -2,7 +2,7 @@ import { access, mkdir, writeFile } from 'node:fs/promises'
 import { dirname, join, relative, resolve } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
 import { stackJsonSchema } from '@windlass/stack/json-schema'
-import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
+import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { nextStep, readTemplate, type TemplateName } from '../release/stack-template.ts'
 
 /** Writes a commented description to start with and, beside it, the JSON Schema that gives editors completion. */
@@ -22,11 +22,7 @@ export async function init(
   await writeFile(schemaPath, `${JSON.stringify(stackJsonSchema(), null, 2)}\n`)
   await writeFile(path, await readTemplate(template))
   const written = [path, schemaPath].map((file) => relative(context.directory, file))
-  return {
-    exitCode: exitCode.done,
-    data: { written },
-    lines: [`Wrote ${written.join(' and ')}.`, nextStep(template)],
-  }
+  return done({ written }, [`Wrote ${written.join(' and ')}.`, nextStep(template)])
 }
 
 async function exists(path: string): Promise<boolean> {

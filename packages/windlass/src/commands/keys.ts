@@ -7,7 +7,7 @@ import { unknownComponent } from '@windlass/stack/problem'
 import { nodeKeyNames } from '@windlass/stack/replicas'
 import type { SecretSource } from '@windlass/stack/secret'
 import type { Stack } from '@windlass/stack/stack'
-import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
+import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
 import { loadWanted } from '../release/wanted-stack.ts'
 import { tableLines } from '../reporters/text-layout.ts'
 
@@ -35,17 +35,13 @@ export async function keys(options: KeysFlags, context: CommandContext): Promise
   const made = await writeNodeKeys(directory, nodes, context.interruption.drain)
   const shown = made.map((key) => ({ ...key, file: relative(context.directory, key.file) }))
   const steps = nextSteps({ stack, source, nodes, directory: relative(context.directory, directory) || '.' })
-  return {
-    exitCode: exitCode.done,
-    data: { component: name, source: source.from, keys: shown, next: steps },
-    lines: [
-      ...tableLines([
-        ['NODE', 'PEER ID', 'KEY'],
-        ...shown.map(({ node, peerId, file, state }) => [node, peerId, `${file} (${state})`]),
-      ]),
-      ...steps,
-    ],
-  }
+  return done({ component: name, source: source.from, keys: shown, next: steps }, [
+    ...tableLines([
+      ['NODE', 'PEER ID', 'KEY'],
+      ...shown.map(({ node, peerId, file, state }) => [node, peerId, `${file} (${state})`]),
+    ]),
+    ...steps,
+  ])
 }
 
 function chainOf(stack: Stack, wanted: string | undefined): { name: string; chain: ComponentOf<'chain'> } {

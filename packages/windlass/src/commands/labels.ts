@@ -1,5 +1,5 @@
 import { labelSchema, labelsSchema, suggestionsSchema } from '@windlass/detect/label-schemas'
-import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
+import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { type DetectorFlags, withDetector } from '../release/call-detector.ts'
 import { tableLines } from '../reporters/text-layout.ts'
 
@@ -20,7 +20,7 @@ export function listLabels(flags: DetectorFlags, context: CommandContext): Promi
     const [header = '', ...listed] = tableLines([['TRANSACTION', 'LABEL', 'WHEN', 'BY', 'NOTE'], ...rows])
     const learned = listed.flatMap((line, row) => [line, `  ${labels[row]?.lesson ?? ''}`.trimEnd()])
     const lines = rows.length === 0 ? ['no labels yet'] : [header, ...learned]
-    return { exitCode: exitCode.done, data: { labels }, lines }
+    return done({ labels }, lines)
   })
 }
 
@@ -41,7 +41,7 @@ export function addLabel(
     const expiresAtMs = expires && Math.round(Date.now() + expires * dayMs)
     const body = { hash, label, note, author, expiresAtMs }
     const added = await ask({ method: 'POST', path, body, answer: labelSchema })
-    return { exitCode: exitCode.done, data: added, lines: [`${hash} is labelled ${label}`] }
+    return done(added, [`${hash} is labelled ${label}`])
   })
 }
 
@@ -52,7 +52,7 @@ export function removeLabel(
 ): Promise<CommandResult> {
   return withDetector(flags, context, async (ask) => {
     const data = await ask({ method: 'DELETE', path: `${path}/${encodeURIComponent(hash)}`, answer: labelSchema })
-    return { exitCode: exitCode.done, data, lines: [`${hash} has no label any more`] }
+    return done(data, [`${hash} has no label any more`])
   })
 }
 
@@ -68,10 +68,6 @@ export function suggestLabels(
       hash,
       `  ${explanation}`,
     ])
-    return {
-      exitCode: exitCode.done,
-      data: { transactions },
-      lines: lines.length === 0 ? ['nothing to label: no alert without a label is listed'] : lines,
-    }
+    return done({ transactions }, lines.length === 0 ? ['nothing to label: no alert without a label is listed'] : lines)
   })
 }

@@ -2,7 +2,7 @@ import { logText, logTimeMs } from '@windlass/contract/log-text'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { ObservedResource } from '@windlass/target/observation'
 import type { LogLine } from '@windlass/target/target'
-import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
+import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 
 /** Prints the logs of the replicas, each line with the name of its replica; with `--json` each line is a document. */
@@ -36,7 +36,7 @@ export async function logs(
     // Ctrl-C and `| head` are the normal ways to stop following.
     if (!unwanted.aborted) throw error
   }
-  return { exitCode: exitCode.done, data: undefined, lines: [] }
+  return done(undefined)
 }
 
 /** `node` is a component, `node-0` a replica of it. Throws `WINDLASS_USAGE` for a name that is neither. */

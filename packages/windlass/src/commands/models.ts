@@ -8,7 +8,7 @@ import {
 } from '@windlass/detect/model-schemas'
 import { CodedError } from '@windlass/errors/coded-error'
 import { systemClock } from '@windlass/rollout/clock'
-import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
+import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { type AskDetector, type DetectorFlags, withDetector } from '../release/call-detector.ts'
 import { tableLines } from '../reporters/text-layout.ts'
 
@@ -32,7 +32,7 @@ interface TrainFlags extends DetectorFlags {
 export function listModels(flags: DetectorFlags, context: CommandContext): Promise<CommandResult> {
   return withDetector(flags, context, async (ask) => {
     const listed = await readModels(ask)
-    return { exitCode: exitCode.done, data: listed, lines: modelLines(listed) }
+    return done(listed, modelLines(listed))
   })
 }
 
@@ -49,8 +49,7 @@ export function trainModel({ kind, timeout, ...flags }: TrainFlags, context: Com
           hint: 'Try again once the detector has seen more transactions or labels.',
         })
       const trained = models.find((model) => 'trainedAtMs' in model && model.trainedAtMs >= requestedAtMs)
-      if (trained !== undefined && training === undefined)
-        return { exitCode: exitCode.done, data: trained, lines: [trainedLine(trained)] }
+      if (trained !== undefined && training === undefined) return done(trained, [trainedLine(trained)])
       missing = training?.waitsFor === undefined ? '' : `. The detector waits for ${training.waitsFor}`
       await systemClock.sleep({ ms: lookEveryMs, signal: context.interruption.drain })
     }
@@ -83,7 +82,7 @@ export function deleteModel({ model, ...flags }: ModelFlags, context: CommandCon
   return withDetector(flags, context, async (ask) => {
     const request = { method: 'DELETE', path: `${path}/${encodeURIComponent(model)}` } as const
     const removed = await ask({ ...request, answer: removedModelSchema })
-    return { exitCode: exitCode.done, data: removed, lines: [`${model} is deleted`] }
+    return done(removed, [`${model} is deleted`])
   })
 }
 
@@ -92,7 +91,7 @@ function readModels(ask: AskDetector): Promise<ModelsBody> {
 }
 
 function scoringResult(model: ModelBody): CommandResult {
-  return { exitCode: exitCode.done, data: model, lines: [`${model.id} scores from now on`] }
+  return done(model, [`${model.id} scores from now on`])
 }
 
 function trainedLine(model: ModelsBody['models'][number]): string {

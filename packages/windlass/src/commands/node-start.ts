@@ -2,7 +2,7 @@ import { resolve } from 'node:path'
 import type { EmbeddedNode, NodeStatus } from '@windlass/chain/run-node'
 import { logText } from '@windlass/contract/log-text'
 import { systemClock } from '@windlass/rollout/clock'
-import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
+import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { untilAborted } from '../interruption.ts'
 import { durationText } from '../reporters/duration-text.ts'
 import { liveScreen } from '../reporters/live-screen.ts'
@@ -40,7 +40,7 @@ export async function nodeStart(flags: NodeStartFlags, context: CommandContext):
   } finally {
     await node[Symbol.asyncDispose]()
   }
-  return { exitCode: exitCode.done, data: undefined, lines: [] }
+  return done(undefined)
 }
 
 /** The variables that the node reads its settings from: those of this process, and the flags. */

@@ -2,7 +2,7 @@ import { resolve } from 'node:path'
 import { backUpNode } from '@windlass/chain/back-up'
 import { checkDataDirectory, exportChain, importChain } from '@windlass/chain/data-directory'
 import { restoreSnapshot } from '@windlass/chain/restore-snapshot'
-import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
+import { type CommandContext, type CommandResult, done, exitCode } from '../command.ts'
 
 interface NodeImportFlags {
   readonly file: string
@@ -22,11 +22,10 @@ export async function nodeImport(flags: NodeImportFlags, context: CommandContext
   })
   const { imported, known, height, hash } = result
   const earlier = known === 0 ? '' : `, ${known} already existed`
-  return {
-    exitCode: exitCode.done,
-    data: { dataDir, ...result },
-    lines: [`imported ${imported} blocks into ${flags.dataDir}${earlier}`, `the head is block ${height} (${hash})`],
-  }
+  return done({ dataDir, ...result }, [
+    `imported ${imported} blocks into ${flags.dataDir}${earlier}`,
+    `the head is block ${height} (${hash})`,
+  ])
 }
 
 const progressIntervalMs = 8_000
@@ -60,11 +59,9 @@ export async function nodeExport(flags: NodeExportFlags, context: CommandContext
     ...{ from: flags.from, to: flags.to },
     signal: context.interruption.drain,
   })
-  return {
-    exitCode: exitCode.done,
-    data: { file: flags.file, ...exported },
-    lines: [`exported blocks ${exported.from} to ${exported.to} to ${flags.file}`],
-  }
+  return done({ file: flags.file, ...exported }, [
+    `exported blocks ${exported.from} to ${exported.to} to ${flags.file}`,
+  ])
 }
 
 /** Verifies a data directory: every block, and the state after the head. */
@@ -103,15 +100,11 @@ export async function nodeBackup(flags: NodeBackupFlags, context: CommandContext
   const directory = resolve(context.directory, to)
   const backup = await backUpNode({ source, directory, keep, signal: context.interruption.drain })
   const { file, bytes, height, hash, restoreSeconds, deleted } = backup
-  return {
-    exitCode: exitCode.done,
-    data: backup,
-    lines: [
-      `saved the chain up to block ${height} (${hash}) to ${file}: ${(bytes / 2 ** 20).toFixed(1)} MiB`,
-      `restoring it as a test took ${restoreSeconds} s`,
-      ...deleted.map((name) => `deleted ${name}`),
-    ],
-  }
+  return done(backup, [
+    `saved the chain up to block ${height} (${hash}) to ${file}: ${(bytes / 2 ** 20).toFixed(1)} MiB`,
+    `restoring it as a test took ${restoreSeconds} s`,
+    ...deleted.map((name) => `deleted ${name}`),
+  ])
 }
 
 interface NodeRestoreFlags {
@@ -126,12 +119,8 @@ export async function nodeRestore(flags: NodeRestoreFlags, context: CommandConte
   const file = resolve(context.directory, flags.file)
   const signal = context.interruption.drain
   const head = await restoreSnapshot({ dataDir, file, trustedHash: flags.trust, signal })
-  return {
-    exitCode: exitCode.done,
-    data: { dataDir, ...head },
-    lines: [
-      `restored ${flags.dataDir} up to block ${head.height} (${head.hash})`,
-      'start the node: it compares this block with its peers and downloads the later ones',
-    ],
-  }
+  return done({ dataDir, ...head }, [
+    `restored ${flags.dataDir} up to block ${head.height} (${head.hash})`,
+    'start the node: it compares this block with its peers and downloads the later ones',
+  ])
 }

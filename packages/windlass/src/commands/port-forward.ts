@@ -1,6 +1,6 @@
 import type { ForwardEvent } from '@windlass/cluster/forward-port'
 import { CodedError } from '@windlass/errors/coded-error'
-import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
+import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 
@@ -19,7 +19,7 @@ export async function portForward(
     // Ctrl-C is the normal way to stop.
     if (!unwanted.aborted) throw error
   }
-  return { exitCode: exitCode.done, data: undefined, lines: [] }
+  return done(undefined)
 }
 
 function say(event: ForwardEvent, { component, port }: ForwardedPort, context: CommandContext): void {
@@ -69,13 +69,9 @@ async function ownAddress(options: {
       `${found.name} listens on ${address}; ports on this machine are not forwarded.`,
       `Use ${address}, or omit ${localPort}:.`,
     )
-  return {
-    exitCode: exitCode.done,
-    data: { component, kind: 'own', replica: found.name, address, readiness: found.readiness },
-    lines: [
-      `${found.name} already listens on ${address} of this machine and is ${found.readiness.state}; nothing is forwarded`,
-    ],
-  }
+  return done({ component, kind: 'own', replica: found.name, address, readiness: found.readiness }, [
+    `${found.name} already listens on ${address} of this machine and is ${found.readiness.state}; nothing is forwarded`,
+  ])
 }
 
 /** The parsed arguments of `port-forward`. */

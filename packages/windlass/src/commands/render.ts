@@ -5,7 +5,7 @@ import { toYaml, toYamlDocuments } from '@windlass/render/object/yaml'
 import { loadEveryStack, loadStack } from '@windlass/stack/load-stack'
 import { describeProblem, invalidStack, unknownComponent } from '@windlass/stack/problem'
 import type { Stack } from '@windlass/stack/stack'
-import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
+import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
 import { renderCharts } from '../release/render-charts.ts'
 import { stackFiles } from '../release/text-file.ts'
 import { writeRendered } from '../release/write-rendered.ts'
@@ -47,11 +47,7 @@ export async function render(options: RenderOptions, context: CommandContext): P
     return writeFiles(options.split, splitFiles(objects), context)
   }
   const bodies = objects.map(({ object }) => object)
-  return {
-    exitCode: exitCode.done,
-    data: bodies,
-    lines: context.format === 'json' ? [] : [toYamlDocuments(bodies).trimEnd()],
-  }
+  return done(bodies, context.format === 'json' ? [] : [toYamlDocuments(bodies).trimEnd()])
 }
 
 /** Writes a base and one overlay for each Kubernetes environment. */
@@ -91,7 +87,10 @@ async function renderKustomize(
 async function renderGoLive(stack: Stack, component: string | undefined): Promise<CommandResult> {
   const { goLiveChecks } = await import('@windlass/render/kubernetes/go-live')
   const checks = goLiveChecks({ stack }).filter((check) => component === undefined || check.component === component)
-  return { exitCode: exitCode.done, data: checks, lines: checks.map(({ id, title }) => `${title}  (${id})`) }
+  return done(
+    checks,
+    checks.map(({ id, title }) => `${title}  (${id})`),
+  )
 }
 
 async function renderProcessSets(stack: Stack, options: RenderOptions): Promise<CommandResult> {
@@ -100,7 +99,7 @@ async function renderProcessSets(stack: Stack, options: RenderOptions): Promise<
   const resources = renderProcesses({ stack }).resources.filter(
     ({ component }) => options.component === undefined || component === options.component,
   )
-  return { exitCode: exitCode.done, data: resources, lines: [toYaml(resources).trimEnd()] }
+  return done(resources, [toYaml(resources).trimEnd()])
 }
 
 function checkComponent(stack: Stack, component: string): void {
@@ -110,12 +109,8 @@ function checkComponent(stack: Stack, component: string): void {
 
 function writeFiles(directory: string, files: ReadonlyMap<string, string>, context: CommandContext): CommandResult {
   const kept = writeRendered(resolve(context.directory, directory), files)
-  return {
-    exitCode: exitCode.done,
-    data: { directory, files: [...files.keys()] },
-    lines: [
-      `Wrote ${files.size} files to ${directory}.`,
-      ...kept.map((path) => `kept ${path}: no longer rendered, but changed by hand`),
-    ],
-  }
+  return done({ directory, files: [...files.keys()] }, [
+    `Wrote ${files.size} files to ${directory}.`,
+    ...kept.map((path) => `kept ${path}: no longer rendered, but changed by hand`),
+  ])
 }

@@ -1,4 +1,4 @@
-import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
+import { type CommandContext, type CommandResult, done, exitCode, usageError } from '../command.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 import { selection } from './logs.ts'
 import { verifyRunning } from './verify.ts'
@@ -29,5 +29,5 @@ export async function restart(
       restarted.push(name)
     }
   const said = restarted.length === 0 ? 'Nothing is running.' : `restarted ${restarted.join(', ')}`
-  return { exitCode: exitCode.done, data: { target: target.description, restarted }, lines: [said] }
+  return done({ target: target.description, restarted }, [said])
 }

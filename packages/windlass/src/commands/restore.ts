@@ -13,7 +13,7 @@ import {
 } from '@windlass/cluster/backups/restore'
 import { isCodedError } from '@windlass/errors/coded-error'
 import type { Rendered } from '@windlass/target/resource'
-import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
+import { type CommandContext, type CommandResult, done, exitCode, usageError } from '../command.ts'
 import { agrees } from '../release/agrees.ts'
 import { commandWords } from '../release/command-words.ts'
 import { durationText } from '../reporters/duration-text.ts'
@@ -104,10 +104,6 @@ async function fillAll(steps: readonly RestoreOptions[], planned: readonly Resto
     throw error
   }
   return filled
-}
-
-function done(data: unknown, lines: readonly string[]): CommandResult {
-  return { exitCode: exitCode.done, data, lines }
 }
 
 function planLines({ volumes }: Restore, nowMs: number): readonly string[] {

@@ -1,6 +1,6 @@
 import { systemClock } from '@windlass/rollout/clock'
 import { statusOf } from '@windlass/rollout/status'
-import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
+import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 import { showUntil } from '../release/show-until.ts'
 import { statusLines } from '../reporters/status-lines.ts'
@@ -15,12 +15,8 @@ export async function status(
     const { drain } = context.interruption
     const signal = AbortSignal.any([drain, context.terminal.stdout.abandoned])
     await showUntil({ target, context, signal, output: context.terminal.stdout, ending: 'press Ctrl-C to stop' })
-    return { exitCode: exitCode.done, data: undefined, lines: [] }
+    return done(undefined)
   }
   const report = await statusOf({ target, clock: systemClock, signal: context.interruption.drain })
-  return {
-    exitCode: exitCode.done,
-    data: { target: target.description, health: report.health, rows: report.replicas },
-    lines: statusLines(report),
-  }
+  return done({ target: target.description, health: report.health, rows: report.replicas }, statusLines(report))
 }

@@ -1,6 +1,6 @@
 import { systemClock } from '@windlass/rollout/clock'
 import { verifyRelease } from '@windlass/rollout/verify-release'
-import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
+import { type CommandContext, type CommandResult, done, exitCode } from '../command.ts'
 import { procedureOf } from '../release/procedure.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 import { chooseReporter } from '../reporters/choose-reporter.ts'
@@ -35,11 +35,7 @@ export async function verifyRunning(
   const took = durationText(systemClock.nowMs() - startedMs)
   switch (result.state) {
     case 'completed':
-      return {
-        exitCode: exitCode.done,
-        data,
-        lines: [`release ${number} runs on ${target.description}: all gates passed in ${took}`],
-      }
+      return done(data, [`release ${number} runs on ${target.description}: all gates passed in ${took}`])
     case 'interrupted':
       return { exitCode: exitCode.interrupted, data, lines: [`the verification of release ${number} was interrupted`] }
     case 'failed': {

@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander'
 import manifest from '../../package.json' with { type: 'json' }
-import { exitCode } from '../command.ts'
+import { done } from '../command.ts'
 import { templateNames } from '../release/stack-template.ts'
 import { ofStackFile, type Run, requiredStackFileText } from './shared-options.ts'
 
@@ -18,13 +18,7 @@ export function addDescribingCommands(program: Command, run: Run): void {
   program
     .command('version')
     .description('print the version')
-    .action(
-      run(async () => () => ({
-        exitCode: exitCode.done,
-        data: { version: manifest.version },
-        lines: [manifest.version],
-      })),
-    )
+    .action(run(async () => () => done({ version: manifest.version }, [manifest.version])))
 
   program
     .command('schema')
@@ -33,7 +27,7 @@ export function addDescribingCommands(program: Command, run: Run): void {
       run(async () => {
         const { stackJsonSchema } = await import('@windlass/stack/json-schema')
         const data = stackJsonSchema()
-        return () => ({ exitCode: exitCode.done, data, lines: [JSON.stringify(data, null, 2)] })
+        return () => done(data, [JSON.stringify(data, null, 2)])
       }),
     )
 
