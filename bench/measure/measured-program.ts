@@ -6,6 +6,8 @@ import { programOf, type Version } from './version.ts'
 const pollMs = 100
 const patienceMs = 120_000
 const requestSeconds = 4
+/** V8 compiles the path of a request after about 12,000 of them, however long these take on a busy machine. */
+const warmUpRequests = 16_000
 
 /** Sum of a metric over all labels; 0 if it has no sample. */
 export type Metrics = (name: string) => number
@@ -65,8 +67,7 @@ export class MeasuredProgram extends Program {
       if (non2xx + errors > 0) throw new Error(`${non2xx} requests were refused and ${errors} failed: ${request}`)
       return requests.total
     }
-    // The first requests are answered before their code is compiled.
-    await send(2)
+    for (let sent = 0; sent < warmUpRequests; ) sent += await send(2)
     const before = await this.metrics()
     const requests = await send(requestSeconds)
     return (1000 * cpuSecondsBetween(before, await this.metrics())) / requests

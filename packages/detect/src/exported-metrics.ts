@@ -36,14 +36,19 @@ export function exportForecasts({ metric, onScrape }: DetectorMetrics, detector:
   })
 }
 
-/** Returns a callback that counts the look-ups in a cache. */
-export function countLookUps({ metric }: DetectorMetrics, cache: string): PredictionCacheOptions['onLookUp'] {
+/** Returns a callback that counts the look-ups in a cache. The metrics get the counts at each scrape, which is cheaper. */
+export function countLookUps({ metric, onScrape }: DetectorMetrics, cache: string): PredictionCacheOptions['onLookUp'] {
   const counts = { hit: 0, miss: 0, error: 0 }
-  return (result, count) => {
-    metric.cacheRequests.inc({ cache, result }, count)
-    counts[result] += count
+  let exported = { ...counts }
+  onScrape(() => {
+    for (const result of ['hit', 'miss', 'error'] as const)
+      if (counts[result] > 0) metric.cacheRequests.inc({ cache, result }, counts[result] - exported[result])
+    exported = { ...counts }
     const answered = counts.hit + counts.miss
     if (answered > 0) metric.cacheHitRate.set({ cache }, counts.hit / answered)
+  })
+  return (result, count) => {
+    counts[result] += count
   }
 }
 

@@ -1,3 +1,4 @@
+import { executionAsyncResource } from 'node:async_hooks'
 import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
 import { CodedError } from '@windlass/errors/coded-error'
@@ -84,6 +85,13 @@ export interface HttpAddress {
 /** Time for a client to send a complete request. */
 const requestTimeoutMs = 60_000
 
+/**
+ * Node.js creates an object for each `process.nextTick`, several for each request. If garbage collections find none of
+ * them alive, V8 drops their shape and creates all later ones four times as slowly. So one is kept.
+ */
+const keptTicks: object[] = []
+process.nextTick(() => keptTicks.push(executionAsyncResource()))
+
 /** An HTTP server that drains when it is closed. */
 export function createHttpServer(options: HttpServerOptions): HttpServer {
   const { logger, host = '127.0.0.1', port, allowedHosts = [], allowedOrigins = [], rateLimitPerSecond } = options
@@ -91,6 +99,8 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
   const { isTrusted, addressOf } = createAddressReader(options.trustedProxies ?? [])
   const app = fastify({
     loggerInstance: logger,
+    // Requests are not logged, so they need no logger of their own.
+    childLoggerFactory: (parent) => parent,
     logController: new LogController({ disableRequestLogging: true }),
     forceCloseConnections: 'idle',
     return503OnClosing: false,

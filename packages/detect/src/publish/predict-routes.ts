@@ -1,7 +1,7 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { z } from 'zod'
 import type { ActiveModel } from '../models/active-model.ts'
-import { type Prediction, predictionSchema } from '../models/predict.ts'
+import { predictionSchema } from '../models/predict.ts'
 import { readTransaction } from '../read/transactions/read-transaction.ts'
 import { type TransactionJson, transactionJsonSchema } from '../read/transactions/transaction-json.ts'
 import type { PredictionCache } from './prediction-cache.ts'
@@ -12,7 +12,7 @@ export const predictBatchResponseSchema = z.object({ predictions: z.array(predic
 
 /** Adds the routes that score transactions in a request. These are not added to the anomalies. */
 export function addPredictRoutes(app: ServerApp, model: ActiveModel, predictions: PredictionCache): void {
-  const answer = async (transactions: readonly TransactionJson[]): Promise<Prediction[]> => {
+  const answer = (transactions: readonly TransactionJson[]) => {
     const { current } = model
     if (current === undefined)
       throw httpError(
@@ -24,8 +24,9 @@ export function addPredictRoutes(app: ServerApp, model: ActiveModel, predictions
     return predictions.predict(current, transactions)
   }
   const one = route('reader', 'Scores one transaction', { body: transactionJsonSchema, answer: predictionSchema })
-  app.post('/api/v1/predict', one, async ({ body }) => {
-    return (await answer([parseTransaction(body)]))[0]
+  app.post('/api/v1/predict', one, ({ body }) => {
+    const found = answer([parseTransaction(body)])
+    return Array.isArray(found) ? found[0] : found.then(([prediction]) => prediction)
   })
   const schemas = { body: batchRequestSchema, answer: predictBatchResponseSchema }
   app.post('/api/v1/predict/batch', route('reader', 'Scores up to 1,000 transactions', schemas), async ({ body }) => {

@@ -29,31 +29,36 @@ export class PredictionCache {
     this.#options = options
   }
 
-  /** Returns a prediction for each transaction, in order. */
-  async predict(model: Model, transactions: readonly TransactionJson[]): Promise<Prediction[]> {
+  /** Returns a prediction for each transaction, in order; at once unless the shared cache has to be asked. */
+  predict(model: Model, transactions: readonly TransactionJson[]): Prediction[] | Promise<Prediction[]> {
     const { anomalyThreshold, onLookUp, cache } = this.#options
     const keys = transactions.map((transaction) => keyOf(model, transaction))
     const known = keys.map((key) => this.#latest.get(key))
-    if (!known.includes(undefined)) {
-      onLookUp('hit', known.length)
-      return known as Prediction[]
+    const complete = (failure: LookUpResult) => {
+      const unknown = transactions.filter((_, index) => known[index] === undefined)
+      if (unknown.length < known.length) onLookUp('hit', known.length - unknown.length)
+      if (unknown.length === 0) return known as Prediction[]
+      onLookUp(failure, unknown.length)
+      const computed = predict({ model, anomalyThreshold, transactions: unknown }).values()
+      return keys.map((key, index) => known[index] ?? this.#remember(key, computed.next().value as Prediction))
     }
-    const sharedKey = (key: string) => digestOf(`${anomalyThreshold};${key}`)
-    const shared = cache === undefined ? [] : await cache.get(keys.map(sharedKey))
-    for (const [index, text] of shared?.entries() ?? []) if (text !== null) known[index] ??= JSON.parse(text)
-    const unknown = transactions.filter((_, index) => known[index] === undefined)
-    const hits = transactions.length - unknown.length
-    if (hits > 0) onLookUp('hit', hits)
-    if (unknown.length > 0) onLookUp(shared === undefined ? 'error' : 'miss', unknown.length)
-    const computed = unknown.length === 0 ? [] : predict({ model, anomalyThreshold, transactions: unknown })
-    const next = computed.values()
-    const predictions = known.map((prediction) => prediction ?? (next.next().value as Prediction))
-    for (const [index, key] of keys.entries()) this.#latest.set(key, predictions[index] as Prediction)
-    const added = keys.flatMap((key, index) =>
-      known[index] === undefined ? [[sharedKey(key), JSON.stringify(predictions[index])] as const] : [],
-    )
-    if (added.length > 0) cache?.set(new Map(added))
-    return predictions
+    if (cache === undefined || !known.includes(undefined)) return complete('miss')
+    const sharedKeys = keys.map((key) => digestOf(`${anomalyThreshold};${key}`))
+    return cache.get(sharedKeys).then((shared) => {
+      for (const [index, key] of keys.entries())
+        if (shared?.[index]) known[index] ??= this.#remember(key, JSON.parse(shared[index]))
+      const predictions = complete(shared === undefined ? 'error' : 'miss')
+      const added = sharedKeys.flatMap((key, index) =>
+        known[index] === undefined ? [[key, JSON.stringify(predictions[index])] as const] : [],
+      )
+      if (added.length > 0) cache.set(new Map(added))
+      return predictions
+    })
+  }
+
+  #remember(key: string, prediction: Prediction): Prediction {
+    this.#latest.set(key, prediction)
+    return prediction
   }
 
   /** Caches predictions for the listed anomalies, which clients request first. Rejects if these cannot be read. */
