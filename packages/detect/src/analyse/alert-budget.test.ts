@@ -47,6 +47,14 @@ test('in the first minutes, weak evidence raises only one alert, strong evidence
   expect(attacks(5)).toEqual([true, true, true, true])
 })
 
+test('thefts displace attacks that are routine, but not rare ones', () => {
+  const budget = new AlertBudget({ state: new State(), alertsPerDay })
+  const isAlert = (evidence: { harm?: number; isRoutine?: boolean }) =>
+    budget.decide({ suspicion: 6, rank: 1, isReported: () => false, atSeconds: 1_700_000_000, ...evidence }).isAlert
+  for (let theft = 0; theft < 100; theft++) expect(isAlert({ harm: 2 })).toBe(true)
+  expect([isAlert({ isRoutine: true }), isAlert({})]).toEqual([false, true])
+})
+
 test('the more of the budget is overdrawn, the stronger evidence of routine attacks must be', () => {
   const budget = new AlertBudget({ state: new State(), alertsPerDay })
   const isAlert = (rank: number, second: number, isRoutine = true) => {

@@ -82,12 +82,15 @@ export interface Decision {
  */
 export class AlertBudget {
   readonly #counters: Region
+  /** Number of alerts on thefts, which are part of those spent. */
+  readonly #thefts: Region
   readonly #alertsPerDay: number
   readonly #ranks: RankSketch
 
   constructor({ state, alertsPerDay }: { readonly state: State; readonly alertsPerDay: number }) {
     this.#alertsPerDay = alertsPerDay
     this.#counters = state.region('alert-budget', storedCounters)
+    this.#thefts = state.region('theft-alerts', 1)
     this.#ranks = new RankSketch({ region: state.region('suspicion', RankSketch.length), highest: maxSuspicion })
   }
 
@@ -114,13 +117,18 @@ export class AlertBudget {
     const lowestRank = 1 + (isRoutine && !isTheft ? unused * accepted : accepted)
     const isKnownAttack = rank !== undefined && rank <= lowestRank
     const isWeak = rank !== undefined && suspicion < initialMinSuspicion * (1 - this.#warmUpProgress())
-    const overdraft = isKnownAttack && !isWeak ? (isTheft ? Number.POSITIVE_INFINITY : maxOverdraft) : 0
+    const thefts = this.#thefts.numbers[0] as number
+    // Suspected thefts grow with the traffic. They displace what is routine or merely unusual, but no rare attack.
+    const allowed = isTheft ? Number.POSITIVE_INFINITY : maxOverdraft + (isRoutine ? 0 : thefts)
+    const overdraft = isKnownAttack && !isWeak ? allowed : 0
     const share = this.#budgetedShare()
     const isRare =
       isKnownAttack ||
       (due >= 1 + reserve && tail <= Math.min(maxAnomalyShare, share * eagerness ** (due - 1 - reserve)))
     if (due + overdraft < 1 || !isRare || isReported()) return { tail, isAlert: false, isWeak }
     numbers[spent] = (numbers[spent] as number) + 1
+    this.#thefts.saveOld(0, 1)
+    this.#thefts.numbers[0] = thefts + Number(isTheft)
     return { tail, isAlert: true, isWeak }
   }
 

@@ -96,3 +96,24 @@ test('a confirmed attacker and similar calls are recognised', () => {
     ['similar-attack', addressOf(5)],
   ])
 })
+
+test('a confirmed alert of a model, or a confirmed transfer of tokens, does not make ordinary ones alerts', () => {
+  const transfer = (from: number) => {
+    const input = `0xa9059cbb${addressOf(from + 500)
+      .slice(2)
+      .padStart(64, '0')}${'7'.padStart(64, '0')}`
+    return { from, to: 2, input, afterHours: 24 + from / 100 }
+  }
+  const chain = Array.from({ length: 100 }, (_, index) => transfer(100 + index))
+  const transaction = { ...scoredJson(subjectOf(transfer(7), 0), 0), detector: 'model-000001' }
+  const label = { hash: transaction.hash, label: 'attack', labelledAtMs: 0, transaction } as Label
+  expect(run(chain, [label])).toHaveLength(run(chain, []).length)
+})
+
+test('a dismissal mutes the address that acted, although it neither sent nor received the transaction', () => {
+  const [alert] = run(splits(1, 24), [])
+  const label = alert?.answer('benign') as Label
+  const transaction = { ...label.transaction, from: addressOf(1), to: addressOf(2) }
+  expect(run(splits(1, 24), [{ ...label, transaction }])).toHaveLength(1)
+  expect(run(splits(1, 24), [{ ...label, transaction: { ...transaction, addresses: alert?.addresses } }])).toEqual([])
+})

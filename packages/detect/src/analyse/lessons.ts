@@ -1,8 +1,9 @@
+import { forecastSeriesSchema } from '@windlass/contract/stream-status'
 import type { Label } from '../store/label.ts'
 import type { Evidence } from './detectors/detector.ts'
 import { amountText } from './detectors/words.ts'
 import { type Address, isSameAddress, parseAddress, shortAddress } from './history/address.ts'
-import type { ChainEvent } from './history/chain-event.ts'
+import { type ChainEvent, mayTrade } from './history/chain-event.ts'
 import type { History } from './history/history.ts'
 
 /** An address with more payers is an exchange or a pool, which the money of a thief passes like that of others. */
@@ -39,12 +40,14 @@ export class Lessons {
 
   constructor(labels: readonly Label[]) {
     for (const { label, transaction } of labels) {
-      const { detector, from, to, features = {} } = transaction
+      const { detector, from, to, features = {}, addresses = [] } = transaction
       const kind = this.#kinds.get(detector ?? '') ?? { confirmed: 0, dismissed: 0 }
       if (detector !== undefined) this.#kinds.set(detector, kind)
       if (label === 'benign') {
         kind.dismissed++
-        for (const address of [from, to]) if (address !== null) this.#muted.add(keyOf(parseAddress(address), detector))
+        // The address that acts may be neither the sender nor the recipient, as in a transfer of tokens.
+        for (const address of [from, to, ...addresses.filter(isInFull).map((one) => one.address)])
+          if (address !== null) this.#muted.add(keyOf(parseAddress(address), detector))
         continue
       }
       kind.confirmed++
@@ -52,7 +55,7 @@ export class Lessons {
       const attacker = address === undefined ? undefined : parseAddress(address)
       if (attacker !== undefined) this.#attackers.set(attacker.tail, attacker)
       const { selector, calldata_bytes: length } = features
-      if (selector !== undefined && length !== undefined) this.#calls.set(selector, length)
+      if (attacker !== undefined && selector !== undefined && length !== undefined) this.#calls.set(selector, length)
     }
   }
 
@@ -67,8 +70,9 @@ export class Lessons {
   }
 
   /** Recognises a confirmed attacker, or a stranger who calls a contract as a confirmed attack did. */
-  recognise({ sender, target, selector, subject, movements }: ChainEvent, history: History): Recognised | undefined {
+  recognise(event: ChainEvent, history: History): Recognised | undefined {
     if (this.#attackers.size === 0) return undefined
+    const { sender, target, selector, subject, movements } = event
     const isAttacker = (address: Address) => {
       const known = this.#attackers.get(address.tail)
       return known !== undefined && isSameAddress(known, address) && history.accountOf(address).senders <= maxPayers
@@ -88,7 +92,8 @@ export class Lessons {
           `${shortAddress(from)} sent ${amountText(movement)} to ${shortAddress(to)}; ${shortAddress(attacker)} took part in a confirmed attack.`,
       }
     }
-    const length = selector === '0x' ? undefined : this.#calls.get(Number(selector))
+    // A theft by a plain transfer of tokens does not make all transfers suspicious.
+    const length = mayTrade(event) ? this.#calls.get(Number(selector)) : undefined
     if (length === undefined || target === undefined || history.relationOf(sender, target) !== undefined)
       return undefined
     const bytes = ((subject.transaction.input ?? '0x').length - 2) / 2
@@ -114,9 +119,11 @@ export function lessonsOf(labels: readonly Label[]): { readonly hash: string; re
       const attacker = attackerOf(transaction)
       const facts = [
         attacker && `Payments from and to ${attacker} and similar calls raise alerts.`,
-        kind?.isConfirmed && `Alerts of the kind ${detector} are raised whatever the budget.`,
+        kind?.isConfirmed &&
+          !detector?.startsWith('model-') &&
+          `Alerts of the kind ${detector} are raised whatever the budget.`,
       ]
-      return { hash, text: facts.filter(Boolean).join(' ') }
+      return { hash, text: facts.filter(Boolean).join(' ') || 'An example of an attack for the next model.' }
     }
     if (detector === undefined) return { hash, text: 'An example of an ordinary transaction for the next model.' }
     const rarely = kind?.isOrdinary === true ? ` Alerts of this kind are raised only if others leave room.` : ''
@@ -125,11 +132,17 @@ export function lessonsOf(labels: readonly Label[]): { readonly hash: string; re
 }
 
 /** Victims pay a thief; a thief calls a contract. Returns `undefined` if the alert names a victim only. */
-function attackerOf({ from, to, features, addresses = [] }: Label['transaction']): string | undefined {
-  const known = addresses.find(({ role, address }) => attackerRoles.has(role) && !address.includes('…'))
+function attackerOf({ detector, from, to, features, addresses = [] }: Label['transaction']): string | undefined {
+  // A forecast is about the whole chain, not about the transaction that it is listed with.
+  if (forecastSeriesSchema.safeParse(detector).success) return undefined
+  const known = addresses.filter(isInFull).find(({ role }) => attackerRoles.has(role))
   if (known !== undefined) return known.address
   if (addresses.some(({ role }) => role === 'victim')) return undefined
   return to !== null && (features?.['calldata_bytes'] ?? 0) === 0 ? to : from
+}
+
+function isInFull({ address }: { readonly address: string }): boolean {
+  return !address.includes('…')
 }
 
 function keyOf({ head, tail }: Address, detector: string | undefined): string {

@@ -12,7 +12,6 @@ import { detailsOf } from './alert-details.ts'
 import { ChainForecast } from './chain-forecast.ts'
 import type { Evidence, Surroundings } from './detectors/detector.ts'
 import { detectors } from './detectors/detectors.ts'
-import { isDust } from './detectors/dust.ts'
 import { isService } from './history/account.ts'
 import { parseAddress } from './history/address.ts'
 import { type ChainEvent, chainEventOf } from './history/chain-event.ts'
@@ -77,6 +76,8 @@ const routineAddresses = 10
 interface Finding extends Evidence {
   readonly detector: string
   readonly attackKind: number | undefined
+  /** Whether the sender only repeats a call, which may be rare on the chain but is nothing new. */
+  readonly isHabit?: boolean
 }
 
 /** Kinds of findings after those of the detectors: of models, three forecasts, and what labels taught. */
@@ -132,7 +133,7 @@ export class Pipeline {
     this.useModels(models)
     this.#labels = labels ?? (() => this.#learnedFrom)
     this.#ownAddresses = new Map(ownAddresses.map(({ address, name }) => [parseAddress(address).tail, name]))
-    this.#history = new History({ state, accounts })
+    this.#history = new History(state, accounts)
     this.#repetitions = new Repetitions({ state, records: 2 * accounts })
     this.#budget = new AlertBudget({ state, alertsPerDay })
     this.#forecast = new ChainForecast({ state, alertsPerDay })
@@ -180,13 +181,14 @@ export class Pipeline {
       this.#state.enter(event.block)
       this.#atSeconds = event.atSeconds
       if (!this.#seen.add(subject.transaction)) return undefined
-      const deviation = this.#findDeviation(event)
+      const unusual = this.#forecast.add(event)
+      const deviation = unusual && { ...unusual, attackKind: forecastKind + unusual.kind }
       const attack = this.#findAttack(event)
       const typed = this.#isFirstPayment(event) ? typedShare(subject.transaction) : 0
-      this.#history.add(event, isDust)
-      this.#holdings.add(event)
       const modelScore = scored[0]?.scores[row] as number
       const finding = attack ?? deviation ?? this.#findAnomaly(event, scored, row)
+      this.#history.add(event)
+      this.#holdings.add(event)
       const { tail, alert } = this.#decide(finding, event)
       const rank = 1 - rankOf(this.#scoreRanks, Math.max(finding.suspicion, suspicionOfTypedPayment * typed))
       return { score: alert === undefined ? rank : Math.max(rank, 1 - tail), alert, modelScore }
@@ -211,19 +213,15 @@ export class Pipeline {
     const known = this.#lessons.recognise(event, this.#history)
     if (known !== undefined && (found === undefined || weightOf(known) > weightOf(found)))
       return { ...known, attackKind: lessonKinds[known.detector] }
-    if (found === undefined) return undefined
-    const roles = found.roles ?? { sender: event.sender, recipient: event.target }
-    return { ...found, roles, detector: detectors[kind]?.name ?? '', attackKind: kind }
-  }
-
-  /** Returns the deviation of the whole chain from its forecasts, if any. */
-  #findDeviation(event: ChainEvent): Finding | undefined {
-    const deviation = this.#forecast.add(event)
-    return deviation && { ...deviation, attackKind: forecastKind + deviation.kind }
+    return found && { ...found, detector: detectors[kind]?.name ?? '', attackKind: kind }
   }
 
   /** Returns the finding of the model that ranks the transaction as most unusual. */
-  #findAnomaly({ sender }: ChainEvent, scored: readonly ScoredByModel[], row: number): Finding {
+  #findAnomaly(
+    { sender, target, selector, subject }: ChainEvent,
+    scored: readonly ScoredByModel[],
+    row: number,
+  ): Finding {
     let lowestTail = Number.POSITIVE_INFINITY
     let best = scored[0] as ScoredByModel
     for (let index = 0; index < scored.length; index++) {
@@ -236,12 +234,16 @@ export class Pipeline {
       best = scored[index] as ScoredByModel
     }
     const { model, rows } = best
+    // The model learned from labels what an attack is.
+    const isLearned = model.kind === 'boosted-trees' && (best.scores[row] as number) > 0.5
+    const isCall = target !== undefined && selector !== '0x' && subject.transaction.valueWei === 0n
     return {
       detector: model.id,
       actor: sender,
       suspicion: -Math.log10(lowestTail),
-      // The model learned from labels what an attack is.
-      attackKind: model.kind === 'boosted-trees' && (best.scores[row] as number) > 0.5 ? modelKind : undefined,
+      attackKind: isLearned ? modelKind : undefined,
+      isHabit: !isLearned && isCall && this.#history.relationOf(sender, target) !== undefined,
+      roles: { [selector === '0x' ? 'payer' : 'caller']: sender, recipient: target },
       explain() {
         const reason = contributionWords(explain({ model, rows, row }))
         return `One in ${Math.round(1 / lowestTail)} transactions is as unusual, mostly because of ${reason}.`
@@ -257,7 +259,8 @@ export class Pipeline {
       this.#ownAddresses.size === 0
         ? []
         : Object.values(roles).flatMap((address) => this.#ownAddresses.get(address?.tail ?? 0) ?? [])
-    const isUrgent = isConfirmed || own.length > 0
+    // Every transaction has a finding of a model, and most of them mean nothing.
+    const isUrgent = attackKind !== undefined && (isConfirmed || own.length > 0)
     const harm = Math.min(severities.length - 1, (finding.harm ?? 0) + Number(own.length > 0))
     const report = { actor, kind: attackKind ?? modelKind, harm, atSeconds }
     const ranked = attackKind === undefined || isOrdinary ? undefined : this.#incidents.add({ ...report, suspicion })
@@ -267,7 +270,7 @@ export class Pipeline {
       rank: isUrgent ? 1 : ranked?.rank,
       isRoutine,
       harm: isUrgent ? Math.max(harm, 2) : harm,
-      isReported: () => isMuted || this.#reports.includes(report),
+      isReported: () => isMuted || finding.isHabit === true || this.#reports.includes(report),
       atSeconds,
     })
     if (!isAlert) {
@@ -279,11 +282,9 @@ export class Pipeline {
     else this.#reports.add(report)
     if (attackKind !== undefined) this.#incidents.addAlert(attackKind)
     const others = addresses - 1
-    const facts = [
-      explain().replace(/\.$/, ''),
-      ...(others < routineAddresses ? [] : [`${others} other addresses raised the same suspicion before`]),
-      ...own.map((name) => `this concerns your ${name}`),
-    ]
+    const facts = [explain().replace(/\.$/, '')]
+    if (others >= routineAddresses) facts.push(`${others} other addresses raised the same suspicion before`)
+    for (const name of own) facts.push(`this concerns your ${name}`)
     const alert = {
       severity: severities[harm] ?? 'low',
       detector,

@@ -2,7 +2,7 @@ import { type Address, isSameAddress, shortAddress } from '../history/address.ts
 import type { ChainEvent } from '../history/chain-event.ts'
 import type { History } from '../history/history.ts'
 import type { Movement } from '../history/movement.ts'
-import type { Detector, Evidence } from './detector.ts'
+import { type Detector, type Evidence, inspectEach, type Surroundings } from './detector.ts'
 import { findResemblance } from './resemblance.ts'
 import { amountText } from './words.ts'
 
@@ -14,35 +14,25 @@ import { amountText } from './words.ts'
 export const addressPoisoning: Detector = {
   name: 'address-poisoning',
   nextStep: 'Tell the owner of the wallet to copy no address from its list of payments.',
-  inspect(event, { history }) {
-    for (const movement of event.movements) {
-      const { from, to } = movement
-      const evidence =
-        inspectMovement({ event, movement, history, wallet: to, stranger: from }) ??
-        inspectMovement({ event, movement, history, wallet: from, stranger: to })
-      if (evidence !== undefined) return evidence
-    }
-    return undefined
-  },
+  inspect: (event, surroundings) => inspectEach(event, surroundings, inspectBothSides),
 }
 
-function inspectMovement(options: {
-  readonly event: ChainEvent
-  readonly movement: Movement
-  readonly history: History
-  readonly wallet: Address
-  readonly stranger: Address
-}): Evidence | undefined {
-  const { event, movement, wallet, stranger } = options
+function inspectBothSides(movement: Movement, event: ChainEvent, { history }: Surroundings): Evidence | undefined {
+  return inspectWallet(movement.to, movement, event, history) ?? inspectWallet(movement.from, movement, event, history)
+}
+
+function inspectWallet(wallet: Address, movement: Movement, event: ChainEvent, history: History): Evidence | undefined {
   const { sender } = event
   // Contracts and address 0 copy no address, and know thousands of others.
-  if (isSameAddress(sender, wallet) || !options.history.accountOf(wallet).isWallet) return undefined
-  const found = findResemblance(options)
+  if (isSameAddress(sender, wallet) || !history.accountOf(wallet).isWallet) return undefined
+  const stranger = wallet === movement.to ? movement.from : movement.to
+  const found = findResemblance({ event, movement, history, wallet, stranger })
   if (found === undefined) return undefined
   return {
     actor: sender,
     suspicion: found.suspicion,
     roles: { victim: wallet, 'look-alike': stranger, original: found.original, token: movement.token },
+    movement,
     explain() {
       const { like, original, relation } = found.inWords()
       const amount = amountText(movement)

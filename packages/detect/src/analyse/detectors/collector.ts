@@ -1,7 +1,6 @@
 import { shortAddress } from '../history/address.ts'
-import { isPurchase } from '../history/chain-event.ts'
+import { isDust, isPurchase } from '../history/chain-event.ts'
 import type { Detector } from './detector.ts'
-import { isDust } from './dust.ts'
 import { minutesText } from './words.ts'
 
 const minPayers = 5

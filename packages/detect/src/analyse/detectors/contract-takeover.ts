@@ -1,13 +1,12 @@
 import { isService } from '../history/account.ts'
 import { isSameAddress, shortAddress } from '../history/address.ts'
+import { newControlSeconds } from '../history/history.ts'
 import { type Detector, harmOf } from './detector.ts'
 import { agoText, coinsText } from './words.ts'
 
 /** Minimum number of addresses that paid into the contract, unless it holds more coins than most payments move. */
 const minPayers = 3
 const maxShareOfLarger = 0.1
-/** A new owner who waits longer probably is a legitimate one. */
-const maxDelaySeconds = 86_400
 /** More wallets than this share only well-known programs. */
 const maxUsers = 2
 
@@ -20,11 +19,13 @@ export const contractTakeover: Detector = {
   nextStep: 'Ask the operators whether they changed the owner; if not, pause the contract and rescue its money.',
   inspect({ sender, target, selector, atSeconds, approvals, movements, subject }, { history, repeat }) {
     if (target === undefined || selector === '0x') return undefined
-    const seized = approvals.find((one) => isSameAddress(one.owner, target) && isSameAddress(one.spender, sender))
+    const seized = approvals.find(
+      (one) => one.control !== 'program' && isSameAddress(one.owner, target) && isSameAddress(one.spender, sender),
+    )
     const isKnownProgram = seized !== undefined && repeat(seized.token).count > maxUsers
     const isSeized = seized !== undefined && !isKnownProgram && history.relationOf(sender, target) === undefined
     const ownedSince = isSeized ? atSeconds : (history.relationOf(target, sender)?.approvedAt ?? 0)
-    if (ownedSince === 0 || atSeconds - ownedSince > maxDelaySeconds) return undefined
+    if (ownedSince === 0 || atSeconds - ownedSince > newControlSeconds) return undefined
     const { senders, isWallet, balance } = history.accountOf(target)
     // Logs show whether tokens leave, but not whether coins do.
     const mayTake =

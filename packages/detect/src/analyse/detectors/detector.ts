@@ -43,6 +43,22 @@ export interface Detector {
   readonly inspect: (event: ChainEvent, surroundings: Surroundings) => Evidence | undefined
 }
 
+/** Inspects the movements of a transaction in order, and returns the first evidence. */
+export function inspectEach(
+  event: ChainEvent,
+  surroundings: Surroundings,
+  inspect: (movement: Movement, event: ChainEvent, surroundings: Surroundings) => Evidence | undefined,
+): Evidence | undefined {
+  for (const movement of event.movements) {
+    const evidence = inspect(movement, event, surroundings)
+    if (evidence !== undefined) return evidence
+  }
+  return undefined
+}
+
+/** A loss of as many users is one level of damage worse. */
+export const manyVictims = 10
+
 /** Returns the damage of losing coins: 2 for the largest of 200 payments, 1 for the largest of 20. */
 export function harmOf(history: History, coins: number): number {
   const share = history.shareOfLarger(coins)

@@ -4,7 +4,7 @@ import { callWordsOf } from '../history/call-words.ts'
 import { type ChainEvent, mayTrade } from '../history/chain-event.ts'
 import type { Movement } from '../history/movement.ts'
 import { hashOf } from '../history/record-table.ts'
-import type { Detector, Evidence, Surroundings } from './detector.ts'
+import { type Detector, type Evidence, harmOf, inspectEach, manyVictims, type Surroundings } from './detector.ts'
 import { amountText, minutesText } from './words.ts'
 
 /** Minimum number of addresses that paid into the contract. */
@@ -21,80 +21,116 @@ const minPayouts = 10
 /** Tolerated difference between the amounts of repeated withdrawals. */
 const tolerance = 0.02
 const minCalls = 3
-/** A loss of as many others is worth waking a person. */
-const minUsersOfService = 10
+/** A smaller share of what a contract holds of a token pays for nothing. */
+const negligibleShare = 1e-6
 /** Thieves use new addresses, bots old ones. */
 const maxEarlierSent = 20
 const maxCallsOfProgram = 30
 /** Withdrawing in a loop takes more gas than a withdrawal. */
 const minGasOfLoop = 500_000n
 
-/** Detects that one address takes nearly everything that several others paid into a contract. */
+/** Detects that a contract pays out nearly everything, or far more than ever before, and gets nothing for it. */
 export const drainedContract: Detector = {
   name: 'drained-contract',
   nextStep: 'Pause the contract if it can be paused, and tell its operators at once.',
   inspect(event, surroundings) {
-    if (!mayTrade(event)) return undefined
-    const isBusy = isService(surroundings.history.accountOf(event.sender))
-    if (event.subject.transaction.logs === undefined) return isBusy ? undefined : repeatedCalls(event, surroundings)
-    for (const movement of event.movements) {
-      const evidence = inspectMovement(movement, event, surroundings, isBusy)
-      if (evidence !== undefined) return evidence
-    }
-    return undefined
+    const isUnseen = event.subject.transaction.logs === undefined && mayTrade(event)
+    return isUnseen ? repeatedCalls(event, surroundings) : inspectEach(event, surroundings, inspectPayout)
   },
 }
 
-function inspectMovement(
-  movement: Movement,
-  event: ChainEvent,
-  { history, holdings, repeat }: Surroundings,
-  isBusy: boolean,
-): Evidence | undefined {
+function inspectPayout(movement: Movement, event: ChainEvent, surroundings: Surroundings): Evidence | undefined {
+  const { history, holdings, repeat } = surroundings
   const { sender, target } = event
-  const { from: contract, to, token, amount } = movement
-  if (token === undefined || amount === 0 || isSameAddress(contract, sender)) return undefined
+  const { from: contract, to, token } = movement
+  if (movement.amount === 0 || isSameAddress(contract, sender)) return undefined
+  const isCalled = isSameAddress(contract, target)
+  if (target !== undefined && !isCalled && !mayTrade(event)) return undefined
   // Bots trade all the time; they can only be paid too much.
+  const isBusy = isService(history.accountOf(sender))
   if (isBusy && !isSameAddress(to, sender)) return undefined
-  const { isWallet, senders, recipients, payments } = history.accountOf(contract)
+  const account = history.accountOf(contract)
+  if (account.isWallet) return undefined
   // Buyers pay into a pool through an exchange, so only what they received shows their number.
-  const users = Math.max(senders, recipients)
-  if (isWallet || users < minPayers - 0.5) return undefined
-  const isTaker = isSameAddress(to, sender) || (target !== undefined && isSameAddress(to, target))
-  const isNewAddress = isUnused(history.accountOf(to))
+  const users = Math.max(account.senders, account.recipients)
+  const isShared = users >= minPayers - 0.5
+  const isChanged = history.hasNewControl(contract, event)
+  if (!isShared && !isChanged && !isCalled) return undefined
+  const isTaker = isSameAddress(to, sender) || isSameAddress(to, target)
+  const isNewAddress = isChanged || isUnused(history.accountOf(to))
   if (!isTaker && !isNewAddress) return undefined
-  const { balance, largestSent } = holdings.of(contract, token)
+  const amount = isTaker ? netAmountOf(movement, event) : movement.amount
+  if (amount <= 0) return undefined
+  const { balance, largestSent } =
+    token === undefined
+      ? { balance: account.balance, largestSent: history.paidBefore(contract, to).largest }
+      : holdings.of(contract, token)
   const before = history.relationOf(contract, to)
-  // Reentrant and repeated withdrawals take the same amount each time.
-  const isRepeated = before !== undefined && Math.abs(before.amount - amount) <= tolerance * amount
+  const hasPayers = account.senders >= minPayers - 0.5
   // If a call works for everybody, strangers copy it. Those who claim a gift do the same, but only one paid for it.
-  const isCopied = before === undefined && isNewAddress && senders >= minPayers - 0.5
-  const copies = isCopied ? repeat(contract, hashOf(token.tail, Math.round(10 * Math.log(amount)))).count - 1 : 0
-  const taken = amount * (isRepeated ? before.paid : copies)
+  const isCopied = before === undefined && isNewAddress && hasPayers
+  const copies = isCopied ? repeat(contract, hashOf(token?.tail ?? 0, Math.round(10 * Math.log(amount)))).count - 1 : 0
+  const taken = amount * copies + takenBefore(movement, surroundings)
   const share = (taken + amount) / (taken + balance)
   // A contract that pays more than it was seen to receive had a balance before the detector started.
   const isBalanceKnown = balance > 0 && share <= maxShareOfBalance
+  const hasPayouts = account.payments >= minPayouts && largestSent > 0
+  const isExcess = hasPayouts && amount >= excessPayout * largestSent
   const usual = largestSent > 0 ? largestSent : balance
-  const isExcess = payments >= minPayouts && largestSent > 0 && amount >= excessPayout * largestSent
-  const isUnusual = isExcess || (usual > 0 && amount >= unusualWithdrawal * usual && isNewAddress)
-  if (isBusy && !isExcess) return undefined
-  if (isBalanceKnown && !isExcess ? share < minShareOfBalance : !isUnusual) return undefined
-  const returned = event.movements.filter((one) => isSameAddress(one.to, contract))
-  // Shares in a pool are tokens of the pool itself. Anything else makes this a trade.
-  if (returned.some((one) => one.token === undefined || !isSameAddress(one.token, contract))) return undefined
-  const isOwnDeposit = (history.relationOf(sender, contract)?.amount ?? 0) > amount / 2
-  if (isOwnDeposit && returned.length === 0) return undefined
+  const isComparable = hasPayouts || (!isBalanceKnown && (hasPayers || isChanged))
+  const isUnusual = isComparable && isNewAddress && usual > 0 && amount >= unusualWithdrawal * usual
+  const isEmptied = !isExcess && isBalanceKnown && share >= minShareOfBalance
+  if (!isExcess && (isBusy || !(isEmptied || isUnusual))) return undefined
+  const coinHarm = token === undefined ? harmOf(history, amount) : 0
+  // The wallet of one owner is emptied on purpose, too: it takes a fortune, or much more than it used to pay.
+  const isFortune = coinHarm > 0 || (largestSent > 0 && amount >= unusualWithdrawal * largestSent)
+  if (!isShared && !isChanged && !(isEmptied && isFortune && before === undefined)) return undefined
+  if (isPaidFor({ ...movement, amount }, event, surroundings)) return undefined
   return {
     actor: copies > 0.5 ? contract : sender,
     suspicion: 4,
-    harm: users >= minUsersOfService ? 3 : 2,
+    harm: 1 + Math.max(coinHarm, Number(isShared) + Number(isChanged || users >= manyVictims - 0.5)),
     roles: { victim: contract, thief: sender, recipient: to, token },
-    movement,
-    explain: () =>
-      isBalanceKnown && !isExcess
-        ? `${shortAddress(sender)}${copies > 0.5 ? ` and ${Math.round(copies)} others` : ''} took ${Math.round(100 * Math.min(1, share))} % of the ${amountText({ amount, token })} in ${shortAddress(contract)}, which ${Math.round(users)} addresses use.`
-        : `${shortAddress(sender)} took over ${isExcess ? excessPayout : unusualWithdrawal} times as many ${amountText({ amount, token })} out of ${shortAddress(contract)} as anyone before; ${Math.round(users)} addresses use it.`,
+    movement: { amount, token },
+    explain() {
+      const [loot, place] = [amountText({ amount, token }), shortAddress(contract)]
+      const what = isEmptied
+        ? `${copies > 0.5 ? `and ${Math.round(copies)} others ` : ''}took ${Math.round(100 * Math.min(1, share))} % of the ${loot} in ${place}, which ${Math.round(users)} addresses use`
+        : `took over ${isExcess ? excessPayout : unusualWithdrawal} times as many ${loot} out of ${place} as anyone before; ${Math.round(users)} addresses use it`
+      return `${shortAddress(sender)} ${what}${isChanged ? '; its owner or program changed within a day' : ''}.`
+    },
   }
+}
+
+/** Returns all that a transaction moves in this way, less what the contract gets of the same token, as for a loan. */
+function netAmountOf({ from, to, token }: Movement, { movements }: ChainEvent): number {
+  let sum = 0
+  for (const one of movements) {
+    if (!isSameAddress(one.token, token)) continue
+    if (isSameAddress(one.to, from)) sum -= one.amount
+    else if (isSameAddress(one.from, from) && isSameAddress(one.to, to)) sum += one.amount
+  }
+  return sum
+}
+
+/** Returns what the recipient took in earlier transactions: equal amounts, or all it holds if no other paid it. */
+function takenBefore({ from, to, token, amount }: Movement, { history, holdings }: Surroundings): number {
+  const before = history.relationOf(from, to)
+  if (before === undefined || before.paid === 0) return 0
+  if (Math.abs(before.amount - amount) <= tolerance * amount) return amount * before.paid
+  return token !== undefined && history.accountOf(to).senders < 1.5 ? holdings.of(to, token).balance : 0
+}
+
+/** Returns whether the contract gets something in return, or had got it from the sender. */
+function isPaidFor({ from, token, amount }: Movement, event: ChainEvent, { history, holdings }: Surroundings): boolean {
+  const returned = event.movements.filter((one) => isSameAddress(one.to, from))
+  if (returned.length === 0) return (history.relationOf(event.sender, from)?.amount ?? 0) > amount / 2
+  return returned.some((one) => {
+    if (isSameAddress(one.token, token)) return one.amount > amount
+    // Shares in a pool are tokens of the pool itself.
+    if (isSameAddress(one.token, from)) return false
+    return one.token === undefined || one.amount >= negligibleShare * holdings.of(from, one.token).balance
+  })
 }
 
 /** Without logs, payments by contracts are invisible, but not the repeated calls that they take. */

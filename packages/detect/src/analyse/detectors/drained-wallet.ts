@@ -1,10 +1,10 @@
-import { isService, isUnused } from '../history/account.ts'
+import { type Account, isService, isUnused } from '../history/account.ts'
 import { type Address, isSameAddress, shortAddress } from '../history/address.ts'
 import type { ChainEvent } from '../history/chain-event.ts'
 import type { History, PaidBefore } from '../history/history.ts'
 import type { Movement } from '../history/movement.ts'
 import { hashOf } from '../history/record-table.ts'
-import { type Detector, type Evidence, harmOf, type Surroundings } from './detector.ts'
+import { type Detector, type Evidence, harmOf, manyVictims, type Surroundings } from './detector.ts'
 import { amountText, coinsText } from './words.ts'
 
 const passThroughSeconds = 86_400
@@ -70,11 +70,15 @@ function inspectCoins(
       : amount >= unusualLoss * largest && amount >= minShareOfBalance * (wallet.balance + inRow)
     const suspicion = 1 + Math.log10(amount / largest) - Math.log10(history.shareOfLarger(amount))
     if (!isWallet || !isLoss || suspicion < minSuspicion) continue
-    if (!isBusy && hasJustArrived({ history, sender, atSeconds, amount, inRow })) continue
+    const isRecent = (since: number) => atSeconds - since < passThroughSeconds
+    const hasJustArrived =
+      (isRecent(wallet.firstSeenAt) && wallet.balance + inRow > amount / 2) ||
+      history.sourcesOf(sender).some((source) => source.amount > amount / 2 && isRecent(source.atSeconds))
+    if (!isBusy && hasJustArrived) continue
     return {
       actor: sender,
       suspicion,
-      harm: 1 + harmOf(history, amount),
+      harm: 1 + harmOf(history, amount) + Number(isBusy && holdsForMany(wallet)),
       roles: { victim: sender, thief: to },
       movement: { amount, token: undefined },
       explain: () =>
@@ -84,20 +88,9 @@ function inspectCoins(
   return undefined
 }
 
-/** Returns whether the money had only just arrived in the wallet. */
-function hasJustArrived(options: {
-  readonly history: History
-  readonly sender: Address
-  readonly atSeconds: number
-  readonly amount: number
-  readonly inRow: number
-}): boolean {
-  const { history, sender, atSeconds, amount, inRow } = options
-  const { balance, firstSeenAt } = history.accountOf(sender)
-  if (atSeconds - firstSeenAt < passThroughSeconds && balance + inRow > amount / 2) return true
-  return history
-    .sourcesOf(sender)
-    .some((source) => source.amount > amount / 2 && atSeconds - source.atSeconds < passThroughSeconds)
+/** The hot wallet of an exchange holds the money of its customers. */
+function holdsForMany({ senders }: Account): boolean {
+  return senders >= manyVictims - 0.5
 }
 
 /**
@@ -129,7 +122,7 @@ function inspectTokens(
   return {
     actor: sender,
     suspicion: 2 + count / 2,
-    harm: isPayout ? 2 : 1,
+    harm: isPayout ? 2 + Number(holdsForMany(wallet)) : 1,
     roles: { victim: sender, thief: to, token },
     movement: { amount, token },
     explain: () =>

@@ -1,8 +1,7 @@
 import { type Account, isService } from '../history/account.ts'
-import { type Address, isAddressZero, isSameAddress, shortAddress } from '../history/address.ts'
-import { type ChainEvent, gasOfPayment } from '../history/chain-event.ts'
+import { type Address, addressZero, isSameAddress, shortAddress } from '../history/address.ts'
+import { type ChainEvent, gasOfPayment, isDust } from '../history/chain-event.ts'
 import type { Detector, Evidence, Surroundings } from './detector.ts'
-import { isDust } from './dust.ts'
 import { amountText } from './words.ts'
 
 const minRecipients = 3
@@ -46,6 +45,8 @@ export const dusting: Detector = {
     return {
       actor: sender,
       suspicion: 1 + (isTokens ? count / 2 : count),
+      roles: { sender, 'latest recipient': to, token },
+      movement,
       explain: () =>
         `${shortAddress(sender)} sent ${what}${amountText(movement)} to ${Math.round(count)} addresses it had never paid.`,
     }
@@ -72,14 +73,13 @@ function dustAtOnce({ sender, target, movements }: ChainEvent, { history }: Surr
   const [first] = movements
   if (first?.token === undefined) return undefined
   const { from, token } = first
-  const source = isAddressZero(from) ? token : from
-  const isProgram = target !== undefined && isSameAddress(source, target) && history.accountOf(target).calls <= maxUsers
+  const source = isSameAddress(from, addressZero) ? token : from
+  const isProgram = isSameAddress(source, target) && history.accountOf(source).calls <= maxUsers
   if (!isProgram && !isSameAddress(from, sender)) return undefined
   // Users of a token welcome an airdrop.
   if (history.accountOf(token).calls > movements.length / 5) return undefined
   const isUnsolicited = movements.every(
     (one) =>
-      one.token !== undefined &&
       isSameAddress(one.token, token) &&
       isSameAddress(one.from, from) &&
       history.relationOf(one.to, from) === undefined,
@@ -88,6 +88,8 @@ function dustAtOnce({ sender, target, movements }: ChainEvent, { history }: Surr
   return {
     actor: sender,
     suspicion: 1 + movements.length / 6,
+    roles: { sender, token },
+    movement: first,
     explain: () =>
       `${shortAddress(sender)} sent ${amountText(first)} to ${movements.length} unrelated addresses at once.`,
   }

@@ -1,4 +1,4 @@
-import { isAddressZero, shortAddress } from '../history/address.ts'
+import { addressZero, isSameAddress, shortAddress } from '../history/address.ts'
 import type { Detector } from './detector.ts'
 
 /** Minimum number of earlier transfers, which show the usual amounts. */
@@ -14,9 +14,10 @@ export const excessMint: Detector = {
   nextStep: 'Ask the issuer; if the tokens are forged, stop trades and loans against them.',
   inspect({ movements, sender }, { holdings }) {
     for (const { from, token, amount } of movements) {
-      if (token === undefined || (amount < leastSent && !isAddressZero(from))) continue
-      const { transfers, largest } = holdings.transfersOf(token)
-      if (transfers < minTransfers || amount < (isAddressZero(from) ? minRatio : minRatioOfSent) * largest) continue
+      const isCreated = isSameAddress(from, addressZero)
+      if (token === undefined || (amount < leastSent && !isCreated)) continue
+      const { balance: transfers, largestSent: largest } = holdings.of(token, addressZero)
+      if (transfers < minTransfers || amount < (isCreated ? minRatio : minRatioOfSent) * largest) continue
       return {
         actor: sender,
         suspicion: 1 + Math.log10(amount / largest),
@@ -24,7 +25,7 @@ export const excessMint: Detector = {
         roles: { thief: sender, token },
         movement: { amount, token },
         explain: () =>
-          `${shortAddress(sender)} ${isAddressZero(from) ? 'created' : 'moved'} tokens of ${shortAddress(token)}, over ${(10 ** Math.floor(Math.log10(amount / largest))).toLocaleString('en')} times as many as anyone had moved at once.`,
+          `${shortAddress(sender)} ${isCreated ? 'created' : 'moved'} tokens of ${shortAddress(token)}, over ${(10 ** Math.floor(Math.log10(amount / largest))).toLocaleString('en')} times as many as anyone had moved at once.`,
       }
     }
     return undefined

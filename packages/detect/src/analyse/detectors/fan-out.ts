@@ -1,9 +1,8 @@
 import { isService } from '../history/account.ts'
 import { isSameAddress, shortAddress } from '../history/address.ts'
-import type { ChainEvent } from '../history/chain-event.ts'
+import { type ChainEvent, isDust } from '../history/chain-event.ts'
 import type { Movement } from '../history/movement.ts'
-import type { Detector, Evidence, Surroundings } from './detector.ts'
-import { isDust } from './dust.ts'
+import { type Detector, type Evidence, inspectEach, type Surroundings } from './detector.ts'
 import { amountText, minutesText } from './words.ts'
 
 const minEqual = 4
@@ -15,13 +14,7 @@ const anyAmount = 0
 export const fanOut: Detector = {
   name: 'fan-out',
   nextStep: 'Trace where the money comes from; after a theft, report the new addresses to exchanges.',
-  inspect(event, surroundings) {
-    for (const movement of event.movements) {
-      const evidence = inspectMovement(movement, event, surroundings)
-      if (evidence !== undefined) return evidence
-    }
-    return undefined
-  },
+  inspect: (event, surroundings) => inspectEach(event, surroundings, inspectMovement),
 }
 
 function inspectMovement(
@@ -46,6 +39,8 @@ function inspectMovement(
   return {
     actor: sender,
     suspicion: 1 + count / 2,
+    roles: { sender, 'latest recipient': movement.to, token: movement.token },
+    movement,
     explain: () =>
       `${shortAddress(sender)} made ${Math.round(count)} ${isEqual ? 'similar ' : ''}payments${isEqual ? `, such as ${amountText(movement)},` : ''} to new addresses within ${minutesText({ from: startedAt, to: atSeconds })}.`,
   }

@@ -37,20 +37,10 @@ export const flashLoan: Detector = {
 
 /** Returns whether a later movement in the same transaction returns the same tokens with a small fee. */
 function isReturned(loan: Movement, index: number, movements: readonly Movement[]): boolean {
-  return (
-    loan.token !== undefined &&
-    loan.amount > 1 &&
-    movements
-      .slice(index + 1)
-      .some(
-        ({ token, from, to, amount }) =>
-          token !== undefined &&
-          loan.token !== undefined &&
-          isSameAddress(token, loan.token) &&
-          isSameAddress(to, loan.from) &&
-          isSameAddress(from, loan.to) &&
-          amount >= loan.amount &&
-          amount <= 1.02 * loan.amount,
-      )
-  )
+  if (loan.token === undefined || loan.amount <= 1) return false
+  const isBack = ({ token, from, to }: Movement) =>
+    isSameAddress(token, loan.token) && isSameAddress(to, loan.from) && isSameAddress(from, loan.to)
+  return movements
+    .slice(index + 1)
+    .some((one) => isBack(one) && one.amount >= loan.amount && one.amount <= 1.02 * loan.amount)
 }

@@ -2,10 +2,9 @@ import { isService } from '../history/account.ts'
 import { isSameAddress, shortAddress } from '../history/address.ts'
 import { callWordsOf } from '../history/call-words.ts'
 import { isTokenCall } from '../history/calls.ts'
-import { type ChainEvent, isPurchase } from '../history/chain-event.ts'
+import { type ChainEvent, isDust, isPurchase } from '../history/chain-event.ts'
 import type { Movement } from '../history/movement.ts'
 import type { Detector } from './detector.ts'
-import { isDust } from './dust.ts'
 import { amountText } from './words.ts'
 
 const minDeposits = 3
@@ -54,7 +53,7 @@ export const mixerDeposit: Detector = {
  */
 function isDeposit({ token, to }: Movement, { selector, target, movements }: ChainEvent): boolean {
   if (token === undefined) return true
-  return movements.length === 1 && !isTokenCall(selector) && target !== undefined && isSameAddress(to, target)
+  return movements.length === 1 && !isTokenCall(selector) && isSameAddress(to, target)
 }
 
 /** Returns whether a call names tokens and recipients, like a trade. A deposit names the pool at most. */

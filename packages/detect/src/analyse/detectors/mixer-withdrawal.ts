@@ -48,8 +48,7 @@ function recipientOf(event: ChainEvent, history: History, isKnown: boolean): Add
   const { subject, sender, target, movements } = event
   if (movements.length > 0) {
     const [payment, fee] = movements
-    const isPaid =
-      target !== undefined && movements.length <= 2 && movements.every((one) => isSameAddress(one.from, target))
+    const isPaid = movements.length <= 2 && movements.every((one) => isSameAddress(one.from, target))
     const isWithoutFee = fee === undefined || isSameAddress(fee.to, sender)
     if (payment === undefined || !isPaid || !isWithoutFee || isSameAddress(payment.to, sender)) return undefined
     return history.accountOf(payment.to).firstSeenAt === 0 ? payment.to : undefined

@@ -1,8 +1,7 @@
 import { type Address, isSameAddress, shortAddresses } from '../history/address.ts'
-import type { ChainEvent } from '../history/chain-event.ts'
+import { type ChainEvent, isDust } from '../history/chain-event.ts'
 import type { History } from '../history/history.ts'
 import type { Movement } from '../history/movement.ts'
-import { isDust } from './dust.ts'
 import { agoText } from './words.ts'
 
 /** Suspicion for each common hex digit. */

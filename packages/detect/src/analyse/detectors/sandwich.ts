@@ -25,6 +25,7 @@ export const sandwich: Detector = {
     return {
       actor: sender,
       suspicion: 4.5,
+      roles: { attacker: sender, exchange: place },
       explain: () =>
         `${shortAddress(sender)} used ${shortAddress(place)} right before and right after ${victims === 1 ? 'another one' : `${victims} others`} in the same block, as a sandwich attack does.`,
     }

@@ -1,7 +1,7 @@
 import { isService } from '../history/account.ts'
 import { isSameAddress, shortAddress } from '../history/address.ts'
-import type { Detector } from './detector.ts'
-import { isDust } from './dust.ts'
+import { isDust } from '../history/chain-event.ts'
+import { type Detector, manyVictims } from './detector.ts'
 import { amountText, minutesText } from './words.ts'
 
 const minWallets = 4
@@ -34,7 +34,7 @@ export const sweeper: Detector = {
     return {
       actor: to,
       suspicion: 1 + count / 2,
-      harm: 1,
+      harm: count >= manyVictims - 0.5 ? 2 : 1,
       roles: { victim: sender, thief: to, token },
       movement,
       explain: () =>

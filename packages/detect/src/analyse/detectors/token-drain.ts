@@ -3,7 +3,7 @@ import { type Address, isSameAddress, shortAddress } from '../history/address.ts
 import type { ChainEvent } from '../history/chain-event.ts'
 import type { History } from '../history/history.ts'
 import type { Movement } from '../history/movement.ts'
-import type { Detector } from './detector.ts'
+import { type Detector, manyVictims } from './detector.ts'
 import { agoText, amountText } from './words.ts'
 
 /** A contract with more calls is a service such as an exchange, which moves the tokens of its users. */
@@ -22,16 +22,18 @@ export const tokenDrain: Detector = {
     for (const movement of movements) {
       const { from: owner, to, token, amount } = movement
       if (token === undefined || amount === 0 || isSameAddress(owner, sender) || isSameAddress(owner, to)) continue
-      const approvedAt = approvalOf({ event, history, owner })
+      const approvedAt = approvalOf(owner, event, history)
       const isClear = approvedAt !== undefined || isTakenForNothing(movement, event, history)
       if (!isClear && !mayBeTaken(movement, event, history)) continue
       if (history.relationOf(sender, owner) !== undefined || isService(history.accountOf(sender))) continue
       const { count } = isClear ? repeat(sender) : repeat(sender, unclear)
       if (!isClear && count < minUnclear - 0.5) continue
+      const owners = new Set(movements.filter((one) => isSameAddress(one.to, to)).map(({ from }) => from.tail))
+      const victims = count - 1 + owners.size
       return {
         actor: sender,
         suspicion: (approvedAt === undefined ? 2.5 : 3) + count / 2,
-        harm: isClear ? 2 : 0,
+        harm: isClear ? 2 + Number(victims >= manyVictims - 0.5) : 0,
         roles: { victim: owner, thief: sender, contract: event.target, token },
         movement,
         explain: () => {
@@ -50,7 +52,7 @@ export const tokenDrain: Detector = {
 function isTakenForNothing({ from, to }: Movement, event: ChainEvent, history: History): boolean {
   const { subject, sender, target, movements } = event
   if (subject.transaction.logs === undefined || !history.accountOf(from).isWallet) return false
-  const isOwnProgram = target !== undefined && isSameAddress(to, target) && history.accountOf(target).calls <= maxUsers
+  const isOwnProgram = isSameAddress(to, target) && history.accountOf(to).calls <= maxUsers
   if (!isSameAddress(to, sender) && !isOwnProgram) return false
   // Logs do not show coins that contracts pay to the owner, so ignore transactions that move coins.
   return movements.every((other) => other.token !== undefined && !isSameAddress(other.to, from))
@@ -63,14 +65,9 @@ function mayBeTaken({ from, to }: Movement, { movements }: ChainEvent, history: 
 }
 
 /** Returns the time at which the owner approved the sender or the called contract, possibly in the same call. */
-function approvalOf(options: {
-  readonly event: ChainEvent
-  readonly history: History
-  readonly owner: Address
-}): number | undefined {
-  const { event, history, owner } = options
+function approvalOf(owner: Address, event: ChainEvent, history: History): number | undefined {
   const { sender, target, approvals, atSeconds } = event
-  const isProgram = target !== undefined && history.accountOf(target).calls <= maxUsers
+  const isProgram = target !== undefined && !isSameAddress(target, owner) && history.accountOf(target).calls <= maxUsers
   const spenders = isProgram ? [sender, target] : [sender]
   if (approvals.some((one) => isSameAddress(one.owner, owner) && spenders.some((by) => isSameAddress(one.spender, by))))
     return atSeconds

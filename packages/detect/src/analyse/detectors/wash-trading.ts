@@ -1,8 +1,8 @@
 import { isService } from '../history/account.ts'
 import { type Address, isSameAddress, shortAddress } from '../history/address.ts'
+import { isDust } from '../history/chain-event.ts'
 import type { History } from '../history/history.ts'
 import type { Detector } from './detector.ts'
-import { isDust } from './dust.ts'
 import { amountText } from './words.ts'
 
 const maxDurationSeconds = 86_400
@@ -24,6 +24,7 @@ export const washTrading: Detector = {
       if (isDust(movement, event) || isSameAddress(from, to)) continue
       const trail: Trail = { history, amount, atSeconds: event.atSeconds, start: to, wallets: [from] }
       const circle = circleOf(trail)
+      const details = { roles: { sender: from, recipient: to, token: movement.token }, movement }
       if (circle === undefined) {
         const passed = passedThrough(trail)
         if (passed === undefined) continue
@@ -31,6 +32,7 @@ export const washTrading: Detector = {
         return {
           actor: first([...wallets, to]),
           suspicion: 2.5,
+          ...details,
           explain: () =>
             `${amountText(movement)} was passed to ${shortAddress(to)} through ${wallets.map(shortAddress).join(', ')}, which did nothing else${hasSidePayments ? ' except for one small payment each' : ''}.`,
         }
@@ -44,6 +46,7 @@ export const washTrading: Detector = {
       return {
         actor: first(circle),
         suspicion: 2 + circle.length / 2 + count / 2,
+        ...details,
         explain: () =>
           `${amountText(movement)} circulated between ${circle.map(shortAddress).join(', ')} and returned to the first.`,
       }

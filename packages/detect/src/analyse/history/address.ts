@@ -39,14 +39,13 @@ export function parseHex(text: string, start: number, end: number): number {
   return value
 }
 
-export function isSameAddress(one: Address, other: Address): boolean {
-  return one.head === other.head && one.tail === other.tail
+/** `undefined`, which stands for the coin among tokens, is the same as itself. */
+export function isSameAddress(one: Address | undefined, other: Address | undefined): boolean {
+  return one?.head === other?.head && one?.tail === other?.tail
 }
 
-/** Returns whether this is address 0, from which new tokens come. */
-export function isAddressZero({ head, tail }: Address): boolean {
-  return head === 0 && tail === 0
-}
+/** New tokens come from this address. */
+export const addressZero: Address = { head: 0, tail: 0 }
 
 /** Shortens an address as wallets do: 0xab12…9f92. */
 export function shortAddress({ head, tail }: Address): string {

@@ -1,4 +1,4 @@
-import { type Address, addressInWord, isSameAddress } from './address.ts'
+import { type Address, addressInWord, addressZero, isSameAddress } from './address.ts'
 import { amountInWord, wordDigits } from './amount-in-word.ts'
 import type { Approval, Movement } from './movement.ts'
 
@@ -94,37 +94,41 @@ const permitBatchTransferFrom: ReadArguments = (call) => {
   }
 }
 
-/** An owner may do with a contract whatever it allows, like a spender with tokens. */
-const changeOwner =
-  (index: number): ReadArguments =>
+/** Control of a contract goes to the address in an argument, else to the caller. It is like a spender's of tokens. */
+const takeControl =
+  (control: 'owner' | 'program', index?: number): ReadArguments =>
   (call) => {
-    const { target, approvals } = call
-    approvals.push({ owner: target, spender: addressOf(call, index), token: target, amount: 1 })
+    const spender = index === undefined ? call.sender : addressOf(call, index)
+    call.approvals.push({ owner: call.target, spender, token: call.target, amount: 1, control })
   }
+const changeOwner = (index: number) => takeControl('owner', index)
+const initialise = takeControl('owner')
 
-/** Whoever initialises a contract controls it. */
-const initialise: ReadArguments = ({ target, sender, approvals }) => {
-  approvals.push({ owner: target, spender: sender, token: target, amount: 1 })
+/** A wallet contract pays coins, which no log shows: (to, value, …). */
+const pay: ReadArguments = (call) => {
+  const amount = amountOf(call, 1) / 1e18
+  if (amount > 0) call.movements.push({ from: call.target, to: addressOf(call, 0), token: undefined, amount })
 }
 
 /** A wallet that runs a program with its own rights (operation 1) gives the caller control, by means of that program. */
 const execute: ReadArguments = (call) => {
   const { target, sender, approvals } = call
-  if (amountOf(call, 3) === 1) approvals.push({ owner: target, spender: sender, token: addressOf(call, 0), amount: 1 })
+  if (amountOf(call, 3) !== 1) pay(call)
+  else approvals.push({ owner: target, spender: sender, token: addressOf(call, 0), amount: 1 })
 }
+
+/** The arguments are (to, amount). The tokens are those of the sender, unless the call creates them. */
+const transfer =
+  (from?: Address): ReadArguments =>
+  (call) => {
+    const { sender, target: token, movements } = call
+    movements.push({ from: from ?? sender, to: addressOf(call, 0), token, amount: amountOf(call, 1) })
+  }
 
 /** Known functions by selector, with the minimum number of words in their arguments. */
 const functions: ReadonlyMap<string, { readonly words: number; readonly read: ReadArguments }> = new Map([
-  [
-    '0xa9059cbb', // transfer(to, amount)
-    {
-      words: 2,
-      read: (call) => {
-        const { sender: from, target: token, movements } = call
-        movements.push({ from, to: addressOf(call, 0), token, amount: amountOf(call, 1) })
-      },
-    },
-  ],
+  ['0xa9059cbb', { words: 2, read: transfer() }],
+  ['0x40c10f19', { words: 2, read: transfer(addressZero) }], // mint(to, amount)
   ['0x23b872dd', { words: 3, read: transferFrom({ amount: 2 }) }],
   ['0x42842e0e', { words: 3, read: transferFrom() }], // safeTransferFrom(from, to, id)
   ['0xb88d4fde', { words: 3, read: transferFrom() }], // safeTransferFrom(from, to, id, data)
@@ -154,6 +158,9 @@ const functions: ReadonlyMap<string, { readonly words: number; readonly read: Re
   ['0x8129fc1c', { words: 0, read: initialise }], // initialize()
   ['0xc4d66de8', { words: 1, read: initialise }], // initialize(address)
   ['0x485cc955', { words: 2, read: initialise }], // initialize(address, address)
+  ['0x3659cfe6', { words: 1, read: takeControl('program') }], // upgradeTo(program)
+  ['0x4f1ef286', { words: 2, read: takeControl('program') }], // upgradeToAndCall(program, data)
+  ['0xb61d27f6', { words: 3, read: pay }], // execute(to, value, data)
   ['0x6a761202', { words: 10, read: execute }], // execTransaction(to, value, data, operation, …)
 ])
 

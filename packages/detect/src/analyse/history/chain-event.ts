@@ -35,8 +35,11 @@ export function chainEventOf(subject: FeatureSubject): ChainEvent {
     movements.push({ from: sender, to: target, token: undefined, amount: Number(valueWei) / weiPerCoin })
   if (logs !== undefined) readLogs({ logs, movements, approvals })
   // Some signed approvals emit no log. Ignore calls with an empty list of logs, which may have failed.
-  if (target !== undefined && selector !== '0x' && logs?.length !== 0)
-    readCall(selector, { input, sender, target, movements: logs === undefined ? movements : [], approvals })
+  if (target !== undefined && selector !== '0x' && logs?.length !== 0) {
+    const requested = logs === undefined ? movements : []
+    readCall(selector, { input, sender, target, movements: requested, approvals })
+    if (logs !== undefined) movements.push(...requested.filter(({ token }) => token === undefined))
+  }
   return {
     subject,
     block: Number(blockNumber),
@@ -58,4 +61,16 @@ export function isPurchase({ sender, movements }: ChainEvent): boolean {
 /** Returns whether a transaction calls a contract that is not merely a token. */
 export function mayTrade({ target, selector }: ChainEvent): boolean {
   return target !== undefined && selector !== '0x' && !isTokenCall(selector)
+}
+
+/** Payments of less than ten times their fee have another purpose than the amount. */
+const feesOfDust = 10
+const coinsOfDust = 0.000_1
+
+/**
+ * Returns whether an amount is too small to be the purpose of a transaction. The value of tokens is unknown, so only an
+ * amount of 0 is dust.
+ */
+export function isDust({ amount, token }: Movement, { paymentFee }: ChainEvent): boolean {
+  return token === undefined ? amount <= Math.max(coinsOfDust, feesOfDust * paymentFee) : amount === 0
 }

@@ -1,11 +1,20 @@
 import type { State } from '../../store/state.ts'
 import { RankSketch } from '../rank-sketch.ts'
-import type { Account } from './account.ts'
+import {
+  type Account,
+  accountAt,
+  accountField,
+  accountFields,
+  isFunded,
+  rememberedSources,
+  sourceFields,
+  unseen,
+} from './account.ts'
 import { type Address, isSameAddress, sharedDigits } from './address.ts'
 import { AddressEnds } from './address-ends.ts'
-import type { ChainEvent } from './chain-event.ts'
+import { type ChainEvent, isDust } from './chain-event.ts'
 import type { Approval, Movement } from './movement.ts'
-import { firstField, hashOf, RecordTable, seenAtField } from './record-table.ts'
+import { firstField, hashOf, RecordTable, seenAtField, ways } from './record-table.ts'
 
 /** Half-life of the decaying counts. */
 const halfLifeSeconds = 86_400
@@ -16,34 +25,11 @@ const maxNonceGap = 100
 /** An account with more counterparties knows one with nearly any end. */
 const maxPeersWithEnds = 1_000
 
+/** A new owner who waits longer probably is a legitimate one. */
+export const newControlSeconds = 86_400
+
 /** A power of two. */
 const cachedAccounts = 16
-
-/** Number of recent payers to keep for each account. */
-const rememberedSources = 4
-const sourceFields = 4
-
-const accountField = {
-  firstSeenAt: firstField,
-  sent: firstField + 1,
-  received: firstField + 2,
-  recipients: firstField + 3,
-  senders: firstField + 4,
-  balance: firstField + 5,
-  calls: firstField + 6,
-  payments: firstField + 7,
-  earlierSent: firstField + 8,
-  nonce: firstField + 9,
-  largestPaid: firstField + 10,
-  lastPaidAt: firstField + 11,
-  rowHead: firstField + 12,
-  rowTail: firstField + 13,
-  rowAmount: firstField + 14,
-  rowAt: firstField + 15,
-  nextSource: firstField + 16,
-  sources: firstField + 17,
-} as const
-const accountFields = accountField.sources + rememberedSources * sourceFields
 
 const pairField = {
   firstAt: firstField,
@@ -56,25 +42,6 @@ const pairField = {
   paymentsBefore: firstField + 7,
 } as const
 const pairFields = pairField.paymentsBefore + 1
-
-function accountAt(numbers: Float64Array, at: number): Account {
-  return {
-    firstSeenAt: numbers[at + accountField.firstSeenAt] as number,
-    seenAt: numbers[at + seenAtField] as number,
-    sent: numbers[at + accountField.sent] as number,
-    received: numbers[at + accountField.received] as number,
-    recipients: numbers[at + accountField.recipients] as number,
-    senders: numbers[at + accountField.senders] as number,
-    balance: numbers[at + accountField.balance] as number,
-    calls: numbers[at + accountField.calls] as number,
-    payments: numbers[at + accountField.payments] as number,
-    earlierSent: numbers[at + accountField.earlierSent] as number,
-    isWallet: numbers[at + accountField.nonce] !== 0,
-  }
-}
-
-/** The history of an unknown account. */
-const unseen = accountAt(new Float64Array(accountFields), 0)
 
 /** The history of one address with another. */
 export interface Relation {
@@ -109,12 +76,6 @@ export interface Source {
   readonly amount: number
 }
 
-export interface HistoryOptions {
-  readonly state: State
-  /** Maximum number of accounts. Each takes 0.3 KB, and its relations another 0.3 KB. */
-  readonly accounts: number
-}
-
 /** The history of the addresses on a chain, in a fixed amount of memory. */
 export class History {
   readonly #accounts: RecordTable
@@ -127,7 +88,8 @@ export class History {
     cachedAccounts,
   ).fill(undefined)
 
-  constructor({ state, accounts }: HistoryOptions) {
+  /** @param accounts Maximum number of accounts. Each takes 0.3 KB, and its relations another 0.3 KB. */
+  constructor(state: State, accounts: number) {
     this.#accounts = new RecordTable({ state, name: 'accounts', records: accounts, fields: accountFields })
     this.#pairs = new RecordTable({ state, name: 'pairs', records: 2 * accounts, fields: pairFields })
     this.#amounts = new RankSketch({ region: state.region('amounts', RankSketch.length), highest: amountScale })
@@ -135,14 +97,25 @@ export class History {
   }
 
   accountOf(address: Address): Account {
-    const { head, tail } = address
-    const slot = tail & (cachedAccounts - 1)
+    const slot = address.tail & (cachedAccounts - 1)
     const cached = this.#cache[slot]
     if (cached !== undefined && isSameAddress(cached.address, address)) return cached.account
-    const at = this.#accounts.find(hashOf(head, tail), head, tail, 0, 0)
-    const account = at < 0 ? unseen : accountAt(this.#accounts.numbers, at)
+    const account = this.#readAccount(address)
     this.#cache[slot] = { address, account }
     return account
+  }
+
+  #readAccount({ head, tail }: Address): Account {
+    const at = this.#accounts.find(hashOf(head, tail), head, tail, 0, 0)
+    return at < 0 ? unseen : accountAt(this.#accounts.numbers, at)
+  }
+
+  /** Returns whether a contract with money got another owner or program, in this transaction or in the day before. */
+  hasNewControl(contract: Address, { approvals, atSeconds }: ChainEvent): boolean {
+    if (approvals.some(({ owner, control }) => control !== undefined && isSameAddress(owner, contract)))
+      return isFunded(this.accountOf(contract), atSeconds)
+    const changedAt = this.relationOf(contract, contract)?.approvedAt ?? 0
+    return changedAt > 0 && atSeconds - changedAt <= newControlSeconds
   }
 
   /** Returns the payments of an address in coins before and during its consecutive payments to `recipient`. */
@@ -180,8 +153,7 @@ export class History {
   /** Returns `undefined` if `owner` has no history with `other`. */
   relationOf(owner: Address, other: Address): Relation | undefined {
     const at = this.#pairs.find(groupOf(owner, other), owner.head, owner.tail, other.head, other.tail)
-    if (at < 0) return undefined
-    return this.#relationAt(at)
+    return at < 0 ? undefined : this.#relationAt(at)
   }
 
   /** Finds an address with which `owner` has a history and that resembles `other` at both ends or clearly at one. */
@@ -191,9 +163,8 @@ export class History {
   ): { readonly address: Address; readonly relation: Relation; readonly digits: number } | undefined {
     const { numbers } = this.#pairs
     let best: ReturnType<History['lookAlikeOf']>
-    const group = groupOf(owner, other)
-    const end = this.#pairs.endOf(group)
-    for (let at = this.#pairs.firstOf(group); at < end; at += pairFields) {
+    const first = this.#pairs.firstOf(groupOf(owner, other))
+    for (let at = first; at < first + ways * pairFields; at += pairFields) {
       if (numbers[at] !== owner.head || numbers[at + 1] !== owner.tail) continue
       const address = { head: numbers[at + 2] as number, tail: numbers[at + 3] as number }
       if (isSameAddress(address, other)) continue
@@ -214,16 +185,16 @@ export class History {
     return this.#amounts.tailOf(positionOfAmount(amount))
   }
 
-  /** Adds a transaction. Movements for which `isDust` returns true create no relation. */
-  add(event: ChainEvent, isDust: (movement: Movement, event: ChainEvent) => boolean): void {
-    const { target, atSeconds, movements, approvals } = event
+  /** Adds a transaction. Dust creates no relation. */
+  add(event: ChainEvent): void {
+    const { target, movements, approvals } = event
     this.#cache.fill(undefined)
     if (target !== undefined) this.#addCall(event, target)
     for (const movement of movements) {
-      this.#addMovement({ movement, event, isDust: isDust(movement, event) })
+      this.#addMovement(movement, event)
       if (movement.token === undefined) this.#amounts.add(positionOfAmount(movement.amount))
     }
-    for (const approval of approvals) this.#addApproval(approval, atSeconds)
+    for (const approval of approvals) this.#addApproval(approval, event)
     this.#addNonce(event)
   }
 
@@ -250,8 +221,7 @@ export class History {
     this.#pairs.numbers[pair + pairField.callsBefore] = calls
   }
 
-  #addMovement(options: { readonly movement: Movement; readonly event: ChainEvent; readonly isDust: boolean }): void {
-    const { movement, event, isDust } = options
+  #addMovement(movement: Movement, event: ChainEvent): void {
     const { atSeconds } = event
     const { from, to, token, amount } = movement
     const { numbers } = this.#accounts
@@ -271,7 +241,7 @@ export class History {
     increase(numbers, recipient + accountField.received, 1)
     if (isNewRecipient) increase(numbers, recipient + accountField.senders, 1)
     if (token === undefined) increase(numbers, recipient + accountField.balance, amount)
-    if (isDust) return
+    if (isDust(movement, event)) return
     const next = numbers[recipient + accountField.nextSource] as number
     const source = recipient + accountField.sources + next * sourceFields
     numbers[source] = from.head
@@ -293,8 +263,7 @@ export class History {
   }
 
   #addEnds(owner: Address, other: Address, atSeconds: number): void {
-    const at = this.#accounts.find(hashOf(owner.head, owner.tail), owner.head, owner.tail, 0, 0)
-    const { recipients, senders } = at < 0 ? unseen : accountAt(this.#accounts.numbers, at)
+    const { recipients, senders } = this.#readAccount(owner)
     if (recipients + senders <= maxPeersWithEnds) this.#ends.add(owner, other, atSeconds)
   }
 
@@ -328,9 +297,14 @@ export class History {
     numbers[sender + rowAt] = atSeconds
   }
 
-  #addApproval({ owner, spender, amount }: Approval, atSeconds: number): void {
-    const pair = this.#openPair(owner, spender, atSeconds)
-    this.#pairs.numbers[pair + pairField.approvedAt] = amount > 0 ? atSeconds : 0
+  #addApproval({ owner, spender, amount, control }: Approval, { sender, atSeconds }: ChainEvent): void {
+    const approve = (other: Address) => {
+      this.#pairs.numbers[this.#openPair(owner, other, atSeconds) + pairField.approvedAt] = amount > 0 ? atSeconds : 0
+    }
+    // Teams replace the programs of their contracts all the time. A stranger who does it becomes the owner.
+    if (control !== 'program' || this.relationOf(sender, owner)?.firstAt === atSeconds) approve(spender)
+    // The relation of a contract with itself has the time of the change. A new contract gets its first owner.
+    if (control !== undefined && isFunded(this.#readAccount(owner), atSeconds)) approve(owner)
   }
 
   #openAccount({ head, tail }: Address, atSeconds: number): number {

@@ -1,5 +1,5 @@
 import type { State } from '../../store/state.ts'
-import type { Address } from './address.ts'
+import { type Address, addressZero } from './address.ts'
 import type { ChainEvent } from './chain-event.ts'
 import { firstField, hashOf, RecordTable, seenAtField } from './record-table.ts'
 
@@ -7,19 +7,12 @@ const balance = firstField
 const largestSent = firstField + 1
 const receivedAt = firstField + 2
 const fields = firstField + 3
-const noAddress: Address = { head: 0, tail: 0 }
 
 /** The observed holding of an address in one token, in the smallest units. */
 export interface Holding {
   readonly balance: number
   readonly largestSent: number
   readonly receivedAt: number
-}
-
-/** The transfers of a token so far, by all addresses. */
-interface Transfers {
-  readonly transfers: number
-  readonly largest: number
 }
 
 const nothing: Holding = { balance: 0, largestSent: 0, receivedAt: 0 }
@@ -32,6 +25,7 @@ export class Holdings {
     this.#table = new RecordTable({ state, name: 'holdings', records, fields })
   }
 
+  /** The record of a token and address 0 is about all its transfers, and has their number as its balance. */
   of(owner: Address, token: Address): Holding {
     const { numbers } = this.#table
     const at = this.#table.find(groupOf(owner, token), owner.head, owner.tail, token.head, token.tail)
@@ -43,19 +37,11 @@ export class Holdings {
     }
   }
 
-  /** The record of a token itself counts its transfers instead of a balance. */
-  transfersOf(token: Address): Transfers {
-    const { numbers } = this.#table
-    const at = this.#table.find(groupOf(token, noAddress), token.head, token.tail, 0, 0)
-    if (at < 0) return { transfers: 0, largest: 0 }
-    return { transfers: numbers[at + balance] as number, largest: numbers[at + largestSent] as number }
-  }
-
   add({ movements, atSeconds }: ChainEvent): void {
     const { numbers } = this.#table
     for (const { from, to, token, amount } of movements) {
       if (token === undefined || amount === 0) continue
-      const all = this.#open(token, noAddress, atSeconds)
+      const all = this.#open(token, addressZero, atSeconds)
       numbers[all + balance] = (numbers[all + balance] as number) + 1
       numbers[all + largestSent] = Math.max(numbers[all + largestSent] as number, amount)
       const sent = this.#open(from, token, atSeconds)

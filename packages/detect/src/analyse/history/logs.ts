@@ -12,6 +12,8 @@ const approval = '0x8c5be1e5ebec7d5bd14f71427d1e84f3dd0314c0f7b2291e5b200ac8c7c3
 const approvalForAll = '0x17307eab39ab6107e8899845ad3d59bd9653f200f220920489ca2b5937696c31'
 /** (previousOwner, newOwner) of a contract. */
 const ownershipTransferred = '0x8be0079c531659141344cd1fd0a4f28419497f9722a3daafe3b4186f6b6457e0'
+/** ERC-1967: (implementation) of a proxy. */
+const upgraded = '0xbc7cd75a20ee27fd9adebab32041f755214dbc6bffa90cc0225b39da2e5c2d3b'
 
 /** Adds the token transfers and approvals in logs, including those inside contracts. */
 export function readLogs(options: {
@@ -22,8 +24,12 @@ export function readLogs(options: {
   const { logs, movements, approvals } = options
   for (const { address, topics, data } of logs) {
     const [topic, one, other, third] = topics
-    if (one === undefined || other === undefined) continue
+    if (one === undefined || (other === undefined && topic !== upgraded)) continue
     const token = parseAddress(address)
+    if (other === undefined) {
+      approvals.push({ owner: token, spender: addressInWord(one, 2), token, amount: 1, control: 'program' })
+      continue
+    }
     // Transfers of non-fungible tokens have the token ID as a third topic, and no amount.
     const amount = third === undefined && data.length >= 2 + wordDigits ? amountInWord(data, 2) : 1
     if (topic === transfer) movements.push({ from: addressInWord(one, 2), to: addressInWord(other, 2), token, amount })
@@ -37,7 +43,7 @@ export function readLogs(options: {
     else if (topic === transferBatch && third !== undefined)
       movements.push({ from: addressInWord(other, 2), to: addressInWord(third, 2), token, amount: 1 })
     else if (topic === ownershipTransferred)
-      approvals.push({ owner: token, spender: addressInWord(other, 2), token, amount: 1 })
+      approvals.push({ owner: token, spender: addressInWord(other, 2), token, amount: 1, control: 'owner' })
     else if (topic === approval || topic === approvalForAll)
       approvals.push({ owner: addressInWord(one, 2), spender: addressInWord(other, 2), token, amount })
   }

@@ -17,4 +17,6 @@ export interface Approval {
   readonly token: Address
   /** 0 if the approval is revoked. */
   readonly amount: number
+  /** Set if the owner is a contract, and the spender got control of it as a new owner or with a new program. */
+  readonly control?: 'owner' | 'program'
 }

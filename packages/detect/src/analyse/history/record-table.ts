@@ -1,7 +1,7 @@
 import type { Region, State } from '../../store/state.ts'
 
 /** Number of records in a bucket. */
-const ways = 8
+export const ways = 8
 
 /** Field indexes of a record. The first four fields are the key; those from `firstField` on belong to the user. */
 export const seenAtField = 4
@@ -11,8 +11,8 @@ export const firstField = 5
  * A hash table with a fixed number of records in one flat array. If a bucket is full, a new record replaces the least
  * recently seen one.
  *
- * Records of the same `group` are in the same bucket, from {@link firstOf} to {@link endOf}. The four numbers of a key
- * are separate parameters for speed: lookups run a dozen times for each transaction.
+ * Records of the same `group` are in the same bucket. The four numbers of a key are separate parameters for speed:
+ * lookups run a dozen times for each transaction.
  */
 export class RecordTable {
   readonly numbers: Float64Array
@@ -36,7 +36,7 @@ export class RecordTable {
   /** Returns the index of a record in {@link numbers}, or -1 if it does not exist. */
   find(group: number, key0: number, key1: number, key2: number, key3: number): number {
     const { numbers } = this
-    let at = this.#bucketOf(group)
+    let at = this.firstOf(group)
     for (let way = 0; way < ways; way++, at += this.#fields)
       if (
         numbers[at + 1] === key1 &&
@@ -47,15 +47,6 @@ export class RecordTable {
       )
         return at
     return -1
-  }
-
-  /** Returns the index of the first record of a group. Records of other groups may be in the same range. */
-  firstOf(group: number): number {
-    return this.#bucketOf(group)
-  }
-
-  endOf(group: number): number {
-    return this.#bucketOf(group) + ways * this.#fields
   }
 
   /**
@@ -79,13 +70,14 @@ export class RecordTable {
 
   #oldest(group: number): number {
     const { numbers } = this
-    let oldest = this.#bucketOf(group)
+    let oldest = this.firstOf(group)
     for (let way = 1, at = oldest + this.#fields; way < ways; way++, at += this.#fields)
       if ((numbers[at + seenAtField] as number) < (numbers[oldest + seenAtField] as number)) oldest = at
     return oldest
   }
 
-  #bucketOf(group: number): number {
+  /** Returns the index of the first record of a group. Records of other groups may be in the same bucket. */
+  firstOf(group: number): number {
     // The remainder of unsigned 32-bit integers is ten times as fast as that of other numbers.
     return ((group >>> 0) % (this.#buckets >>> 0)) * ways * this.#fields
   }
