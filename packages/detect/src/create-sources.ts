@@ -67,7 +67,7 @@ async function createSource(name: string, source: DetectorSource, options: Creat
     const connect = () => etherscanTransport({ url, chainId, callsPerSecond, apiKey })
     return new NodeFollower({ ...common, urls: [url], connect })
   }
-  const urls = [...source.urls, ...(source.urlFile === undefined ? [] : [await readSecret(source.urlFile)])]
+  const urls = source.urlFile === undefined ? source.urls : [...source.urls, await readSecret(source.urlFile)]
   for (const [index, url] of urls.entries()) validateAddress(url, `address ${index + 1} of ${name}`)
   return new NodeFollower({ ...common, urls })
 }

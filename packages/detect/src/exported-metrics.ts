@@ -1,38 +1,20 @@
-import { isCodedError } from '@windlass/errors/coded-error'
 import type { Logger } from '@windlass/service/logger'
 import type { DetectorMetrics } from './analyse/batch-scorer.ts'
 import type { Detector } from './analyse/detector.ts'
 import type { PredictionCacheOptions } from './publish/prediction-cache.ts'
 import type { SourceEvents } from './read/sources/source.ts'
-import type { AnomalyStore } from './store/anomaly-store.ts'
+import { sizeOf } from './store/anomaly-store.ts'
 
-/** Updates the number of anomalies at each scrape. While Redis is unavailable, the metric keeps its last value. */
-export function exportBufferSize({ metric, onScrape }: DetectorMetrics, anomalies: AnomalyStore): void {
+/** Updates the forecasts and the number of anomalies at each scrape. Without Redis, that number keeps its last value. */
+export function exportState({ metric, onScrape }: DetectorMetrics, detector: Detector): void {
+  const gauges = { 'block-time': metric.blockTime, volume: metric.transactionVolume, fees: metric.gasPrice }
   onScrape(async () => {
-    try {
-      metric.anomalyBufferSize.set(await anomalies.size())
-    } catch (error) {
-      if (!isCodedError(error, 'DETECT_REDIS_AWAY')) throw error
-    }
-  })
-}
-
-/** Updates the forecasts of every source at each scrape. */
-export function exportForecasts({ metric, onScrape }: DetectorMetrics, detector: Detector): void {
-  type Labels = { readonly source: string; readonly value: 'latest' | 'low' | 'high' }
-  const setters = {
-    'block-time': (labels: Labels, value: number) => metric.blockTime.set(labels, value),
-    volume: (labels: Labels, value: number) => metric.transactionVolume.set(labels, value),
-    fees: (labels: Labels, value: number) => metric.gasPrice.set(labels, value),
-  }
-  onScrape(() => {
     for (const source of detector.sources)
-      for (const { series, value, expected } of detector.forecastsOf(source)) {
-        const set = setters[series]
-        set({ source: source.name, value: 'latest' }, value)
-        set({ source: source.name, value: 'low' }, expected.low)
-        set({ source: source.name, value: 'high' }, expected.high)
-      }
+      for (const { series, value: latest, expected } of detector.forecastsOf(source))
+        for (const [value, number] of Object.entries({ latest, ...expected }))
+          gauges[series].set({ source: source.name, value }, number)
+    const size = await sizeOf(detector.scorer.anomalies)
+    if (size !== null) metric.anomalyBufferSize.set(size)
   })
 }
 

@@ -20,8 +20,8 @@ export interface OpenStoresOptions {
 /** The stores of a detector. */
 interface Stores extends AsyncDisposable {
   readonly anomalies: AnomalyStore
-  /** History snapshots of topics. In Redis, so that any consumer can continue from them; without Redis, in files. */
-  readonly snapshots: SnapshotStore
+  /** History snapshots by kind of source. Those of topics are in Redis, if any, for other consumers to continue from. */
+  readonly snapshots: { readonly kafka: SnapshotStore; readonly node: SnapshotStore; readonly blocks?: undefined }
   readonly labels: LabelStore
   /** Shared by replicas; absent without Redis. */
   readonly predictions?: SharedCache
@@ -39,7 +39,7 @@ export async function openStores({ config, logger, now, onEvicted }: OpenStoresO
   if (redis === undefined)
     return {
       anomalies: new AnomalyBuffer(bounds),
-      snapshots: files,
+      snapshots: { kafka: files, node: files },
       labels: await LabelStore.open({ directory: dataDir, now, logger }),
       redisState: () => undefined,
       [Symbol.asyncDispose]: async () => {},
@@ -59,7 +59,7 @@ export async function openStores({ config, logger, now, onEvicted }: OpenStoresO
   })
   return {
     anomalies: new RedisAnomalies({ ...bounds, connection }),
-    snapshots: redisSnapshots(connection, files),
+    snapshots: { kafka: redisSnapshots(connection, files), node: files },
     labels: await LabelStore.open({ directory: dataDir, shared: redisLabels(connection), now, logger }),
     predictions: redisCache(connection, 'predictions', 2 * hourSeconds),
     lookUps: redisCache(connection, 'transactions', hourSeconds / 12),

@@ -93,9 +93,9 @@ export class Sentry {
       level,
       server_name: name,
       logentry: { formatted: msg },
-      ...(environment !== undefined && { environment }),
-      ...(err !== undefined && { exception: { values: [{ type: err.code, value: err.message }] } }),
-      extra: { ...facts, ...(err !== undefined && { error: err }) },
+      environment,
+      exception: err && { values: [{ type: err.code, value: err.message }] },
+      extra: { ...facts, error: err },
     }
   }
 }

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import type { DetectorConfig } from '@windlass/contract/detector-config'
 import { detectorMetrics } from '@windlass/contract/detector-metrics'
 import { restrictToOwner } from '@windlass/contract/own-files'
+import { isLoopback } from '@windlass/service/allowed-callers'
 import { createHttpServer, type HttpAddress } from '@windlass/service/http-server'
 import type { Logger } from '@windlass/service/logger'
 import { createMetrics } from '@windlass/service/metrics'
@@ -10,7 +11,7 @@ import { BatchScorer } from './analyse/batch-scorer.ts'
 import { ChainAnalysis } from './analyse/chain-analysis.ts'
 import { Detector } from './analyse/detector.ts'
 import { createSources } from './create-sources.ts'
-import { countLookUps, exportBufferSize, exportForecasts, reportSources } from './exported-metrics.ts'
+import { countLookUps, exportState, reportSources } from './exported-metrics.ts'
 import { ActiveModel } from './models/active-model.ts'
 import { keepUpToDate, Trainer } from './models/trainer.ts'
 import { openRegistry, openScoreLog } from './open-logs.ts'
@@ -20,7 +21,6 @@ import { findScoredIn } from './publish/anomaly-routes.ts'
 import { PredictionCache } from './publish/prediction-cache.ts'
 import { readSecret } from './read/files/read-secret.ts'
 import type { Source } from './read/sources/source.ts'
-import { snapshotFiles } from './store/snapshot-store.ts'
 import { Webhooks } from './store/webhooks.ts'
 
 /** Large enough for a batch of 1,000 transactions with calldata. */
@@ -54,16 +54,9 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
   const stop = new AbortController()
   const signal = AbortSignal.any([options.signal, stop.signal])
   const metrics = createMetrics(detectorMetrics)
-  const stores = started.use(
-    await openStores({
-      config,
-      logger,
-      now,
-      onEvicted: (reason, count) => metrics.metric.anomalyBufferEvictions.inc({ reason }, count),
-    }),
-  )
+  const onEvicted = (reason: string, count: number) => metrics.metric.anomalyBufferEvictions.inc({ reason }, count)
+  const stores = started.use(await openStores({ config, logger, now, onEvicted }))
   const { anomalies, labels, redisState } = stores
-  exportBufferSize(metrics, anomalies)
   const { registry, followed } = await openRegistry(config, logger, signal)
   const model = new ActiveModel({ settings: config, registry, logger, now })
   const events = reportSources(metrics, logger)
@@ -71,7 +64,11 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
     config.role === 'api' || (config.sources.some(({ kind }) => kind === 'kafka') && !events.readsTopic())
   const trainer = new Trainer({ settings: config, model, labels, logger, now, isStandby })
   const scoreLog = started.use(await openScoreLog(config, stores.scores, logger, now))
-  const webhooks = await openWebhooks({ config, logger, now })
+  const targets = await Promise.all(
+    (config.webhooks ?? []).map(async ({ url, secretFile }) => ({ url, secret: await readSecret(secretFile) })),
+  )
+  const directory = join(config.dataDir, 'webhooks')
+  const webhooks = config.webhooks && (await Webhooks.open({ webhooks: targets, directory, logger, now }))
   const scorer = new BatchScorer({
     anomalyThreshold: config.anomalyThreshold,
     anomalies,
@@ -85,20 +82,14 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
     onFailure: (error, { isRepeated }) =>
       logger[isRepeated ? 'debug' : 'warn']({ err: error }, 'cannot queue alerts for delivery; pausing the source'),
   })
-  const sources = await createSources({
-    sources: config.sources,
-    clientName: config.name,
-    directory: join(config.dataDir, 'cursors'),
-    now,
-    events,
-  })
+  const { name: clientName } = config
+  const cursors = join(config.dataDir, 'cursors')
+  const sources = await createSources({ sources: config.sources, clientName, directory: cursors, now, events })
   const isRead = ({ kind }: Source) => config.role === 'all' || (config.role === 'consumer' && kind !== 'blocks')
-  const ownSnapshots = snapshotFiles({ directory: join(config.dataDir, 'history') })
   const createAnalysis = ({ name, kind }: Source) => {
     const { alertsPerDay, accounts, ownAddresses } = config
     const pipeline = { alertsPerDay, accounts, ownAddresses, labels: () => stores.labels.list() }
-    const snapshots = { kafka: stores.snapshots, node: ownSnapshots, blocks: undefined }[kind]
-    return new ChainAnalysis({ source: name, kind, pipeline, logger, snapshots })
+    return new ChainAnalysis({ source: name, kind, pipeline, logger, snapshots: stores.snapshots[kind] })
   }
   const detector = new Detector({
     sources,
@@ -112,16 +103,13 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
     logger,
     now,
   })
-  exportForecasts(metrics, detector)
+  exportState(metrics, detector)
   const apiKeys = await Promise.all(
     (config.apiKeys ?? []).map(async ({ keyFile, ...key }) => ({ ...key, key: await readSecret(keyFile) })),
   )
-  if (apiKeys.length === 0 && !isLoopback(config.listenHost))
-    logger.warn(
-      { listenHost: config.listenHost },
-      'no apiKeys are configured: anyone who can reach the port can use the API',
-    )
   const { listenHost: host, apiPort: port, allowedHosts } = config
+  if (apiKeys.length === 0 && !isLoopback(host))
+    logger.warn({ listenHost: host }, 'no apiKeys are configured: anyone who can reach the port can use the API')
   const server = createHttpServer({ logger, host, port, allowedHosts, bodyLimitBytes })
   const predictions = new PredictionCache({
     anomalyThreshold: config.anomalyThreshold ?? predictedAnomalyThreshold,
@@ -160,29 +148,8 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
       await using _ = running
       stop.abort()
       await server.close()
-      await delivered
-      await warmed
-      await exchanged
-      await Promise.all([upToDate, followed])
+      await Promise.all([delivered, warmed, exchanged, upToDate, followed])
       await finished
     },
   }
-}
-
-/** Returns `undefined` if none are configured. */
-async function openWebhooks(options: {
-  readonly config: DetectorConfig
-  readonly logger: Logger
-  readonly now: () => number
-}): Promise<Webhooks | undefined> {
-  const { config, ...common } = options
-  if (config.webhooks === undefined) return undefined
-  const webhooks = await Promise.all(
-    config.webhooks.map(async ({ url, secretFile }) => ({ url, secret: await readSecret(secretFile) })),
-  )
-  return Webhooks.open({ ...common, webhooks, directory: join(config.dataDir, 'webhooks') })
-}
-
-function isLoopback(host: string): boolean {
-  return host === 'localhost' || host === '::1' || host.startsWith('127.')
 }

@@ -91,7 +91,7 @@ export class AlertBudget {
     this.#alertsPerDay = alertsPerDay
     this.#counters = state.region('alert-budget', storedCounters)
     this.#thefts = state.region('theft-alerts', 1)
-    this.#ranks = new RankSketch({ region: state.region('suspicion', RankSketch.length), highest: maxSuspicion })
+    this.#ranks = new RankSketch(state, 'suspicion', maxSuspicion)
   }
 
   /** Chain time since the first transaction, without long gaps. */
@@ -103,8 +103,7 @@ export class AlertBudget {
     const { numbers, saveOld } = this.#counters
     saveOld(0, counters)
     this.#observe(atSeconds)
-    const tail = this.#ranks.tailOf(suspicion)
-    this.#ranks.add(suspicion)
+    const tail = this.#ranks.add(suspicion)
     const accrued = ((numbers[observedSeconds] as number) * this.#alertsPerDay) / secondsPerDay
     // The first alert is free, so that a detector can raise one right after its start.
     const due = 1 + accrued - (numbers[spent] as number)

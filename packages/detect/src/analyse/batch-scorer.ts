@@ -107,7 +107,7 @@ export class BatchScorer {
     if (model === undefined) throw new TypeError('cannot score transactions without a model')
     const { anomalyThreshold = Number.POSITIVE_INFINITY, addsFeatures, now } = this.#options
     const { subjects, block } = batch
-    const analyses = analysis.analyze({ models, batch })
+    const analyses = analysis.analyze(batch, models)
     const common = { source: source.name, model: model.id, scoredAtMs: now() }
     const results: ScoredTransaction[] = []
     for (const [row, subject] of subjects.entries()) {
@@ -124,12 +124,7 @@ export class BatchScorer {
       else {
         const { input: _input, logs: _logs, ...transaction } = subject.transaction
         const contributions = explain({ model, rows: encodeRows(subjects, model.features), row })
-        const anomaly: Anomaly = {
-          ...scored,
-          transaction,
-          ...(alert ?? { severity: severityOf(score) }),
-          contributions,
-        }
+        const anomaly: Anomaly = { ...scored, transaction, severity: severityOf(score), ...alert, contributions }
         results.push(anomaly)
       }
     }

@@ -1,8 +1,9 @@
 import type { Forecast } from '@windlass/contract/stream-status'
-import { CodedError, isCodedError } from '@windlass/errors/coded-error'
+import { isCodedError } from '@windlass/errors/coded-error'
 import type { Logger } from '@windlass/service/logger'
 import type { Model } from '../models/model.ts'
 import type { Source, SourcedBatch, SourcePosition } from '../read/sources/source.ts'
+import { invalidSnapshot } from '../store/snapshot.ts'
 import type { SnapshotStore } from '../store/snapshot-store.ts'
 import { Pipeline, type PipelineOptions } from './pipeline.ts'
 
@@ -60,13 +61,7 @@ export class ChainAnalysis {
   }
 
   /** Analyses a batch like {@link Pipeline.analyze}, after undoing the blocks that it replaces. */
-  analyze({
-    models,
-    batch,
-  }: {
-    readonly models: readonly Model[]
-    readonly batch: SourcedBatch
-  }): ReturnType<Pipeline['analyze']> {
+  analyze(batch: SourcedBatch, models: readonly Model[]): ReturnType<Pipeline['analyze']> {
     this.#pipeline ??= this.#create(models)
     const height = batch.position?.height
     if (height !== undefined && this.#height !== undefined && height <= this.#height) this.#revertTo(height - 1)
@@ -90,7 +85,7 @@ export class ChainAnalysis {
     const { source, kind, snapshots } = this.#options
     if (snapshots === undefined || this.#pipeline === undefined) return
     const startedMs = performance.now()
-    const snapshot = encode({ position, state: this.#pipeline.snapshot() })
+    const snapshot = Buffer.concat([Buffer.from(`${JSON.stringify(position)}\n`), this.#pipeline.snapshot()])
     await snapshots.save(source, snapshot)
     const endedMs = performance.now()
     const leastMs = Math.min(maxIntervalMs, intervalFactor * (endedMs - startedMs))
@@ -115,27 +110,12 @@ export class ChainAnalysis {
   }
 }
 
-interface Snapshot {
-  readonly position: SourcePosition
-  readonly state: Uint8Array
-}
-
-/** Format of a stored snapshot: the position as a line of JSON, then the state. */
-function encode({ position, state }: Snapshot): Uint8Array {
-  return Buffer.concat([Buffer.from(`${JSON.stringify(position)}\n`), state])
-}
-
-function decode(stored: Uint8Array): Snapshot {
+/** A stored snapshot has the position as a line of JSON, then the state. */
+function decode(stored: Uint8Array): { readonly position: SourcePosition; readonly state: Uint8Array } {
   const end = stored.indexOf(0x0a)
   try {
-    return {
-      position: JSON.parse(Buffer.from(stored.subarray(0, end)).toString('utf8')),
-      state: stored.subarray(end + 1),
-    }
+    return { position: JSON.parse(Buffer.from(stored.subarray(0, end)).toString()), state: stored.subarray(end + 1) }
   } catch (cause) {
-    throw new CodedError('DETECT_SNAPSHOT_INVALID', 'the snapshot has no position in the source', {
-      hint: 'No action is needed: the detector learns again what is normal.',
-      cause,
-    })
+    throw invalidSnapshot('it has no position in the source', cause)
   }
 }

@@ -16,25 +16,12 @@ const maxEmptyBlocks = 10
 
 const weiPerGwei = 1e9
 
-interface Series {
-  readonly name: Forecast['series']
-  readonly explain: (facts: { readonly value: string; readonly since: string; readonly range: string }) => string
-}
-
-const series: readonly Series[] = [
-  {
-    name: 'block-time',
-    explain: ({ value, since, range }) => `Blocks take ${value} s since ${since}, expected ${range} s.`,
-  },
-  {
-    name: 'volume',
-    explain: ({ value, since, range }) => `${value} transactions a minute since ${since}, expected ${range}.`,
-  },
-  {
-    name: 'fees',
-    explain: ({ value, since, range }) => `The typical gas price is ${value} gwei since ${since}, expected ${range}.`,
-  },
-]
+/** Each series with the start of its explanation, and the unit of its forecast. */
+const series = [
+  { name: 'block-time', describe: (value: string) => `Blocks take ${value} s`, unit: ' s' },
+  { name: 'volume', describe: (value: string) => `${value} transactions a minute`, unit: '' },
+  { name: 'fees', describe: (value: string) => `The typical gas price is ${value} gwei`, unit: '' },
+] as const
 
 const lastBlock = 0
 const lastAt = 1
@@ -153,12 +140,11 @@ export class ChainForecast {
       suspicion,
       // Slow blocks delay everybody; a busy hour is no damage.
       harm: Number(definition.name === 'block-time'),
-      explain: () =>
-        definition.explain({
-          value: shortNumber(value),
-          since: `${new Date(unusualSinceMs).toISOString().slice(11, 16)} UTC`,
-          range: `${shortNumber(expected.low)} to ${shortNumber(expected.high)}`,
-        }),
+      explain() {
+        const since = new Date(unusualSinceMs).toISOString().slice(11, 16)
+        const range = `${shortNumber(expected.low)} to ${shortNumber(expected.high)}${definition.unit}`
+        return `${definition.describe(shortNumber(value))} since ${since} UTC, expected ${range}.`
+      },
     }
   }
 }

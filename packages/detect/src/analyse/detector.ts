@@ -90,7 +90,7 @@ export class Detector {
     batches: AsyncIterable<SourcedBatch>,
     signal: AbortSignal,
   ): Promise<void> {
-    const { beforeCommit, metrics, logger, now } = this.#options
+    const { beforeCommit, trainer, metrics, logger, now } = this.#options
     const onFailure = this.#reported('cannot store results at present')
     let uncommitted: SourcedBatch | undefined
     const commit = async (batch: SourcedBatch) => {
@@ -103,7 +103,12 @@ export class Detector {
     let retryAtMs = 0
     try {
       for await (const batch of batches) {
-        await this.#score({ source, analysis, batch, signal })
+        await this.scorer.score({ source, analysis, batch, signal, models: this.model.all })
+        const { subjects, block, dropped } = batch
+        trainer.observe(subjects)
+        const facts = { source: source.name, height: block?.height, transactions: subjects.length }
+        logger.debug(facts, 'batch scored')
+        if (dropped.length > 0) logger.info({ ...facts, dropped: dropped.length }, 'the chain was reorganised')
         uncommitted = batch
         const isUrgent = batch.isCommitUrgent === true || this.scorer.isFull
         const store = async () => {
@@ -144,17 +149,5 @@ export class Detector {
 
   #reported(message: string): OnFailure {
     return (error, { isRepeated }) => this.#options.logger[isRepeated ? 'debug' : 'warn']({ err: error }, message)
-  }
-
-  async #score(options: Omit<Parameters<BatchScorer['score']>[0], 'models'>): Promise<void> {
-    const { source, batch } = options
-    const { logger, trainer } = this.#options
-    await this.scorer.score({ ...options, models: this.model.all })
-    trainer.observe(batch.subjects)
-    const { subjects, block, dropped } = batch
-    const height = block === undefined ? {} : { height: block.height }
-    const facts = { source: source.name, ...height, transactions: subjects.length }
-    logger.debug(facts, 'batch scored')
-    if (dropped.length > 0) logger.info({ ...facts, dropped: dropped.length }, 'the chain was reorganised')
   }
 }

@@ -109,7 +109,6 @@ export class Pipeline {
   readonly #state: State
   readonly #history: History
   readonly #holdings: Holdings
-  readonly #repetitions: Repetitions
   readonly #budget: AlertBudget
   readonly #forecast: ChainForecast
   readonly #ranks: readonly RankSketch[]
@@ -134,24 +133,20 @@ export class Pipeline {
     this.#labels = labels ?? (() => this.#learnedFrom)
     this.#ownAddresses = new Map(ownAddresses.map(({ address, name }) => [parseAddress(address).tail, name]))
     this.#history = new History(state, accounts)
-    this.#repetitions = new Repetitions({ state, records: 2 * accounts })
+    const repetitions = new Repetitions({ state, records: 2 * accounts })
     this.#budget = new AlertBudget({ state, alertsPerDay })
     this.#forecast = new ChainForecast({ state, alertsPerDay })
-    const ranks = (name: string) => new RankSketch({ region: state.region(name, RankSketch.length), highest: 1 })
-    this.#ranks = Array.from({ length: maxModels }, (_, index) => ranks(`model-ranks-${index}`))
+    this.#ranks = Array.from({ length: maxModels }, (_, index) => new RankSketch(state, `model-ranks-${index}`, 1))
     this.#incidents = new Incidents({ state })
     this.#reports = new Reports({ state, name: 'reports' })
     this.#seen = new SeenTransactions({ state })
     this.#holdings = new Holdings({ state, records: accounts })
-    this.#scoreRanks = new RankSketch({
-      region: state.region('score-ranks', RankSketch.length),
-      highest: maxScoredSuspicion,
-    })
+    this.#scoreRanks = new RankSketch(state, 'score-ranks', maxScoredSuspicion)
     this.#surroundings = detectors.map((_, topic) => ({
       history: this.#history,
       holdings: this.#holdings,
       observedSeconds: () => this.#budget.observedSeconds,
-      repeat: (address, kind = 0) => this.#repetitions.add({ address, topic, kind, atSeconds: this.#atSeconds }),
+      repeat: (address, kind = 0) => repetitions.add({ address, topic, kind, atSeconds: this.#atSeconds }),
     }))
   }
 
@@ -190,7 +185,7 @@ export class Pipeline {
       this.#history.add(event)
       this.#holdings.add(event)
       const { tail, alert } = this.#decide(finding, event)
-      const rank = 1 - rankOf(this.#scoreRanks, Math.max(finding.suspicion, suspicionOfTypedPayment * typed))
+      const rank = 1 - this.#scoreRanks.add(Math.max(finding.suspicion, suspicionOfTypedPayment * typed))
       return { score: alert === undefined ? rank : Math.max(rank, 1 - tail), alert, modelScore }
     })
   }
@@ -228,7 +223,7 @@ export class Pipeline {
       const { scores, ranks } = scored[index] as ScoredByModel
       const score = scores[row] as number
       if (Number.isNaN(score)) continue
-      const tail = rankOf(ranks, score)
+      const tail = ranks.add(score)
       if (tail >= lowestTail) continue
       lowestTail = tail
       best = scored[index] as ScoredByModel
@@ -322,13 +317,6 @@ export class Pipeline {
   restore(snapshot: Uint8Array): void {
     this.#state.restore(snapshot)
   }
-}
-
-/** Returns the share of earlier values at least as high, then adds the value. */
-function rankOf(ranks: RankSketch, value: number): number {
-  const tail = ranks.tailOf(value)
-  ranks.add(value)
-  return tail
 }
 
 /** Damage counts more than the strength of the evidence. */

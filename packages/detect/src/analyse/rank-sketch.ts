@@ -1,4 +1,4 @@
-import type { Region } from '../store/state.ts'
+import type { Region, State } from '../store/state.ts'
 
 const bins = 1024
 /** Bins per group. Group sums reduce the additions for a rank. */
@@ -18,11 +18,9 @@ export class RankSketch {
   readonly #region: Region
   readonly #highest: number
 
-  static readonly length = length
-
   /** @param highest Upper end of the range of values, which starts at 0. */
-  constructor({ region, highest }: { readonly region: Region; readonly highest: number }) {
-    this.#region = region
+  constructor(state: State, name: string, highest: number) {
+    this.#region = state.region(name, length)
     this.#highest = highest
   }
 
@@ -43,7 +41,9 @@ export class RankSketch {
     return (above + 1) / (this.count + 1)
   }
 
-  add(value: number): void {
+  /** Adds a value, and returns what {@link tailOf} returned before. */
+  add(value: number): number {
+    const tail = this.tailOf(value)
     const { numbers, saveOld } = this.#region
     if (this.count >= maxCount) {
       saveOld(0, length)
@@ -57,6 +57,7 @@ export class RankSketch {
     const group = sums + Math.floor(bin / groupBins)
     saveOld(group, 1)
     numbers[group] = (numbers[group] as number) + 1
+    return tail
   }
 
   #positionOf(value: number): number {

@@ -48,12 +48,11 @@ export function evaluateLabelled(data: LabelledRows, seeds: readonly number[], a
   const middle = data.labels.length >> 1
   const labels = data.labels.slice(middle)
   const budget = Math.max(1, Math.round(budgetShare * labels.length))
-  const measure = (method: string, scoreOf: (seed: number) => ArrayLike<number>) =>
-    figuresOf(
-      method,
-      seeds.map((seed) => ({ scores: scoreOf(seed), labels })),
-      budget,
-    )
+  const methods: LabelledFigures[] = []
+  const measure = (method: string, scoreOf: (seed: number) => ArrayLike<number>) => {
+    const rankings = seeds.map((seed) => ({ scores: scoreOf(seed), labels }))
+    methods.push(figuresOf(method, rankings, budget))
+  }
   const single = names.flatMap((name, column) =>
     [1, -1].map((sign) => {
       const scores = Float64Array.from(
@@ -79,19 +78,12 @@ export function evaluateLabelled(data: LabelledRows, seeds: readonly number[], a
       .analyze(subjects)
       .slice(middle)
       .map((analysis) => analysis?.score ?? 0)
-  return {
-    rows: labels.length,
-    anomalies: labels.filter(Boolean).length,
-    budget,
-    methods: [
-      ...(best === undefined ? [] : [measure(best.name, () => best.scores)]),
-      ...(transactions === undefined ? [] : [measure('the detector, no labels', detector(transactions))]),
-      measure('isolation forest, no labels', (seed) => scoreByModel(forestOf(seed), sliceRows(forestRows, middle))),
-      measure(`boosted trees, ${100 * knownLabels} % of the labels`, learned(knownLabels)),
-      measure('boosted trees, all labels', learned(1)),
-    ],
-    notes: data.notes,
-  }
+  if (best !== undefined) measure(best.name, () => best.scores)
+  if (transactions !== undefined) measure('the detector, no labels', detector(transactions))
+  measure('isolation forest, no labels', (seed) => scoreByModel(forestOf(seed), sliceRows(forestRows, middle)))
+  measure(`boosted trees, ${100 * knownLabels} % of the labels`, learned(knownLabels))
+  measure('boosted trees, all labels', learned(1))
+  return { rows: labels.length, anomalies: labels.filter(Boolean).length, budget, methods, notes: data.notes }
 }
 
 /** Computes the figures of a method from its rankings, one for each seed. */

@@ -1,4 +1,4 @@
-import { emptyTrees, endTree, type Rows, rowCount, sumLeaves, type TreeTable } from '../read/features/tree-table.ts'
+import { emptyTrees, endTree, type Rows, sortedColumn, sumLeaves, type TreeTable } from '../read/features/tree-table.ts'
 import type { Steps } from '../read/waiting/in-turns.ts'
 import { seededRandom } from './random.ts'
 
@@ -74,14 +74,11 @@ export function* boostedTreesInSteps(rows: Rows, labels: readonly boolean[], see
     }
     table.splitFeature[(tree << height) + node] = feature
     table.threshold[(tree << height) + node] = edges[feature]?.[bin] as number
-    const isLeft = (row: number) => (binOf[row * features + feature] as number) <= bin
-    grow(tree, 2 * node, members.filter(isLeft), chosen)
-    grow(
-      tree,
-      2 * node + 1,
-      members.filter((row) => !isLeft(row)),
-      chosen,
-    )
+    const sideOf = (row: number) => Number((binOf[row * features + feature] as number) > bin)
+    for (const side of [0, 1]) {
+      const some = members.filter((row) => sideOf(row) === side)
+      grow(tree, 2 * node + side, some, chosen)
+    }
   }
 
   for (let tree = 0; tree < trees; tree++) {
@@ -108,11 +105,7 @@ export function scoreBoosted(boosted: BoostedTrees, rows: Rows): Float64Array {
 
 /** Returns the lower edges of all bins except the first, so that bins have about equal numbers of rows. */
 function edgesOf(rows: Rows, feature: number): Float32Array {
-  const column = Float32Array.from(
-    { length: rowCount(rows) },
-    (_, row) => rows.values[row * rows.features + feature] as number,
-  )
-  column.sort()
+  const column = sortedColumn(rows, feature)
   const [lowest = 0, highest = 0] = [column[0], column.at(-1)]
   const quantiles = Array.from(
     { length: bins - 1 },

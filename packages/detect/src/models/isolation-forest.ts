@@ -8,7 +8,7 @@ import {
   sumLeaves,
   type TreeTable,
 } from '../read/features/tree-table.ts'
-import { allAtOnce, type Steps } from '../read/waiting/in-turns.ts'
+import type { Steps } from '../read/waiting/in-turns.ts'
 import { type Random, seededRandom } from './random.ts'
 
 /** Maximum sample size of a tree: a tree of height 16 has 2^16 leaves. */
@@ -37,15 +37,11 @@ export interface GrowOptions {
 
 /**
  * Trains an isolation forest (Liu, Ting and Zhou, ICDM 2008). Each tree gets rows drawn without replacement, which
- * random splits divide until each row is isolated or the height limit of ceil(log2(sample size)) is reached.
+ * random splits divide until each row is isolated or the height limit of ceil(log2(sample size)) is reached. Pauses after
+ * each tree.
  *
  * @throws CodedError `DETECT_FOREST_ROWS` if the rows are invalid.
  */
-export function growForest(options: GrowOptions): IsolationForest {
-  return allAtOnce(forestInSteps(options))
-}
-
-/** Like {@link growForest}, with a pause after each tree. */
 export function* forestInSteps({ rows, trees, sampleSize, seed }: GrowOptions): Steps<IsolationForest> {
   refuseInvalid(rows, sampleSize)
   const count = rowCount(rows)

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { randomRows } from '../../testing/random-rows.ts'
 import { trainedModel } from '../../testing/trained-model.ts'
-import { growForest } from './isolation-forest.ts'
+import { growForest } from '../../testing/grow-forest.ts'
 import { scoreByModel } from './model.ts'
 import { decodeModel, encodeModel } from './model-bytes.ts'
 

@@ -1,8 +1,7 @@
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
-import type { DurableFiles } from '@windlass/service/write-atomically'
 import { z } from 'zod'
 import { isFeature } from '../read/features/encode-rows.ts'
-import { directoryFiles, type SharedFiles } from '../read/files/shared-files.ts'
+import type { SharedFiles } from '../read/files/shared-files.ts'
 import type { Model, TrainedModel } from './model.ts'
 import { decodeModel, encodeModel } from './model-bytes.ts'
 import {
@@ -38,11 +37,6 @@ export class ModelRegistry {
     this.#files = files
   }
 
-  /** Opens the registry in a directory, which is created if it does not exist. */
-  static async open(options: { readonly directory: string; readonly files?: DurableFiles }): Promise<ModelRegistry> {
-    return new ModelRegistry(await directoryFiles(options))
-  }
-
   /** Waits until the models of other processes have been read, but only a few seconds if the brokers do not answer. */
   settled(): Promise<void> {
     return this.#files.settled()
@@ -72,14 +66,6 @@ export class ModelRegistry {
     const bytes = modelFile.test(name) ? await this.#files.read(name) : undefined
     if (bytes === undefined) throw unknownModel(id)
     return decodeModel({ bytes, origin: this.#files.describe(name) })
-  }
-
-  /**
-   * Loads the active model of a kind, or returns `undefined` without one. Throws like {@link ModelRegistry.activate}.
-   */
-  async loadActive(kind: ModelKind = 'isolation-forest'): Promise<Model | undefined> {
-    const id = await this.activeId(kind)
-    return id === undefined ? undefined : this.loadUsable(id)
   }
 
   /**
@@ -173,7 +159,10 @@ export class ModelRegistry {
   /** Returns the highest ID that a model has or had. */
   async #newestId(): Promise<string | undefined> {
     const deleted = await this.#readJson(deletedFile, z.string())
-    return [...(await this.ids()), ...(deleted === undefined ? [] : [deleted])].sort().at(-1)
+    return (await this.ids())
+      .concat(deleted ?? [])
+      .sort()
+      .at(-1)
   }
 
   /** Loads a model that this version can score with, or throws `DETECT_MODEL_FEATURES` or like {@link ModelRegistry.load}. */

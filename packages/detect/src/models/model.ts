@@ -1,6 +1,6 @@
 import { encodeRows } from '../read/features/encode-rows.ts'
 import type { FeatureSubject } from '../read/features/feature-subject.ts'
-import { type Rows, rowCount } from '../read/features/tree-table.ts'
+import { type Rows, sortedColumn } from '../read/features/tree-table.ts'
 import { type BoostedTrees, scoreBoosted } from './boosted-trees.ts'
 import { type IsolationForest, scoreRows } from './isolation-forest.ts'
 
@@ -50,13 +50,9 @@ export function scoreByModel(model: TrainedModel, rows: Rows): Float64Array {
 }
 
 /** Returns the median of each feature over the rows in which it is known; 0 if it is never known. */
-export function mediansOf({ values, features }: Rows): Float32Array {
-  return Float32Array.from({ length: features }, (_, column) => {
-    const all = Float32Array.from(
-      { length: rowCount({ values, features }) },
-      (_, row) => values[row * features + column] as number,
-    )
-    const known = all.filter((value) => !Number.isNaN(value)).sort()
+export function mediansOf(rows: Rows): Float32Array {
+  return Float32Array.from({ length: rows.features }, (_, column) => {
+    const known = sortedColumn(rows, column)
     return known[known.length >> 1] ?? 0
   })
 }

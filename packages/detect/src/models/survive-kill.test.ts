@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
 import { temporaryDirectory } from '../../testing/temporary-directory.ts'
 import { trainedModel } from '../../testing/trained-model.ts'
-import { ModelRegistry } from './model-registry.ts'
+import { loadActive, registryIn } from '../../testing/model-registry.ts'
 
 const trainer = fileURLToPath(new URL('./fixtures/train-until-killed.ts', import.meta.url))
 
@@ -26,8 +26,8 @@ test('a process killed at any time has lost no announced model, and the active o
   await using directory = await temporaryDirectory()
   for (const announcements of [1, 4, 9, 2, 6]) {
     const announced = (await trainUntilKilled(directory.path, announcements)) ?? ''
-    const store = await ModelRegistry.open({ directory: directory.path })
-    const active = await store.loadActive()
+    const store = await registryIn({ directory: directory.path })
+    const active = await loadActive(store)
     expect(active?.id && active.id >= announced).toBe(true)
     const ids = await store.ids()
     for (const [index, id] of ids.entries()) expect(await store.load(id)).toEqual({ id, ...trainedModel(index + 1) })

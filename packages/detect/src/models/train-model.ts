@@ -36,15 +36,8 @@ export function trainModel(options: {
 export function* trainForest(rows: Rows, settings: ForestSettings, trainedAtMs: number): Steps<ForestModel> {
   const medians = mediansOf(rows)
   const forest = yield* forestInSteps({ rows: fillMissing(rows, medians), ...settings })
-  return {
-    kind: 'isolation-forest',
-    trainedAtMs,
-    transactions: rowCount(rows),
-    seed: settings.seed,
-    features: transactionFeatureNames,
-    medians,
-    forest,
-  }
+  const facts = { trainedAtMs, transactions: rowCount(rows), seed: settings.seed, features: transactionFeatureNames }
+  return { kind: 'isolation-forest', ...facts, medians, forest }
 }
 
 /** Trains the model that learns from labels, in steps. Unlabelled rows count as benign, because nearly all are. */
@@ -53,9 +46,9 @@ export function* trainOnLabels(options: {
   readonly isAttack: readonly boolean[]
   readonly seed: number
   readonly trainedAtMs: number
-  readonly features?: readonly string[]
 }): Steps<LabelModel> {
-  const { rows, isAttack, seed, trainedAtMs, features = labelModelFeatures } = options
+  const { rows, isAttack, seed, trainedAtMs } = options
+  const features = labelModelFeatures
   const medians = mediansOf(rows)
   const forest = yield* boostedTreesInSteps(fillMissing(rows, medians), isAttack, seed)
   return { kind: 'boosted-trees', trainedAtMs, transactions: isAttack.length, seed, features, medians, forest }

@@ -9,7 +9,7 @@ import { type FeatureSubject, subjectsOf } from '../read/features/feature-subjec
 import { allAtOnce } from '../read/waiting/in-turns.ts'
 import type { Label } from '../store/label.ts'
 import { ActiveModel } from './active-model.ts'
-import { ModelRegistry } from './model-registry.ts'
+import { loadActive, registryIn } from '../../testing/model-registry.ts'
 import { labelModelFeatures, trainModel, trainOnLabels } from './train-model.ts'
 import { Trainer } from './trainer.ts'
 
@@ -31,7 +31,7 @@ async function setUp(options: {
   readonly isStandby?: () => boolean
 }) {
   const { directory, learnedFrom, labels = [], isStandby = () => false } = options
-  const registry = await ModelRegistry.open({ directory })
+  const registry = await registryIn({ directory })
   const first = await registry.save(trainModel({ subjects: learnedFrom, settings: forest, trainedAtMs: 0 }))
   await registry.activate(first.id)
   const clock = { nowMs: 0 }
@@ -113,7 +113,7 @@ test('keeps the active boosted trees when old models are deleted', async () => {
   await registry.requestTraining({ kind: 'isolation-forest', requestedAtMs: 1 })
   await trainer.work(signal)
   expect(await registry.ids()).not.toContain('model-000003')
-  expect((await registry.loadActive('boosted-trees'))?.id).toBe(id)
+  expect((await loadActive(registry, 'boosted-trees'))?.id).toBe(id)
 })
 
 test('a standby consumer does not train models', async () => {

@@ -8,6 +8,7 @@ import { joinRows, pickRows, type Rows, rowCount } from '../read/features/tree-t
 import { inTurns } from '../read/waiting/in-turns.ts'
 import type { Label } from '../store/label.ts'
 import type { LabelStore } from '../store/label-store.ts'
+import { storedTransactionOf } from '../store/scored-transaction.ts'
 import type { ActiveModel } from './active-model.ts'
 import { rocAuc } from './metrics.ts'
 import { type Model, scoreByModel } from './model.ts'
@@ -236,20 +237,9 @@ function rowsOfLabels(labels: readonly Label[]): { readonly rows: Rows; readonly
   const ordered = labels.toSorted(
     (one, other) => Number(one.transaction.timestamp) - Number(other.transaction.timestamp),
   )
-  const restored = ordered.map(({ transaction: stored }) => {
-    const transaction = {
-      hash: stored.hash,
-      from: stored.from,
-      to: stored.to,
-      valueWei: BigInt(stored.value),
-      gas: BigInt(stored.gas),
-      gasPriceWei: BigInt(stored.gasPrice),
-      blockNumber: stored.blockNumber === null ? null : BigInt(stored.blockNumber),
-      timestampSeconds: BigInt(stored.timestamp),
-    }
-    const type = stored.features?.['type']
-    return { transaction: type === undefined ? transaction : { ...transaction, type } }
-  })
+  const restored = ordered.map(({ transaction: stored }) => ({
+    transaction: { ...storedTransactionOf(stored), type: stored.features?.['type'] },
+  }))
   const rows = encodeRows(restored, allFeatureNames)
   const values = rows.values.map((value, at) => {
     const stored = ordered[Math.floor(at / rows.features)]?.transaction.features

@@ -15,7 +15,7 @@ import { addLabelRoutes } from './label-routes.ts'
 import { addModelRoutes } from './model-routes.ts'
 import { addPredictRoutes } from './predict-routes.ts'
 import type { PredictionCache } from './prediction-cache.ts'
-import type { ServerApp } from './requests.ts'
+import { addErrorStatus, type ServerApp } from './requests.ts'
 import { streamStatus } from './stream-status.ts'
 
 export interface AddRoutesOptions {
@@ -42,6 +42,7 @@ export function addRoutes(options: AddRoutesOptions): void {
   const { app, detector, config, metrics, predictions, redisState, apiKeys, webhooks, labels, find, now } = options
   const answersRequests = config.role !== 'consumer'
   addHttpMetrics(app, metrics)
+  addErrorStatus(app)
   const checks = () => readyChecks({ detector, redis: redisState(), nowMs: now() })
   const ready = () => checks().map(({ isDegraded: _, ...check }) => check)
   addHealthRoutes(app, { live: () => [], ready, startup: () => startupChecks(detector) })

@@ -4,8 +4,8 @@ import { hashSchema } from '../read/transactions/hex.ts'
 import type { AnomalyStore } from '../store/anomaly-store.ts'
 import { newAnomalies } from '../store/new-anomalies.ts'
 import { jsonOf } from '../store/scored-transaction.ts'
-import { type Delivery, deliverySchema, type Webhooks } from '../store/webhooks.ts'
-import { route, type ServerApp, withStatus } from './requests.ts'
+import { deliverySchema, type Webhooks } from '../store/webhooks.ts'
+import { route, type ServerApp } from './requests.ts'
 
 const streamed = route('reader', 'Sends new alerts as server-sent events; Last-Event-ID continues after one', {
   answer: z.string(),
@@ -47,9 +47,7 @@ const retried = route('admin', 'Retries the delivery of an alert', { params, ans
 /** Adds the routes for alerts that this process could not deliver. */
 export function addWebhookRoutes(app: ServerApp, webhooks: Webhooks): void {
   app.get('/api/v1/webhooks/failed', failed, () => ({ deliveries: webhooks.failed }))
-  app.post<{ Params: z.output<typeof params> }>(
-    '/api/v1/webhooks/failed/:id/retry',
-    retried,
-    ({ params: { id } }): Promise<Delivery> => withStatus(webhooks.retry(id), { DETECT_DELIVERY_UNKNOWN: 404 }),
+  app.post<{ Params: z.output<typeof params> }>('/api/v1/webhooks/failed/:id/retry', retried, ({ params }) =>
+    webhooks.retry(params.id),
   )
 }

@@ -15,10 +15,7 @@ import {
   scoredTransactionSchema,
 } from '../store/scored-transaction.ts'
 import { severities } from '../store/severity.ts'
-import { httpError, parseRequest, route, type ServerApp, withStatus } from './requests.ts'
-
-/** HTTP status of the errors with which a store is not available. */
-export const unavailable = { DETECT_REDIS_AWAY: 503, DETECT_BROKER_AWAY: 503 }
+import { parseRequest, route, type ServerApp } from './requests.ts'
 
 /** What the replicas know about scored transactions. */
 export interface ScoredStores {
@@ -43,17 +40,14 @@ export function findScoredIn(
     if (anomaly.status === 'fulfilled' && anomaly.value !== undefined) return jsonOf(anomaly.value)
     const [known] = (await found?.get([hash])) ?? []
     if (typeof known === 'string') return JSON.parse(known)
-    const logged = await withStatus(
-      inOrder(async () => {
-        await scoreLog?.flush()
-        return scoreLog?.find(hash)
-      }),
-      unavailable,
-    )
+    const logged = await inOrder(async () => {
+      await scoreLog?.flush()
+      return scoreLog?.find(hash)
+    })
     if (logged?.blockHash && droppedBlocks.get(logged.blockHash)) return undefined
     if (logged !== undefined) found?.set(new Map([[hash, JSON.stringify(logged)]]))
     // The transaction may be among the anomalies that cannot be read.
-    else if (anomaly.status === 'rejected') await withStatus(Promise.reject(anomaly.reason), unavailable)
+    else if (anomaly.status === 'rejected') throw anomaly.reason
     return logged
   }
 }
@@ -86,7 +80,7 @@ const shown = route('reader', 'Shows a transaction with its score', { params, an
 /** Adds the routes for anomalies and scored transactions. */
 export function addAnomalyRoutes(app: ServerApp, { anomalies, labels, find }: ScoredStores): void {
   app.get('/api/v1/anomalies', listed, async ({ query }) => {
-    const { total, anomalies: page } = await withStatus(anomalies.list(parseRequest(querySchema, query)), unavailable)
+    const { total, anomalies: page } = await anomalies.list(parseRequest(querySchema, query))
     const withLabel = (anomaly: Anomaly) => {
       const { hash, transaction, ...label } = labels.get(anomaly.transaction.hash) ?? {}
       return hash === undefined ? jsonOf(anomaly) : { ...jsonOf(anomaly), label }
@@ -94,19 +88,14 @@ export function addAnomalyRoutes(app: ServerApp, { anomalies, labels, find }: Sc
     return { total, anomalies: page.map(withLabel) }
   })
 
-  app.delete('/api/v1/anomalies', cleared, async () => ({
-    cleared: await withStatus(anomalies.clear(), unavailable),
-  }))
+  app.delete('/api/v1/anomalies', cleared, async () => ({ cleared: await anomalies.clear() }))
 
   app.get('/api/v1/transactions/:hash', shown, async (request) => {
     const { hash } = parseRequest(params, request.params)
     const scored = await find(hash)
     if (scored !== undefined) return scored
-    throw httpError(
-      404,
-      new CodedError('DETECT_TRANSACTION_UNKNOWN', `${hash} was not scored recently`, {
-        hint: 'Scores are kept for scoreLogDays, 7 by default.',
-      }),
-    )
+    throw new CodedError('DETECT_TRANSACTION_UNKNOWN', `${hash} was not scored recently`, {
+      hint: 'Scores are kept for scoreLogDays, 7 by default.',
+    })
   })
 }

@@ -39,11 +39,8 @@ export function startupChecks({ model }: Detector): HealthCheck[] {
  */
 export function readyChecks(options: ReadyChecksOptions): DegradableCheck[] {
   const { detector, redis } = options
-  return [
-    modelCheck(detector.model),
-    ...detector.sources.map((source) => sourceCheck(source, options)),
-    ...(redis === undefined ? [] : [cacheCheck(redis, options.nowMs)]),
-  ]
+  const checks = [modelCheck(detector.model), ...detector.sources.map((source) => sourceCheck(source, options))]
+  return redis === undefined ? checks : [...checks, cacheCheck(redis, options.nowMs)]
 }
 
 function modelCheck({ current, training }: ActiveModel): HealthCheck {
@@ -77,11 +74,9 @@ function sourceCheck(source: Source, { detector, nowMs }: ReadyChecksOptions): D
   const invalid = invalidMessages(source)
   if (invalid !== undefined) return problem(invalid)
   if (lastGap !== undefined && nowMs - lastGap.atMs < reportedGapMs) return problem(`${phase}${at}; ${lastGap.message}`)
-  const behind = [
-    ...(lagBlocks === 0 ? [] : [`, ${lagBlocks} blocks behind the head`]),
-    ...(lagMessages === undefined || lagMessages === 0 ? [] : [`, ${lagMessages} messages behind`]),
-  ].join('')
-  return { name, state: 'pass', reason: `${phase}${at}${behind}` }
+  const blocks = lagBlocks === 0 ? '' : `, ${lagBlocks} blocks behind the head`
+  const messages = lagMessages ? `, ${lagMessages} messages behind` : ''
+  return { name, state: 'pass', reason: `${phase}${at}${blocks}${messages}` }
 }
 
 /** Returns the problem if at least half of the recent messages of a topic are invalid. */

@@ -6,8 +6,8 @@ import { hashSchema } from '../read/transactions/hex.ts'
 import { type Label, labelRequestSchema, labelSchema, labelsSchema, suggestionsSchema } from '../store/label.ts'
 import { jsonOf } from '../store/scored-transaction.ts'
 import { suggestLabels } from '../store/suggest-labels.ts'
-import { type ScoredStores, unavailable } from './anomaly-routes.ts'
-import { httpError, parseRequest, route, type ServerApp, withStatus } from './requests.ts'
+import type { ScoredStores } from './anomaly-routes.ts'
+import { parseRequest, route, type ServerApp } from './requests.ts'
 
 const params = z.object({ hash: hashSchema })
 const limit = (maximum: number, usual: number) => z.coerce.number().int().min(1).max(maximum).default(usual)
@@ -39,15 +39,12 @@ export function addLabelRoutes(
     const { author, ...label } = parseRequest(labelRequestSchema, request.body)
     const transaction = await find(label.hash)
     if (transaction === undefined)
-      throw httpError(
-        404,
-        new CodedError('DETECT_TRANSACTION_UNKNOWN', `${label.hash} was not scored recently`, {
-          hint: 'Label a transaction that is listed, or keep scores for longer with scoreLogDays.',
-        }),
-      )
+      throw new CodedError('DETECT_TRANSACTION_UNKNOWN', `${label.hash} was not scored recently`, {
+        hint: 'Label a transaction that is listed, or keep scores for longer with scoreLogDays.',
+      })
     const { 'x-api-key': sent, authorization } = request.headers
     const key = apiKeys.find(({ key }) => sent === key || authorization?.endsWith(` ${key}`))?.name
-    const names = [author, ...(key === undefined ? [] : [`key ${key}`])].filter((name) => name !== undefined)
+    const names = [author, key && `key ${key}`].filter((name) => name !== undefined)
     return labels.set({ ...label, author: names.join(', ') || undefined, transaction })
   })
 
@@ -66,15 +63,14 @@ export function addLabelRoutes(
     const { hash } = parseRequest(params, request.params)
     const label = await labels.remove(hash)
     if (label !== undefined) return label
-    throw httpError(
-      404,
-      new CodedError('DETECT_LABEL_UNKNOWN', `${hash} has no label`, { hint: 'List the labels to see their hashes.' }),
-    )
+    throw new CodedError('DETECT_LABEL_UNKNOWN', `${hash} has no label`, {
+      hint: 'List the labels to see their hashes.',
+    })
   })
 
   app.get('/api/v1/labels/suggestions', suggested, async ({ query }) => {
     const { limit } = parseRequest(suggestionsQuery, query)
-    const { anomalies: listed } = await withStatus(anomalies.list({ limit: 1000, skip: 0 }), unavailable)
+    const { anomalies: listed } = await anomalies.list({ limit: 1000, skip: 0 })
     return { transactions: suggestLabels(listed, labels.list(), limit).map(jsonOf) }
   })
 }

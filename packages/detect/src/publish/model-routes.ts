@@ -2,9 +2,9 @@ import { describeError } from '@windlass/errors/describe-error'
 import { z } from 'zod'
 import type { ActiveModel } from '../models/active-model.ts'
 import type { Model } from '../models/model.ts'
-import { type Comparison, modelKindSchema } from '../models/model-records.ts'
-import { type Feature, transactionFeatures } from '../read/features/transaction-features.ts'
-import { parseRequest, route, type ServerApp, withStatus } from './requests.ts'
+import { modelKindSchema } from '../models/model-records.ts'
+import { transactionFeatures } from '../read/features/transaction-features.ts'
+import { parseRequest, route, type ServerApp } from './requests.ts'
 import {
   type ModelBody,
   type ModelSummaryBody,
@@ -34,15 +34,20 @@ const removed = route('admin', 'Deletes a model', { params, answer: removedModel
 /** Adds the routes of the model registry. */
 export function addModelRoutes(app: ServerApp, model: ActiveModel, now: () => number): void {
   const { registry } = model
-  const describe = async (described: Model): Promise<ModelSummaryBody> =>
-    summaryOf(
-      described,
-      model.all.some(({ id }) => id === described.id),
-      await registry.comparisonOf(described.id),
-    )
+  const describe = async (one: Model): Promise<ModelSummaryBody> => {
+    const { id, kind, trainedAtMs, transactions, seed, forest } = one
+    const active = model.all.some((other) => other.id === id)
+    const sampleSize = one.kind === 'isolation-forest' ? one.forest.sampleSize : transactions
+    const comparison = await registry.comparisonOf(id)
+    return { id, kind, active, trainedAtMs, transactions, trees: forest.trees, sampleSize, seed, comparison }
+  }
   const answer = async (loading: Promise<Model>): Promise<ModelBody> => {
-    const loaded = await withStatus(loading, statusOfCode)
-    return { ...(await describe(loaded)), features: featuresOf(loaded) }
+    const loaded = await loading
+    const features = loaded.features.map((name, column) => {
+      const known = transactionFeatures.find((feature) => feature.name === name)
+      return { name, median: loaded.medians[column] as number, unit: known?.unit, formula: known?.formula }
+    })
+    return { ...(await describe(loaded)), features }
   }
 
   app.get('/api/v1/models', listed, async (): Promise<ModelsBody> => {
@@ -60,7 +65,7 @@ export function addModelRoutes(app: ServerApp, model: ActiveModel, now: () => nu
 
   app.post('/api/v1/models', trained, async ({ body }, reply) => {
     const request = { ...parseRequest(trainRequestSchema, body ?? {}), requestedAtMs: now() }
-    await withStatus(registry.requestTraining(request), statusOfCode)
+    await registry.requestTraining(request)
     reply.code(202)
     return request
   })
@@ -76,37 +81,7 @@ export function addModelRoutes(app: ServerApp, model: ActiveModel, now: () => nu
   )
 
   app.delete<{ Params: ModelParams }>('/api/v1/models/:id', removed, async ({ params: { id } }) => {
-    await withStatus(registry.remove(id), statusOfCode)
+    await registry.remove(id)
     return { id }
-  })
-}
-
-const statusOfCode: Readonly<Record<string, number>> = {
-  DETECT_MODEL_UNKNOWN: 404,
-  DETECT_MODEL_ACTIVE: 409,
-  DETECT_MODEL_NO_PREVIOUS: 409,
-  DETECT_MODEL_FEATURES: 409,
-  DETECT_MODEL_FOREIGN: 409,
-  DETECT_MODEL_VERSION: 409,
-  DETECT_MODEL_CORRUPT: 409,
-  DETECT_MODEL_WORSE: 409,
-  DETECT_BROKER_AWAY: 503,
-}
-
-function summaryOf(model: Model, isActive: boolean, comparison: Comparison | undefined): ModelSummaryBody {
-  const { id, kind, trainedAtMs, transactions, seed, forest } = model
-  const sampleSize = model.kind === 'isolation-forest' ? model.forest.sampleSize : transactions
-  return {
-    ...{ id, kind, active: isActive, trainedAtMs, transactions, trees: forest.trees, sampleSize, seed },
-    ...(comparison !== undefined && { comparison }),
-  }
-}
-
-function featuresOf(model: Model): ModelBody['features'] {
-  const known = new Map<string, Feature>(transactionFeatures.map((feature) => [feature.name, feature]))
-  return model.features.map((name, column) => {
-    const feature = known.get(name)
-    const median = model.medians[column] as number
-    return { name, median, ...(feature !== undefined && { unit: feature.unit, formula: feature.formula }) }
   })
 }

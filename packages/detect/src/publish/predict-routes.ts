@@ -5,7 +5,7 @@ import { predictionSchema } from '../models/predict.ts'
 import { readTransaction } from '../read/transactions/read-transaction.ts'
 import { type TransactionJson, transactionJsonSchema } from '../read/transactions/transaction-json.ts'
 import type { PredictionCache } from './prediction-cache.ts'
-import { badRequest, httpError, parseRequest, route, type ServerApp } from './requests.ts'
+import { badRequest, parseRequest, route, type ServerApp } from './requests.ts'
 
 const batchRequestSchema = z.object({ transactions: z.array(transactionJsonSchema).min(1).max(1000) })
 export const predictBatchResponseSchema = z.object({ predictions: z.array(predictionSchema) })
@@ -15,12 +15,9 @@ export function addPredictRoutes(app: ServerApp, model: ActiveModel, predictions
   const answer = (transactions: readonly TransactionJson[]) => {
     const { current } = model
     if (current === undefined)
-      throw httpError(
-        503,
-        new CodedError('DETECT_MODEL_NOT_READY', 'no model is trained yet', {
-          hint: 'Try again when /health/ready passes; it reports the progress of the training.',
-        }),
-      )
+      throw new CodedError('DETECT_MODEL_NOT_READY', 'no model is trained yet', {
+        hint: 'Try again when /health/ready passes; it reports the progress of the training.',
+      })
     return predictions.predict(current, transactions)
   }
   const one = route('reader', 'Scores one transaction', { body: transactionJsonSchema, answer: predictionSchema })

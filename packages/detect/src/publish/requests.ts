@@ -1,4 +1,4 @@
-import { CodedError, isCodedError } from '@windlass/errors/coded-error'
+import { CodedError } from '@windlass/errors/coded-error'
 import type { ApiRole } from '@windlass/service/api-keys'
 import type { HttpServer } from '@windlass/service/http-server'
 import type { RouteDescription } from '@windlass/service/openapi'
@@ -13,22 +13,24 @@ export function route(role: ApiRole, summary: string, schemas: Omit<RouteDescrip
   return { config: { role, description: { summary, ...schemas } } }
 }
 
-/** Sets the HTTP status with which the server answers an error. */
-export function httpError(statusCode: number, error: CodedError): CodedError {
-  return Object.assign(error, { statusCode })
+const statusOfCode: Readonly<Record<string, number>> = {
+  DETECT_BAD_REQUEST: 400,
+  DETECT_DELIVERY_UNKNOWN: 404,
+  DETECT_LABEL_UNKNOWN: 404,
+  DETECT_MODEL_UNKNOWN: 404,
+  DETECT_TRANSACTION_UNKNOWN: 404,
+  DETECT_BROKER_AWAY: 503,
+  DETECT_MODEL_NOT_READY: 503,
+  DETECT_REDIS_AWAY: 503,
 }
 
-/** Resolves like `result`. If it rejects with one of these codes, sets the HTTP status of the error. */
-export async function withStatus<Result>(
-  result: Promise<Result>,
-  statusOfCode: Readonly<Record<string, number>>,
-): Promise<Result> {
-  try {
-    return await result
-  } catch (error) {
-    const status = isCodedError(error) ? statusOfCode[error.code] : undefined
-    throw isCodedError(error) && status !== undefined ? httpError(status, error) : error
-  }
+/** Gives the errors of all routes added later the HTTP status of their code. */
+export function addErrorStatus(app: ServerApp): void {
+  app.addHook('onError', async (_request, _reply, error) => {
+    // Any other problem of a model conflicts with the request.
+    const statusCode = statusOfCode[error.code] ?? (error.code?.startsWith('DETECT_MODEL_') ? 409 : undefined)
+    if (statusCode !== undefined) error.statusCode = statusCode
+  })
 }
 
 /**
@@ -43,6 +45,5 @@ export function parseRequest<Schema extends z.ZodType>(schema: Schema, value: un
 }
 
 export function badRequest(problem: string): CodedError {
-  const hint = 'Correct these fields and send the request again.'
-  return httpError(400, new CodedError('DETECT_BAD_REQUEST', problem, { hint }))
+  return new CodedError('DETECT_BAD_REQUEST', problem, { hint: 'Correct these fields and send the request again.' })
 }

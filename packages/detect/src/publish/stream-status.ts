@@ -1,9 +1,8 @@
 import type { SourceStatus, StreamStatus } from '@windlass/contract/stream-status'
-import { isCodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
 import type { Detector } from '../analyse/detector.ts'
 import type { Source } from '../read/sources/source.ts'
-import type { AnomalyStore } from '../store/anomaly-store.ts'
+import { sizeOf } from '../store/anomaly-store.ts'
 import type { DegradableCheck } from './health-checks.ts'
 
 /** Returns the state of the sources and of the active model, and what is wrong although the detector is ready. */
@@ -20,16 +19,6 @@ export async function streamStatus(detector: Detector, checks: readonly Degradab
     transactionsScored: sources.reduce((sum, { transactionsScored }) => sum + transactionsScored, 0),
     anomalies: await sizeOf(scorer.anomalies),
     problems: checks.filter(({ isDegraded }) => isDegraded).map(({ name, reason }) => `${name}: ${reason}`),
-  }
-}
-
-async function sizeOf(anomalies: AnomalyStore): Promise<number | null> {
-  try {
-    return await anomalies.size()
-  } catch (error) {
-    // Without Redis, report the rest of the status.
-    if (isCodedError(error, 'DETECT_REDIS_AWAY')) return null
-    throw error
   }
 }
 

@@ -1,9 +1,8 @@
+import { isCodedError } from '@windlass/errors/coded-error'
 import type { Anomaly } from './scored-transaction.ts'
 import type { Severity } from './severity.ts'
 
-/**
- * Why an anomaly was evicted: the list was full, it expired, its block left the chain, or a client cleared the list.
- */
+/** Why an anomaly was evicted: the list was full, it expired, its block left the chain, or a client cleared the list. */
 export type EvictionReason = 'capacity' | 'age' | 'reorg' | 'cleared'
 
 export interface AnomalyStoreOptions {
@@ -39,4 +38,12 @@ export interface AnomalyStore {
   /** Drops all anomalies and returns their number. */
   clear(): Promise<number>
   size(): Promise<number>
+}
+
+/** Returns the number of anomalies; `null` while Redis is unavailable. */
+export function sizeOf(anomalies: AnomalyStore): Promise<number | null> {
+  return anomalies.size().catch((error: unknown) => {
+    if (isCodedError(error, 'DETECT_REDIS_AWAY')) return null
+    throw error
+  })
 }

@@ -1,9 +1,9 @@
-import { mkdir, open, readFile } from 'node:fs/promises'
+import { mkdir, open } from 'node:fs/promises'
 import { join } from 'node:path'
-import { systemCode } from '@windlass/errors/describe-error'
 import type { Logger } from '@windlass/service/logger'
 import { writeAtomically } from '@windlass/service/write-atomically'
 import { z } from 'zod'
+import { readIfPresent } from '../read/files/shared-files.ts'
 import { hashSchema } from '../read/transactions/hex.ts'
 import { oneByOne, pause } from '../read/waiting/wait.ts'
 import { type Label, labelSchema } from './label.ts'
@@ -53,9 +53,9 @@ export class LabelStore {
     const store = new LabelStore(options)
     await mkdir(options.directory, { recursive: true })
     // The first releases stored a list.
-    const former = await textOf(join(options.directory, 'labels.json'))
+    const former = (await readIfPresent(join(options.directory, 'labels.json')))?.toString()
     for (const label of z.array(labelSchema).parse(JSON.parse(former || '[]'))) store.#merge(label)
-    const entries = entriesOf((await textOf(store.#path)).split('\n'))
+    const entries = entriesOf((await readIfPresent(store.#path))?.toString().split('\n') ?? [])
     for (const entry of entries) store.#merge(entry)
     if (entries.length > 2 * store.#entries.size)
       await writeAtomically({ path: store.#path, content: Buffer.from(textWith([...store.#entries.values()])) })
@@ -169,13 +169,4 @@ function entriesOf(lines: readonly string[]): Entry[] {
 
 function timeOf(entry: Entry): number {
   return 'label' in entry ? entry.labelledAtMs : entry.removedAtMs
-}
-
-async function textOf(path: string): Promise<string> {
-  try {
-    return await readFile(path, 'utf8')
-  } catch (error) {
-    if (systemCode(error) === 'ENOENT') return ''
-    throw error
-  }
 }

@@ -1,4 +1,4 @@
-import { type FileHandle, mkdir, open, readdir, readFile } from 'node:fs/promises'
+import { appendFile, type FileHandle, mkdir, open, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { deleteOwn } from '@windlass/contract/own-files'
 import { writeAtomically } from '@windlass/service/write-atomically'
@@ -47,8 +47,8 @@ export class ScoreFiles implements ScoreLog {
     this.#open = undefined
     // The line break comes first: then a line truncated by a crash or a full disk does not damage the next one.
     const lines = Buffer.from(scored.map((one) => `\n${JSON.stringify(jsonOf(one))}`).join(''))
-    await append(this.#pathOf(name), lines)
-    await append(indexOf(this.#pathOf(name)), indexEntries(lines, opened.bytes))
+    await appendFile(this.#pathOf(name), lines)
+    await appendFile(indexOf(this.#pathOf(name)), indexEntries(lines, opened.bytes))
     this.#open = { name, bytes: opened.bytes + lines.length }
   }
 
@@ -116,11 +116,6 @@ async function isLog(path: string): Promise<boolean> {
   await using file = await open(path)
   const { buffer } = await file.read(Buffer.alloc(lineStart.length), 0, lineStart.length, 0)
   return buffer.toString() === lineStart
-}
-
-async function append(path: string, content: Uint8Array): Promise<void> {
-  await using file = await open(path, 'a')
-  await file.appendFile(content)
 }
 
 /** @param startBytes Position of the lines in their file. */

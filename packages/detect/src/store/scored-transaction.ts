@@ -112,18 +112,13 @@ const anomalyJsonSchema = scoredTransactionSchema.extend({ severity: z.enum(seve
 
 /** Parses an anomaly written by {@link jsonOf}. Throws a ZodError if the JSON has another form. */
 export function anomalyOf(json: unknown): Anomaly {
-  const { hash, from, to, value, gas, gasPrice, blockNumber, timestamp, ...found } = anomalyJsonSchema.parse(json)
-  return {
-    ...found,
-    transaction: {
-      hash,
-      from,
-      to,
-      valueWei: BigInt(value),
-      gas: BigInt(gas),
-      gasPriceWei: BigInt(gasPrice),
-      blockNumber: blockNumber === null ? null : BigInt(blockNumber),
-      timestampSeconds: BigInt(timestamp),
-    },
-  }
+  const stored = anomalyJsonSchema.parse(json)
+  const { hash, from, to, value, gas, gasPrice, blockNumber, timestamp, ...found } = stored
+  return { ...found, transaction: storedTransactionOf(stored) }
+}
+
+export function storedTransactionOf({ hash, from, to, ...json }: ScoredTransactionJson): Transaction {
+  const amounts = { valueWei: BigInt(json.value), gas: BigInt(json.gas), gasPriceWei: BigInt(json.gasPrice) }
+  const blockNumber = json.blockNumber === null ? null : BigInt(json.blockNumber)
+  return { hash, from, to, ...amounts, blockNumber, timestampSeconds: BigInt(json.timestamp) }
 }

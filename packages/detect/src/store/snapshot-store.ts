@@ -1,6 +1,7 @@
-import { mkdir, readFile } from 'node:fs/promises'
+import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { writeAtomically } from '@windlass/service/write-atomically'
+import { readIfPresent } from '../read/files/shared-files.ts'
 
 /** Stores the latest history snapshot of each source. */
 export interface SnapshotStore {
@@ -13,14 +14,7 @@ export interface SnapshotStore {
 export function snapshotFiles({ directory }: { readonly directory: string }): SnapshotStore {
   const pathOf = (source: string) => join(directory, `${encodeURIComponent(source)}.snapshot`)
   return {
-    async load(source) {
-      try {
-        return await readFile(pathOf(source))
-      } catch (error) {
-        if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined
-        throw error
-      }
-    },
+    load: (source) => readIfPresent(pathOf(source)),
     async save(source, content) {
       await mkdir(directory, { recursive: true })
       await writeAtomically({ path: pathOf(source), content })

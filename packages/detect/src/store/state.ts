@@ -71,18 +71,13 @@ export class State {
     if (block <= this.block) return
     this.#journal++
     let settled: BlockJournal | undefined
-    while (this.#journals.length >= revertibleBlocks || this.#journalNumbers() > maxJournalNumbers) {
+    const journalNumbers = () => this.#journals.reduce((sum, { capacity }) => sum + capacity, 0)
+    while (this.#journals.length >= revertibleBlocks || journalNumbers() > maxJournalNumbers) {
       settled = this.#journals.shift()
       this.#settledBlock = settled?.block ?? -1
     }
     this.#current = settled?.reuseFor(block) ?? new BlockJournal(block)
     this.#journals.push(this.#current)
-  }
-
-  #journalNumbers(): number {
-    let sum = 0
-    for (const { capacity } of this.#journals) sum += capacity
-    return sum
   }
 
   /**
@@ -102,11 +97,7 @@ export class State {
 
   /** Returns the complete state, compressed. */
   snapshot(): Uint8Array {
-    return writeSnapshot({
-      settledBlock: this.#settledBlock,
-      regions: this.#regions,
-      journals: this.#journals,
-    })
+    return writeSnapshot({ settledBlock: this.#settledBlock, regions: this.#regions, journals: this.#journals })
   }
 
   /**

@@ -129,7 +129,7 @@ export class Webhooks {
     const webhook = webhooks.find(({ url }) => digestOf(url) === delivery.target)
     try {
       if (webhook === undefined) throw new Error('the webhook is no longer configured')
-      await send({ webhook, delivery, atSeconds: Math.floor(now() / 1000) })
+      await send(webhook, delivery, Math.floor(now() / 1000))
       this.#pending.delete(delivery.id)
       deleteOwn(join(directory, `${delivery.id}.json`))
     } catch (error) {
@@ -161,17 +161,9 @@ export class Webhooks {
   }
 }
 
-async function send(options: {
-  readonly webhook: Webhook
-  readonly delivery: Delivery
-  readonly atSeconds: number
-}): Promise<void> {
-  const { webhook, delivery, atSeconds } = options
-  const body = JSON.stringify({
-    type: 'alert',
-    timestamp: new Date(atSeconds * 1000).toISOString(),
-    data: delivery.alert,
-  })
+async function send(webhook: Webhook, delivery: Delivery, atSeconds: number): Promise<void> {
+  const timestamp = new Date(atSeconds * 1000).toISOString()
+  const body = JSON.stringify({ type: 'alert', timestamp, data: delivery.alert })
   const reply = await fetch(webhook.url, {
     method: 'POST',
     // A redirect would send the alert to an address that is not configured.

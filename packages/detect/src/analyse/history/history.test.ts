@@ -12,7 +12,7 @@ test('an address that imitates the last 12 digits of another one has its own his
     ...{ hash: hashOf('payment'), from: payer, to: `0x${'1'.repeat(40)}`, valueWei: 10n ** 18n },
     ...{ gas: 21_000n, gasPriceWei: 10n ** 9n, blockNumber: 1n, timestampSeconds: 1n },
   }
-  history.add(chainEventOf({ transaction: payment }), () => false)
+  history.add(chainEventOf({ transaction: payment }))
   const sentBy = (address: string) => history.accountOf(parseAddress(address)).sent
   expect([payer, imitator, payer].map(sentBy)).toEqual([1, 0, 1])
 })

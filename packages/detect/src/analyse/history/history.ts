@@ -92,7 +92,7 @@ export class History {
   constructor(state: State, accounts: number) {
     this.#accounts = new RecordTable({ state, name: 'accounts', records: accounts, fields: accountFields })
     this.#pairs = new RecordTable({ state, name: 'pairs', records: 2 * accounts, fields: pairFields })
-    this.#amounts = new RankSketch({ region: state.region('amounts', RankSketch.length), highest: amountScale })
+    this.#amounts = new RankSketch(state, 'amounts', amountScale)
     this.#ends = new AddressEnds({ state, records: 2 * accounts })
   }
 
@@ -216,9 +216,7 @@ export class History {
     const { numbers } = this.#accounts
     const pair = this.#openPair(sender, target, atSeconds)
     this.#pairs.numbers[pair + pairField.calledInBlock] = block
-    const calls = (numbers[account + accountField.calls] as number) + 1
-    numbers[account + accountField.calls] = calls
-    this.#pairs.numbers[pair + pairField.callsBefore] = calls
+    this.#pairs.numbers[pair + pairField.callsBefore] = increase(numbers, account + accountField.calls, 1)
   }
 
   #addMovement(movement: Movement, event: ChainEvent): void {
@@ -227,8 +225,7 @@ export class History {
     const { numbers } = this.#accounts
     const isNewRecipient = (this.relationOf(from, to)?.paid ?? 0) === 0
     const sender = this.#openAccount(from, atSeconds)
-    const payments = (numbers[sender + accountField.payments] as number) + 1
-    numbers[sender + accountField.payments] = payments
+    const payments = increase(numbers, sender + accountField.payments, 1)
     increase(numbers, sender + accountField.sent, 1)
     if (isNewRecipient) increase(numbers, sender + accountField.recipients, 1)
     if (token === undefined) {
@@ -284,16 +281,14 @@ export class History {
     const { numbers } = this.#accounts
     const { largestPaid, lastPaidAt, rowHead, rowTail, rowAmount, rowAt } = accountField
     if (numbers[sender + rowHead] !== to.head || numbers[sender + rowTail] !== to.tail) {
-      numbers[sender + largestPaid] = Math.max(
-        numbers[sender + largestPaid] as number,
-        numbers[sender + rowAmount] as number,
-      )
+      const inRow = numbers[sender + rowAmount] as number
+      numbers[sender + largestPaid] = Math.max(numbers[sender + largestPaid] as number, inRow)
       numbers[sender + lastPaidAt] = numbers[sender + rowAt] as number
       numbers[sender + rowHead] = to.head
       numbers[sender + rowTail] = to.tail
       numbers[sender + rowAmount] = 0
     }
-    numbers[sender + rowAmount] = (numbers[sender + rowAmount] as number) + amount
+    increase(numbers, sender + rowAmount, amount)
     numbers[sender + rowAt] = atSeconds
   }
 
@@ -344,8 +339,9 @@ export class History {
   }
 }
 
-function increase(numbers: Float64Array, at: number, by: number): void {
+function increase(numbers: Float64Array, at: number, by: number): number {
   numbers[at] = (numbers[at] as number) + by
+  return numbers[at]
 }
 
 /** Minimum number of digits that look-alike addresses share at each end. */

@@ -32,17 +32,11 @@ export class Repetitions {
   add({ address: { head, tail }, topic, kind, atSeconds }: Repeated): Repetition {
     const { numbers } = this.#table
     const at = this.#table.open(hashOf(head, tail, kind), atSeconds, head, tail, topic, kind)
-    const present = this.#decayedCount(at, atSeconds) + 1
+    const elapsed = Math.max(0, atSeconds - (numbers[at + seenAtField] as number))
+    const present = (numbers[at + count] as number) * 2 ** (-elapsed / halfLifeSeconds) + 1
     numbers[at + count] = present
     numbers[at + seenAtField] = atSeconds
     numbers[at + startedAt] ||= atSeconds
     return { count: present, startedAt: numbers[at + startedAt] as number }
-  }
-
-  #decayedCount(at: number, atSeconds: number): number {
-    const { numbers } = this.#table
-    const last = numbers[at + count] as number
-    const elapsed = atSeconds - (numbers[at + seenAtField] as number)
-    return last === 0 || elapsed <= 0 ? last : last * 2 ** (-elapsed / halfLifeSeconds)
   }
 }

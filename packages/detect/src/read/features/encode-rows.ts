@@ -3,7 +3,7 @@ import { type Feature, labelFeatures, transactionFeatures } from './transaction-
 import type { Rows } from './tree-table.ts'
 
 const allFeatures: readonly Feature[] = [...transactionFeatures, ...labelFeatures]
-const columns = new Map(allFeatures.map(({ name }, column) => [name, column]))
+const featureOfName = new Map(allFeatures.map((feature) => [feature.name, feature]))
 
 export const transactionFeatureNames: readonly string[] = transactionFeatures.map(({ name }) => name)
 export const allFeatureNames: readonly string[] = allFeatures.map(({ name }) => name)
@@ -12,7 +12,7 @@ export const allFeatureNames: readonly string[] = allFeatures.map(({ name }) => 
 const computed = new WeakMap<readonly FeatureSubject[], Rows>()
 
 export function isFeature(name: string): boolean {
-  return columns.has(name)
+  return featureOfName.has(name)
 }
 
 /**
@@ -21,23 +21,20 @@ export function isFeature(name: string): boolean {
  * @param names Features in row order. Each model has its own list, so that new features do not affect it.
  */
 export function encodeRows(subjects: readonly FeatureSubject[], names = transactionFeatureNames): Rows {
-  const rows = rowsOf(subjects)
-  if (names.length === rows.features && names.every((name, column) => name === transactionFeatureNames[column]))
-    return rows
-  const chosen = names.map((name) => {
-    const column = columns.get(name)
-    if (column === undefined) throw new RangeError(`there is no feature ${name}`)
-    return column
+  const isUsual =
+    names.length === transactionFeatures.length && transactionFeatureNames.every((name, at) => name === names[at])
+  const known = isUsual ? computed.get(subjects) : undefined
+  if (known !== undefined) return known
+  const features = names.map((name) => {
+    const feature = featureOfName.get(name)
+    if (feature === undefined) throw new RangeError(`there is no feature ${name}`)
+    return feature
   })
-  const values = new Float32Array(subjects.length * chosen.length)
+  const rows = { values: new Float32Array(subjects.length * features.length), features: features.length }
   let at = 0
-  for (const [row, subject] of subjects.entries())
-    for (const column of chosen)
-      values[at++] =
-        column < rows.features
-          ? (rows.values[row * rows.features + column] as number)
-          : (allFeatures[column] as Feature).of(subject)
-  return { values, features: chosen.length }
+  for (const subject of subjects) for (const feature of features) rows.values[at++] = feature.of(subject)
+  if (isUsual) computed.set(subjects, rows)
+  return rows
 }
 
 /** Selects columns of rows by name. */
@@ -51,7 +48,7 @@ export function chooseColumns({ values, features }: Rows, names: readonly string
 
 /** Returns the known features of a row by name, rounded to four decimals to save space in the score log. */
 export function knownFeatures(subjects: readonly FeatureSubject[], row: number): Record<string, number> {
-  const { values } = rowsOf(subjects)
+  const { values } = computed.get(subjects) ?? encodeRows(subjects)
   const features: Record<string, number> = {}
   let at = row * transactionFeatures.length
   for (const { name } of transactionFeatures) {
@@ -62,15 +59,4 @@ export function knownFeatures(subjects: readonly FeatureSubject[], row: number):
   const input = subjects[row]?.transaction.input ?? '0x'
   if (input.length >= 10) features['selector'] = Number(input.slice(0, 10))
   return features
-}
-
-function rowsOf(subjects: readonly FeatureSubject[]): Rows {
-  const known = computed.get(subjects)
-  if (known !== undefined) return known
-  const features = transactionFeatures.length
-  const rows = { values: new Float32Array(subjects.length * features), features }
-  let at = 0
-  for (const subject of subjects) for (const feature of transactionFeatures) rows.values[at++] = feature.of(subject)
-  computed.set(subjects, rows)
-  return rows
 }

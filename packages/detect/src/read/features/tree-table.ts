@@ -28,6 +28,15 @@ export function rowCount(rows: Rows): number {
   return rows.values.length / rows.features
 }
 
+/** Returns the known values of a feature, in ascending order. */
+export function sortedColumn(rows: Rows, column: number): Float32Array {
+  const all = Float32Array.from(
+    { length: rowCount(rows) },
+    (_, row) => rows.values[row * rows.features + column] as number,
+  )
+  return all.filter((value) => !Number.isNaN(value)).sort()
+}
+
 export function pickRows({ values, features }: Rows, rows: ArrayLike<number>): Rows {
   const picked = new Float32Array(rows.length * features)
   for (let at = 0; at < rows.length; at++) {

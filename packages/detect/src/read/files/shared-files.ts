@@ -1,6 +1,7 @@
 import { mkdir, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { deleteOwn } from '@windlass/contract/own-files'
+import { systemCode } from '@windlass/errors/describe-error'
 import { type DurableFiles, diskFiles, temporarySuffix, writeAtomically } from '@windlass/service/write-atomically'
 import { oneByOne } from '../waiting/wait.ts'
 
@@ -18,6 +19,14 @@ export interface SharedFiles {
   settled(): Promise<void>
 }
 
+/** Returns `undefined` if the file does not exist. */
+export function readIfPresent(path: string): Promise<Buffer | undefined> {
+  return readFile(path).catch((error: unknown) => {
+    if (systemCode(error) === 'ENOENT') return undefined
+    throw error
+  })
+}
+
 /** Creates a store for files in a directory, which is created if it does not exist. */
 export async function directoryFiles(options: {
   readonly directory: string
@@ -32,14 +41,7 @@ export async function directoryFiles(options: {
     describe: pathOf,
     // The next write of a file replaces one that a crash left unfinished.
     names: async () => (await readdir(directory)).filter((name) => !name.endsWith(temporarySuffix)),
-    async read(name) {
-      try {
-        return await readFile(pathOf(name))
-      } catch (error) {
-        if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined
-        throw error
-      }
-    },
+    read: (name) => readIfPresent(pathOf(name)),
     write: (name, content) => inOrder(() => writeAtomically({ path: pathOf(name), content, files })),
     remove: (name) => inOrder(async () => deleteOwn(pathOf(name))),
     settled: async () => {},

@@ -27,22 +27,16 @@ export async function clientOptions(
   { brokers, tls, sasl }: Pick<KafkaSource, 'brokers' | 'tls' | 'sasl'>,
   clientName: string,
 ): Promise<BaseOptions> {
-  return {
-    clientId: clientName,
-    bootstrapBrokers: [...brokers],
-    // The callers replace a client that gives up, and the new one tries all brokers again.
-    retries: 2,
-    retryDelay: 500,
-    ...(tls !== undefined && { tls: await tlsOptions(tls), tlsServerName: tls.serverName ?? true }),
-    ...(sasl !== undefined && {
-      sasl: {
-        mechanism: sasl.mechanism,
-        username: sasl.username,
-        // Read for each connection, so that the password can be rotated while the process runs.
-        password: () => readSecret(sasl.passwordFile),
-      },
-    }),
+  // The callers replace a client that gives up, and the new one tries all brokers again.
+  const options: BaseOptions = { clientId: clientName, bootstrapBrokers: [...brokers], retries: 2, retryDelay: 500 }
+  if (tls !== undefined) {
+    options.tls = await tlsOptions(tls)
+    options.tlsServerName = tls.serverName ?? true
   }
+  // The password is read for each connection, so that it can be rotated while the process runs.
+  if (sasl !== undefined)
+    options.sasl = { mechanism: sasl.mechanism, username: sasl.username, password: () => readSecret(sasl.passwordFile) }
+  return options
 }
 
 /** Creates the error for a topic that cannot be read, with the root cause in its message. */

@@ -4,7 +4,6 @@ import { type FeatureSubject, subjectOf, subjectsOf } from '../features/feature-
 import { blockHashOf, contentOf, parseTransactionJson } from '../transactions/json-content.ts'
 import { readBlock } from '../transactions/read-block.ts'
 import { type ReadTransaction, readTransaction } from '../transactions/read-transaction.ts'
-import type { TransactionJson } from '../transactions/transaction-json.ts'
 
 type ReceivedMessage = Pick<Message, 'timestamp'> & { readonly value: Buffer | null | undefined }
 
@@ -58,16 +57,10 @@ function readContent(json: unknown, seenAtSeconds: number): MessageContent {
   if (isFullBlock(json)) return readWholeBlock(json)
   const read = readTransaction(json, { what: 'the message', seenAtSeconds })
   if (read.kind !== 'transaction') return read
-  return contentWith(read.transaction, blockHashOf(json), read.corrections)
-}
-
-function contentWith(
-  transaction: TransactionJson,
-  blockHash: string | null,
-  corrections: readonly string[] = [],
-): MessageContent {
-  const subject = subjectOf(transaction)
-  return { kind: 'transaction', subjects: [blockHash === null ? subject : { ...subject, blockHash }], corrections }
+  const subject = subjectOf(read.transaction)
+  const blockHash = blockHashOf(json)
+  const subjects = [blockHash === null ? subject : { ...subject, blockHash }]
+  return { kind: 'transaction', subjects, corrections: read.corrections }
 }
 
 /** Returns whether the JSON is a response to `eth_getBlockByNumber` with full transactions. */

@@ -119,10 +119,9 @@ export class NodeFollower implements BlockSource {
   async #nextBlocks(signal: AbortSignal): Promise<ChainBlock[]> {
     await this.#checkChain(signal)
     const { last } = this.#chain
-    const [head, lastNow] = await this.#ask(
-      [{ method: 'eth_blockNumber', params: [] }, ...(last === undefined ? [] : [blockCall(last.height, false)])],
-      signal,
-    )
+    const calls: RpcCall[] = [{ method: 'eth_blockNumber', params: [] }]
+    if (last !== undefined) calls.push(blockCall(last.height, false))
+    const [head, lastNow] = await this.#ask(calls, signal)
     const headHeight = this.#read(heightSchema, head, 'eth_blockNumber')
     this.#headHeight = headHeight
     if (last !== undefined && (lastNow === null || this.#identify(lastNow, last.height) !== last.hash))
@@ -131,11 +130,8 @@ export class NodeFollower implements BlockSource {
     const first = this.#chain.nextHeight ?? headHeight
     const count = Math.min(batchBlocks, headHeight - first + 1)
     if (count < 1) return []
-    const heights = Array.from({ length: count }, (_, index) => first + index)
-    const answers = await this.#ask(
-      heights.map((height) => blockCall(height, true)),
-      signal,
-    )
+    const next = Array.from({ length: count }, (_, index) => blockCall(first + index, true))
+    const answers = await this.#ask(next, signal)
     return this.#addLogs(this.#linked(first, answers), signal)
   }
 
@@ -187,7 +183,8 @@ export class NodeFollower implements BlockSource {
       const [head] = await this.#ask([blockCall(headHeight, false)], signal)
       const { timestamp } = this.#read(timeSchema, head, `eth_getBlockByNumber of ${headHeight}`)
       const isFresh = Math.abs(this.#options.now() / 1_000 - timestamp) < freshHeadSeconds
-      if (isFresh && this.#isRecreated()) return this.#startAnew(`the chain was recreated after height ${lastHeight}`)
+      if (isFresh && this.#isRecreated())
+        return this.#continueAtHead(`the chain was recreated after height ${lastHeight}`)
       throw new CodedError(
         'DETECT_NODE_BEHIND',
         `${this.#client.node} is at height ${headHeight}, far below the last scored block ${lastHeight}`,
@@ -220,7 +217,7 @@ export class NodeFollower implements BlockSource {
           { hint: 'Use addresses of one chain only.' },
         )
       this.#genesisHash = genesisHash
-      this.#startAnew('the chain was recreated with another genesis block')
+      this.#continueAtHead('the chain was recreated with another genesis block')
     }
     this.#checkedNode = this.#client.node
   }
@@ -231,8 +228,7 @@ export class NodeFollower implements BlockSource {
     return this.#elsewhere.size === new Set(this.#options.urls.map((url) => new URL(url).host)).size
   }
 
-  /** Continues at the head of the chain. */
-  #startAnew(reason: string): void {
+  #continueAtHead(reason: string): void {
     this.#chain = new FollowedChain([])
     this.#lastGap = { message: `continued at the head: ${reason}`, atMs: this.#options.now() }
     this.#options.events.onGap(this.name, this.#lastGap.message)
@@ -240,7 +236,7 @@ export class NodeFollower implements BlockSource {
 
   /** Nodes delete old blocks. A block that stays missing is skipped. */
   #missing(height: number): CodedError {
-    if (this.#failures >= failuresWithoutBlock) this.#startAnew(`no node has block ${height}`)
+    if (this.#failures >= failuresWithoutBlock) this.#continueAtHead(`no node has block ${height}`)
     return this.#wrongAnswer(`that it has no block ${height}`)
   }
 

@@ -25,19 +25,13 @@ export interface RpcTransport {
 
 /** Creates the transport for an address that starts with `http:`, `https:`, `ws:` or `wss:`. */
 export function createTransport(address: string): RpcTransport {
-  const { url, authorization } = withoutCredentials(address)
-  const headers = authorization === undefined ? {} : { authorization }
-  return url.protocol.startsWith('ws') ? new WebSocketTransport(url, headers) : httpTransport(url, headers)
-}
-
-/** Removes the credentials from an address: `fetch` rejects them with an error that contains them. */
-function withoutCredentials(address: string): { readonly url: URL; readonly authorization: string | undefined } {
   const url = new URL(address)
   const credentials = decodeURIComponent(`${url.username}:${url.password}`)
+  // `fetch` rejects an address with credentials, with an error that contains them.
   url.username = ''
   url.password = ''
-  const authorization = credentials === ':' ? undefined : `Basic ${Buffer.from(credentials).toString('base64')}`
-  return { url, authorization }
+  const headers = credentials === ':' ? {} : { authorization: `Basic ${Buffer.from(credentials).toString('base64')}` }
+  return url.protocol.startsWith('ws') ? webSocketTransport(url, headers) : httpTransport(url, headers)
 }
 
 type Headers = Readonly<Record<string, string>>
@@ -71,74 +65,36 @@ function retryAfterMs(header: string | null): number | undefined {
   return Number.isNaN(ms) ? undefined : Math.max(0, ms)
 }
 
-class WebSocketTransport implements RpcTransport {
-  readonly #url: URL
-  readonly #headers: Headers
-  #socket: Promise<WebSocket> | undefined
-
-  constructor(url: URL, headers: Headers) {
-    this.#url = url
-    this.#headers = headers
-  }
-
-  async ask(request: unknown, signal: AbortSignal): Promise<RpcReply> {
-    try {
-      this.#socket ??= this.#open()
-      const socket = await untilAborted(this.#socket, signal)
-      const answer = nextAnswer(socket)
-      socket.send(JSON.stringify(request))
-      return { status: 200, json: await untilAborted(answer, signal) }
-    } catch (error) {
-      // Close the socket: a late response would be mistaken for that to the next request.
-      this.close()
-      throw error
-    }
-  }
-
-  close(): void {
-    this.#socket?.then((socket) => socket.close()).catch(() => {})
-    this.#socket = undefined
-  }
-
-  async #open(): Promise<WebSocket> {
-    const socket = new WebSocket(this.#url, { headers: this.#headers })
-    const opened = Promise.withResolvers<void>()
-    socket.addEventListener('open', () => opened.resolve(), { once: true })
-    socket.addEventListener('error', (event) => opened.reject(event.error ?? closedError()), { once: true })
-    socket.addEventListener('close', () => {
-      opened.reject(closedError())
-      this.#socket = undefined
-    })
-    await opened.promise
-    return socket
-  }
-}
-
-/** Waits for the next message that is not a subscription notification. */
-async function nextAnswer(socket: WebSocket): Promise<unknown> {
-  const answered = Promise.withResolvers<unknown>()
-  const listening = new AbortController()
-  const { signal } = listening
-  socket.addEventListener(
-    'message',
-    ({ data }) => {
+function webSocketTransport(url: URL, headers: Headers): RpcTransport {
+  let latest: WebSocket | undefined
+  return {
+    async ask(request, signal) {
+      const socket = latest?.readyState === WebSocket.OPEN ? latest : new WebSocket(url, { headers })
+      latest = socket
+      const answer = Promise.withResolvers<unknown>()
+      const closed = () => new Error('the connection was closed')
+      const send = () => socket.send(JSON.stringify(request))
+      socket.onopen = send
+      socket.onerror = (event) => answer.reject(event.error ?? closed())
+      socket.onclose = () => answer.reject(closed())
+      socket.onmessage = ({ data }) => {
+        try {
+          const json: unknown = JSON.parse(String(data))
+          // A message with a method is the notification of a subscription.
+          if (typeof json !== 'object' || json === null || !('method' in json)) answer.resolve(json)
+        } catch (error) {
+          answer.reject(error)
+        }
+      }
+      if (socket.readyState === WebSocket.OPEN) send()
       try {
-        const json: unknown = JSON.parse(String(data))
-        if (typeof json !== 'object' || json === null || !('method' in json)) answered.resolve(json)
+        return { status: 200, json: await untilAborted(answer.promise, signal) }
       } catch (error) {
-        answered.reject(error)
+        // A late response would be mistaken for that to the next request.
+        socket.close()
+        throw error
       }
     },
-    { signal },
-  )
-  socket.addEventListener('close', () => answered.reject(closedError()), { signal })
-  try {
-    return await answered.promise
-  } finally {
-    listening.abort()
+    close: () => latest?.close(),
   }
-}
-
-function closedError(): Error {
-  return new Error('the connection was closed')
 }

@@ -42,9 +42,8 @@ export function readExplorerExport(source: Fields): ExplorerExport | undefined {
     value: `${value}`,
     gas: `${gas}`,
     gasPrice: `${weiOf(fee) / gas}`,
-    ...(isPayment && { input: '0x' }),
   }
-  return { fields, problems }
+  return { fields: isPayment ? { ...fields, input: '0x' } : fields, problems }
 }
 
 const decimals = 18

@@ -35,11 +35,7 @@ export function blockHashOf(json: unknown): string | null {
   const record = contentOf(json)
   if (typeof record !== 'object' || record === null) return null
   const { blockHash, block_hash: exported } = record as { readonly blockHash?: unknown; readonly block_hash?: unknown }
-  return validBlockHash(blockHash ?? exported)
-}
-
-/** Returns the hash in lower case, or `null` if it is none. */
-function validBlockHash(value: unknown): string | null {
+  const value = blockHash ?? exported
   return typeof value === 'string' && hash.test(value) ? value.toLowerCase() : null
 }
 

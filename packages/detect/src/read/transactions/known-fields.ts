@@ -105,36 +105,15 @@ function findMeaning(name: string): KeyMeaning {
   const field = aliases[name] ?? fields.find((candidate) => comparable(candidate) === name)
   if (field !== undefined) return { kind: 'field', field }
   if (ignoredFields.some((candidate) => comparable(candidate) === name)) return ignored
-  const intended = fields.find((candidate) => isMisspelling(name, comparable(candidate)))
+  const intended = fields.find((field) => isWithinEdits(name, comparable(field), field.length > 8 ? 2 : 1))
   return intended === undefined ? ignored : { kind: 'misspelt', field: intended }
 }
 
-/** Returns whether a name differs from a field by one edit, or by two if the field name is long. */
-function isMisspelling(name: string, field: string): boolean {
-  return editDistance(name, field) <= (field.length > 8 ? 2 : 1)
-}
-
-/** Counts the insertions, deletions, substitutions and swaps of adjacent letters between two strings. */
-function editDistance(left: string, right: string): number {
-  if (Math.abs(left.length - right.length) > 2) return Number.POSITIVE_INFINITY
-  let beforeLast: number[] = []
-  let last = Array.from({ length: right.length + 1 }, (_, column) => column)
-  for (let row = 1; row <= left.length; row++) {
-    const current = [row]
-    for (let column = 1; column <= right.length; column++) {
-      const isSame = left[row - 1] === right[column - 1]
-      const isSwapped = left[row - 1] === right[column - 2] && left[row - 2] === right[column - 1]
-      current.push(
-        Math.min(
-          (last[column] as number) + 1,
-          (current[column - 1] as number) + 1,
-          (last[column - 1] as number) + (isSame ? 0 : 1),
-          isSwapped ? (beforeLast[column - 2] as number) + 1 : Number.POSITIVE_INFINITY,
-        ),
-      )
-    }
-    beforeLast = last
-    last = current
-  }
-  return last[right.length] as number
+/** Returns whether insertions, deletions, substitutions and swaps of adjacent letters turn a name into another. */
+function isWithinEdits(name: string, other: string, edits: number): boolean {
+  if (name === other) return true
+  if (edits === 0 || Math.abs(name.length - other.length) > edits) return false
+  if (name[0] === other[0]) return isWithinEdits(name.slice(1), other.slice(1), edits)
+  const skip = (left: number, right: number) => isWithinEdits(name.slice(left), other.slice(right), edits - 1)
+  return skip(1, 0) || skip(0, 1) || skip(1, 1) || (name[0] === other[1] && name[1] === other[0] && skip(2, 2))
 }

@@ -39,10 +39,8 @@ export const transactionJsonSchema = z.object({
 
 export type TransactionJson = z.output<typeof transactionJsonSchema>
 
-type Writable<Type> = { -readonly [Key in keyof Type]: Type[Key] }
-
 export function transactionOf(json: TransactionJson): Transaction {
-  const transaction: Writable<Transaction> = {
+  return {
     hash: json.hash,
     from: json.from,
     to: json.to,
@@ -51,17 +49,14 @@ export function transactionOf(json: TransactionJson): Transaction {
     gasPriceWei: json.gasPrice,
     blockNumber: json.blockNumber,
     timestampSeconds: json.timestamp,
+    type: json.type === undefined ? undefined : Number(json.type),
+    nonce: json.nonce,
+    input: json.input,
+    maxFeePerGasWei: json.maxFeePerGas,
+    maxPriorityFeePerGasWei: json.maxPriorityFeePerGas,
+    accessListEntries: json.accessList?.reduce((sum, { storageKeys }) => sum + 1 + storageKeys.length, 0),
+    blobs: json.blobVersionedHashes?.length,
+    authorizations: json.authorizationList?.length,
+    logs: json.logs,
   }
-  // Assign fields separately: this runs for every message, and object spread is several times slower.
-  if (json.type !== undefined) transaction.type = Number(json.type)
-  if (json.nonce !== undefined) transaction.nonce = json.nonce
-  if (json.input !== undefined) transaction.input = json.input
-  if (json.maxFeePerGas !== undefined) transaction.maxFeePerGasWei = json.maxFeePerGas
-  if (json.maxPriorityFeePerGas !== undefined) transaction.maxPriorityFeePerGasWei = json.maxPriorityFeePerGas
-  if (json.accessList !== undefined)
-    transaction.accessListEntries = json.accessList.reduce((sum, { storageKeys }) => sum + 1 + storageKeys.length, 0)
-  if (json.blobVersionedHashes !== undefined) transaction.blobs = json.blobVersionedHashes.length
-  if (json.authorizationList !== undefined) transaction.authorizations = json.authorizationList.length
-  if (json.logs !== undefined) transaction.logs = json.logs
-  return transaction
 }

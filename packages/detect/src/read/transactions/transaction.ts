@@ -27,18 +27,18 @@ export interface Transaction {
   readonly blockNumber: bigint | null
   readonly timestampSeconds: bigint
   /** EIP-2718 type; 0 for a legacy transaction. */
-  readonly type?: number
-  readonly nonce?: bigint
+  readonly type?: number | undefined
+  readonly nonce?: bigint | undefined
   /** Calldata or init code, 0x and hex digits. */
-  readonly input?: string
+  readonly input?: string | undefined
   /** Maximum price per gas that the sender accepts; types 2 and up. */
   readonly maxFeePerGasWei?: bigint | undefined
   readonly maxPriorityFeePerGasWei?: bigint | undefined
   /** Number of addresses and storage keys in the access list. */
-  readonly accessListEntries?: number
-  readonly blobs?: number
+  readonly accessListEntries?: number | undefined
+  readonly blobs?: number | undefined
   /** Number of EIP-7702 authorizations. */
-  readonly authorizations?: number
+  readonly authorizations?: number | undefined
   /** Logs of the receipt, in order. They show the transfers inside contracts. */
   readonly logs?: readonly TransactionLog[] | undefined
 }

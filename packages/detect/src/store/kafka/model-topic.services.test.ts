@@ -5,6 +5,7 @@ import { beforeEach, expect, test, vi } from 'vitest'
 import { servicesOf } from '../../../testing/services.ts'
 import { temporaryDirectory } from '../../../testing/temporary-directory.ts'
 import { trainedModel } from '../../../testing/trained-model.ts'
+import { loadActive } from '../../../testing/model-registry.ts'
 import { ModelRegistry } from '../../models/model-registry.ts'
 import { directoryFiles, type SharedFiles } from '../../read/files/shared-files.ts'
 import { ModelTopic, modelTopicOf } from './model-topic.ts'
@@ -65,7 +66,7 @@ test('replicas share their models, the active one and deletions through the topi
   await using other = await startReplica(source)
   const saved = await one.registry.save(trainedModel(1))
   await one.registry.activate(saved.id)
-  await eventually(async () => expect(await other.registry.loadActive()).toEqual(saved))
+  await eventually(async () => expect(await loadActive(other.registry)).toEqual(saved))
   const next = await other.registry.save(trainedModel(2))
   await other.registry.activate(next.id)
   await other.registry.remove(saved.id)
@@ -74,7 +75,7 @@ test('replicas share their models, the active one and deletions through the topi
   const large = Buffer.alloc(3_000_000, 'windlass')
   await one.files.write('large', large)
   await using late = await startReplica(source)
-  expect(await late.registry.loadActive()).toEqual(next)
+  expect(await loadActive(late.registry)).toEqual(next)
   // The late replica did not activate earlier models on the way.
   expect(late.written.filter((name) => name === 'active.json')).toHaveLength(1)
   expect(large.equals((await late.files.read('large')) ?? Buffer.alloc(0))).toBe(true)

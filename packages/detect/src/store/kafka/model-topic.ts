@@ -155,7 +155,8 @@ export class ModelTopic implements SharedFiles {
   }
 
   async #receive(key: string, { value }: Message): Promise<void> {
-    const { name, part } = readKey(key)
+    const [name = '', partText] = key.split(' ')
+    const part = Number(partText)
     if (value === null || value === undefined || value.length === 0) {
       if (part !== 0) return
       this.#shared.delete(name)
@@ -228,9 +229,4 @@ async function createCompacted(admin: Admin, topic: string): Promise<void> {
 
 function keyOf(name: string, part: number): string {
   return `${name} ${part}`
-}
-
-function readKey(key: string): { readonly name: string; readonly part: number } {
-  const [name = '', part] = key.split(' ')
-  return { name, part: Number(part) }
 }

@@ -3,11 +3,12 @@ import {
   ConfigResourceTypes,
   Consumer,
   IncrementalAlterConfigOperationTypes,
-  type MessageToProduce,
+  ListOffsetTimestamps,
   Producer,
 } from '@platformatic/kafka'
 import type { KafkaSource } from '@windlass/contract/detector-config'
 import { brokerAway, clientOptions, createTopic, isRejectedWith } from '../../read/kafka/kafka-client.ts'
+import { oneByOne } from '../../read/waiting/wait.ts'
 import type { ScoreLog } from '../score-log.ts'
 import type { ScoredTransaction, ScoredTransactionJson } from '../scored-transaction.ts'
 import { decodeScores, encodeScores } from './score-message.ts'
@@ -18,9 +19,6 @@ const createdPartitions = 8
 /** Buffered transactions at which they are sent. They fit into one message even if all go to one partition. */
 const flushTransactions = 4_000
 const fetchBytes = 8 * 1024 * 1024
-
-/** Special timestamp in a ListOffsets request: the earliest offset. */
-const earliest = -2n
 
 export interface ScoreTopicOptions {
   readonly source: KafkaSource
@@ -40,11 +38,11 @@ export class ScoreTopic implements ScoreLog, AsyncDisposable {
   readonly #topic: string
   #writer: Promise<{ readonly producer: Producer; readonly partitions: number }> | undefined
   #buffered: ScoredTransaction[] = []
-  #sending: Promise<void> = Promise.resolve()
+  readonly #inOrder = oneByOne()
 
   constructor(options: ScoreTopicOptions) {
     this.#options = options
-    this.#topic = scoreTopicOf(options.source)
+    this.#topic = `${options.source.topic}-scores`
   }
 
   async add(scored: readonly ScoredTransaction[]): Promise<void> {
@@ -54,8 +52,7 @@ export class ScoreTopic implements ScoreLog, AsyncDisposable {
 
   flush(): Promise<void> {
     // Wait for a flush in progress: if it fails, this one sends its transactions.
-    this.#sending = this.#sending.catch(() => {}).then(() => this.#send())
-    return this.#sending
+    return this.#inOrder(() => this.#send())
   }
 
   async #send(): Promise<void> {
@@ -63,8 +60,11 @@ export class ScoreTopic implements ScoreLog, AsyncDisposable {
     if (sent.length === 0) return
     this.#buffered = []
     try {
-      const { producer, partitions } = await this.#open()
-      await producer.send({ messages: this.#messagesOf(sent, partitions) })
+      this.#writer ??= this.#openWriter()
+      const { producer, partitions } = await this.#writer
+      const groups = [...Map.groupBy(sent, ({ transaction }) => partitionOf(transaction.hash, partitions))]
+      const messages = groups.map(([partition, some]) => ({ topic: this.#topic, partition, value: encodeScores(some) }))
+      await producer.send({ messages })
     } catch (error) {
       // A new producer tries all brokers again. Drop transactions above a limit, so that they do not accumulate during
       // an outage.
@@ -72,12 +72,6 @@ export class ScoreTopic implements ScoreLog, AsyncDisposable {
       if (sent.length < 2 * flushTransactions) this.#buffered = [...sent, ...this.#buffered]
       throw error
     }
-  }
-
-  #messagesOf(scored: readonly ScoredTransaction[], partitions: number): MessageToProduce[] {
-    return [...Map.groupBy(scored, ({ transaction }) => partitionOf(transaction.hash, partitions))].map(
-      ([partition, some]) => ({ topic: this.#topic, partition, value: encodeScores(some) }),
-    )
   }
 
   async find(hash: string): Promise<ScoredTransactionJson | undefined> {
@@ -109,29 +103,17 @@ export class ScoreTopic implements ScoreLog, AsyncDisposable {
   ): AsyncGenerator<Buffer> {
     const { id, partition, partitions } = topic
     const ofPartition = { topics: [this.#topic], partitions: { [this.#topic]: [partition] } }
-    const offsets = async (timestamp?: bigint) =>
-      (await consumer.listOffsets({ ...ofPartition, ...(timestamp !== undefined && { timestamp }) })).get(this.#topic)
-    const end = (await offsets())?.[partition] ?? 0n
-    let next = (await offsets(earliest))?.[partition] ?? 0n
+    const offsetAt = async (timestamp: bigint) =>
+      (await consumer.listOffsets({ ...ofPartition, timestamp })).get(this.#topic)?.[partition] ?? 0n
+    const end = await offsetAt(ListOffsetTimestamps.LATEST)
+    let next = await offsetAt(ListOffsetTimestamps.EARLIEST)
+    const wanted = { partition, currentLeaderEpoch: -1, lastFetchedEpoch: -1, partitionMaxBytes: fetchBytes }
     consumer.topics.track(this.#topic)
     while (next < end) {
       const { responses } = await consumer.fetch({
         node: partitions[partition]?.leader ?? 0,
         maxBytes: fetchBytes,
-        topics: [
-          {
-            topicId: id,
-            partitions: [
-              {
-                partition,
-                fetchOffset: next,
-                currentLeaderEpoch: -1,
-                lastFetchedEpoch: -1,
-                partitionMaxBytes: fetchBytes,
-              },
-            ],
-          },
-        ],
+        topics: [{ topicId: id, partitions: [{ ...wanted, fetchOffset: next }] }],
       })
       const batches = responses.flatMap((response) => response.partitions).flatMap(({ records }) => records ?? [])
       for (const { firstOffset, records, lastOffsetDelta } of batches) {
@@ -139,16 +121,6 @@ export class ScoreTopic implements ScoreLog, AsyncDisposable {
           if (value !== null && firstOffset + BigInt(offsetDelta) >= next) yield value
         next = firstOffset + BigInt(lastOffsetDelta) + 1n
       }
-    }
-  }
-
-  async #open() {
-    this.#writer ??= this.#openWriter()
-    try {
-      return await this.#writer
-    } catch (error) {
-      this.#writer = undefined
-      throw error
     }
   }
 
@@ -179,11 +151,6 @@ export class ScoreTopic implements ScoreLog, AsyncDisposable {
     // Closing fails only if the connection is already lost.
     await writer?.then(({ producer }) => producer.close(true)).catch(() => {})
   }
-}
-
-/** Returns the name of the topic for the scores of a transaction topic. */
-function scoreTopicOf({ topic }: KafkaSource): string {
-  return `${topic}-scores`
 }
 
 function partitionOf(hash: string, partitions: number): number {

@@ -23,24 +23,24 @@ export async function createRedis(config: RedisConfig, name: string): Promise<Re
     enableOfflineQueue: false,
     autoResendUnfulfilledCommands: false,
     retryStrategy: retryDelayMs,
+    tls: config.tls && (await tlsOptions(config.tls)),
     // After a failover, the old master is a read-only replica. Reconnecting finds the new master.
     reconnectOnError: ({ message }) => message.startsWith('READONLY'),
   } satisfies RedisOptions
-  const tls = config.tls && { tls: await tlsOptions(config.tls) }
-  if ('urlFile' in config) return new Redis(await readAddress(config.urlFile), { ...common, ...tls })
+  if ('urlFile' in config) return new Redis(await readAddress(config.urlFile), common)
   const { username } = config
-  const password = config.passwordFile === undefined ? '' : await readSecret(config.passwordFile)
-  if ('url' in config) return new Redis(withPassword(config.url, username, password), { ...common, ...tls })
+  const password = config.passwordFile && (await readSecret(config.passwordFile))
+  if ('url' in config) return new Redis(withPassword(config.url, username, password ?? ''), common)
   const { sentinels, masterName, sentinelPasswordFile } = config
   return new Redis({
     ...common,
     sentinels,
     name: masterName,
-    ...tls,
-    ...(tls !== undefined && { enableTLSForSentinelMode: true, sentinelTLS: tls.tls }),
-    ...(username !== undefined && { username }),
-    ...(password !== '' && { password }),
-    ...(sentinelPasswordFile !== undefined && { sentinelPassword: await readSecret(sentinelPasswordFile) }),
+    enableTLSForSentinelMode: common.tls !== undefined,
+    sentinelTLS: common.tls,
+    username,
+    password,
+    sentinelPassword: sentinelPasswordFile && (await readSecret(sentinelPasswordFile)),
     sentinelRetryStrategy: retryDelayMs,
   })
 }
