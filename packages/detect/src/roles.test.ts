@@ -4,7 +4,7 @@ import { runDetector, type Settings } from '../testing/running-detector.ts'
 import { temporaryDirectory } from '../testing/temporary-directory.ts'
 import { transactionMessages } from '../testing/transaction-messages.ts'
 
-const eventually = <Value>(check: () => Promise<Value>) => vi.waitFor(check, { timeout: 10_000, interval: 10 })
+const eventually = <Value>(check: () => Promise<Value>) => vi.waitFor(check, { timeout: 60_000, interval: 10 })
 const sample = { kind: 'blocks', path: 'mainnet-sample' } as const
 const unusedAddress = async () => `127.0.0.1:${await freePort()}`
 

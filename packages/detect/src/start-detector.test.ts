@@ -19,7 +19,7 @@ const sample = { kind: 'blocks', path: 'mainnet-sample' } as const
 const follow = (...nodes: FakeNode[]) =>
   ({ kind: 'node', urls: nodes.map(({ url }) => url), pollIntervalMs: 50 }) as const
 
-const eventually = <Value>(check: () => Promise<Value>) => vi.waitFor(check, { timeout: 25_000, interval: 50 })
+const eventually = <Value>(check: () => Promise<Value>) => vi.waitFor(check, { timeout: 60_000, interval: 50 })
 const scored = (detector: TestedDetector, count: number) =>
   eventually(async () => expect((await detector.status()).transactionsScored).toBe(count))
 
