@@ -71,5 +71,7 @@ describe('the history of use in Prometheus', () => {
     expect(fullRequests(samples)).toEqual([
       expect.stringMatching(/^the memory that api uses reaches its request in 1\d days$/),
     ])
+    const withinMinutes = samples.map((sample, minute) => ({ ...sample, atMs: minute * 60_000 }))
+    expect(fullRequests(withinMinutes)).toEqual([])
   })
 })

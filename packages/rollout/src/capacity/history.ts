@@ -84,13 +84,15 @@ export function fullRequests(samples: readonly Survey[]): readonly string[] {
   const present = new Map(samples.at(-1)?.containers.map((one) => [keyOf(one), one]))
   return [...present].flatMap(([key, { component, requests }]) =>
     (['cpuMillis', 'memoryBytes'] as const).flatMap((amount): readonly string[] => {
-      const { [amount]: requested = 0 } = requests
+      const { [amount]: requested = Number.POSITIVE_INFINITY } = requests
       const [before, after] = [mean(samples.slice(0, half), key, amount), mean(samples.slice(half), key, amount)]
       // The mean of the later half was reached a quarter of the time ago.
       const left = ((requested - after) * days) / 2 / (after - before) - days / 4
-      if (!(after > before) || left > horizonDays || after < requested / 10) return []
       const what = `the ${amount === 'cpuMillis' ? 'CPU' : 'memory'} that ${component} uses`
-      return [left <= 0 ? `${what} is above its request` : `${what} reaches its request in ${Math.floor(left)} days`]
+      if (after > requested) return [`${what} is above its request`]
+      // Within a day, growth is warm-up or the time of day.
+      if (days < 1 || !(after > before) || left > horizonDays || after < requested / 10) return []
+      return [`${what} reaches its request in ${Math.max(0, Math.floor(left))} days`]
     }),
   )
 }

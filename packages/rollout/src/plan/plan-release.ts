@@ -3,7 +3,7 @@ import type { Operation, Plan } from './plan.ts'
 import { type PlanReleaseOptions, planContext } from './plan-context.ts'
 import { planRemovals } from './plan-removal.ts'
 import { planResource } from './plan-resource.ts'
-import { abandonedTrials, planTrial, trialsIn } from './plan-trial.ts'
+import { abandonedTrials, planTrial, trialsIn, unused } from './plan-trial.ts'
 import { givenUpWarnings } from './replica-state.ts'
 import { orderResources, phaseIndex } from './resource-order.ts'
 import { returningSecretWarnings } from './secrets.ts'
@@ -38,8 +38,9 @@ export function planRelease(options: PlanReleaseOptions): Plan {
   const stops = new Map<string, readonly string[]>()
   const trials = trialsIn(context)
   const later = new Set(trials.flatMap(({ resource, route }) => [resource.id, route.id]))
+  const abandoned = abandonedTrials(context)
   /** Resources that divide requests: a rollback gives them back to the old version before anything else. */
-  const divided = new Set(goesBack ? rendered.workloads.flatMap(({ trial }) => trial?.steps[0]?.route.id ?? []) : [])
+  const divided = new Set(abandoned.map(({ trial }) => trial.steps[0]?.route.id))
   let phase = -1
   let phaseExits = new Set<string>()
   let barrier: readonly string[] = []
@@ -74,9 +75,10 @@ export function planRelease(options: PlanReleaseOptions): Plan {
     operations.push(...planTrial(context, trial, { tried, after: last }))
     last = operations.slice(-1).map(({ id }) => id)
   }
-  const abandoned = abandonedTrials(context, last)
-  operations.push(...abandoned)
-  if (abandoned.length > 0) last = abandoned.map(({ id }) => id)
+  // New versions stop only once the old ones get all requests again.
+  const drained = abandoned.map((one) => unused({ ...one, version: 'next', after: last }))
+  operations.push(...drained)
+  if (drained.length > 0) last = drained.map(({ id }) => id)
 
   const wanted = new Set(rendered.resources.map((resource) => resource.id))
   const begunNow = tried.filter(({ trialOf }) => trials.some(({ resource }) => resource.id === trialOf))

@@ -119,7 +119,7 @@ function trialGate({ workload, trial, after, ...gate }: TrialStep & { spec: Tria
 }
 
 /** Waits until the ingress controller sends a version no more requests, so that its replicas can stop. */
-function unused({ version, ...step }: TrialStep & { readonly version: 'old' | 'next' }): Operation {
+export function unused({ version, ...step }: TrialStep & { readonly version: 'old' | 'next' }): Operation {
   const spec = { kind: 'unused', version, trial: { counters: step.trial.counters } } as const
   return trialGate({
     ...step,
@@ -128,11 +128,12 @@ function unused({ version, ...step }: TrialStep & { readonly version: 'old' | 'n
   })
 }
 
-/** In a rollback, new versions that are being tried stop only once the old ones get all requests again. */
-export function abandonedTrials({ rendered, observed, intent }: PlanContext, after: readonly string[]): Operation[] {
+/** The trials that a rollback ends. The release that it restores may not have had a strategy yet. */
+export function abandonedTrials({ rendered, previous, observed, intent }: PlanContext) {
   if (intent.kind !== 'rollback') return []
-  return rendered.workloads.flatMap((workload) => {
+  const found = [...rendered.workloads, ...(previous?.workloads ?? [])].flatMap((workload) => {
     const { trial } = workload
-    return trial && observed.has(trial.resource) ? [unused({ workload, trial, version: 'next', after })] : []
+    return trial && observed.has(trial.resource) ? [[trial.resource, { workload, trial }] as const] : []
   })
+  return [...new Map(found).values()]
 }

@@ -101,6 +101,20 @@ describe('a new version that is tried first', () => {
     expect(new Set(Object.values(digests()))).toEqual(new Set([release(1).resources[0]?.digest]))
   })
 
+  it('gives the requests back before anything else, also to a release that had no strategy', async () => {
+    const { deploy, releases } = await running()
+    const withStore = (version: number, more: Partial<Rendered> = {}): Rendered => {
+      const { resources, workloads } = { ...release(version), ...more }
+      const store = simulatedResource({ id: 'sim/store', phase: 'core', body: { ...goodBody, version } })
+      return { resources: [...resources, store], workloads }
+    }
+    await deploy(withStore(1, { workloads: release(1).workloads.map(({ trial: _, ...plain }) => plain) }))
+    expect(await deploy(withStore(3))).toMatchObject({ state: 'rolled-back' })
+    const operations = (await releases()).at(-1)?.rollback?.operations ?? []
+    expect(operations.find(({ kind, resource }) => kind === 'apply' && resource === 'sim/route')?.after).toEqual([])
+    expect(operations.map(({ id }) => id)).toContain('gate:sim/api-next:unused:next')
+  })
+
   it('goes back when its time is over if the requests cannot be counted', async () => {
     const { deploy, target, ids } = await running()
     const askPods = () => Promise.reject(new Error('pods of traefik are forbidden'))
