@@ -15,7 +15,7 @@ export function outsideSource(
 ): DetectorSource {
   if (source.kind === 'external-node') {
     const { urls, urlSecret, pollIntervalMs = externalPollMs } = source
-    return { kind: 'node', urls, ...(urlSecret !== undefined && { urlFile: fileOf(urlSecret) }), pollIntervalMs }
+    return { kind: 'node', urls, urlFile: urlSecret && fileOf(urlSecret), pollIntervalMs }
   }
   const { apiKeySecret, ...rest } = source
   return detectorSourceSchema.parse({ ...rest, apiKeyFile: fileOf(apiKeySecret) })
@@ -36,9 +36,9 @@ function redisAccess({ url, username, passwordSecret, caSecret }: NonNullable<De
   return {
     url,
     keyPrefix: 'windlass:',
-    ...(username !== undefined && { username }),
-    ...(passwordSecret !== undefined && { passwordFile: fileOf(passwordSecret) }),
-    ...(caSecret !== undefined && { tls: { caFile: fileOf(caSecret) } }),
+    username,
+    passwordFile: passwordSecret && fileOf(passwordSecret),
+    tls: caSecret === undefined ? undefined : { caFile: fileOf(caSecret) },
   }
 }
 

@@ -13,8 +13,8 @@ export interface Finding {
   readonly hint: string
   /** Defaults to `error`. */
   readonly severity?: Severity
-  readonly allowed?: readonly string[]
-  readonly nearest?: string
+  readonly allowed?: readonly string[] | undefined
+  readonly nearest?: string | undefined
 }
 
 /** A list of more names helps nobody, and a file may have a mistake in each of thousands of components. */
@@ -22,9 +22,8 @@ const maxAllowed = 40
 
 /** The allowed values, unless they are many, and the one nearest to `name`, for a {@link Finding}. */
 export function alternatives(name: string, allowed: readonly string[]): Pick<Finding, 'allowed' | 'nearest'> {
-  const near = nearest(name, allowed)
   const isShort = allowed.length > 0 && allowed.length <= maxAllowed
-  return { ...(isShort && { allowed }), ...(near !== undefined && { nearest: near }) }
+  return { allowed: isShort ? allowed : undefined, nearest: nearest(name, allowed) }
 }
 
 /** The most likely intended one of `names`, if `name` is close enough to be a typo. */

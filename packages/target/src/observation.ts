@@ -7,11 +7,11 @@ export interface Observation {
   /** Findings about the target itself: a supervisor that died, a node that is not ready. */
   readonly warnings: readonly string[]
   /** Those of the warnings that are about nodes which do not answer. */
-  readonly lostNodes?: readonly string[]
+  readonly lostNodes?: readonly string[] | undefined
   /** Conditions that machines of the release report: `node3 has DiskPressure: …`. The replicas there may still serve. */
-  readonly machineProblems?: readonly string[]
+  readonly machineProblems?: readonly string[] | undefined
   /** How the ids of resources begin that the user may not see: they may exist or not. */
-  readonly hidden?: readonly string[]
+  readonly hidden?: readonly string[] | undefined
   /** The requested resources that applying would change; omitted if the target cannot tell. */
   readonly differences?: readonly ResourceDifference[]
   /** Existing resources that a requested one can only replace, because both use the same port of this machine. */

@@ -42,9 +42,9 @@ export interface VolumeUse {
   readonly capacityBytes?: number
   readonly availableBytes?: number
   /** Name of its storage class. */
-  readonly class?: string
+  readonly class?: string | undefined
   /** Whether the storage class can expand the volume; omitted if it could not be read. */
-  readonly expandable?: boolean
+  readonly expandable?: boolean | undefined
 }
 
 export interface Machine {

@@ -91,10 +91,12 @@ export function observationOf(place: Pick<Place, 'namespace' | 'stack'>, seen: O
   const warnings = [...lost, ...idle]
   const hidden = (seen.hidden ?? []).map((kind) => resourceIdOf({ ...kind, name: '' }))
   return {
-    ...{ atMs: seen.nowMs, resources, warnings },
-    ...(lost.length > 0 && { lostNodes: lost }),
-    ...(machineProblems.length > 0 && { machineProblems }),
-    ...(hidden.length > 0 && { hidden }),
+    atMs: seen.nowMs,
+    resources,
+    warnings,
+    lostNodes: lost.length > 0 ? lost : undefined,
+    machineProblems: machineProblems.length > 0 ? machineProblems : undefined,
+    hidden: hidden.length > 0 ? hidden : undefined,
   }
 }
 

@@ -1,4 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import { valueAt } from '@windlass/stack/path'
 import type { ObjectSettings, Patch } from '@windlass/stack/placement'
 import { bytes } from '@windlass/stack/quantity'
 import { podTemplateOf } from '../object/demand.ts'
@@ -42,30 +43,18 @@ function patched(
   component: string,
   index: number,
 ): KubernetesObject[] {
-  const place = `patches[${index}]`
+  const refuse = (reason: string) => impossible(component, `patches[${index}]`, reason, objects)
   const matches = (object: KubernetesObject) =>
     object.kind === kind && (name === undefined || object.metadata.name === name)
-  if (!objects.some(matches))
-    throw impossible(component, place, `it has no ${kind}${name === undefined ? '' : ` \`${name}\``}`, objects)
+  if (!objects.some(matches)) throw refuse(`it has no ${kind}${name === undefined ? '' : ` \`${name}\``}`)
   const fixed = fixedFields.find((path) => valueAt(merge, path) !== undefined)
-  if (fixed !== undefined)
-    throw impossible(
-      component,
-      place,
-      `\`${fixed.join('.')}\` is set by Windlass, which finds the object by it`,
-      objects,
-    )
+  if (fixed !== undefined) throw refuse(`\`${fixed.join('.')}\` is set by Windlass, which finds the object by it`)
   return objects.map((object) => {
     if (!matches(object)) return object
     const merged = strategicMerge(object, merge)
     if (merged.ok) return withFittingRequests(merged.value as KubernetesObject)
     const { path, reason } = merged
-    throw impossible(
-      component,
-      place,
-      `\`${path.join('.')}\` of ${kind} \`${object.metadata.name}\` ${reason}`,
-      objects,
-    )
+    throw refuse(`\`${path.join('.')}\` of ${kind} \`${object.metadata.name}\` ${reason}`)
   })
 }
 
@@ -88,10 +77,6 @@ const fixedFields = [
   ['spec', 'selector'],
   ['spec', 'replicas'],
 ] as const
-
-function valueAt(value: unknown, path: readonly string[]): unknown {
-  return path.reduce<unknown>((inner, key) => (inner as Record<string, unknown> | undefined)?.[key], value)
-}
 
 function impossible(
   component: string,

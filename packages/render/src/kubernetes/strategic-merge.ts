@@ -1,3 +1,5 @@
+import { isRecord } from '@windlass/stack/path'
+
 /**
  * Lists in Kubernetes objects whose elements are merged by a key instead of being replaced, with their possible keys.
  * Source: `x-kubernetes-patch-merge-key` in the OpenAPI document of Kubernetes.
@@ -28,14 +30,14 @@ export type Merged =
 export function strategicMerge(base: unknown, patch: unknown, path: readonly string[] = []): Merged {
   const failed = (reason: string): Merged => ({ ok: false, path, reason })
   if (base === undefined) return { ok: true, value: withoutNulls(patch) }
-  if (isMap(base)) return isMap(patch) ? mergedMap(base, patch, path) : failed('is a map, but the patch is not')
+  if (isRecord(base)) return isRecord(patch) ? mergedMap(base, patch, path) : failed('is a map, but the patch is not')
   if (!Array.isArray(base)) {
-    const isScalar = !isMap(patch) && !Array.isArray(patch)
+    const isScalar = !isRecord(patch) && !Array.isArray(patch)
     return isScalar ? { ok: true, value: patch } : failed('is a single value, but the patch is not')
   }
   if (!Array.isArray(patch)) return failed('is a list, but the patch is not')
   const key = mergeKeys[path.at(-1) ?? '']?.find((name) =>
-    [...base, ...patch].every((one) => isMap(one) && name in one),
+    [...base, ...patch].every((one) => isRecord(one) && name in one),
   )
   return key === undefined ? { ok: true, value: patch } : mergedList(base, patch, key, path)
 }
@@ -70,11 +72,7 @@ function mergedList(base: readonly JsonMap[], patch: readonly JsonMap[], key: st
 }
 
 function withoutNulls(value: unknown): unknown {
-  if (!isMap(value)) return value
+  if (!isRecord(value)) return value
   const kept = Object.entries(value).filter(([, inner]) => inner !== null)
   return Object.fromEntries(kept.map(([key, inner]) => [key, withoutNulls(inner)]))
-}
-
-function isMap(value: unknown): value is JsonMap {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }

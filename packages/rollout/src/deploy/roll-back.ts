@@ -45,7 +45,7 @@ const pauseMs = 2_000
 export async function rollBack(run: FailedRun): Promise<FailureEnd> {
   const { clock, emit, lost, release } = run
   const to = run.fallback?.release.number
-  emit({ type: 'rollback-started', from: release.number, ...(to !== undefined && { to }), atMs: clock.nowMs() })
+  emit({ type: 'rollback-started', from: release.number, to, atMs: clock.nowMs() })
   for (let attempt = 1; ; attempt++) {
     const { isErroneous, ...end } = await tryRollBack(run)
     if (!isErroneous || attempt === maxAttempts || run.signal.aborted) return end
@@ -75,7 +75,7 @@ async function tryRollBack(run: FailedRun): Promise<FailureEnd & { readonly isEr
       keptIds,
       observation: await target.observe({ wanted: restorable?.release.rendered.resources ?? [], signal: lost }),
     })
-    planned = { ...release, rollback: { ...(to !== undefined && { to }), operations: [...plan.operations] } }
+    planned = { ...release, rollback: { to, operations: [...plan.operations] } }
     // A record that cannot be written, for example because of a quota, must not keep what served from being restored.
     await writeRelease({ records: target.records, signal: lost, release: planned }).catch(() => lost.throwIfAborted())
     const ran = await runPlan({ ...run, plan: withoutObstructed(plan), stage: 'rollback', onFailure: 'go-on' })

@@ -23,7 +23,13 @@ export const upgradeGuard: Precondition = async (facts) => {
     const height = Math.max(...heads)
     const earliest = height + rolloutBlocks(workload, spec)
     const tooSoon = heights.filter((candidate) => candidate < earliest)
-    if (tooSoon.length > 0) throw tooSoonError({ component: workload.component, height, earliest, tooSoon })
+    if (tooSoon.length === 0) continue
+    const { component } = workload
+    const message = `The rules of ${component} would change at height ${tooSoon.join(', ')}, but the chain is already at ${height}: a node that gets the change too late forks.`
+    throw new CodedError('ROLLOUT_UPGRADE_TOO_SOON', message, {
+      hint: `Schedule the change at height ${earliest} or later, so that the rollout reaches every node in time.`,
+      details: { component, height, earliest, heights: tooSoon },
+    })
   }
 }
 
@@ -38,23 +44,6 @@ function changedHeights(workload: Workload, current: Rendered | undefined): read
 
 function chainGate(workload: Workload): ChainGateSpec | undefined {
   return workload.gates.find((gate) => gate.kind === 'chain')
-}
-
-function tooSoonError(options: {
-  readonly component: string
-  readonly height: number
-  readonly earliest: number
-  readonly tooSoon: readonly number[]
-}): CodedError {
-  const { component, height, earliest, tooSoon } = options
-  return new CodedError(
-    'ROLLOUT_UPGRADE_TOO_SOON',
-    `The rules of ${component} would change at height ${tooSoon.join(', ')}, but the chain is already at ${height}: a node that gets the change too late forks.`,
-    {
-      hint: `Schedule the change at height ${earliest} or later, so that the rollout reaches every node in time.`,
-      details: { component, height, earliest, heights: tooSoon },
-    },
-  )
 }
 
 const marginBlocks = 5

@@ -2,12 +2,12 @@ import { alertBounds } from '@windlass/contract/alert-bounds'
 import { detectorMetrics } from '@windlass/contract/detector-metrics'
 import { type StreamStatus, streamStatusPath, streamStatusSchema } from '@windlass/contract/stream-status'
 import type { Observation } from '@windlass/target/observation'
-import type { Rendered } from '@windlass/target/resource'
 import type { CallReply } from '@windlass/target/target'
 import { callReplica, jsonBody } from '../gates/replica-call.ts'
 import type { TargetContext } from '../plan/clock.ts'
 import { serves } from '../plan/replica-state.ts'
 import type { Finding } from './finding.ts'
+import type { AskedRelease } from './network-findings.ts'
 
 /**
  * Consumer lag worth reporting, far below that of the alert, and number of look-ups that suffice to judge a hit rate.
@@ -71,13 +71,13 @@ function lags(detectors: readonly DetectorReading[]): readonly Finding[] {
     for (const [partition, messages] of Object.entries(lag))
       partitions.set(partition, Math.max(messages, partitions.get(partition) ?? 0))
   const topics = Map.groupBy(partitions, ([partition]) => partition.slice(0, partition.lastIndexOf('/')))
-  return [...topics].flatMap(([topic, of]): readonly Finding[] => {
-    const behind = of.reduce((sum, [, messages]) => sum + messages, 0)
+  return [...topics].flatMap(([topic, ofTopic]): readonly Finding[] => {
+    const behind = ofTopic.reduce((sum, [, messages]) => sum + messages, 0)
     if (behind < bounds.lagMessages) return []
     const readers = detectors.filter(({ lag }) =>
       Object.keys(lag).some((partition) => partition.startsWith(`${topic}/`)),
     )
-    const [worst, most] = of.toSorted(([, a], [, b]) => b - a)[0] ?? ['', 0]
+    const [worst, most] = ofTopic.toSorted(([, a], [, b]) => b - a)[0] ?? ['', 0]
     const component = readers[0]?.component
     return [
       {
@@ -85,9 +85,9 @@ function lags(detectors: readonly DetectorReading[]): readonly Finding[] {
         state: 'healthy',
         subject: topic,
         component,
-        facts: `${readers.length} consumers are ${behind} messages behind in ${topic}, of ${of.length} partitions; ${most} of them in ${worst}`,
+        facts: `${readers.length} consumers are ${behind} messages behind in ${topic}, of ${ofTopic.length} partitions; ${most} of them in ${worst}`,
         likely:
-          most > behind / 2 && of.length > 1
+          most > behind / 2 && ofTopic.length > 1
             ? 'One partition has most of them: its keys are uneven, or its consumer is stuck.'
             : 'Messages arrive faster than they are scored, or the consumer was away and catches up. One consumer reads all partitions of a topic, so more replicas do not help.',
       },
@@ -99,7 +99,8 @@ function lowHitRates(detectors: readonly DetectorReading[]): readonly Finding[] 
   return byComponent(detectors).flatMap(([component, readings]) => {
     const caches = new Set(readings.flatMap(({ lookUps }) => Object.keys(lookUps)))
     return [...caches].flatMap((cache): readonly Finding[] => {
-      const { hit, miss, error } = sumOf(readings.flatMap(({ lookUps }) => lookUps[cache] ?? []))
+      const sum = (result: keyof LookUps) => readings.reduce((all, one) => all + (one.lookUps[cache]?.[result] ?? 0), 0)
+      const [hit, miss, error] = [sum('hit'), sum('miss'), sum('error')]
       const answered = hit + miss
       if (answered < bounds.enoughLookUps || hit / answered >= alertBounds.leastHitRate) return []
       const percent = Math.round((hit / answered) * 100)
@@ -119,13 +120,6 @@ function lowHitRates(detectors: readonly DetectorReading[]): readonly Finding[] 
 
 function byComponent(readings: readonly DetectorReading[]): readonly (readonly [string, readonly DetectorReading[]])[] {
   return [...Map.groupBy(readings, ({ component }) => component)]
-}
-
-function sumOf(counts: readonly LookUps[]): LookUps {
-  return counts.reduce(
-    (sum, { hit, miss, error }) => ({ hit: sum.hit + hit, miss: sum.miss + miss, error: sum.error + error }),
-    { hit: 0, miss: 0, error: 0 },
-  )
 }
 
 function names(readings: readonly DetectorReading[]): string {
@@ -165,7 +159,7 @@ export async function readDetectors(
     readonly detectors: readonly DetectorPlace[]
   },
 ): Promise<readonly DetectorReading[]> {
-  const { target, clock, signal, observation, detectors } = options
+  const { observation, detectors } = options
   const replicas = detectors.flatMap((place) =>
     observation.resources
       .filter(({ component }) => component === place.component)
@@ -174,15 +168,7 @@ export async function readDetectors(
   return Promise.all(
     replicas.map(async ({ place, name, ordinal }) => {
       const get = (path: string) =>
-        callReplica({
-          target,
-          clock,
-          signal,
-          ordinal,
-          port,
-          component: place.component,
-          request: { method: 'GET', path },
-        })
+        callReplica({ ...options, ordinal, port, component: place.component, request: { method: 'GET', path } })
       const [status, metrics] = await Promise.all([get(streamStatusPath), get(metricsPath)])
       return {
         ...place,
@@ -195,13 +181,7 @@ export async function readDetectors(
 }
 
 /** What ready detectors report as wrong, such as a cache that refuses writes: no other replica could do better. */
-export async function askDetectors(
-  options: TargetContext & {
-    readonly rendered: Rendered
-    readonly observation: Observation
-    readonly callMs?: number
-  },
-): Promise<readonly Finding[]> {
+export async function askDetectors(options: AskedRelease): Promise<readonly Finding[]> {
   const { rendered, observation } = options
   const detectors = rendered.workloads.flatMap(({ component, resource, gates }) => {
     const gate = gates.find(({ kind }) => kind === 'detector-scores')
@@ -232,7 +212,7 @@ export function metricsIn(text: string): Pick<DetectorReading, 'lag' | 'lookUps'
   for (const line of text.split('\n')) {
     const [, name, labelText = '', value] = /^(\w+)\{(.*)\} (\S+)$/.exec(line) ?? []
     const labels = Object.fromEntries(
-      Array.from(labelText.matchAll(/(\w+)="((?:[^"\\]|\\.)*)"/g), ([, label = '', of = '']) => [label, of]),
+      Array.from(labelText.matchAll(/(\w+)="((?:[^"\\]|\\.)*)"/g), ([, label = '', text = '']) => [label, text]),
     )
     if (name === detectorMetrics.consumerLag.name) lag[`${labels['topic']}/${labels['partition']}`] = Number(value)
     if (name !== detectorMetrics.cacheRequests.name) continue

@@ -86,11 +86,6 @@ function withCauseOfFailure(finding: Finding, releases: readonly Release[]): Fin
   if (finding.cause !== 'release-failed' || newest?.failure === undefined) return finding
   const { failure, rendered, paragraph = finding.facts } = newest
   const { cause } = diagnose({ failure, rendered, chains: [] })
-  const { component } = failure
-  return {
-    ...finding,
-    ...(isCause(cause) && { cause }),
-    ...(component !== undefined && { component }),
-    facts: paragraph,
-  }
+  const { component = finding.component } = failure
+  return { ...finding, cause: isCause(cause) ? cause : finding.cause, component, facts: paragraph }
 }

@@ -65,7 +65,7 @@ interface EndpointFinding {
   readonly path: string
   readonly answers: boolean
   /** Whether the replica was not reached, so that its endpoint may well answer. */
-  readonly isUnseen?: true
+  readonly isUnseen?: true | undefined
   /** `status 200`, or why there was no answer. */
   readonly detail: string
 }
@@ -82,15 +82,16 @@ export interface EndpointsSeen {
  */
 const maxAsked = 120
 
+/** A release whose replicas are asked. */
+export interface AskedRelease extends TargetContext {
+  readonly rendered: Rendered
+  readonly observation: Observation
+  /** Time limit for each request, if it differs from the default. */
+  readonly callMs?: number
+}
+
 /** Queries the endpoints of the release's gates on all ready replicas. Other replicas already have a health reason. */
-export async function askEndpoints(
-  options: TargetContext & {
-    readonly rendered: Rendered
-    readonly observation: Observation
-    /** Time limit for each request, if it differs from the default. */
-    readonly callMs?: number
-  },
-): Promise<EndpointsSeen> {
+export async function askEndpoints(options: AskedRelease): Promise<EndpointsSeen> {
   const { target, clock, signal, rendered, observation, callMs } = options
   const endpoints = rendered.workloads.flatMap(({ component, resource, gates }) => {
     const replicas = observation.resources.find(({ id }) => id === resource)?.replicas ?? []
@@ -106,8 +107,7 @@ export async function askEndpoints(
       const request = { method: 'GET', path } as const
       const reply = await callReplica({ target, clock, signal, component, ordinal, port, request, callMs })
       const found = { component, replica: name, port, path }
-      if (reply.state === 'silent')
-        return { ...found, answers: false, detail: reply.reason, ...(reply.isUnseen && { isUnseen: true }) }
+      if (reply.state === 'silent') return { ...found, answers: false, detail: reply.reason, isUnseen: reply.isUnseen }
       return { ...found, answers: reply.reply.status < 400, detail: `status ${reply.reply.status}` }
     }),
   )

@@ -18,10 +18,10 @@ export interface ReplicaStatus {
   readonly lastEnd?: ObservedReplica['lastEnd'] | undefined
   /** Time in its present state. */
   readonly ageMs: number
-  readonly memoryBytes?: number
+  readonly memoryBytes?: number | undefined
   /** Only for a chain node that answers. */
-  readonly height?: number
-  readonly peers?: number
+  readonly height?: number | undefined
+  readonly peers?: number | undefined
   /** Named ports as seen from this host. */
   readonly addresses: Readonly<Record<string, string>>
 }
@@ -81,8 +81,9 @@ function replicaRows(seen: ReleaseSnapshot, releases: readonly Release[]): Repli
           restarts,
           lastEnd,
           ageMs: Math.max(0, seen.atMs - readiness.sinceMs),
-          ...(memoryBytes !== undefined && { memoryBytes }),
-          ...(node && { height: node.status.height, peers: node.status.peers.length }),
+          memoryBytes,
+          height: node?.status.height,
+          peers: node?.status.peers.length,
           addresses,
         }
       }),

@@ -19,8 +19,8 @@ export function fullShare({ capacityBytes, availableBytes }: VolumeUse): number 
 
 function volumeFindings(volume: VolumeUse): readonly Finding[] {
   const { name, component, state, detail, expandable, capacityBytes = 0, availableBytes = 0 } = volume
-  const found = (cause: Finding['cause'], of: Finding['state'], facts: string): readonly Finding[] => [
-    { cause, state: of, component: component !== '' ? component : undefined, subject: name, facts },
+  const found = (cause: Finding['cause'], severity: Finding['state'], facts: string): readonly Finding[] => [
+    { cause, state: severity, component: component !== '' ? component : undefined, subject: name, facts },
   ]
   if (state === 'lost') return found('volume-lost', 'unhealthy', `the claim ${name} lost its volume: ${detail}`)
   if (state === 'waiting') return found('volume-not-bound', 'degraded', `the claim ${name} is not bound: ${detail}`)

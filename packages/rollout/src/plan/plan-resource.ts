@@ -1,7 +1,6 @@
-import type { ObservedResource } from '@windlass/target/observation'
-import type { Resource, Workload } from '@windlass/target/resource'
+import type { Workload } from '@windlass/target/resource'
 import { type ChangeStep, operationSequence, type ResourcePlan } from './operation-sequence.ts'
-import { type PlanContext, type ResourceStep, subjectOf } from './plan-context.ts'
+import { type ResourceStep, subjectOf } from './plan-context.ts'
 import { compareReplicas, failedExtras, type ReplicaComparison, replicaCount } from './replica-state.ts'
 import { type ResourceChange, resourceChange } from './resource-change.ts'
 import { planRollingUpdate } from './rolling-waves.ts'
@@ -12,7 +11,7 @@ export function planResource(options: ResourceStep): ResourcePlan {
   const workload = options.workload && { ...options.workload, replicas: replicaCount(options.workload, observed) }
   const change = resourceChange(context, resource, workload)
   const spared = options.workload && failedExtras(options.workload, observed)
-  const known = { ...options, workload, change, ...(spared && { spared }) }
+  const known = { ...options, workload, change, spared }
   if (change.way === 'leave') return { operations: [], exits: options.after }
   // Objects without a `Workload`, such as those of a Helm chart, may be workloads too.
   const runs = observed && (workload || observed.area === 'workloads')
@@ -27,18 +26,13 @@ export function planResource(options: ResourceStep): ResourcePlan {
   return planRolling({ ...known, workload, quorum: workload.rolling.quorum })
 }
 
-interface ChangePlanOptions extends ChangeStep {
-  /** Ordinals of failed replicas that are not repaired. */
-  readonly spared?: ReadonlySet<number>
-}
-
 /** Whether the wanted revision of a resource had failed before; never true for a described workload. */
-function hadFailed({ context, resource, workload }: ChangePlanOptions): boolean {
+function hadFailed({ context, resource, workload }: ChangeStep): boolean {
   return workload === undefined && context.failedBefore.get(resource.id) === resource.digest
 }
 
 /** Whether the resource had failed before and is not changed by the plan. If so, adds a warning. */
-function staysFailed(options: ChangePlanOptions): boolean {
+function staysFailed(options: ChangeStep): boolean {
   const { context, resource, change } = options
   const observed = context.observed.get(resource.id)
   const isUnchanged = observed?.digest === resource.digest && change.drift === undefined
@@ -52,14 +46,14 @@ function staysFailed(options: ChangePlanOptions): boolean {
 }
 
 /** A resource that had failed before in this revision: it is restored, and nothing waits for it. */
-function putBack(options: ChangePlanOptions): ResourcePlan {
+function putBack(options: ChangeStep): ResourcePlan {
   const sequence = operationSequence(options)
   sequence.apply('is put back as it was', 'all')
   return sequence.end()
 }
 
 /** A resource that is removed, except for its data, and recreated. */
-function planRecreation(options: ChangePlanOptions): ResourcePlan {
+function planRecreation(options: ChangeStep): ResourcePlan {
   const sequence = operationSequence(options)
   sequence.remove('is removed, to be recreated')
   sequence.apply('is recreated', 'all')
@@ -68,25 +62,28 @@ function planRecreation(options: ChangePlanOptions): ResourcePlan {
 }
 
 /** A resource whose replicas, if it has any, are updated at once. */
-function planTogether(options: ChangePlanOptions): ResourcePlan {
+function planTogether(options: ChangeStep): ResourcePlan {
   const { context, resource, workload, change } = options
   const observed = context.observed.get(resource.id)
   const comparison = workload && compareReplicas({ resource, workload, observed, restarts: change.restarts })
   const stale = comparison?.stale.length ?? 0
   const sequence = operationSequence(options)
-  const reason =
-    applyReason({ resource, observed, comparison, change }) ??
-    (stale > 0 ? `has ${count(stale)} on another revision` : undefined)
+  const reason = applyReason(options, comparison) ?? (stale > 0 ? `has ${count(stale)} on another revision` : undefined)
 
   if (reason) sequence.apply(reason, 'all')
   sequence.replace({ ordinals: comparison?.failed ?? [], quorum: 0 })
-  if (sequence.changes() || !isSettled(context, observed, comparison)) sequence.gate({ kind: 'component' })
+  if (sequence.changes() || !isSettled(options, comparison)) sequence.gate({ kind: 'component' })
   return sequence.end()
 }
 
 /** A workload whose replicas are updated one by one. */
 function planRolling(
-  options: ChangePlanOptions & { readonly workload: Workload; readonly quorum: number },
+  options: ChangeStep & {
+    readonly workload: Workload
+    readonly quorum: number
+    /** Ordinals of failed replicas that are not repaired. */
+    readonly spared: ReadonlySet<number> | undefined
+  },
 ): ResourcePlan {
   const { context, resource, workload, quorum, change, spared = new Set() } = options
   const observed = context.observed.get(resource.id)
@@ -98,13 +95,13 @@ function planRolling(
     acceptQuorumLoss: context.accept.quorumLoss === true,
   })
   const sequence = operationSequence(options)
-  const reason = applyReason({ resource, observed, comparison, change })
+  const reason = applyReason(options, comparison)
 
   if (rolling.kind === 'start-together') {
     if (reason !== undefined || comparison.stale.length > 0)
       sequence.apply(reason ?? 'has no replica that serves', 'all')
     sequence.replace({ ordinals: rolling.replace, quorum: 0 })
-    if (sequence.changes() || !isSettled(context, observed, comparison)) sequence.gate({ kind: 'component' })
+    if (sequence.changes() || !isSettled(options, comparison)) sequence.gate({ kind: 'component' })
     return sequence.end()
   }
 
@@ -115,7 +112,7 @@ function planRolling(
   if (takesServing && quorumServes && !context.accept.stalledNetwork) sequence.gate({ kind: 'network' })
   if (reason) sequence.apply(reason, 'hold')
   if (waves.length === 0) {
-    if (sequence.changes() || !isSettled(context, observed, comparison)) sequence.gate({ kind: 'component' })
+    if (sequence.changes() || !isSettled(options, comparison)) sequence.gate({ kind: 'component' })
     return sequence.end()
   }
   // Every gate also covers the replicas that need no replacement. New replicas must pass a gate before an old one is
@@ -132,14 +129,9 @@ function planRolling(
 }
 
 /** Why a resource is applied; `undefined` if the applied version is right. */
-function applyReason(options: {
-  readonly resource: Resource
-  readonly observed: ObservedResource | undefined
-  readonly comparison: ReplicaComparison | undefined
-  readonly change: ResourceChange
-}): string | undefined {
-  const { resource, observed, comparison, change } = options
-  if (!observed) return change.joins ? 'exists already and is adopted by the release' : 'is created'
+function applyReason({ context, resource, change }: ChangeStep, comparison: ReplicaComparison | undefined) {
+  const observed = context.observed.get(resource.id)
+  if (!observed) return change.adopts ? 'exists already and is adopted by the release' : 'is created'
   const isRemoved = observed.digest === ''
   if (change.way === 'around-replicas' || (isRemoved && comparison && comparison.serving.length > 0))
     return 'is recreated around its replicas'
@@ -158,13 +150,9 @@ function changeInWords({ restarts }: ResourceChange): string {
 }
 
 /** Whether there is nothing to wait for. */
-function isSettled(
-  context: PlanContext,
-  observed: ObservedResource | undefined,
-  comparison: ReplicaComparison | undefined,
-): boolean {
+function isSettled({ context, resource }: ChangeStep, comparison: ReplicaComparison | undefined): boolean {
   if (context.gates === 'all') return false
-  return comparison ? comparison.starting.length === 0 : observed?.readiness.state === 'ready'
+  return comparison ? comparison.starting.length === 0 : context.observed.get(resource.id)?.readiness.state === 'ready'
 }
 
 function count(replicas: number): string {

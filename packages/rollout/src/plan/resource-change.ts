@@ -1,4 +1,4 @@
-import type { ChangeWay, FieldOwner, Holder, ResourceDifference } from '@windlass/target/difference'
+import type { FieldOwner, Holder, ResourceDifference } from '@windlass/target/difference'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered, Resource, Workload } from '@windlass/target/resource'
 import type { Obstacle } from './plan.ts'
@@ -11,7 +11,7 @@ export interface ResourceChange {
   readonly growsVolumes: boolean
   readonly takes: readonly FieldOwner[]
   /** Whether an existing object is adopted. */
-  readonly joins: boolean
+  readonly adopts: boolean
   /** Why the resource is applied again although its wanted version was the last one applied. */
   readonly drift: string | undefined
   /** Whether replicas of the revision applied last restart; `undefined` if unknown. */
@@ -29,13 +29,13 @@ export function resourceChange(
   const { holder, owners, changedBy, way, refused, volumes, replicas } = difference
   const subject = subjectOf(context, resource)
   const isApplied = context.observed.get(resource.id)?.digest === resource.digest
-  const obstruct = (obstacle: Omit<Obstacle, 'resource'>) =>
-    context.obstacles.push({ resource: resource.id, ...obstacle })
+  const obstruct: Obstruct = (obstacle) => context.obstacles.push({ resource: resource.id, ...obstacle })
 
+  const review = { context, subject, obstruct }
   const takes = [...changedBy, ...owners]
   if (holder.kind === 'others' || holder.kind === 'another-release') {
-    const isTaken = takeOver({ context, subject, holder, way, refused, obstruct })
-    return isTaken ? { ...unknownChange, joins: true, takes } : unknownChange
+    const isAdopted = mayAdopt(review, holder, difference)
+    return isAdopted ? { ...unknownChange, adopts: true, takes } : unknownChange
   }
   if (refused !== undefined) context.warnings.push(`The cluster rejects ${subject}: ${refused}`)
   if (volumes === 'fixed')
@@ -64,14 +64,14 @@ export function resourceChange(
       why: `${subject} existed before this release, and cannot be changed in place as described`,
       hint: 'Remove it, or choose another name.',
     })
-  else if (way.kind === 'recreate') adviseRecreation({ context, subject, workload, fields: way.fields, obstruct })
-  if (volumes === 'larger') adviseLarger(context, subject, obstruct)
+  else if (way.kind === 'recreate') adviseRecreation(review, workload, way.fields)
+  if (volumes === 'larger') adviseLarger(review)
 
   return {
     way: way.kind === 'recreate' || way.kind === 'around-replicas' ? way.kind : 'in-place',
     growsVolumes: volumes === 'grow',
     takes,
-    joins: !context.observed.has(resource.id),
+    adopts: !context.observed.has(resource.id),
     drift: isApplied ? `was changed by ${whoIn(takes)} and is reset` : undefined,
     restarts: replicas === 'unknown' ? undefined : replicas === 'restart',
   }
@@ -81,19 +81,13 @@ const unknownChange: ResourceChange = {
   way: 'in-place',
   growsVolumes: false,
   takes: [],
-  joins: false,
+  adopts: false,
   drift: undefined,
   restarts: undefined,
 }
 
-function adviseRecreation(options: {
-  readonly context: PlanContext
-  readonly subject: string
-  readonly workload: Workload | undefined
-  readonly fields: readonly string[]
-  readonly obstruct: Obstruct
-}): void {
-  const { context, subject, workload, fields, obstruct } = options
+function adviseRecreation(review: Review, workload: Workload | undefined, fields: readonly string[]): void {
+  const { context, subject, obstruct } = review
   const fixed = `${fields.join(', ')} cannot be changed in place`
   if (workload?.rolling.kind === 'one-at-a-time' && !context.accept.quorumLoss)
     obstruct({
@@ -104,7 +98,7 @@ function adviseRecreation(options: {
   else context.warnings.push(`${subject} is removed and recreated, and unavailable meanwhile: ${fixed}.`)
 }
 
-function adviseLarger(context: PlanContext, subject: string, obstruct: Obstruct): void {
+function adviseLarger({ context, subject, obstruct }: Review): void {
   if (context.intent.kind === 'rollback')
     context.warnings.push(`The volumes of ${subject} stay larger than described, because volumes cannot shrink.`)
   else
@@ -125,7 +119,8 @@ function whoIn(owners: readonly FieldOwner[]): string {
   return [...new Set(owners.map(({ owner }) => owner))].join(' and ') || 'an unknown user'
 }
 
-/** Adds an obstacle to the plan. */
+/** A resource by its name in messages, and how to add an obstacle for it to the plan. */
+type Review = { readonly context: PlanContext; readonly subject: string; readonly obstruct: Obstruct }
 type Obstruct = (obstacle: Omit<Obstacle, 'resource'>) => void
 
 /**
@@ -135,15 +130,11 @@ type Obstruct = (obstacle: Omit<Obstacle, 'resource'>) => void
  * Adoption must be requested, since the release changes the object now and removes it one day, and it must not require
  * recreating the object. Until a release that contains the object has succeeded, it is restored instead of removed.
  */
-function takeOver(options: {
-  readonly context: PlanContext
-  readonly subject: string
-  readonly holder: Exclude<Holder, { readonly kind: 'none' | 'this-release' }>
-  readonly way: ChangeWay
-  readonly refused: string | undefined
-  readonly obstruct: Obstruct
-}): boolean {
-  const { context, subject, holder, way, refused, obstruct } = options
+function mayAdopt(
+  { context, subject, obstruct }: Review,
+  holder: Exclude<Holder, { readonly kind: 'none' | 'this-release' }>,
+  { way, refused }: ResourceDifference,
+): boolean {
   const code = 'ROLLOUT_NAME_TAKEN'
   if (holder.kind === 'another-release') {
     obstruct({

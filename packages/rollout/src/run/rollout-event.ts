@@ -62,7 +62,7 @@ export type RolloutEvent =
   /** The evidence could not be written; the rollback continues. */
   | (Timed & { readonly type: 'evidence-lost'; readonly evidence: string; readonly detail: string })
   /** `to` is omitted if there is no release to roll back to: everything is then removed. */
-  | (Timed & { readonly type: 'rollback-started'; readonly from: number; readonly to?: number })
+  | (Timed & { readonly type: 'rollback-started'; readonly from: number; readonly to?: number | undefined })
   /** The rollback leaves a chain as it is. */
   | (Timed & { readonly type: 'chain-kept'; readonly component: string; readonly reason: string })
   | (Timed & { readonly type: 'release-finished'; readonly release: number; readonly status: string })

@@ -40,8 +40,7 @@ function checkImage(system: System, { image }: NamedImage): Omit<Finding, 'path'
       hint: 'Write the digest as @sha256: and 64 hexadecimal digits.',
     }
   const tag = image.slice(imageRepository(image).length + 1)
-  // Caches got the proxy later: valid production descriptions may not name its image, so its default only causes a
-  // warning.
+  // A description that does not name the image of a cache's proxy is valid, so its default only causes a warning.
   const mayLackDigest = image === defaultProxyImage || isClientImage(image) || system.mayLackDigest(image)
   const severity = mayLackDigest ? 'warning' : graded(system)
   if (tag === '' || tag === 'latest')

@@ -23,15 +23,7 @@ export interface Source {
 /** Loads a description that a JavaScript or TypeScript file exports as `stack`. */
 export async function moduleSource(file: string, path: string): Promise<Source> {
   const hint = 'Write `export const stack = { … }`.'
-  function unreadable(message: string): Source {
-    return {
-      file,
-      value: undefined,
-      readable: false,
-      problems: [{ severity: 'error', file, path: '', message, hint }],
-      locate,
-    }
-  }
+  const unreadable = (message: string) => unreadableSource(file, message, hint)
   try {
     const exported: unknown = await import(pathToFileURL(path).href)
     const value = isRecord(exported) ? exported['stack'] : undefined
@@ -41,6 +33,12 @@ export async function moduleSource(file: string, path: string): Promise<Source> 
   } catch (error) {
     return unreadable(`cannot be imported: ${error instanceof Error ? error.message : String(error)}`)
   }
+}
+
+/** A file that cannot be read at all. */
+export function unreadableSource(file: string, message: string, hint: string): Source {
+  const problems = [{ severity: 'error', file, path: '', message, hint }] as const
+  return { file, value: undefined, readable: false, problems, locate }
 }
 
 function locate(): undefined {

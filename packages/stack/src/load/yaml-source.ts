@@ -16,7 +16,7 @@ import { kubernetesScalar } from '../kubernetes-yaml.ts'
 import { formatPath, type Path } from '../path.ts'
 import type { Problem } from '../problem.ts'
 import { falseMarks, falseSpaces, yamlText } from '../yaml-text.ts'
-import type { Source } from './source.ts'
+import { type Source, unreadableSource } from './source.ts'
 
 /**
  * Parses a description in YAML 1.2 with merge keys, anchors and aliases. Objects of `manifests` are interpreted as by
@@ -84,15 +84,14 @@ export function yamlSource(options: { readonly file: string; readonly text: stri
     const hint = 'Replace it; such characters often come from text copied from a web page or a document.'
     unreadable.push(problemAt(first?.offset ?? 0, message, hint))
   }
-  const expanded = unreadable.length === 0 ? expand(document) : undefined
-  if (expanded instanceof Error)
-    unreadable.push({
-      severity: 'error',
-      file,
-      path: '',
-      message: `cannot expand aliases: ${expanded.message}`,
-      hint: 'Write out the values.',
-    })
+  let expanded: unknown
+  try {
+    if (unreadable.length === 0) expanded = document.toJS()
+  } catch (error) {
+    if (!(error instanceof Error)) throw error
+    const message = `cannot expand aliases: ${error.message}`
+    unreadable.push(...unreadableSource(file, message, 'Write out the values.').problems)
+  }
 
   return {
     file,
@@ -108,14 +107,8 @@ export function yamlSource(options: { readonly file: string; readonly text: stri
 const maxCharacters = 20_000_000
 
 function tooLarge(file: string, characters: number): Source {
-  const problem: Problem = {
-    severity: 'error',
-    file,
-    path: '',
-    message: `the file has ${Math.ceil(characters / 1e6)} million characters; the maximum is ${maxCharacters / 1e6}`,
-    hint: 'Keep large data in files that programs read themselves.',
-  }
-  return { file, value: undefined, readable: false, problems: [problem], locate: () => undefined }
+  const message = `the file has ${Math.ceil(characters / 1e6)} million characters; the maximum is ${maxCharacters / 1e6}`
+  return unreadableSource(file, message, 'Keep large data in files that programs read themselves.')
 }
 
 /** Whether a path is inside the objects of `manifests`, which are written as for kubectl. */
@@ -128,15 +121,6 @@ function isInObject(path: Path): boolean {
 function alsoIn(places: number): string {
   if (places === 0) return ''
   return places === 1 ? ', and in one more place' : `, and in ${places} more places`
-}
-
-function expand(document: Document.Parsed): unknown {
-  try {
-    return document.toJS()
-  } catch (error) {
-    if (error instanceof Error) return error
-    throw error
-  }
 }
 
 /** The number of syntax errors to report: the later ones mostly follow from the first. */

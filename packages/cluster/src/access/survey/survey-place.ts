@@ -182,8 +182,8 @@ export function volumeUse(options: {
     ...stateOf(claim),
     requestedBytes: quantityOf(String(resources?.requests?.['storage'] ?? 0)),
     ...stats,
-    ...(storageClassName !== undefined && { class: storageClassName }),
-    ...(found !== undefined && { expandable: found.allowVolumeExpansion === true }),
+    class: storageClassName,
+    expandable: found && found.allowVolumeExpansion === true,
   }
 }
 

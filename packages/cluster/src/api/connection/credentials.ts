@@ -39,10 +39,8 @@ export async function credentialSource(
   const impersonation = impersonationOf(user)
   return async (refused) => {
     const { authorization, cert, key } = await login(refused)
-    return {
-      headers: { ...impersonation, ...(authorization !== undefined && { authorization }) },
-      tls: { ...tls, cert, key },
-    }
+    const headers = authorization === undefined ? impersonation : { ...impersonation, authorization }
+    return { headers, tls: { ...tls, cert, key } }
   }
 }
 

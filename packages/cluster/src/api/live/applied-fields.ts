@@ -19,14 +19,15 @@ export function appliedFields(
   const { metadata, spec, ...content } = pick(object, fields) as { readonly metadata?: Fields; readonly spec?: Fields }
   const { labels, annotations } = (metadata ?? {}) as Readonly<Record<'labels' | 'annotations', Fields | undefined>>
   return {
-    ...{ apiVersion, kind },
+    apiVersion,
+    kind,
     metadata: {
       name: object.metadata.name,
-      ...(labels && { labels: withoutMarks(labels) }),
-      ...(annotations && { annotations: withoutMarks(annotations) }),
+      labels: labels && withoutMarks(labels),
+      annotations: annotations && withoutMarks(annotations),
     },
     ...content,
-    ...(spec && { spec: kind === 'StatefulSet' ? withoutPartition(spec) : spec }),
+    spec: spec && kind === 'StatefulSet' ? withoutPartition(spec) : spec,
   }
 }
 

@@ -244,7 +244,7 @@ function overlaid(live: unknown, wanted: unknown): unknown {
 
 interface Comparable extends Fields {
   readonly metadata: Fields
-  readonly spec?: Fields
+  readonly spec?: Fields | undefined
 }
 
 /** Metadata set by the API server. */
@@ -273,18 +273,18 @@ function stateOf(object: Comparable, wanted: WantedObject): Comparable {
       ...Object.fromEntries(Object.entries(kept).filter(([field]) => !serverOwn.has(field))),
       annotations: others,
     },
-    ...(spec && { spec: specOf(spec, wanted) }),
+    spec: spec && specOf(spec, wanted),
   }
 }
 
 function specOf({ replicas, updateStrategy, ...rest }: Fields, { kind, spec: wanted }: WantedObject) {
   // If the object as sent omits `replicas`, their number is managed by others and not compared.
-  const hasReplicas = (wanted as Fields | undefined)?.['replicas'] !== undefined && replicas !== undefined
+  const hasReplicas = (wanted as Fields | undefined)?.['replicas'] !== undefined
   return {
     ...rest,
-    ...(hasReplicas && { replicas }),
+    replicas: hasReplicas ? replicas : undefined,
     // The partition is the progress of a rolling update, not part of the description.
-    ...(kind !== 'StatefulSet' && updateStrategy !== undefined && { updateStrategy }),
+    updateStrategy: kind === 'StatefulSet' ? undefined : updateStrategy,
   }
 }
 

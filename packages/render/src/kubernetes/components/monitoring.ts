@@ -1,7 +1,6 @@
-import type { Stack } from '@windlass/stack/stack'
 import type { IConfigMap } from 'kubernetes-models/v1'
 import { renderDashboards } from '../../dashboards/render-dashboards.ts'
-import type { ComponentContext, ComponentObjects } from '../../object/context.ts'
+import type { ComponentContext, ComponentObjects, ObjectContext } from '../../object/context.ts'
 import type { Manifest } from '../../object/object.ts'
 import { toYaml } from '../../object/yaml.ts'
 import { adapterConfig } from '../monitoring/adapter.ts'
@@ -45,14 +44,10 @@ function lokiDataSource(context: ComponentContext<'monitoring'>): readonly Manif
  * The dashboards of a stack as ConfigMaps of its `monitoring` component. Grafana's sidecar loads every ConfigMap with
  * the label `grafana_dashboard`.
  */
-export function dashboardConfigMaps(options: {
-  readonly stack: Stack
-  readonly namespace: string
-  /** Name of the component's objects; the names of the dashboards start with it. */
-  readonly objectName: string
-  readonly labels: Readonly<Record<string, string>>
-}): readonly Manifest<IConfigMap>[] {
-  const { stack, namespace, objectName, labels } = options
+export function dashboardConfigMaps(
+  context: Pick<ObjectContext, 'stack' | 'namespace' | 'objectName' | 'labels'>,
+): readonly Manifest<IConfigMap>[] {
+  const { stack, namespace, objectName, labels } = context
   return renderDashboards(stack, namespace).map(({ fileName, dashboard }) => ({
     apiVersion: 'v1',
     kind: 'ConfigMap',

@@ -1,3 +1,4 @@
+import { isRecord } from '@windlass/stack/path'
 import { canonicalJson } from '@windlass/target/canonical-json'
 import type { KubernetesObject, OwnedObject } from '../../object/object.ts'
 import { placeInFiles, splitFiles } from '../../object/split.ts'
@@ -58,7 +59,7 @@ function overlayFiles(base: Base, environment: EnvironmentObjects): ReadonlyMap<
     patches: [
       ...matching.absent.map(({ object }) => deletion(object)),
       ...changed.map(({ path, target }) => ({ path, target })),
-      ...moves({ matching, base, environment, target }),
+      ...moves(matching, [base.namespace, environment.namespace], target),
     ],
   })
   return new Map([
@@ -84,21 +85,15 @@ function deletion({ apiVersion, kind, metadata: { name, namespace } }: Kubernete
  * The patches that move objects to the namespace of the environment. They come after all others, whose targets are in
  * the namespace of the base. One patch moves all objects, unless it would also hit objects that must stay.
  */
-function moves(options: {
-  readonly matching: Matching<PlacedObject>
-  readonly base: Base
-  readonly environment: EnvironmentObjects
-  readonly target: (object: KubernetesObject) => Target
-}): readonly Patch[] {
-  const { matching, base, environment, target } = options
+function moves(matching: Matching, [inBase, own]: readonly string[], target: (object: KubernetesObject) => Target) {
   const namespaceOf = ({ metadata }: KubernetesObject) => metadata.namespace
   const moving = matching.kept.filter(({ from, to }) => namespaceOf(from.object) !== namespaceOf(to))
   if (moving.length === 0) return []
-  const patch = toYaml([{ op: 'replace', path: '/metadata/namespace', value: environment.namespace }])
+  const patch = toYaml([{ op: 'replace', path: '/metadata/namespace', value: own }])
   const rendered = [...matching.kept.map(({ to }) => to), ...matching.extra.map(({ object }) => object)]
   // Kustomize treats an object without a namespace as one of the namespace `default`.
-  const hitsOthers = base.namespace === 'default' || rendered.some((object) => namespaceOf(object) === base.namespace)
-  if (!hitsOthers) return [{ target: { namespace: base.namespace }, patch }]
+  const hitsOthers = inBase === 'default' || rendered.some((object) => namespaceOf(object) === inBase)
+  if (!hitsOthers) return [{ target: { namespace: inBase }, patch }]
   return moving.map(({ from }) => ({ target: target(from.object), patch }))
 }
 
@@ -111,10 +106,10 @@ export interface EnvironmentObjects {
 }
 
 /** How the objects of an environment correspond to those of the base. */
-interface Matching<T extends OwnedObject> {
-  readonly kept: readonly { readonly from: T; readonly to: KubernetesObject }[]
+interface Matching {
+  readonly kept: readonly { readonly from: PlacedObject; readonly to: KubernetesObject }[]
   /** Objects of the base without a counterpart in the environment. */
-  readonly absent: readonly T[]
+  readonly absent: readonly PlacedObject[]
   /** Objects of the environment without a counterpart in the base. */
   readonly extra: readonly OwnedObject[]
 }
@@ -123,10 +118,7 @@ interface Matching<T extends OwnedObject> {
  * Objects are counterparts if their version, kind, name and namespace are equal. Their namespaces may differ if each
  * object is in the namespace of its own environment.
  */
-function matchObjects<T extends OwnedObject>(
-  base: { readonly namespace: string; readonly objects: readonly T[] },
-  environment: EnvironmentObjects,
-): Matching<T> {
+function matchObjects(base: Base, environment: EnvironmentObjects): Matching {
   const left = new Map(environment.objects.map((owned) => [identity(owned.object), owned]))
   const take = (id: string) => {
     const owned = left.get(id)
@@ -151,11 +143,11 @@ function identity({ apiVersion, kind, metadata }: KubernetesObject, namespace = 
 
 /** The objects that a patch applies to. Names and namespaces are regular expressions, anchored on both sides. */
 interface Target {
-  readonly group?: string
+  readonly group?: string | undefined
   readonly version?: string
   readonly kind?: string
   readonly name?: string
-  readonly namespace?: string
+  readonly namespace?: string | undefined
 }
 
 /** A patch in a file, or inline in `patch`. Without a target, its content names the object it applies to. */
@@ -183,11 +175,11 @@ function targetAmong(objects: readonly KubernetesObject[]): (object: KubernetesO
     // empty.
     const isAlone = namesakes.get(`${kind} ${name}`)?.length === 1
     return {
-      ...(group === undefined ? !isAlone && { group: '^$' } : { group }),
+      group: group ?? (isAlone ? undefined : '^$'),
       version,
       kind,
       name: name.replace(/[.+*?()|[\]{}^$\\]/g, '\\$&'),
-      ...(namespace !== undefined && { namespace }),
+      namespace,
     }
   }
 }
@@ -204,17 +196,13 @@ type Operation =
  * keeps notes of its own.
  */
 export function patchBetween(from: unknown, to: unknown): readonly Operation[] {
+  const plain = (value: unknown): unknown => JSON.parse(JSON.stringify(value))
   return changes('', plain(from), plain(to))
 }
 
-type Json = null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json }
-type JsonMap = { readonly [key: string]: Json }
+type JsonMap = Readonly<Record<string, unknown>>
 
-function plain(value: unknown): Json {
-  return JSON.parse(JSON.stringify(value))
-}
-
-function changes(path: string, from: Json, to: Json): readonly Operation[] {
+function changes(path: string, from: unknown, to: unknown): readonly Operation[] {
   if (canonicalJson(from) === canonicalJson(to)) return []
   const replacement = [{ op: 'replace', path, value: to } as const]
   const steps = stepsBetween(path, from, to)
@@ -223,18 +211,14 @@ function changes(path: string, from: Json, to: Json): readonly Operation[] {
   return mustStep || textLength(steps) <= 2 * textLength(replacement) ? steps : replacement
 }
 
-function stepsBetween(path: string, from: Json, to: Json): readonly Operation[] | undefined {
+function stepsBetween(path: string, from: unknown, to: unknown): readonly Operation[] | undefined {
   if (Array.isArray(from) && Array.isArray(to)) return listChanges(path, from, to)
-  if (isMap(from) && isMap(to)) return mapChanges(path, from, to)
+  if (isRecord(from) && isRecord(to)) return mapChanges(path, from, to)
   return undefined
 }
 
 function textLength(operations: readonly Operation[]): number {
   return JSON.stringify(operations).length
-}
-
-function isMap(value: Json): value is JsonMap {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 function mapChanges(path: string, from: JsonMap, to: JsonMap): readonly Operation[] {
@@ -249,11 +233,11 @@ function mapChanges(path: string, from: JsonMap, to: JsonMap): readonly Operatio
   return [...kept, ...added]
 }
 
-function listChanges(path: string, from: readonly Json[], to: readonly Json[]): readonly Operation[] {
+function listChanges(path: string, from: readonly unknown[], to: readonly unknown[]): readonly Operation[] {
   const inPlace: Operation[] = []
   const shifting: Operation[] = []
   let place = 0
-  for (const { before, after } of align(from, to, nameOf)) {
+  for (const [before, after] of align(from, to)) {
     const at = `${path}/${place}`
     if (before === undefined) shifting.push({ op: 'add', path: at, value: after })
     else if (after === undefined) shifting.push({ op: 'remove', path: at })
@@ -265,38 +249,25 @@ function listChanges(path: string, from: readonly Json[], to: readonly Json[]): 
   return [...inPlace, ...shifting.toReversed()]
 }
 
-function nameOf(element: Json): string {
-  return isMap(element) && typeof element.name === 'string' ? `name ${element.name}` : canonicalJson(element)
+function nameOf(element: unknown): string {
+  return isRecord(element) && typeof element['name'] === 'string' ? `name ${element['name']}` : canonicalJson(element)
 }
 
 /**
- * An element of one list and its counterpart in another: an added element has no `before`, a removed one no `after`.
+ * Pairs the elements of two lists: those of a longest common subsequence by name, and the others between them in order.
+ * An added or a removed element is paired with `undefined`.
  */
-interface Aligned<T> {
-  readonly before?: T
-  readonly after?: T
-}
-
-/**
- * Pairs the elements of two lists. The elements of a longest common subsequence by `keyOf` are paired, and the
- * remaining elements between them are paired in order.
- */
-function align<T>(before: readonly T[], after: readonly T[], keyOf: (element: T) => string): Aligned<T>[] {
-  const common = commonPlaces(before.map(keyOf), after.map(keyOf))
+function align(before: readonly unknown[], after: readonly unknown[]): (readonly [unknown, unknown])[] {
+  const pairs: (readonly [unknown, unknown])[] = []
   let [i, j] = [0, 0]
-  return [...common, [before.length, after.length] as const].flatMap(([nextI, nextJ]) => {
-    const between = sideBySide(before.slice(i, nextI), after.slice(j, nextJ))
-    const met = sideBySide(before.slice(nextI, nextI + 1), after.slice(nextJ, nextJ + 1))
-    ;[i, j] = [nextI + 1, nextJ + 1]
-    return [...between, ...met]
-  })
-}
-
-function sideBySide<T>(before: readonly T[], after: readonly T[]): Aligned<T>[] {
-  return Array.from({ length: Math.max(before.length, after.length) }, (_, place) => ({
-    ...(place < before.length && { before: before[place] as T }),
-    ...(place < after.length && { after: after[place] as T }),
-  }))
+  for (const [nextI, nextJ] of [
+    ...commonPlaces(before.map(nameOf), after.map(nameOf)),
+    [before.length, after.length] as const,
+  ]) {
+    while (i < nextI || j < nextJ) pairs.push([i < nextI ? before[i++] : undefined, j < nextJ ? after[j++] : undefined])
+    if (i < before.length) pairs.push([before[i++], after[j++]])
+  }
+  return pairs
 }
 
 /** Positions of a longest common subsequence in both lists: Wagner and Fischer, 1974. */

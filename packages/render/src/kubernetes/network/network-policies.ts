@@ -21,13 +21,6 @@ interface Allowance {
   readonly ports: readonly EdgePort[]
 }
 
-interface Rule {
-  /** Empty if every peer is allowed. */
-  readonly peers: readonly INetworkPolicyPeer[]
-  /** Empty if every port is allowed. */
-  readonly ports: readonly EdgePort[]
-}
-
 /**
  * The network policies of a stack: they allow its edges and nothing else. An edge is in the policy of each end that
  * belongs to the stack, so neither side can be forgotten.
@@ -74,12 +67,9 @@ function defaultDeny(stack: Stack, namespace: string): Manifest<INetworkPolicy> 
 function policyOf(stack: Stack, namespace: string, share: Share): Manifest<INetworkPolicy> {
   const { pods, incoming, outgoing } = share
   const kind = stack.components[pods.component]?.kind ?? namespaceComponent
-  const addresses = addressLines([
-    ...outgoing.map(({ to, ...edge }) => ({ ...edge, peer: to })),
-    ...incoming.map(({ from, ...edge }) => ({ ...edge, peer: from })),
-  ])
-  const ingress = rulesOf(incoming.map(({ from, ports }) => ({ peer: from, ports })))
-  const egress = rulesOf(outgoing.map(({ to, ports }) => ({ peer: to, ports })))
+  const callers = incoming.map(({ from, ...edge }) => ({ ...edge, peer: from }))
+  const callees = outgoing.map(({ to, ...edge }) => ({ ...edge, peer: to }))
+  const addresses = addressLines([...callees, ...callers])
   return {
     apiVersion: 'networking.k8s.io/v1',
     kind: 'NetworkPolicy',
@@ -87,25 +77,13 @@ function policyOf(stack: Stack, namespace: string, share: Share): Manifest<INetw
       name: pods.policy,
       namespace,
       labels: labelsOf(stack, pods.component, kind),
-      ...(addresses.length > 0 && {
-        annotations: { [addressesAnnotation]: addresses.join('\n') },
-      }),
+      ...(addresses.length > 0 && { annotations: { [addressesAnnotation]: addresses.join('\n') } }),
     },
     spec: {
       podSelector: selectorOfLabels(pods.labels),
       policyTypes: ['Ingress', 'Egress'],
-      ...(ingress.length > 0 && {
-        ingress: ingress.map(({ peers, ports }) => ({
-          ...(peers.length > 0 && { from: [...peers] }),
-          ...(ports.length > 0 && { ports: [...ports] }),
-        })),
-      }),
-      ...(egress.length > 0 && {
-        egress: egress.map(({ peers, ports }) => ({
-          ...(peers.length > 0 && { to: [...peers] }),
-          ...(ports.length > 0 && { ports: [...ports] }),
-        })),
-      }),
+      ...(callers.length > 0 && { ingress: rulesOf(callers, 'from') }),
+      ...(callees.length > 0 && { egress: rulesOf(callees, 'to') }),
     },
   }
 }
@@ -122,8 +100,8 @@ function addressLines(edges: readonly (Allowance & Pick<Edge, 'why'>)[]): readon
   })
 }
 
-/** Merges peers with the same ports into one rule. */
-function rulesOf(allowances: readonly Allowance[]): readonly Rule[] {
+/** Merges peers with the same ports into one rule. A rule without peers or ports allows all of them. */
+function rulesOf(allowances: readonly Allowance[], side: 'from' | 'to') {
   const byPeer = Map.groupBy(allowances, ({ peer }) => keyOf(peer))
   const merged = [...byPeer]
     .toSorted(([one], [other]) => (one < other ? -1 : 1))
@@ -133,10 +111,11 @@ function rulesOf(allowances: readonly Allowance[]): readonly Rule[] {
       ports: distinctPorts(group),
     }))
   const byPorts = Map.groupBy(merged, ({ peers, ports }) => [peers.length, ...ports.map(portKey)].join())
-  return [...byPorts.values()].map((group) => ({
-    peers: group.flatMap(({ peers }) => peers),
-    ports: group[0]?.ports ?? [],
-  }))
+  return [...byPorts.values()].map((group) => {
+    const peers = group.flatMap((rule) => rule.peers)
+    const ports = [...(group[0]?.ports ?? [])]
+    return { ...(peers.length > 0 && { [side]: peers }), ...(ports.length > 0 && { ports }) }
+  })
 }
 
 /** Key by which different peers are distinguished. */

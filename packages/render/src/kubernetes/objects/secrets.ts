@@ -36,6 +36,8 @@ interface SecretRules {
   readonly mayLack?: boolean
 }
 
+type Owner = Pick<ObjectContext, 'objectName' | 'namespace' | 'labels'>
+
 export interface ComponentSecrets extends PodVolumes {
   readonly objects: readonly KubernetesObject[]
   /** `API_KEY_FILE` for each secret. */
@@ -52,7 +54,7 @@ export interface ComponentSecrets extends PodVolumes {
  * read.
  */
 export function componentSecrets(
-  context: Pick<ObjectContext, 'objectName' | 'namespace' | 'labels'>,
+  context: Owner,
   secrets: Readonly<Record<string, SecretSource>>,
   options: { readonly shared?: Readonly<Record<string, SecretKey>> } & SecretRules = {},
 ): ComponentSecrets {
@@ -91,10 +93,7 @@ function projections(keys: Readonly<Record<string, SecretKey>>, { mayLack = fals
   }))
 }
 
-function ownSecret(
-  context: Pick<ObjectContext, 'objectName' | 'namespace' | 'labels'>,
-  entries: readonly [string, SecretSource][],
-): Manifest<ISecret> | undefined {
+function ownSecret(context: Owner, entries: readonly [string, SecretSource][]): Manifest<ISecret> | undefined {
   const values: Record<string, string> = {}
   const sources: Record<string, string> = {}
   for (const [name, source] of entries) {
@@ -121,7 +120,7 @@ function ownSecret(
 }
 
 function externalSecret(
-  context: Pick<ObjectContext, 'objectName' | 'namespace' | 'labels'>,
+  context: Owner,
   entries: readonly [string, SecretSource][],
   rules: SecretRules,
 ): Manifest<IExternalSecret> | undefined {
@@ -140,10 +139,7 @@ function externalSecret(
         creationPolicy: 'Owner',
         // With any other policy, no Secret is created while one of the entries is missing.
         ...(rules.mayLack && { deletionPolicy: 'Merge' }),
-        ...formatTemplate(
-          external.map((secret) => secret.name),
-          rules.formats,
-        ),
+        ...formatTemplate(external, rules.formats),
       },
       data: external.map(({ name: secretKey, key, property, version, store }) => ({
         secretKey,
@@ -156,11 +152,11 @@ function externalSecret(
 
 /** A template that adds nothing to the Secret, but fails if a value does not have the format that its program reads. */
 function formatTemplate(
-  names: readonly string[],
+  secrets: readonly { readonly name: string }[],
   formatOf: SecretRules['formats'] = {},
 ): Pick<NonNullable<NonNullable<IExternalSecret['spec']>['target']>, 'template'> {
   const checks = (Object.keys(formats) as (keyof typeof formats)[]).flatMap((format) => {
-    const checked = names.filter((name) => formatOf[name] === format)
+    const checked = secrets.map(({ name }) => name).filter((name) => formatOf[name] === format)
     if (checked.length === 0) return []
     const { pattern, expected } = formats[format]
     const isChecked = `has $name (list ${checked.map((name) => JSON.stringify(name)).join(' ')})`

@@ -30,7 +30,7 @@ export function deployment(context: Replicated, template: IPodTemplateSpec): Man
   return {
     apiVersion: 'apps/v1',
     kind: 'Deployment',
-    metadata: withAnnotations(metadataOf(context), leastReplicas(context)),
+    metadata: metadataOf(context, leastReplicas(context)),
     spec: {
       ...(context.component.autoscaling === undefined && { replicas: context.component.replicas }),
       revisionHistoryLimit,
@@ -51,7 +51,7 @@ export function statefulSet(
   return {
     apiVersion: 'apps/v1',
     kind: 'StatefulSet',
-    metadata: withAnnotations(metadataOf(context), { ...storage.annotations, ...leastReplicas(context) }),
+    metadata: metadataOf(context, { ...storage.annotations, ...leastReplicas(context) }),
     spec: {
       ...(context.component.autoscaling === undefined && { replicas: context.component.replicas }),
       revisionHistoryLimit,
@@ -139,16 +139,11 @@ export function replacedTogether(
   }
 }
 
-function withAnnotations(metadata: ReturnType<typeof metadataOf>, annotations: Readonly<Record<string, string>>) {
-  return { ...metadata, ...(Object.keys(annotations).length > 0 && { annotations }) }
-}
-
-function metadataOf({
-  namespace,
-  labels,
-  objectName: name,
-}: Named): KubernetesObject['metadata'] & { namespace: string } {
-  return { name, namespace, labels }
+function metadataOf(
+  { namespace, labels, objectName: name }: Named,
+  annotations: Readonly<Record<string, string>> = {},
+) {
+  return { name, namespace, labels, ...(Object.keys(annotations).length > 0 && { annotations }) }
 }
 
 /**

@@ -42,12 +42,8 @@ export async function findImage(options: {
   const url = `${registryUrl(host, mirrors)}/v2/${repository}/manifests/${version}`
   try {
     const bounded = AbortSignal.any([signal, AbortSignal.timeout(patienceMs)])
-    const ask = (authorization?: string) =>
-      fetch(url, {
-        method: 'HEAD',
-        headers: { accept: manifestTypes, ...(authorization !== undefined && { authorization }) },
-        signal: bounded,
-      })
+    const ask = (login: Readonly<Record<string, string>> = {}) =>
+      fetch(url, { method: 'HEAD', headers: { accept: manifestTypes, ...login }, signal: bounded })
     const reply = await ask()
     if (reply.status !== 401) return judge(reply)
     const challenge = reply.headers.get('www-authenticate')
@@ -56,7 +52,8 @@ export async function findImage(options: {
     // After a refusal, a kubelet tries the next credentials.
     for (const basic of own.length > 0 ? own : [undefined]) {
       const authorized = await authorize(challenge, basic, bounded)
-      found = authorized.state === 'granted' ? judge(await ask(authorized.authorization)) : authorized
+      found =
+        authorized.state === 'granted' ? judge(await ask({ authorization: authorized.authorization })) : authorized
       if (found.state === 'found') break
     }
     return found.state === 'denied' && isOfCloud(host) ? { state: 'unknown', reason: ofCloud } : found
@@ -109,10 +106,7 @@ async function authorize(
     return { state: 'unknown', reason: `it requires an unsupported kind of login (${challenge})` }
   const url = new URL(realm)
   for (const [name, value] of Object.entries(parameters)) if (value !== undefined) url.searchParams.set(name, value)
-  const reply = await fetch(url, {
-    ...(basic !== undefined && { headers: { authorization: `Basic ${basic}` } }),
-    signal,
-  })
+  const reply = await fetch(url, { headers: basic === undefined ? {} : { authorization: `Basic ${basic}` }, signal })
   if (reply.status === 401 || reply.status === 403) return { state: 'denied' }
   if (!reply.ok) return { state: 'unknown', reason: `its token service answers ${reply.status}` }
   const { token, access_token: accessToken } = (await reply.json()) as { token?: string; access_token?: string }

@@ -1,7 +1,5 @@
-import type { Resources } from '@windlass/stack/workload'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { ComponentContext, ComponentObjects } from '../../../object/context.ts'
-import type { KubernetesObject } from '../../../object/object.ts'
 import { copyProperties, replicationFactor } from './kafka-files.ts'
 
 /** Available since Strimzi 0.49, and the only version since 1.0. */
@@ -12,7 +10,7 @@ export function strimziObjects(context: ComponentContext<'broker'>): ComponentOb
   const { component: broker, namespace, labels, objectName: cluster } = context
   const ofCluster = { ...labels, 'strimzi.io/cluster': cluster }
   const copies = replicationFactor(broker.replicas)
-  const kafka: StrimziObject<{ readonly kafka: object; readonly entityOperator: object }> = {
+  const kafka = {
     apiVersion,
     kind: 'Kafka',
     metadata: {
@@ -24,19 +22,12 @@ export function strimziObjects(context: ComponentContext<'broker'>): ComponentOb
     spec: {
       kafka: {
         listeners: [{ name: 'plain', port: broker.ports.kafka, type: 'internal', tls: false }],
-        config: {
-          ...copyProperties(broker.replicas),
-          ...broker.config,
-        },
+        config: { ...copyProperties(broker.replicas), ...broker.config },
       },
       entityOperator: { topicOperator: {} },
     },
   }
-  const pool: StrimziObject<{
-    readonly replicas: number
-    readonly resources: Resources
-    readonly [key: string]: unknown
-  }> = {
+  const pool = {
     apiVersion,
     kind: 'KafkaNodePool',
     metadata: { name: `${cluster}-brokers`, namespace, labels: ofCluster },
@@ -52,24 +43,18 @@ export function strimziObjects(context: ComponentContext<'broker'>): ComponentOb
       },
     },
   }
-  const topics = Object.entries(broker.topics).map(
-    ([topic, { partitions, retentionHours }]): StrimziObject<object> => ({
-      apiVersion,
-      kind: 'KafkaTopic',
-      metadata: { name: `${cluster}-${objectSafe(topic)}`, namespace, labels: ofCluster },
-      spec: {
-        topicName: topic,
-        partitions,
-        replicas: copies,
-        config: { 'retention.ms': retentionHours * 3_600_000 },
-      },
-    }),
-  )
+  const topics = Object.entries(broker.topics).map(([topic, { partitions, retentionHours }]) => ({
+    apiVersion,
+    kind: 'KafkaTopic',
+    metadata: { name: `${cluster}-${objectSafe(topic)}`, namespace, labels: ofCluster },
+    spec: {
+      topicName: topic,
+      partitions,
+      replicas: copies,
+      config: { 'retention.ms': retentionHours * 3_600_000 },
+    },
+  }))
   return { objects: [kafka, pool, ...topics] }
-}
-
-interface StrimziObject<Spec> extends KubernetesObject {
-  readonly spec: Spec
 }
 
 /** Converts a topic to an object name, which allows fewer characters. Different topics keep different names. */
