@@ -105,6 +105,10 @@ export async function withRole(
       throw silentCluster(name, reason, 'Its record says which cluster is active. Try again once it answers.')
   const roles = clusters.roles ?? { version: 1, number: 0, active: stack.failover.active }
   refuseOpenFailover(roles)
+  if (!clusters.silent.has(roles.active) && !clusters.answering.some(({ name }) => name === roles.active))
+    throw new CodedError('WINDLASS_OTHER_ACTIVE', `The active cluster ${roles.active} is not in the stack file.`, {
+      hint: 'List it again under `clusters`. Rename or remove a cluster only while it is a standby.',
+    })
   const task = async (signal: AbortSignal) => {
     if (((await readRoles(target, signal))?.number ?? -1) < roles.number) await writeRoles(target, roles, signal)
   }
@@ -115,7 +119,9 @@ export async function withRole(
 /** Refuses a release that was made while another cluster was active, as one that a rollback returns to may be. */
 export function rolePrecondition(description: unknown, target: Target, signal: AbortSignal): Precondition {
   return async () => {
-    const { active } = stackSchema.safeParse(description).data?.failover ?? {}
+    const { cluster, failover } = stackSchema.safeParse(description).data ?? {}
+    // Without `failover`, every cluster runs everything.
+    const active = failover?.active ?? cluster
     const roles = active === undefined ? undefined : await readRoles(target, signal)
     if (roles === undefined) return
     refuseOpenFailover(roles)

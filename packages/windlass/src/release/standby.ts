@@ -6,7 +6,7 @@ import { describeError } from '@windlass/errors/describe-error'
 import { expectedRelease, readRecentReleases } from '@windlass/rollout/history'
 import { moves } from '@windlass/stack/failover'
 import { imagesOf } from '@windlass/stack/references'
-import type { Stack } from '@windlass/stack/stack'
+import { parseStack, type Stack } from '@windlass/stack/stack'
 import type { Rendered } from '@windlass/target/resource'
 import { type CommandContext, usageError } from '../command.ts'
 import { durationText } from '../reporters/duration-text.ts'
@@ -14,7 +14,6 @@ import { secretPlaces } from '../target/open-kubernetes.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 import { type Cluster, withActive } from './clusters.ts'
 import { renderStack } from './render-stack.ts'
-import { releasedStack } from './wanted-stack.ts'
 
 /** A cluster with its release as it is, or would be, while it is the active one. */
 export interface ActiveForm extends Omit<Cluster, 'roles'> {
@@ -27,11 +26,10 @@ export interface ActiveForm extends Omit<Cluster, 'roles'> {
 /** Begins with the release of the cluster and the secrets that it has, so that a failover needs nothing but access. */
 export async function activeForm({ name, target }: Cluster, signal: AbortSignal): Promise<ActiveForm> {
   const { place, records } = target
-  const released = await releasedStack(records, signal)
-  if (place === undefined || released.failover === undefined)
-    throw usageError(`The release in ${name} was made without \`failover\`.`, 'Deploy the stack file there first.')
-  const stack = withActive(released, name)
   const running = expectedRelease(await readRecentReleases({ records, signal }))
+  const stack = running?.description ? withActive(parseStack(running.description), name) : undefined
+  if (place === undefined || stack?.failover === undefined)
+    throw usageError(`${name} has no release with \`failover\`.`, 'Deploy the stack file there first.')
   const rendered = await target.prepare(await renderStack(stack, running), { missing: 'keep', signal })
   const moving = backedUpOf(rendered).filter(({ component, copies }) => copies && moves(stack, component))
   return { name, stack, target, place, rendered, copied: moving.length === 0 ? [] : choose(moving, undefined) }
