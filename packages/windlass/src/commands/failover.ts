@@ -1,4 +1,3 @@
-import { lastRestore } from '@windlass/cluster/backups/restore'
 import { type CheckResult, fails } from '@windlass/cluster/check-result'
 import { withLock } from '@windlass/rollout/with-lock'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
@@ -98,6 +97,8 @@ export async function failover(options: FailoverFlags, context: CommandContext):
   const roles = await wantedRoles(clusters.roles, next, options, signal)
   const { active, moving } = roles
   const isMoved = moving !== undefined && active !== next.name
+  const former = isMoved && !moving.isLost ? clusters.answering.find(({ name }) => name === active) : undefined
+  const last = former && (await activeForm(former, signal))
   if (isMoved && clusters.roles.moving?.to !== next.name) {
     const checks = [
       ...(await checkCopies(next, signal)),
@@ -111,26 +112,27 @@ export async function failover(options: FailoverFlags, context: CommandContext):
     if (!(await agrees(`Move everything from ${active} to ${next.name}? ${how}`, options.yes, context)))
       return unchanged('declined', checks, 'nothing was changed')
   }
-  await withLocks(clusters.answering, context, signal, (locked) =>
-    move({ clusters, next, roles, flags: options }, { signal: locked, say }),
+  const { restored = [] } = await withLocks(clusters.answering, context, signal, (locked) =>
+    move({ clusters, last, next, roles, flags: options }, { signal: locked, say }),
   )
   const started = await deployRole(next, next.name, context)
   const tookMs = Date.now() - startedMs
   const releases = new Map([[next.name, started]])
   for (const other of clusters.answering.filter(({ name }) => name !== next.name && !options.lost?.includes(name)))
     if (!signal.aborted) releases.set(other.name, await deployRole(other, next.name, context))
-  const data = isMoved ? await restoredData(next, moving.startedAtMs, signal) : []
   const chains = await compareChains(clusters.answering, signal)
   const failed = [...releases.values()].find((release) => release.exitCode !== exitCode.done)
   const again = `windlass failover --to ${next.name}`
   return {
     exitCode: failed?.exitCode ?? exitCode.done,
-    data: { state: failed ? 'failed' : 'active', from: active, to: next.name, tookMs, data, chains },
+    data: { state: failed ? 'failed' : 'active', from: active, to: next.name, tookMs, restored, chains },
     lines: [
       ...[...releases].flatMap(([name, { lines }]) => lines.map((line, index) => (index ? line : `${name}: ${line}`))),
-      ...data.map(lossText),
+      ...restored.map(lossText),
       ...chains.map(({ title, detail }) => `${title}: ${detail}`),
-      ...(options.lost ?? []).map((name) => `${name}: its later blocks are lost; once it answers, run \`${again}\``),
+      ...(options.lost ?? []).map(
+        (name) => `${name}: blocks that only it has are lost; once it answers, run \`${again}\``,
+      ),
       failed
         ? `not finished: correct the cause, and run \`${again}\``
         : `${next.name} is active after ${durationText(tookMs)}`,
@@ -164,50 +166,56 @@ async function wantedRoles(known: Roles, next: ActiveForm, flags: FailoverFlags,
   // A cluster that was lost still believes that it is active.
   const isBelieved = known.moving === undefined && known.active === next.name
   const active = (isBelieved && (await markedCluster(next, signal))) || known.active
-  if (isBelieved && active === next.name) return known
+  if (isBelieved && active === next.name) return later(known, known)
   const open = known.moving?.to === next.name ? known.moving : undefined
   const isLost = (open?.isLost ?? false) || (flags.lost?.includes(active) ?? false)
   const moving = { to: next.name, startedAtMs: open?.startedAtMs ?? Date.now(), isLost }
-  return { version: 1, number: known.number + 1, active, moving }
+  return later(known, { active, moving })
+}
+
+/** A record that replaces `known`, and those of lost clusters that were made before now. */
+function later(known: Roles, roles: Omit<Roles, 'version' | 'atMs'>): Roles {
+  return { ...roles, version: 1, atMs: Math.max(known.atMs + 1, Date.now()) }
 }
 
 /** Fences all other clusters, and moves the data to the next one. From then on, the records name it as the active one. */
 async function move(
   plan: {
     readonly clusters: Clusters
+    /** The active cluster, if it takes a last backup. */
+    readonly last: ActiveForm | undefined
     readonly next: ActiveForm
     readonly roles: Roles
     readonly flags: FailoverFlags
   },
   steps: Steps,
-): Promise<void> {
-  const { clusters, next, roles, flags } = plan
-  const { active, moving, number } = roles
-  const record = (value: Roles) =>
-    Promise.all(clusters.answering.map(({ target }) => writeRoles(target, value, steps.signal)))
+): Promise<Roles> {
+  const { clusters, last, next, roles, flags } = plan
+  const { active, moving } = roles
+  const record = async (value: Roles) => {
+    await Promise.all(clusters.answering.map(({ target }) => writeRoles(target, value, steps.signal)))
+    return value
+  }
   for (const { target, roles: before } of clusters.answering)
-    if ((await readRoles(target, steps.signal))?.number !== before?.number)
+    if ((await readRoles(target, steps.signal))?.atMs !== before?.atMs)
       throw usageError('Another failover was made meanwhile; this one changed nothing.', 'See `windlass health`.')
   await record(roles)
-  for (const other of clusters.answering.filter(({ name }) => name !== next.name)) {
-    const isSaved = other.name === active && !moving?.isLost
-    const last = isSaved ? await activeForm(other, steps.signal) : undefined
-    await fence(other, { ...steps, last, isLost: flags.lost?.includes(other.name) ?? false })
+  const restore = moving && active !== next.name ? { ...moving, atMs: flags.at } : undefined
+  // The next one too: if it was lost before, it may still have the replicas of its time as the active one.
+  for (const cluster of clusters.answering.filter(({ name }) => restore || name !== next.name)) {
+    const isLost = flags.lost?.includes(cluster.name) ?? false
+    await fence(cluster, { ...steps, last: cluster.name === last?.name ? last : undefined, isLost })
   }
-  if (moving === undefined) return
-  const restore = active === next.name ? undefined : { id: moving.startedAtMs.toString(36), atMs: flags.at }
-  // A cluster that returns may still have the replicas of its time as the active one.
-  if (restore) await fence(next, { ...steps, last: undefined, isLost: false })
-  await takeOver(next, { ...steps, restore })
-  await record({ version: 1, number: number + 1, active: next.name })
+  if (moving === undefined) return roles
+  return record(later(roles, { active: next.name, restored: await takeOver(next, { ...steps, restore }) }))
 }
 
-function withLocks(
+function withLocks<Result>(
   [first, ...rest]: readonly Cluster[],
   context: CommandContext,
   signal: AbortSignal,
-  task: (signal: AbortSignal) => Promise<void>,
-): Promise<void> {
+  task: (signal: AbortSignal) => Promise<Result>,
+): Promise<Result> {
   if (first === undefined) return task(signal)
   const procedure = procedureOf('failover', first.target, context, { emit: () => undefined })
   return withLock({ ...procedure, task: (lost) => withLocks(rest, context, AbortSignal.any([signal, lost]), task) })
@@ -228,18 +236,7 @@ async function deployRole(cluster: Omit<Cluster, 'roles'>, active: string, conte
   return deployResult(result, target)
 }
 
-/** The time of the data that each component has got, and how long before the failover that was. */
-function restoredData({ place, target, copied }: ActiveForm, startedAtMs: number, signal: AbortSignal) {
-  const restored = copied.map(async (of) => {
-    const restore = await lastRestore({ place, target, of, purpose: 'restore', signal, say: () => undefined })
-    const atMs = Math.min(...(restore?.volumes ?? []).map((volume) => volume.atMs))
-    // The time of a copy is in whole seconds.
-    return { component: of.component, atMs, lostMs: Math.max(0, startedAtMs - atMs - 1_000) }
-  })
-  return Promise.all(restored)
-}
-
-function lossText({ component, atMs, lostMs }: Awaited<ReturnType<typeof restoredData>>[number]): string {
+function lossText({ component, atMs, lostMs }: NonNullable<Roles['restored']>[number]): string {
   const lost = `what was saved later is lost, up to ${durationText(lostMs)}`
   return `${component}: has the data of ${new Date(atMs).toISOString()}; ${lostMs > 0 ? lost : 'its clients had stopped by then'}`
 }

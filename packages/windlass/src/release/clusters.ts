@@ -14,14 +14,16 @@ import { requiredStackFile } from './stack-file.ts'
 import { stackFiles } from './text-file.ts'
 import { loadWanted } from './wanted-stack.ts'
 
-/** Which cluster is active. Every cluster keeps this record, and the one with the highest number counts. */
+/** Which cluster is active. Every cluster keeps this record, and the latest one counts. */
 const rolesSchema = z.object({
   version: z.literal(1),
-  number: z.int(),
+  atMs: z.number(),
   /** The cluster with the newest data. */
   active: z.string(),
   /** A failover that has not moved the data yet. `isLost`: the active cluster takes no last backup. */
   moving: z.object({ to: z.string(), startedAtMs: z.number(), isLost: z.boolean() }).optional(),
+  /** What the last failover has restored: the time of the data, and how long before the failover that was. */
+  restored: z.array(z.object({ component: z.string(), atMs: z.number(), lostMs: z.number() })).optional(),
 })
 
 export type Roles = z.infer<typeof rolesSchema>
@@ -71,7 +73,7 @@ export async function openClusters(
     }
   })
   const answering = (await Promise.all(asked)).flat()
-  const [roles] = answering.flatMap((cluster) => cluster.roles ?? []).toSorted((a, b) => b.number - a.number)
+  const [roles] = answering.flatMap((cluster) => cluster.roles ?? []).toSorted((a, b) => b.atMs - a.atMs)
   return { answering, silent, roles, [Symbol.asyncDispose]: () => opened.disposeAsync() }
 }
 
@@ -103,14 +105,14 @@ export async function withRole(
   for (const [name, reason] of clusters.silent)
     if (clusters.roles === undefined || name === stack.cluster)
       throw silentCluster(name, reason, 'Its record says which cluster is active. Try again once it answers.')
-  const roles = clusters.roles ?? { version: 1, number: 0, active: stack.failover.active }
+  const roles = clusters.roles ?? { version: 1, atMs: 0, active: stack.failover.active }
   refuseOpenFailover(roles)
   if (!clusters.silent.has(roles.active) && !clusters.answering.some(({ name }) => name === roles.active))
     throw new CodedError('WINDLASS_OTHER_ACTIVE', `The active cluster ${roles.active} is not in the stack file.`, {
       hint: 'List it again under `clusters`. Rename or remove a cluster only while it is a standby.',
     })
   const task = async (signal: AbortSignal) => {
-    if (((await readRoles(target, signal))?.number ?? -1) < roles.number) await writeRoles(target, roles, signal)
+    if (((await readRoles(target, signal))?.atMs ?? -1) < roles.atMs) await writeRoles(target, roles, signal)
   }
   if (!dryRun) await withLock({ ...procedureOf('deploy', target, context, { emit: () => undefined }), task })
   return withActive(stack, roles.active)

@@ -1,9 +1,9 @@
-import { exchangeVolumes, fillVolumes, lastRestore, planRestore, type Restore } from '@windlass/cluster/backups/restore'
+import { exchangeVolumes, fillVolumes, lastRestore, planRestore } from '@windlass/cluster/backups/restore'
 import { runPod, takeBackup } from '@windlass/cluster/backups/run-pod'
 import { CodedError } from '@windlass/errors/coded-error'
 import { isActiveOnly } from '@windlass/render/kubernetes/failover'
 import { phases } from '@windlass/target/resource'
-import type { Cluster } from './clusters.ts'
+import type { Cluster, Roles } from './clusters.ts'
 import type { ActiveForm } from './standby.ts'
 
 export interface Steps {
@@ -17,7 +17,7 @@ export interface Steps {
  * is backed up after its clients have stopped, and only then stopped itself. Throws `WINDLASS_NOT_STOPPED`.
  */
 export async function fence(
-  { name, stack, target }: Omit<Cluster, 'roles'>,
+  { name, stack, target }: Cluster,
   options: Steps & { readonly last: ActiveForm | undefined; readonly isLost: boolean },
 ): Promise<void> {
   const { last, isLost, signal, say } = options
@@ -57,25 +57,30 @@ export async function markedCluster({ place, copied }: ActiveForm, signal: Abort
 
 /**
  * Marks the copies, so that no other cluster starts or backs up their components any more. With `restore`, then fills
- * the volumes of this cluster from them; the same `id` continues where an interrupted call has stopped.
+ * the volumes of this cluster from them; a call with the same `startedAtMs` continues an interrupted one.
  */
 export async function takeOver(
   { name: cluster, target, place, copied }: ActiveForm,
-  options: Steps & { readonly restore: { readonly id: string; readonly atMs: number | undefined } | undefined },
-): Promise<void> {
+  options: Steps & {
+    readonly restore: { readonly startedAtMs: number; readonly atMs: number | undefined } | undefined
+  },
+): Promise<Roles['restored']> {
   const { restore, signal } = options
   const say = (step: string) => options.say(`${cluster}: ${step}`)
   const taken = copied.map(async (of) => {
     const name = `${of.setName}-mark-${Date.now().toString(36)}`
     if (of.copies) await runPod(place, { name, template: of.copies, args: ['mark', cluster], signal })
-    if (restore === undefined) return
-    const step = { place, target, of, purpose: 'restore', signal, say } as const
+    if (restore === undefined) return []
+    const step = { place, target, of, purpose: 'restore', signal, say, from: 'copy', atMs: restore.atMs } as const
+    const id = restore.startedAtMs.toString(36)
     const last = await lastRestore(step)
-    const { id, atMs } = restore
-    const planned: Restore = last?.id === id ? last : { ...(await planRestore({ ...step, from: 'copy', atMs })), id }
+    const planned = last?.id === id ? last : { ...(await planRestore(step)), id }
     if (planned.state !== 'restored') await exchangeVolumes(step, await fillVolumes(step, planned))
+    const atMs = Math.min(...planned.volumes.map((volume) => volume.atMs))
+    // The time of a copy is in whole seconds.
+    return { component: of.component, atMs, lostMs: Math.max(0, restore.startedAtMs - atMs - 1_000) }
   })
   // None may go on after the lock is released.
   await Promise.allSettled(taken)
-  await Promise.all(taken)
+  return (await Promise.all(taken)).flat()
 }

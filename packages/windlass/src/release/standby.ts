@@ -29,7 +29,10 @@ export async function activeForm({ name, target }: Cluster, signal: AbortSignal)
   const running = expectedRelease(await readRecentReleases({ records, signal }))
   const stack = running?.description ? withActive(parseStack(running.description), name) : undefined
   if (place === undefined || stack?.failover === undefined)
-    throw usageError(`${name} has no release with \`failover\`.`, 'Deploy the stack file there first.')
+    throw usageError(
+      `${name} has no release with \`failover\`.`,
+      'Deploy the stack file there first. If it was stopped for good, pass it to --lost.',
+    )
   const rendered = await target.prepare(await renderStack(stack, running), { missing: 'keep', signal })
   const moving = backedUpOf(rendered).filter(({ component, copies }) => copies && moves(stack, component))
   return { name, stack, target, place, rendered, copied: moving.length === 0 ? [] : choose(moving, undefined) }
