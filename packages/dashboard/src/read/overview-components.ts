@@ -38,6 +38,7 @@ export function presentComponents(options: {
   const running = Map.groupBy(status?.replicas ?? [], ({ component }) => component)
   const resources = made.toReversed().flatMap(({ rendered }) => rendered.resources)
   const phaseOf = new Map(resources.map(({ component, phase }) => [component, phase]))
+  const tried = new Set(next?.rendered.workloads.map(({ trial }) => trial?.component))
   const used = usesOf(status?.health)
   return inOrder(
     [...new Set([...phaseOf.keys(), ...running.keys()])].map((name) => {
@@ -51,7 +52,7 @@ export function presentComponents(options: {
       return {
         name,
         kind,
-        phase: phaseOf.get(name) ?? (made.length === 0 ? 'running' : 'left over'),
+        phase: phaseOf.get(name) ?? (made.length === 0 ? 'running' : tried.has(name) ? 'new version' : 'left over'),
         runs: workloads.length > 0,
         wanted: wantedReplicas(workloads, replicas.length),
         replicas: replicas.map((replica) => replicaOf(replica, used.get(replica.replica) ?? {})),

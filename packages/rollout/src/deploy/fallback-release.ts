@@ -116,7 +116,7 @@ export async function recoverRelease(
     intent: { kind: 'deploy' },
     environment,
     description: null,
-    rendered: { resources: [...withPossibleNeeds(resources)], workloads },
+    rendered: { resources: withPossibleNeeds(resources).map(({ trialOf: _, ...lasting }) => lasting), workloads },
     by: holder,
     createdAtMs: clock.nowMs(),
     finishedAtMs: clock.nowMs(),
@@ -134,9 +134,12 @@ interface Known {
 
 /** Whether a resource was applied that no release of the history contains. */
 function hasUnrecorded({ observation, ...known }: Known & { readonly observation: Observation }): boolean {
-  const recorded = new Set(
-    known.releases.flatMap(({ rendered }) => rendered.resources.map(({ id, digest }) => `${id} ${digest}`)),
-  )
+  // What exists only while a new version is tried is recorded in the steps of its release.
+  const versions = known.releases.flatMap(({ rendered, operations }) => [
+    ...rendered.resources,
+    ...operations.flatMap((operation) => (operation.kind === 'apply' && operation.version) || []),
+  ])
+  const recorded = new Set(versions.map(({ id, digest }) => `${id} ${digest}`))
   return observation.resources.some(
     (seen) => seen.digest !== '' && !recorded.has(`${seen.id} ${seen.digest}`) && !isLeftOver(seen, known),
   )

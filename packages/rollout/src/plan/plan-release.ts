@@ -84,8 +84,11 @@ export function planRelease(options: PlanReleaseOptions): Plan {
   const begunNow = tried.filter(({ trialOf }) => trials.some(({ resource }) => resource.id === trialOf))
   const present = unique([...observed.keys(), ...[...leftovers, ...begunNow].map((resource) => resource.id)])
   const kept = new Set([...wanted].map(withoutVersion))
+  // A new version that was being tried never stays, even if a killed command had started it.
+  const stays = (id: string) =>
+    context.keptIds.has(id) && !abandoned.some(({ trial }) => trial.component === observed.get(id)?.component)
   const removed = present.filter(
-    (id) => !wanted.has(id) && !kept.has(withoutVersion(id)) && !context.keptIds.has(id) && !stops.has(id),
+    (id) => !wanted.has(id) && !kept.has(withoutVersion(id)) && !stays(id) && !stops.has(id),
   )
   const broken = removed.filter((id) => isRemovedFirst(context.intent, observed.get(id)))
   const removal = {

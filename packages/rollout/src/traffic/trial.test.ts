@@ -235,21 +235,28 @@ describe('a new version that is tried first', () => {
     expect(clock.nowMs() - beganMs).toBeGreaterThan(300_000)
   })
 
-  it('goes on at the last share after its command was killed, wherever that was', async () => {
+  it.each([
+    ['goes on at the last share', 2, 2],
+    ['goes back to the old version if it fails', 3, 1],
+  ])('%s after its command was killed, wherever that was', async (_, version, remaining) => {
     for (let at = 0; ; at++) {
       const simulated = await running()
-      const { world, clock, connect, shares, ids, digests } = simulated
+      const { world, clock, connect, shares, ids, digests, releases } = simulated
       const first = connect(new SimulatedTarget(world, (call) => (call === at ? 'kill-after' : undefined)))
       const options = { clock, description: 2, environment: 'test', intent: { kind: 'deploy' }, signal } as const
       const begin = (target: SimulatedTarget, rendered: Rendered) =>
         rollOutWith({ ...options, target, rendered, holder: 'a test', emit: () => undefined })
-      const ended = await Promise.race([begin(first, release(2)), first.killed])
+      const ended = await Promise.race([begin(first, release(version)), first.killed])
       const reached = shares.at(-1) ?? 0
       shares.length = 0
-      expect(await begin(connect(new SimulatedTarget(world)), release(2)), `${at}`).toBeDefined()
+      expect(await begin(connect(new SimulatedTarget(world)), release(version)), `${at}`).toBeDefined()
       expect(ids(), `killed at ${at}`).toEqual(['sim/api', 'sim/route'])
-      expect(new Set(Object.values(digests()))).toEqual(new Set([release(2).resources[0]?.digest]))
-      if (reached > 0) expect(Math.min(...shares.slice(0, -1), 100)).toBeGreaterThanOrEqual(reached)
+      expect(new Set(Object.values(digests()))).toEqual(new Set([release(remaining).resources[0]?.digest]))
+      expect(world.observe().resources.find(({ id }) => id === 'sim/route')?.digest).toBe(routeOf(0).digest)
+      // No release was made up from the running state.
+      expect((await releases()).map(({ description }) => description)).not.toContain(null)
+      if (reached > 0 && version === remaining)
+        expect(Math.min(...shares.slice(0, -1), 100)).toBeGreaterThanOrEqual(reached)
       if (ended !== undefined) break
     }
   })

@@ -73,7 +73,7 @@ export function ComponentRows(options: {
           </td>
           <td class="detail">{releases.join(', ')}</td>
           <td>
-            {kind !== 'job' && (
+            {kind !== 'job' && component.phase !== 'new version' && (
               <ActionButton action={{ kind: 'scale', component: name, replicas: wanted }} label={`Scale ${name}`}>
                 Scale
               </ActionButton>
