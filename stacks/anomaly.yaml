@@ -6,6 +6,8 @@
 #   windlass check FILE                    checks this file
 #   windlass render FILE --env production  prints the Kubernetes objects
 #
+# It needs a cluster. `windlass init --from programs-anomaly` writes the same system for one machine.
+#
 # To adapt it, change images, domains, contexts, the addresses of Kafka, and the sources of secrets. Omitted keys have
 # defaults; an editor with YAML support completes and explains every key.
 name: anomaly-detection

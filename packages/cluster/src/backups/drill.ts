@@ -3,7 +3,6 @@ import { type Drill, drillPrefix } from '@windlass/target/drill'
 import type { IStatefulSet } from 'kubernetes-models/apps/v1'
 import { createObject, patchObject, readObject, requestDeletion } from '../api/live/collection.ts'
 import { untilGone, untilObject } from '../api/live/informer.ts'
-import { isReady } from '../api/live/live-object.ts'
 import type { Place } from '../api/ownership.ts'
 import { podsPath } from '../pods/component-pods.ts'
 import { secretsOfPods } from '../pods/referenced.ts'
@@ -19,6 +18,8 @@ export interface DrillOptions extends Omit<RestoreOptions, 'purpose'> {
   readonly allowedLostMs: number
   /** Command that must succeed in the restored replica. */
   readonly check?: readonly string[] | undefined
+  /** Runs only `check`, for a program that cannot start without its other replicas. */
+  readonly isIdle?: boolean
   /** Judges the restored replica once it runs, and returns what proves it. If omitted, it must become ready. */
   readonly judge?: ((restored: Place, backupMs: number, signal: AbortSignal) => Promise<string>) | undefined
 }
@@ -108,7 +109,7 @@ async function createNamespace({ place, signal }: DrillOptions, { connection, na
 }
 
 /** Starts one replica as it is described, with the configuration and the secrets of the live one. */
-async function start({ place, of, check, signal }: DrillOptions, there: Place): Promise<void> {
+async function start({ place, of, check, isIdle, signal }: DrillOptions, there: Place): Promise<void> {
   const { connection } = place
   const { spec, metadata } = of.set.body as IStatefulSet
   const template = spec?.template
@@ -126,24 +127,41 @@ async function start({ place, of, check, signal }: DrillOptions, there: Place): 
     }
   const [main, ...others] = pod.containers
   const proof = check && { readinessProbe: { exec: { command: check }, periodSeconds: 2, timeoutSeconds: 30 } }
+  const idle = isIdle && {
+    command: ['sh', '-c', 'trap exit TERM; sleep 86400 & wait'],
+    args: [],
+    startupProbe: undefined,
+    livenessProbe: undefined,
+  }
+  const containers = [{ ...main, ...proof, ...idle }, ...others]
   const set = {
     apiVersion: 'apps/v1',
     kind: 'StatefulSet',
     metadata: { name: metadata?.name, labels: metadata?.labels },
     spec: {
       ...{ ...spec, replicas: 1, minReadySeconds: 0 },
-      template: { ...template, spec: { ...pod, containers: [{ ...main, ...proof }, ...others] } },
+      template: { ...template, spec: { ...pod, containers } },
     },
   }
   await createObject(connection, `/apis/apps/v1/namespaces/${there.namespace}/statefulsets`, set, { signal })
 }
 
+/** Only the program itself must become ready: its sidecars may wait for what cannot be reached. */
 function untilReady({ of, check }: DrillOptions) {
   return async (there: Place, _: number, signal: AbortSignal): Promise<string> => {
-    const { connection } = there
-    const name = `${of.setName}-0`
-    const is = (pod: LivePod | undefined) => pod !== undefined && isReady(pod)
-    await untilObject<LivePod>({ connection, path: podsPath(there), name, is, signal })
-    return check === undefined ? 'it became ready' : `\`${check.join(' ')}\` succeeded`
+    const mainOf = (pod?: LivePod) =>
+      pod?.status?.containerStatuses?.find(({ name }) => name === pod.spec?.containers[0]?.name)
+    const is = (pod: LivePod | undefined) => mainOf(pod)?.ready === true || (mainOf(pod)?.restartCount ?? 0) >= 3
+    const pod = await untilObject({
+      connection: there.connection,
+      path: podsPath(there),
+      name: `${of.setName}-0`,
+      is,
+      signal,
+    })
+    if (mainOf(pod)?.ready) return check === undefined ? 'it became ready' : `\`${check.join(' ')}\` succeeded`
+    throw new CodedError('CLUSTER_BACKUP_POD_FAILED', 'it crashes with the restored data', {
+      hint: 'Drill again, and read its log.',
+    })
   }
 }

@@ -26,12 +26,15 @@ export async function drill(
       const component = stack.components[of.component]
       const backup = component && 'backup' in component ? component.backup : undefined
       if (component === undefined || backup === undefined) continue
+      const isIdle = component.kind === 'broker'
       const wanted: DrillOptions = {
         ...{ place, target, from: options.from, signal, say },
         of: { ...of, ordinals: of.ordinals.slice(0, 1) },
         allowedTookMs: backup.recoveryTimeMinutes * 60_000,
         allowedLostMs: backup.recoveryPointHours * 3_600_000,
-        check: 'check' in backup ? backup.check : undefined,
+        check:
+          ('check' in backup && backup.check) || (isIdle ? ['test', '-s', '/data/kafka/meta.properties'] : undefined),
+        isIdle,
         judge: component.kind === 'chain' ? sameBlocks(of.component, target) : undefined,
       }
       const found = await runDrill(wanted)

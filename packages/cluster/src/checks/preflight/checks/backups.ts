@@ -1,3 +1,4 @@
+import type { ICronJob } from 'kubernetes-models/batch/v1'
 import type { IStorageClass } from 'kubernetes-models/storage.k8s.io/v1'
 import type { IPod } from 'kubernetes-models/v1'
 import { hasEnded, type Live, type LiveObject, timeMs } from '../../../api/live/live-object.ts'
@@ -54,10 +55,16 @@ async function leftVolumes(facts: ClusterFacts, kept: readonly KeptData[]): Prom
 /** What went wrong in the last backup of each component, in the words of its pod: a wrong password, a full disk. */
 async function failedBackups(facts: ClusterFacts): Promise<readonly Problem[]> {
   const { namespace, stack } = facts.place
+  const nameOf = ({ metadata }: LiveObject) => metadata.labels?.['app.kubernetes.io/name']
   const selector = `app.kubernetes.io/component=backup,app.kubernetes.io/instance=${stack}`
   const pods = await facts.labelled<Live<IPod>>(`/api/v1/namespaces/${namespace}/pods`, selector)
-  const ended = pods.filter(hasEnded).toSorted((one, other) => createdMs(one) - createdMs(other))
-  const last = new Map(ended.map((pod) => [pod.metadata.labels?.['app.kubernetes.io/name'], pod]))
+  const jobs = await facts.labelled<Live<ICronJob>>(`/apis/batch/v1/namespaces/${namespace}/cronjobs`, selector)
+  // `windlass backup` leaves no pod behind, only the time of its success.
+  const savedMs = new Map(jobs.map((job) => [nameOf(job), timeMs(job.status?.lastSuccessfulTime)]))
+  const ended = pods
+    .filter((pod) => hasEnded(pod) && createdMs(pod) > (savedMs.get(nameOf(pod)) ?? 0))
+    .toSorted((one, other) => createdMs(one) - createdMs(other))
+  const last = new Map(ended.map((pod) => [nameOf(pod), pod]))
   return [...last].flatMap(([name, { metadata, status }]) => {
     if (status?.phase !== 'Failed') return []
     const reason = status.containerStatuses?.[0]?.state?.terminated?.message ?? `see the log of ${metadata.name}`
