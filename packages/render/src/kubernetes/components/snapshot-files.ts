@@ -55,7 +55,7 @@ export function scriptFiles(options: {
   const labels = Object.entries(companion.selector).map(([key, value]) => `${key}=${value}`)
   const isCalled = backup.before !== undefined || backup.after !== undefined
   const taken = [
-    `taken=$(kubectl create -f ${configDirectory}/snapshots.json -o name)`,
+    `taken=$(kubectl create --validate=false -f ${configDirectory}/snapshots.json -o name)`,
     ...(isCalled ? [`kubectl wait --for=jsonpath='{.status.creationTime}' --timeout=${readyTimeout} $taken`] : []),
   ]
   return {
@@ -102,7 +102,7 @@ function copyLines(companion: ObjectContext, hours: number): readonly string[] {
     'copy() {',
     `  job=${name}-$(date +%s)`,
     `  template=$(kubectl get podtemplate ${name} -o jsonpath='{.template}' | sed "${replaced}")`,
-    '  kubectl create -f - <<JOB',
+    '  kubectl create --validate=false -f - <<JOB',
     `{"apiVersion":"batch/v1","kind":"Job","metadata":{"name":"$job"},"spec":{"backoffLimit":0,"activeDeadlineSeconds":${hours * 3600},"template":$template}}`,
     'JOB',
     '  state=',
