@@ -3,8 +3,8 @@ import { streamStatusPath } from '@windlass/contract/stream-status'
 import type { ComponentOf } from '@windlass/stack/component'
 import { secretFileVariable } from './variable-names.ts'
 
-type Detector = ComponentOf<'detector'>
-type StackSource = Detector['sources'][number]
+type DetectorComponent = ComponentOf<'detector'>
+type StackSource = DetectorComponent['sources'][number]
 
 /** Providers limit the number of requests a day, and public chains have a block every few seconds. */
 const externalPollMs = 4_000
@@ -22,7 +22,7 @@ export function outsideSource(
 }
 
 /** Access to the API, the receivers of alerts and errors, and a Redis that is not part of the stack. */
-export function detectorAccess(detector: Detector): Pick<DetectorConfig, 'apiKeys' | 'webhooks' | 'sentry' | 'redis'> {
+export function detectorAccess(detector: DetectorComponent): Pick<DetectorConfig, 'apiKeys' | 'webhooks' | 'sentry' | 'redis'> {
   const { apiKeys, webhooks, sentry, redis } = detector
   return {
     ...(redis && { redis: redisAccess(redis) }),
@@ -32,7 +32,7 @@ export function detectorAccess(detector: Detector): Pick<DetectorConfig, 'apiKey
   }
 }
 
-function redisAccess({ url, username, passwordSecret, caSecret }: NonNullable<Detector['redis']>) {
+function redisAccess({ url, username, passwordSecret, caSecret }: NonNullable<DetectorComponent['redis']>) {
   return {
     url,
     keyPrefix: 'windlass:',
@@ -43,7 +43,7 @@ function redisAccess({ url, username, passwordSecret, caSecret }: NonNullable<De
 }
 
 /** Passes once the API answers. With API keys, only the state of the sources can be read without one. */
-export function apiAnswers({ apiKeys }: Detector) {
+export function apiAnswers({ apiKeys }: DetectorComponent) {
   const path = apiKeys.length === 0 ? '/api/v1/anomalies' : streamStatusPath
   return { kind: 'endpoint-answers', port: 'api', path } as const
 }

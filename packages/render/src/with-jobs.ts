@@ -30,11 +30,11 @@ function runsFor(
   { before, after }: { readonly before: readonly string[]; readonly after: readonly string[] },
   { components }: Stack,
 ): Readonly<Record<string, string>> {
-  const said = [...new Set([...before, ...after])].toSorted().flatMap((name) => {
+  const versions = [...new Set([...before, ...after])].toSorted().flatMap((name) => {
     const component = components[name]
     return component === undefined ? [] : [`${name}@${programDigest(component)}`]
   })
-  return said.length === 0 ? {} : { [runsForVariable]: said.join(' ') }
+  return versions.length === 0 ? {} : { [runsForVariable]: versions.join(' ') }
 }
 
 /**

@@ -85,10 +85,10 @@ export const judgeConditions: Judge<Conditioned> = (object, index) => {
     return progressing(reason, message, timeMs(lastTransitionTime))
   }
   for (const type of working) {
-    const said = conditions.filter((condition) => condition.type === type)
-    const not = said.find(({ status }) => status !== 'True')
+    const reported = conditions.filter((condition) => condition.type === type)
+    const not = reported.find(({ status }) => status !== 'True')
     if (not) return progressing(not.reason ?? `Not${type}`, not.message ?? '', timeMs(not.lastTransitionTime))
-    if (said[0]) return ready(said[0].message ?? '', timeMs(said[0].lastTransitionTime))
+    if (reported[0]) return ready(reported[0].message ?? '', timeMs(reported[0].lastTransitionTime))
   }
   const detail = 'no controller has reported its state'
   if (index.seen.nowMs - appliedMs < controllerMs) return progressing('Pending', detail, appliedMs)
@@ -145,9 +145,9 @@ const workloadJudges = {
   'batch/Job': judgeJob,
 } as unknown as Readonly<Record<string, WorkloadJudge<LiveObject>>>
 
-function judgeOf(of: Kind): WorkloadJudge<LiveObject> | undefined {
-  const name = `${groupOf(of.apiVersion)}/${of.kind}`
-  const judge = judges[name] ?? customJudge(of)
+function judgeOf(kind: Kind): WorkloadJudge<LiveObject> | undefined {
+  const name = `${groupOf(kind.apiVersion)}/${kind.kind}`
+  const judge = judges[name] ?? customJudge(kind)
   return workloadJudges[name] ?? (judge && ((object, index) => ({ readiness: judge(object, index), replicas: [] })))
 }
 

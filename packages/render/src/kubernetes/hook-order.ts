@@ -16,20 +16,20 @@ export function programOrder(objects: readonly KubernetesObject[]): (object: Kub
   }
 }
 
-interface Place {
+interface HookPosition {
   /** -1 before the other programs, 1 after them. */
   readonly stage: -1 | 0 | 1
   readonly weight: number
   readonly name: string
 }
 
-function placeOf({ metadata: { name, annotations } }: KubernetesObject): Place {
+function placeOf({ metadata: { name, annotations } }: KubernetesObject): HookPosition {
   const events = annotations?.['helm.sh/hook'] ?? ''
   const stage = events.includes('pre-') ? -1 : events.includes('post-') ? 1 : 0
   return { stage, weight: Number(annotations?.['helm.sh/hook-weight'] ?? 0), name }
 }
 
-function isBefore(one: Place, other: Place): boolean {
+function isBefore(one: HookPosition, other: HookPosition): boolean {
   if (one.stage !== other.stage) return one.stage < other.stage
   if (one.stage === 0) return false
   return one.weight === other.weight ? one.name < other.name : one.weight < other.weight

@@ -120,8 +120,8 @@ function useLine({ survey }: ReleaseSnapshot): Line {
 }
 
 function useInWords({ containers }: Survey): string {
-  const sum = (of: 'used' | 'requests', amount: keyof Amounts) =>
-    containers.reduce((total, container) => total + (container[of][amount] ?? 0), 0)
+  const sum = (figure: 'used' | 'requests', amount: keyof Amounts) =>
+    containers.reduce((total, container) => total + (container[figure][amount] ?? 0), 0)
   const cpu = `${rounded(sum('used', 'cpuMillis') / 1_000)} CPUs of ${rounded(sum('requests', 'cpuMillis') / 1_000)} requested`
   const memory = `${bytesText(sum('used', 'memoryBytes'))} of memory of ${bytesText(sum('requests', 'memoryBytes'))} requested`
   return `${cpu}, ${memory}`

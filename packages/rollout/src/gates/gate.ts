@@ -32,6 +32,6 @@ export function requestFromEach(
 ): Promise<readonly ReplicaReply[]> {
   const { target, clock, signal, operation } = context
   const { component, gate } = operation
-  const of = { target, clock, signal, component, port: gate.port, request: { method: 'GET', path } } as const
-  return Promise.all(scopedOrdinals(context).map((ordinal) => callReplica({ ...of, ordinal })))
+  const call = { target, clock, signal, component, port: gate.port, request: { method: 'GET', path } } as const
+  return Promise.all(scopedOrdinals(context).map((ordinal) => callReplica({ ...call, ordinal })))
 }

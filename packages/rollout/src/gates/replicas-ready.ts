@@ -68,7 +68,7 @@ export function judgeReplicas(options: {
     state: worst.state,
     reason,
     ...provisioningOf(replicas),
-    ...(condition !== undefined && { condition }),
+    condition,
     facts: {
       kind: 'replicas',
       replicas: replicas.map((replica, index) => replicaFact(resource, replica, ordinals[index] ?? 0)),

@@ -64,7 +64,7 @@ export function operationSequence(options: ChangeStep) {
         const fields = way.fields.join(', ')
         remove(`is removed with its replicas and volumes kept, because ${fields} cannot be changed in place`, 'keep')
       }
-      const joins = holder?.kind === 'others' || context.adopted.has(resource.id)
+      const adopts = holder?.kind === 'others' || context.adopted.has(resource.id)
       add([
         {
           id: `apply:${resource.id}`,
@@ -75,7 +75,7 @@ export function operationSequence(options: ChangeStep) {
           safety: programSafety(),
           replicas,
           ...(change.takes.length > 0 && { takes: [...change.takes] }),
-          ...(joins && { joins }),
+          ...(adopts && { joins: true }),
         },
       ])
     },

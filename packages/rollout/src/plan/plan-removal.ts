@@ -65,7 +65,7 @@ export function planRemovals(options: {
   for (let level = phases.length; level >= 0; level--) {
     const ofLevel = ids.filter((id) => rank(id) === level)
     const removals = dependentsFirst(ofLevel, resourceOf).map(({ id, dependents }): Operation => {
-      const givesBack = adopted?.has(id) ?? false
+      const restores = adopted?.has(id) ?? false
       const end = resourceOf(id)?.stays ? 'is kept, outside of any release' : reason
       return {
         id: removalId(id),
@@ -74,11 +74,11 @@ export function planRemovals(options: {
         resource: id,
         phase: removalPhase,
         after: dependents.length > 0 ? dependents.map(removalId) : [...barrier],
-        reason: `${subject(id)} ${givesBack ? 'existed before and is restored' : end}`,
+        reason: `${subject(id)} ${restores ? 'existed before and is restored' : end}`,
         difference: [],
-        safety: volumes === 'delete' && !givesBack ? 'irreversible' : 'reversible',
+        safety: volumes === 'delete' && !restores ? 'irreversible' : 'reversible',
         volumes,
-        ...(givesBack && { givesBack }),
+        ...(restores && { givesBack: true }),
         ...(replicas && { replicas }),
       }
     })

@@ -4,7 +4,7 @@ import type { Path } from '../path.ts'
 import { mostReplicas } from '../replicas.ts'
 import { eachComponent, type System } from './system.ts'
 
-type Detector = Extract<Draft, { kind: 'detector' }>
+type DetectorDraft = Extract<Draft, { kind: 'detector' }>
 
 /** Reports consumers without a cache for their results, unknown topics, and more consumers than partitions. */
 export const checkConsumers = eachComponent(({ draft, system }) => {
@@ -12,7 +12,7 @@ export const checkConsumers = eachComponent(({ draft, system }) => {
   return [...checkSharing(draft), ...checkGroups(draft), ...checkTopics(system, draft)]
 })
 
-function checkSharing({ role, cache, redis }: Detector): readonly Finding[] {
+function checkSharing({ role, cache, redis }: DetectorDraft): readonly Finding[] {
   if (cache !== undefined && redis !== undefined)
     return [{ path: ['redis'], at: 'key', message: 'cannot be combined with `cache`', hint: 'Remove one of them.' }]
   if (role !== 'consumer' || cache !== undefined || redis !== undefined) return []
@@ -27,7 +27,7 @@ function checkSharing({ role, cache, redis }: Detector): readonly Finding[] {
 }
 
 /** Reports consumers without a source to follow, and topics that one consumer group would read twice. */
-function checkGroups({ role, sources = [] }: Detector): readonly Finding[] {
+function checkGroups({ role, sources = [] }: DetectorDraft): readonly Finding[] {
   const path = ['sources']
   const topics = sources.map((source) => (source.kind === 'kafka' ? `${source.groupId} ${source.topic}` : undefined))
   const shared = topics.flatMap((topic, index): readonly Finding[] => {
@@ -43,7 +43,7 @@ function checkGroups({ role, sources = [] }: Detector): readonly Finding[] {
   ]
 }
 
-function checkTopics(system: System, detector: Detector): readonly Finding[] {
+function checkTopics(system: System, detector: DetectorDraft): readonly Finding[] {
   return (detector.sources ?? []).flatMap((source, index) => {
     const broker = source.kind === 'kafka' ? system.drafts.get(source.component) : undefined
     if (source.kind !== 'kafka' || broker?.kind !== 'broker' || broker.topics === undefined) return []
@@ -71,7 +71,7 @@ function unknownTopic(path: Path, topic: string, { broker, topics }: Topics): re
 }
 
 function tooManyReplicas(
-  options: Topics & { readonly detector: Detector; readonly topic: string },
+  options: Topics & { readonly detector: DetectorDraft; readonly topic: string },
 ): readonly Finding[] {
   const { detector, topic, broker, topics } = options
   const replicas = mostReplicas(detector)
@@ -87,7 +87,7 @@ function tooManyReplicas(
   ]
 }
 
-type Broker = Extract<Draft, { kind: 'broker' }>
+type BrokerDraft = Extract<Draft, { kind: 'broker' }>
 
 /** Reports external brokers that cannot be reached, and access settings on brokers that have none. */
 export const checkBrokers = eachComponent(({ draft }) => {
@@ -95,7 +95,7 @@ export const checkBrokers = eachComponent(({ draft }) => {
   return draft.form === 'external' ? checkExternal(draft) : checkOwn(draft)
 })
 
-function checkExternal(broker: Broker): readonly Finding[] {
+function checkExternal(broker: BrokerDraft): readonly Finding[] {
   const findings: Finding[] = []
   if ((broker.bootstrap ?? []).length === 0)
     findings.push({
@@ -122,7 +122,7 @@ function checkExternal(broker: Broker): readonly Finding[] {
   return findings
 }
 
-function checkOwn(broker: Broker): readonly Finding[] {
+function checkOwn(broker: BrokerDraft): readonly Finding[] {
   const set = (['ca', 'username', 'password'] as const).filter((key) => broker[key] !== undefined)
   return [...(broker.tls === true ? (['tls'] as const) : []), ...set].map((key) => ({
     path: [key],

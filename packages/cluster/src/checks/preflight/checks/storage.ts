@@ -57,12 +57,12 @@ function judgeStorage(
     found: classes.find((candidate) => isMeant(candidate, name)),
   }))
   const findings = used.flatMap(({ name, found }): Problem[] => {
-    const of = `${byClass.get(name)?.length} claims`
+    const count = `${byClass.get(name)?.length} claims`
     if (found === undefined) {
       const detail =
         name === undefined
-          ? `The cluster has no default storage class, which ${of} need.`
-          : `The cluster has no storage class ${name}, which ${of} use.`
+          ? `The cluster has no default storage class, which ${count} need.`
+          : `The cluster has no storage class ${name}, which ${count} use.`
       const there = classes.map(({ metadata }) => metadata.name).join(', ') || 'none'
       return [fails(detail, `Use an existing storage class (${there}), or create one.`)]
     }
