@@ -22,7 +22,9 @@ export function outsideSource(
 }
 
 /** Access to the API, the receivers of alerts and errors, and a Redis that is not part of the stack. */
-export function detectorAccess(detector: DetectorComponent): Pick<DetectorConfig, 'apiKeys' | 'webhooks' | 'sentry' | 'redis'> {
+export function detectorAccess(
+  detector: DetectorComponent,
+): Pick<DetectorConfig, 'apiKeys' | 'webhooks' | 'sentry' | 'redis'> {
   const { apiKeys, webhooks, sentry, redis } = detector
   return {
     ...(redis && { redis: redisAccess(redis) }),

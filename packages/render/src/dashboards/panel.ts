@@ -53,14 +53,14 @@ type Settings = Omit<Panel, 'type' | 'title' | 'description' | 'width' | 'height
   Partial<Pick<Panel, 'width' | 'height'>>
 
 function panelOf(defaults: Pick<Panel, 'type' | 'width' | 'height' | 'fromZero'>) {
-  return (
-    ...given:
-      | [title: string, description: string, settings: Settings]
-      | [Settings & Pick<Panel, 'title' | 'description'>]
-  ): Panel => {
-    const fields = given.length === 1 ? given[0] : { title: given[0], description: given[1], ...given[2] }
-    return { unit: fields.queries[0]?.unit ?? 'short', whenEmpty: 'no data', ...defaults, ...fields }
-  }
+  return (title: string, description: string, settings: Settings): Panel => ({
+    title,
+    description,
+    unit: settings.queries[0]?.unit ?? 'short',
+    whenEmpty: 'no data',
+    ...defaults,
+    ...settings,
+  })
 }
 
 /** Values over time, by default plain numbers in a third of the width. */
