@@ -64,6 +64,22 @@ describe('a node of Ethereum', () => {
   })
 })
 
+describe('nodes of Ethereum with an autoscaler', () => {
+  it('scale by CPU alone, and get requests only once they are in sync', async () => {
+    const { cluster } = await stackOf(
+      'network: hoodi, client: geth, beacon: { client: teku }, autoscaling: { maxReplicas: 4 }',
+    )
+    const { resources, workloads } = renderKubernetes({ stack: cluster })
+    const bodyOf = (kind: string) => resources.find(({ id }) => id.includes(`/${kind}/`))?.body
+    expect(bodyOf('HorizontalPodAutoscaler')).toMatchObject({ spec: { metrics: [{ resource: { name: 'cpu' } }] } })
+    const readinessProbe = { httpGet: { path: '/eth/v1/node/health?syncing_status=503' } }
+    expect(bodyOf('StatefulSet')).toMatchObject({
+      spec: { template: { spec: { containers: [{ name: 'node' }, { name: 'beacon', readinessProbe }] } } },
+    })
+    expect(workloads).toMatchObject([{ replicas: 1, maxReplicas: 4 }])
+  })
+})
+
 describe('a validator of Ethereum', () => {
   const key = `0x${'ab'.repeat(48)}`
   const validator = `  validator:

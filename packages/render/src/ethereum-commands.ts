@@ -34,10 +34,10 @@ export function ethereumPorts({ ports: { rpc, ws, metrics, p2p }, beacon: { port
 
 /**
  * Prepares the data directory `$1` of a node. It gets the secret that both clients share, which never leaves it. Then the
- * task in the file `$2` is done, once: its id, `resync` or `prune`, and further arguments. The remaining arguments prune.
+ * task in the file `$2` is done once (see `NodeTask`), and its result written to `$3`. The remaining arguments prune.
  */
 export const prepareNode = `
-data=$1 task=$2; shift 2
+data=$1 task=$2 result=$3; shift 3
 [ -s "$data/jwt.hex" ] || (umask 077; od -An -N32 -tx1 /dev/urandom | tr -d ' \\n' >"$data/jwt.hex")
 [ -s "$task" ] || exit 0
 read -r id kind words <"$task"
@@ -46,7 +46,7 @@ if ! grep -qs "^$id " "$data/task.done"; then
   if [ "$kind" = resync ]; then rm -rf "$data/execution" "$data/consensus"; else "$@" $words; fi >"$data/task.log" 2>&1
   echo "$id $?" >"$data/task.done"
 fi
-{ cat "$data/task.done"; tail -n 3 "$data/task.log"; } >"\${TASK_RESULT:-$data/task.result}"`
+{ cat "$data/task.done"; tail -n 3 "$data/task.log"; } >"$result"`
 
 /** What the arguments of clients refer to, apart from what the description says. */
 interface Surroundings {

@@ -8,19 +8,19 @@ import type { ComponentContext, ComponentObjects } from '../../object/context.ts
 import { resourceId } from '../../object/object.ts'
 import { portsOf } from '../../object/ports.ts'
 import { headlessServiceOf } from '../../object/service-names.ts'
+import { stickiness } from '../ingress/sticky-cookie.ts'
 import { autoscaler } from '../objects/autoscaler.ts'
 import { componentConfig, configFile, jsonFile } from '../objects/config-map.ts'
 import { componentSecrets } from '../objects/secrets.ts'
 import { serviceAccount } from '../objects/service-account.ts'
-import { headlessService, loadBalancer } from '../objects/services.ts'
-import { componentStorage } from '../objects/storage.ts'
+import { clusterService, headlessService, loadBalancer } from '../objects/services.ts'
+import { type ComponentStorage, componentStorage } from '../objects/storage.ts'
 import { disruptionBudget, statefulSet } from '../objects/workloads.ts'
 import { plainVariables, processVariables } from '../pods/main-container.ts'
 import { podTemplate } from '../pods/pod-template.ts'
 import { probeActions } from '../pods/probes.ts'
 import { backupObjects } from './backup.ts'
-import { callerServices } from './chain-services.ts'
-import { ethereumObjects } from './ethereum.ts'
+import { ethereumPods } from './ethereum.ts'
 
 /** Directory for the blocks, state and identity of a node. */
 const dataDirectory = '/data'
@@ -33,15 +33,47 @@ const keyDirectory = '/run/secrets/windlass-keys'
 
 /** The nodes of a chain: a StatefulSet whose pods start in parallel, with Services for peers, clients and metrics. */
 export function chainObjects(context: ComponentContext<'chain'>): ComponentObjects {
-  const { component: chain, name, objectName } = context
-  if (isEthereum(chain)) return ethereumObjects(context, chain)
-  /** Nodes of the same chain in other clusters. */
-  const others = context.stack.elsewhere?.[name] ?? []
-  const config = componentConfig(context, { 'config.json': jsonFile(nodeConfig(context)) })
+  const { component: chain, name, stack } = context
+  const storage = componentStorage(context, chain.storage, dataDirectory)
+  const { template, supporting, forPeers } = isEthereum(chain)
+    ? ethereumPods(context, chain, storage)
+    : nodePods(context, storage)
+  const set = statefulSet(context, template, storage)
+  const nodesElsewhere = (stack.elsewhere?.[name] ?? []).reduce((sum, { nodes }) => sum + nodes, 0)
+  return {
+    objects: [
+      ...serviceAccount(context, chain.pod.rights),
+      ...supporting,
+      ...storage.objects,
+      headlessService(context),
+      ...forPeers,
+      // Unlike peers, these callers must get every answer.
+      ...(['rpc', 'ws'] as const).map((port) =>
+        chain.loadBalancers[port]
+          ? loadBalancer(context, port, 'uninterrupted')
+          : clusterService(context, [port], stickiness(stack, name)),
+      ),
+      clusterService(context, ['metrics']),
+      set,
+      disruptionBudget(context, 'one'),
+      ...backupObjects(context),
+      ...autoscaler(context, 'StatefulSet'),
+    ],
+    workload: {
+      resource: resourceId(set),
+      ...chainWorkload(chain, nodesElsewhere),
+      ...(chain.autoscaling && { maxReplicas: chain.autoscaling.maxReplicas }),
+    },
+  }
+}
+
+/** The pods of Windlass's own node, what they cannot start without, and how peers reach them. */
+function nodePods(context: ComponentContext<'chain'>, storage: ComponentStorage) {
+  const { component: chain, name, objectName, namespace, stack } = context
+  const config = componentConfig(context, { 'config.json': jsonFile(nodeConfig()) })
   const secrets = componentSecrets(context, chain.secrets)
   const keys = nodeKeys(context, { source: chain.keys, use: 'keys', variable: 'identityKeyFile' })
   const signers = nodeKeys(context, { source: chain.signers, use: 'signers', variable: 'signerKeyFile' })
-  const storage = componentStorage(context, chain.storage, dataDirectory)
   const template = podTemplate({
     context,
     pod: chain.pod,
@@ -62,35 +94,11 @@ export function chainObjects(context: ComponentContext<'chain'>): ComponentObjec
     storage,
     volumes: [config, secrets, keys, signers],
   })
-  const set = statefulSet(context, template, storage)
-  return {
-    objects: [
-      ...serviceAccount(context, chain.pod.rights),
-      ...config.objects,
-      ...secrets.objects,
-      ...keys.objects,
-      ...signers.objects,
-      ...storage.objects,
-      headlessService(context),
-      // Peers are identified by their addresses, and reconnect.
-      ...(chain.loadBalancers.p2p ? [loadBalancer(context, 'p2p', 'known')] : []),
-      ...callerServices(context),
-      set,
-      disruptionBudget(context, 'one'),
-      ...backupObjects(context),
-      ...autoscaler(context, 'StatefulSet'),
-    ],
-    workload: {
-      resource: resourceId(set),
-      ...chainWorkload(
-        chain,
-        others.reduce((sum, { nodes }) => sum + nodes, 0),
-      ),
-      ...(chain.autoscaling && { maxReplicas: chain.autoscaling.maxReplicas }),
-    },
-  }
+  // Peers are identified by their addresses, and reconnect.
+  const forPeers = chain.loadBalancers.p2p ? [loadBalancer(context, 'p2p', 'known')] : []
+  return { template, supporting: [config, secrets, keys, signers].flatMap(({ objects }) => objects), forPeers }
 
-  function nodeConfig({ namespace, stack }: ComponentContext<'chain'>): Omit<NodeConfigInput, 'name'> {
+  function nodeConfig(): Omit<NodeConfigInput, 'name'> {
     const headless = headlessServiceOf(stack, name)
     // Nodes that always exist, through which all others are found. With every node in the list, scaling would restart
     // them all.
@@ -108,7 +116,7 @@ export function chainObjects(context: ComponentContext<'chain'>): ComponentObjec
       rpcPort: chain.ports.rpc,
       wsPort: chain.ports.ws,
       metricsPort: chain.ports.metrics,
-      bootstrapPeers: [...bootstrapPeers, ...others.flatMap(({ peer }) => peer ?? [])],
+      bootstrapPeers: [...bootstrapPeers, ...(stack.elsewhere?.[name] ?? []).flatMap(({ peer }) => peer ?? [])],
     }
   }
 }

@@ -2,7 +2,6 @@ import { variableOfKey } from '@windlass/contract/process-environment'
 import type { Probes } from '@windlass/stack/workload'
 import type { INetworkPolicy } from 'kubernetes-models/networking.k8s.io/v1'
 import type { IContainer, IEnvVar, IService } from 'kubernetes-models/v1'
-import { chainWorkload } from '../../chain-workload.ts'
 import {
   type EthereumChain,
   ethereumCommands,
@@ -12,32 +11,27 @@ import {
   prepareNode,
 } from '../../ethereum-commands.ts'
 import { joinPeers } from '../../join-peers.ts'
-import type { ComponentContext, ComponentObjects } from '../../object/context.ts'
-import { type Manifest, resourceId } from '../../object/object.ts'
+import type { ComponentContext } from '../../object/context.ts'
+import type { Manifest } from '../../object/object.ts'
 import { headlessServiceOf } from '../../object/service-names.ts'
 import { unroutedBlocks } from '../../object/unrouted-blocks.ts'
 import { unrenderable } from '../../unrenderable.ts'
-import { autoscaler } from '../objects/autoscaler.ts'
 import { componentSecrets } from '../objects/secrets.ts'
-import { serviceAccount } from '../objects/service-account.ts'
-import { clusterService, headlessService } from '../objects/services.ts'
-import { componentStorage } from '../objects/storage.ts'
-import { disruptionBudget, statefulSet } from '../objects/workloads.ts'
+import { clusterService } from '../objects/services.ts'
+import type { ComponentStorage } from '../objects/storage.ts'
 import { type MainContainer, mainContainer, plainVariables, preStopSeconds } from '../pods/main-container.ts'
 import { podTemplate } from '../pods/pod-template.ts'
 import { probeActions } from '../pods/probes.ts'
-import { backupObjects } from './backup.ts'
-import { callerServices } from './chain-services.ts'
 
-const dataDirectory = '/data'
 const syncedPath = '/eth/v1/node/health?syncing_status=503'
 const taskDirectory = '/etc/windlass/tasks'
 
-/** For what only prepares a volume, or connects peers. */
+/** For what only connects peers. */
 const helperResources = { requests: { cpu: '50m', memory: '64Mi' }, limits: { cpu: '1', memory: '1Gi' } }
 
-/** The nodes of an Ethereum chain: a StatefulSet whose pods have both clients, with an address for the peers of each. */
-export function ethereumObjects(context: ComponentContext<'chain'>, chain: EthereumChain): ComponentObjects {
+/** The pods of an Ethereum chain, which have both clients, with an address for the peers of each. */
+export function ethereumPods(context: ComponentContext<'chain'>, chain: EthereumChain, storage: ComponentStorage) {
+  const dataDirectory = storage.mount.mountPath
   const { name, objectName, namespace, stack } = context
   const { network, beacon, pod } = chain
   const configMap = typeof network === 'string' ? undefined : network.configMap
@@ -58,7 +52,6 @@ export function ethereumObjects(context: ComponentContext<'chain'>, chain: Ether
     ordinal: `$(${ordinalVariable})`,
     nodes: hosts.map((host) => `${host}:${ports.p2p}`),
   })
-  const storage = componentStorage(context, chain.storage, dataDirectory)
   const secrets = componentSecrets(context, chain.secrets)
   // `resync` and `prune` create it while they run.
   const tasks = {
@@ -66,18 +59,12 @@ export function ethereumObjects(context: ComponentContext<'chain'>, chain: Ether
     mounts: [{ name: 'tasks', mountPath: taskDirectory, readOnly: true }],
   }
   const env = [...placeVariables, ...secrets.env, ...plainVariables(chain.env)]
+  const client = { image: chain.image, env, resources: chain.resources }
   const connects = (port: string, ready?: Probes['ready']) => probeActions({ probes: { ready }, ports: { [port]: 1 } })
   const template = podTemplate({
     context,
     pod,
-    container: {
-      name,
-      image: chain.image,
-      args: execution.args,
-      env,
-      probes: connects('rpc'),
-      resources: chain.resources,
-    },
+    container: { ...client, name, args: execution.args, probes: connects('rpc') },
     storage,
     volumes: [secrets, networkFiles(configMap), tasks],
   })
@@ -90,18 +77,10 @@ export function ethereumObjects(context: ComponentContext<'chain'>, chain: Ether
       mounts,
     )
   const image = beacon.image ?? ''
+  const files = [dataDirectory, `${taskDirectory}/$(${ordinalVariable})`, '/dev/termination-log']
   const prepare = [
-    beside(
-      {
-        name: 'prepare',
-        image: chain.image,
-        args: ['-c', prepareNode, name, dataDirectory, `${taskDirectory}/$(${ordinalVariable})`, ...execution.prune],
-        env: [...env, { name: 'TASK_RESULT', value: '/dev/termination-log' }],
-        resources: chain.resources,
-      },
-      'sh',
-    ),
-    ...(execution.init ? [beside({ name: 'genesis', image: chain.image, args: execution.init, env })] : []),
+    beside({ ...client, name: 'prepare', args: ['-c', prepareNode, name, ...files, ...execution.prune] }, 'sh'),
+    ...(execution.init ? [beside({ ...client, name: 'genesis', args: execution.init })] : []),
   ]
   const partner = beside(
     {
@@ -115,15 +94,8 @@ export function ethereumObjects(context: ComponentContext<'chain'>, chain: Ether
     },
     consensus.program,
   )
-  const introducer = beside(
-    {
-      name: 'peers',
-      image,
-      args: joinPeers(hosts.map((host) => `${host}:${ports.beacon}/${ports['beacon-p2p']}`)),
-      env: placeVariables,
-    },
-    'node',
-  )
+  const peers = hosts.map((host) => `${host}:${ports.beacon}/${ports['beacon-p2p']}`)
+  const introducer = beside({ name: 'peers', image, args: joinPeers(peers), env: placeVariables }, 'node')
   const { p2p, rpc, ws, metrics, beacon: api, 'beacon-p2p': beaconPeers, 'beacon-metrics': beaconMetrics } = ports
   const spec = {
     ...template.spec,
@@ -134,30 +106,13 @@ export function ethereumObjects(context: ComponentContext<'chain'>, chain: Ether
       ...(isPrivate && beacon.client === 'lodestar' ? [introducer] : []),
     ],
   }
-  const set = statefulSet(context, { ...template, spec }, storage)
-  return {
-    objects: [
-      ...serviceAccount(context, pod.rights),
-      ...secrets.objects,
-      ...storage.objects,
-      headlessService(context),
-      ...callerServices(context),
-      ...['beacon', 'beacon-metrics'].map((port) => clusterService(context, [port])),
-      ...(chain.loadBalancers.p2p
-        ? Array.from({ length: chain.replicas }, (_, own) => peerAddress(context, ports, own))
-        : []),
-      peerPolicy(context, ports, isPrivate),
-      set,
-      disruptionBudget(context, 'one'),
-      ...backupObjects(context),
-      ...autoscaler(context, 'StatefulSet'),
-    ],
-    workload: {
-      resource: resourceId(set),
-      ...chainWorkload(context.component),
-      ...(chain.autoscaling && { maxReplicas: chain.autoscaling.maxReplicas }),
-    },
-  }
+  const addresses = Array.from({ length: chain.loadBalancers.p2p ? chain.replicas : 0 }, (_, ordinal) => ordinal)
+  const forPeers = [
+    ...['beacon', 'beacon-metrics'].map((port) => clusterService(context, [port])),
+    ...addresses.map((ordinal) => peerAddress(context, ports, ordinal)),
+    peerPolicy(context, ports, isPrivate),
+  ]
+  return { template: { ...template, spec }, supporting: secrets.objects, forPeers }
 }
 
 type Ports = ReturnType<typeof ethereumPorts>
@@ -167,7 +122,7 @@ const ordinalVariable = variableOfKey('ordinal')
 const placeVariables: readonly IEnvVar[] = [
   { name: 'POD_IP', valueFrom: { fieldRef: { fieldPath: 'status.podIP' } } },
   { name: ordinalVariable, valueFrom: { fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" } } },
-  { name: 'HOME', value: dataDirectory },
+  { name: 'HOME', value: '/data' },
 ]
 
 /** Peers call the ports of these names: over TCP for blocks, over UDP to find each other. */

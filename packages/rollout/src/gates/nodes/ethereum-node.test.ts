@@ -1,4 +1,4 @@
-import type { CallReply } from '@windlass/target/target'
+import type { CallReply, Target } from '@windlass/target/target'
 import { describe, expect, it } from 'vitest'
 import { hashOf } from '../../../testing/recorded-facts.ts'
 import { SimulatedClock } from '../../../testing/simulated-clock.ts'
@@ -23,6 +23,7 @@ interface Moment {
   readonly isBeaconDown?: boolean
   /** Blocks that the execution client has yet to fetch. */
   readonly missing?: number
+  readonly chainId?: number
 }
 
 const slotSeconds = 3
@@ -59,7 +60,8 @@ function answer(moment: Moment, path: string, body: string | undefined): CallRep
     calls.map(({ id, method, params: [tag = ''] }) => {
       const reply = { jsonrpc: '2.0', id }
       if (method === 'web3_clientVersion') return { ...reply, result: 'Geth/v1.17.10-stable/linux-amd64/go1.25.1' }
-      if (method === 'eth_chainId') return { ...reply, result: hex(1337) }
+      if (method === 'eth_chainId') return { ...reply, result: hex(moment.chainId ?? 1337) }
+      if (method === 'eth_blockNumber') return { ...reply, result: hex(height) }
       if (method === 'net_peerCount') return { ...reply, result: hex(executionPeers) }
       if (method === 'eth_syncing')
         return { ...reply, result: moment.missing ? { currentBlock: '0x0', highestBlock: hex(moment.missing) } : false }
@@ -72,28 +74,30 @@ function answer(moment: Moment, path: string, body: string | undefined): CallRep
   )
 }
 
-async function look(moments: readonly Moment[], atSeconds = 0) {
+async function look(moments: readonly Moment[], atSeconds = 0, reference?: Moment | 'away') {
   const clock = new SimulatedClock()
   const target = new SimulatedTarget(new SimulatedWorld(clock))
   target.call = async ({ replica, request }) => answer(moments[replica] ?? { height: 0 }, request.path, request.body)
+  const callReference: Target['callReference'] = async (_, { path, body }) =>
+    typeof reference === 'object' ? answer(reference, path, body) : Promise.reject(new Error('no connection'))
   const replicas = moments.map((_, ordinal) => ({ ordinal, name: `node-${ordinal}` }))
   const { signal } = new AbortController()
   const facts = await collectChainFacts({
-    target,
+    target: Object.assign(target, { callReference }),
     clock,
     signal,
     component: 'node',
-    spec,
+    spec: { ...spec, reference: reference && 'https://other.example.org' },
     replicas,
   })
   return { ...facts, atMs: atSeconds * 1000 }
 }
 
 /** The verdict of the gate after it saw these moments, with the time of each in seconds. */
-async function judge(looks: readonly (readonly [number, readonly Moment[]])[]) {
+async function judge(looks: readonly (readonly [number, readonly Moment[], (Moment | 'away')?])[]) {
   let progress: ChainProgress | undefined
-  for (const [atSeconds, moments] of looks)
-    progress = followChain({ before: progress, facts: await look(moments, atSeconds), spec })
+  for (const [atSeconds, moments, reference] of looks)
+    progress = followChain({ before: progress, facts: await look(moments, atSeconds, reference), spec })
   if (!progress) throw new Error('nothing was observed')
   const subjects = progress.latest.nodes.map(({ ordinal }) => ordinal)
   return judgeChain({ progress, spec, scope: { kind: 'component' }, subjects, stalledNetwork: 'fail' })
@@ -240,5 +244,47 @@ describe('a node of go-ethereum and Lodestar', () => {
       state: 'waiting',
       reason: expect.stringContaining('the execution client of node-0 has not verified the newest blocks'),
     })
+  })
+})
+
+describe('a reference node', () => {
+  const findings = async (moments: readonly Moment[], reference: Moment | 'away') =>
+    nodeFindings({ component: 'node', resource: 'node', spec, facts: await look(moments, 180, reference) })
+  const astray = (height: number) => ({ height, ownFrom: 50 })
+
+  it('stops a release whose nodes agree on a wrong chain', async () => {
+    const looks = [0, 4].map((more) => [3 * more, Array(3).fill(astray(60 + more)), { height: 60 + more }] as const)
+    expect(await judge(looks)).toMatchObject({
+      state: 'fail',
+      reason: expect.stringContaining('node-0 is on a different chain than the reference node'),
+    })
+  })
+
+  it('counts more than the majority of the nodes', async () => {
+    expect(await findings([astray(60), astray(60), { height: 60 }], { height: 59 })).toMatchObject([
+      { replica: 'node-0', facts: 'node-0 has other blocks than the reference node' },
+      { replica: 'node-1', cause: 'diverged' },
+    ])
+  })
+
+  it('shows that the nodes are stuck, and not their network', async () => {
+    const looks = [0, 15, 30, 45, 60].map((at) => [at, three(60), { height: 60 + at / 3 }] as const)
+    expect(await judge(looks)).toMatchObject({
+      state: 'waiting',
+      reason: expect.stringContaining('node-0 is at 60, 20 blocks behind the reference node'),
+    })
+  })
+
+  it.each([
+    { reference: 'away', reason: 'no connection' },
+    { reference: { height: 60, ownFrom: 0, chainId: 1 }, reason: 'it follows the chain 1' },
+    { reference: { height: 22 }, reason: 'it is 40 blocks behind' },
+  ] as const)('blocks nothing, and is reported, if $reason', async ({ reference, reason }) => {
+    const remark = `not compared with the reference node: ${reason}`
+    expect(await judge([60, 62].map((height) => [height, three(height), reference]))).toMatchObject({
+      state: 'pass',
+      facts: { remarks: [remark] },
+    })
+    expect(await findings(three(62), reference)).toMatchObject([{ state: 'healthy', facts: `node was ${remark}` }])
   })
 })
