@@ -28,7 +28,10 @@ function writeStack(place: Place, node: object, validators: Readonly<Record<stri
     },
   ])
   const components = { node: chain, ...Object.fromEntries(signers) }
-  place.write('windlass.yaml', JSON.stringify({ name: 'eth', components, environments: { local: { target: 'local' } } }))
+  place.write(
+    'windlass.yaml',
+    JSON.stringify({ name: 'eth', components, environments: { local: { target: 'local' } } }),
+  )
 }
 
 test('one node is pruned or synced again, unless the others would lose their quorum', async () => {

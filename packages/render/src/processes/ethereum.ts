@@ -51,7 +51,18 @@ export function ethereumProcesses(name: string, chain: EthereumChain): ProcessSe
   const run = chain.run ?? [chain.client]
   const runBeacon = beacon.run ?? [beacon.client]
   const programs = [
-    ['first', 'sh', '-c', prepareNode, name, data, `${data}/task`, `${data}/task.result`, ...run, ...execution.prune.slice(1)],
+    [
+      'first',
+      'sh',
+      '-c',
+      prepareNode,
+      name,
+      data,
+      `${data}/task`,
+      `${data}/task.result`,
+      ...run,
+      ...execution.prune.slice(1),
+    ],
     ...(execution.init ? [['first', ...run, ...execution.init]] : []),
     [...run, ...execution.args],
     [...runBeacon, ...consensus.args],

@@ -44,9 +44,13 @@ export const chain: Gate<ChainGateSpec> = async function* (context) {
     })
     progress = followChain({ before: progress, facts, spec: gate })
     const isSilent = facts.nodes.some(({ state }) => state === 'silent')
-    const spared = workload && isSilent ? failedExtras(workload, await observe().catch(() => undefined)) : new Set()
+    const seen = isSilent ? await observe().catch(() => undefined) : undefined
+    const spared = workload && isSilent ? failedExtras(workload, seen) : new Set()
     const subjects = scopedOrdinals(context).filter((ordinal) => !spared.has(ordinal))
-    yield judgeChain({ progress, spec: gate, scope, subjects, stalledNetwork, turnoverMs: workload?.turnoverMs })
+    // A node that has failed is not just slow to start.
+    const hasFailed = seen?.replicas.some((one) => subjects.includes(one.ordinal) && one.readiness.state === 'failed')
+    const turnoverMs = hasFailed ? undefined : workload?.turnoverMs
+    yield judgeChain({ progress, spec: gate, scope, subjects, stalledNetwork, turnoverMs })
     await clock.sleep({ ms: sampleIntervalMs(gate), signal })
   }
 }
