@@ -34,7 +34,7 @@ export async function keys(options: KeysFlags, context: CommandContext): Promise
   const directory = directoryOf(source, options, context)
   const made = await writeNodeKeys(directory, nodes, context.interruption.drain)
   const shown = made.map((key) => ({ ...key, file: relative(context.directory, key.file) }))
-  const steps = nextSteps({ stack, source, nodes, directory: relative(context.directory, directory) || '.' })
+  const steps = nextSteps(stack, source, { nodes, directory: relative(context.directory, directory) || '.' })
   return done({ component: name, source: source.from, keys: shown, next: steps }, [
     ...tableLines([
       ['NODE', 'PEER ID', 'KEY'],
@@ -68,13 +68,8 @@ function directoryOf(source: SecretSource, { output }: KeysFlags, { directory }:
 }
 
 /** Steps that remain after the key files are written. */
-function nextSteps(options: {
-  readonly stack: Stack
-  readonly source: SecretSource
-  readonly nodes: readonly string[]
-  readonly directory: string
-}): readonly string[] {
-  const { stack, source, nodes, directory } = options
+function nextSteps(stack: Stack, source: SecretSource, keys: { nodes: readonly string[]; directory: string }) {
+  const { nodes, directory } = keys
   const forget = `Then delete ${directory}: anyone who has a key can impersonate its node.`
   if (source.from === 'existing' && stack.target !== 'local') {
     const { context, namespace } = stack.target.kubernetes
@@ -123,17 +118,14 @@ export async function writeNodeKeys(
 }
 
 async function readKey(node: string, file: string): Promise<NodeKey | undefined> {
-  let text: string
   try {
-    text = await readFile(file, 'utf8')
-  } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined
-    throw invalidKey(file, error)
-  }
-  try {
-    return { node, file, peerId: await peerIdOfKey(text), state: 'kept' }
-  } catch (error) {
-    throw invalidKey(file, error)
+    return { node, file, peerId: await peerIdOfKey(await readFile(file, 'utf8')), state: 'kept' }
+  } catch (cause) {
+    if (cause instanceof Error && 'code' in cause && cause.code === 'ENOENT') return undefined
+    throw new CodedError('WINDLASS_KEY_INVALID', `${file} exists but contains no key. It was not changed.`, {
+      hint: 'Restore it from a backup, or move it away to create a new key.',
+      cause,
+    })
   }
 }
 
@@ -144,11 +136,4 @@ async function writeKey(node: string, file: string): Promise<NodeKey> {
   await made.writeFile(`${key}\n`)
   await made.sync()
   return { node, file, peerId: await peerIdOfKey(key), state: 'made' }
-}
-
-function invalidKey(file: string, cause: unknown): CodedError {
-  return new CodedError('WINDLASS_KEY_INVALID', `${file} exists but contains no key. It was not changed.`, {
-    hint: 'Restore it from a backup, or move it away to create a new key.',
-    cause,
-  })
 }

@@ -1,5 +1,4 @@
 import type { ForwardEvent } from '@windlass/cluster/forward-port'
-import { CodedError } from '@windlass/errors/coded-error'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
@@ -12,7 +11,7 @@ export async function portForward(
   const wanted = parseForwarded(options)
   await using target = await openRunningTarget(options, context, 'port-forward', options.replica, options.port)
   const unwanted = AbortSignal.any([context.interruption.drain, context.terminal.stdout.abandoned])
-  if (target.forward === undefined) return await ownAddress({ wanted, target, signal: unwanted })
+  if (target.forward === undefined) return await ownAddress(wanted, target, unwanted)
   try {
     for await (const event of target.forward({ ...wanted, signal: unwanted })) say(event, wanted, context)
   } catch (error) {
@@ -34,12 +33,7 @@ function say(event: ForwardEvent, { component, port }: ForwardedPort, context: C
 }
 
 /** Address of a replica on this host, which needs no forwarding. Throws `WINDLASS_USAGE`. */
-async function ownAddress(options: {
-  readonly wanted: ForwardedPort
-  readonly target: OpenedTarget
-  readonly signal: AbortSignal
-}): Promise<CommandResult> {
-  const { wanted, target, signal } = options
+async function ownAddress(wanted: ForwardedPort, target: OpenedTarget, signal: AbortSignal): Promise<CommandResult> {
   const { component, replica, port, localPort } = wanted
   const { resources } = await target.observe({ signal })
   const replicas = resources.filter((resource) => resource.component === component).flatMap((of) => of.replicas)
@@ -48,15 +42,11 @@ async function ownAddress(options: {
       replica === name || replica === String(ordinal) || (replica === undefined && readiness.state === 'ready'),
   )
   if (found === undefined)
-    throw new CodedError(
-      'WINDLASS_USAGE',
+    throw usageError(
       `${component} has no ${replica === undefined ? 'ready replica' : `replica ${replica}`}.`,
-      {
-        hint:
-          replicas.length === 0
-            ? 'It is not running; `windlass status` lists all replicas.'
-            : `Use one of: ${replicas.map(({ name }) => name).join(', ')}.`,
-      },
+      replicas.length === 0
+        ? 'It is not running; `windlass status` lists all replicas.'
+        : `Use one of: ${replicas.map(({ name }) => name).join(', ')}.`,
     )
   const address = Object.entries(found.addresses).find(([name, at]) => name === port || at.endsWith(`:${port}`))?.[1]
   if (address === undefined)
@@ -103,12 +93,7 @@ export function parseForwarded(words: { readonly replica: string; readonly port:
       `\`${words.port}\` is not a port.`,
       'Use a name or number, with a local port before it if that differs: rpc, 8080:rpc, 0:8546.',
     )
-  return {
-    component,
-    port,
-    replica,
-    localPort: at >= 0 ? Number(local) : undefined,
-  }
+  return { component, port, replica, localPort: at >= 0 ? Number(local) : undefined }
 }
 
 function isPort(text: string): boolean {
