@@ -19,7 +19,7 @@ export interface GoLiveLook {
 }
 
 export function resultOf({ id, title, component }: GoLiveCheck, outcome: Outcome): CheckResult {
-  return { id, title, ...(component !== undefined && { component }), ...outcome }
+  return { id, title, component, ...outcome }
 }
 
 /** The checks of one kind. */
@@ -50,8 +50,8 @@ export function checkByPerson(
       )
     case 'load-tested':
       return confirms(
-        'Windlass does not generate load',
-        `From the clients' network, send ${check.requestsPerSecond} requests per second for 10 minutes: there must be no errors from https://${check.host}/`,
+        'there was no load test yet',
+        `Set \`loadTest: true\` for ${check.host}, and run \`windlass load-test --rate ${check.requestsPerSecond}\` from the clients' network.`,
       )
   }
 }
