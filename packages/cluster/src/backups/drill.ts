@@ -63,12 +63,12 @@ export async function drill(options: DrillOptions): Promise<Drill> {
     const limit = AbortSignal.any([signal, AbortSignal.timeout(Math.max(allowedTookMs, 600_000))])
     result = resultOf(true, await (options.judge ?? untilReady(options))(there, backupMs, limit))
   } catch (error) {
+    if (signal.aborted) await cleanUp(AbortSignal.any([connection.closed, AbortSignal.timeout(120_000)]))
     signal.throwIfAborted()
     result = resultOf(false, isCodedError(error) ? error.message : 'it did not pass its checks in time')
-  } finally {
-    await cleanUp(AbortSignal.any([connection.closed, AbortSignal.timeout(120_000)]))
   }
   await target.records.write({ name: `${drillPrefix}${of.component}`, value: result, signal })
+  await cleanUp(signal)
   return result
 }
 
