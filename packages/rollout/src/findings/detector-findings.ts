@@ -130,7 +130,7 @@ function names(readings: readonly DetectorReading[]): string {
 export interface DetectorPlace {
   readonly component: string
   /** Component that serves as its cache. */
-  readonly cache?: string
+  readonly cache?: string | undefined
 }
 
 /** Status and metrics of one replica of a detector. */

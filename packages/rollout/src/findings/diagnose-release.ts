@@ -28,7 +28,7 @@ export interface ReleaseDiagnosis {
 export interface DiagnoseOptions extends TargetContext {
   readonly withinMs: number
   /** Restricts the symptoms to this component. */
-  readonly component?: string
+  readonly component?: string | undefined
   readonly detectors: readonly DetectorPlace[]
   readonly edges: readonly Edge[]
   readonly words: CommandWords

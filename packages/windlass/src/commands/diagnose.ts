@@ -27,7 +27,7 @@ export async function diagnose(options: DiagnoseFlags, context: CommandContext):
     clock: systemClock,
     signal: context.interruption.drain,
     withinMs: timeout * 1_000,
-    ...(component !== undefined && { component }),
+    component,
     detectors: stack === undefined ? [] : detectorsOf(stack),
     edges: stack === undefined ? [] : await edgesOf(stack),
     words: commandWords(options, stack, context),
@@ -42,9 +42,7 @@ function exitCodeOf({ state, symptoms }: ReleaseDiagnosis) {
 
 function detectorsOf({ components }: Stack): readonly DetectorPlace[] {
   return Object.entries(components).flatMap(([component, described]) =>
-    described.kind === 'detector'
-      ? [{ component, ...(described.cache !== undefined && { cache: described.cache }) }]
-      : [],
+    described.kind === 'detector' ? [{ component, cache: described.cache }] : [],
   )
 }
 
@@ -66,11 +64,11 @@ function reportLines({ state, symptoms, notes }: ReleaseDiagnosis): readonly str
 
 function symptomLines(symptom: DiagnosedSymptom, index: number): readonly string[] {
   const { cause, component, finding, likely, steps, runbook } = symptom
-  const of = component === undefined ? '' : `${component}: `
+  const prefix = component === undefined ? '' : `${component}: `
   const [first = '', ...more] = finding.trim().split('\n')
   return [
     '',
-    `${index + 1}. ${of}${first}  (${cause})`,
+    `${index + 1}. ${prefix}${first}  (${cause})`,
     ...more.map((line) => `     ${line}`),
     `   likely: ${likely}`,
     ...steps.flatMap(({ what, command }) => [`   → ${what}`, ...(command === undefined ? [] : [`     ${command}`])]),

@@ -57,10 +57,12 @@ export function withFormerValues(
   again: readonly ChartObject[],
   former: readonly ChartObject[],
 ): readonly ChartObject[] {
-  const in_ = (all: readonly ChartObject[], { apiVersion, kind, metadata }: ChartObject) =>
+  const counterpartIn = (all: readonly ChartObject[], { apiVersion, kind, metadata }: ChartObject) =>
     all.find((one) => one.apiVersion === apiVersion && one.kind === kind && one.metadata.name === metadata.name)
   const merge = (isKept: (key: string) => boolean) =>
-    objects.map((object) => merged({ one: object, other: in_(again, object), former: in_(former, object), isKept }))
+    objects.map((object) =>
+      merged({ one: object, other: counterpartIn(again, object), former: counterpartIn(former, object), isKept }),
+    )
   const whole = merge(() => true) as ChartObject[]
   // A checksum of random values is random too, but must change with the rest of what it covers.
   return isDeepStrictEqual(whole, former) ? whole : (merge((key) => !key.startsWith('checksum/')) as ChartObject[])

@@ -30,7 +30,7 @@ export function deployResult(
       state: result.state,
       plan: describePlan(result.plan),
       ...releaseData(result),
-      ...(target.apiRequests && { apiRequests: target.apiRequests() }),
+      apiRequests: target.apiRequests?.(),
     },
     lines: resultLines(result, target.description),
   }

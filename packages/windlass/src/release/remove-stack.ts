@@ -34,8 +34,10 @@ export async function removeStack(options: {
   return {
     exitCode: exitCodes[result.state],
     data: {
-      ...{ target: target.description, state: result.state, volumes },
-      ...(result.state === 'removed' && result.release.paragraph && { warning: result.release.paragraph }),
+      target: target.description,
+      state: result.state,
+      volumes,
+      warning: result.state === 'removed' ? result.release.paragraph : undefined,
     },
     lines: resultLines(result, volumes),
   }

@@ -29,7 +29,7 @@ export async function showUntil(options: {
 }): Promise<void> {
   const { target, context, signal, output, ending, supervising = false, isOver } = options
   const screen = output.isTerminal && context.format === 'text' ? liveScreen(output) : undefined
-  let said = ''
+  let shown = ''
   try {
     while (!signal.aborted) {
       if (supervising) await target.supervise({ signal })
@@ -37,8 +37,8 @@ export async function showUntil(options: {
       if (screen !== undefined) screen.draw(['', ...fitLines(statusLines(report), output.stream.columns), '', ending])
       else {
         const news = healthNews(report.health, context.format)
-        if (news !== said) output.write(`${news}\n`)
-        said = news
+        if (news !== shown) output.write(`${news}\n`)
+        shown = news
       }
       if (supervising && report.health.release === undefined && report.replicas.length === 0) return
       if (isOver?.()) return

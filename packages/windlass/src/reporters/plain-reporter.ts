@@ -14,7 +14,7 @@ const longestReason = 200
  * component are applied in succession, only the last one is printed, with the number of the others.
  */
 export function plainReporter(terminal: Terminal): RolloutReporter {
-  const said = new Map<string, { readonly shapes: ReadonlySet<string>; readonly atMs: number }>()
+  const reported = new Map<string, { readonly shapes: ReadonlySet<string>; readonly atMs: number }>()
   /** Timers of reasons that have not lasted long enough yet, by operation. */
   const held = new Map<string, NodeJS.Timeout>()
   /** Applied objects of each component since its last printed line. */
@@ -36,12 +36,12 @@ export function plainReporter(terminal: Terminal): RolloutReporter {
   }
   const sayWaiting = (event: Progress): void => {
     const shape = reasonShape(event.verdict.reason)
-    const last = said.get(event.operation)
+    const last = reported.get(event.operation)
     if (event.verdict.state === 'fail' || last?.shapes.has(shape)) return
     const leftMs = last === undefined ? 0 : last.atMs + patienceMs - event.atMs
     const sayNow = () => {
       const shapes = new Set([...(last?.shapes ?? []), shape])
-      said.set(event.operation, { shapes, atMs: event.atMs + Math.max(0, leftMs) })
+      reported.set(event.operation, { shapes, atMs: event.atMs + Math.max(0, leftMs) })
       say(event)
     }
     if (leftMs <= 0) sayNow()
@@ -51,7 +51,7 @@ export function plainReporter(terminal: Terminal): RolloutReporter {
     emit(event) {
       if ('operation' in event) clearTimeout(held.get(event.operation))
       if (event.type === 'operation-progress') return sayWaiting(event)
-      if (event.type === 'operation-started') said.set(event.operation, { shapes: new Set(), atMs: event.atMs })
+      if (event.type === 'operation-started') reported.set(event.operation, { shapes: new Set(), atMs: event.atMs })
       if (event.type !== 'operation-started' || event.kind !== 'apply') return say(event)
       applied.set(event.component, [...(applied.get(event.component) ?? []), event])
     },
