@@ -22,7 +22,7 @@ components:
   redis:
     kind: database
     image: docker.io/library/redis:8
-    args: [--protected-mode, "no"]
+    args: [--protected-mode, "no", --dir, /data]
     ports: { redis: 6379 }
 
   kafka:

@@ -69,24 +69,19 @@ interface ReplicaView extends SetView {
 async function observeReplica(view: ReplicaView): Promise<ObservedReplica> {
   const { wanted, seen, desired } = view
   const ports = Object.entries(wanted?.launch.ports ?? {})
-  const memoryBytes =
-    seen?.process == null ? undefined : residentBytes(measuredProcess(seen.process.pid, wanted?.launch.container))
+  const measured = seen?.process ? measuredProcess(seen.process.pid, wanted?.launch.container) : undefined
+  // How the run before the current one ended, unless it was stopped for a change.
+  const exit = seen?.exits.findLast(({ cause }) => cause !== 'stopped')
   return {
     ordinal: wanted?.ordinal ?? seen?.ordinal ?? 0,
     name: wanted?.name ?? seen?.name ?? '',
     digest: digestOf(seen ?? wanted, desired),
     readiness: await readinessOf(view),
     restarts: seen?.restarts ?? 0,
-    ...(memoryBytes !== undefined && { memoryBytes }),
-    ...lastEndOf(seen),
+    memoryBytes: measured && residentBytes(measured),
+    lastEnd: exit && { atMs: exit.endedAtMs, detail: endInWords(exit) },
     addresses: Object.fromEntries(ports.map(([name, port]) => [name, `127.0.0.1:${port}`])),
   }
-}
-
-/** How the run before the current one ended, unless it was stopped for a change. */
-function lastEndOf(seen: ReplicaStatus | undefined): Pick<ObservedReplica, 'lastEnd'> {
-  const exit = seen?.exits.findLast(({ cause }) => cause !== 'stopped')
-  return exit === undefined ? {} : { lastEnd: { atMs: exit.endedAtMs, detail: endInWords(exit) } }
 }
 
 /**

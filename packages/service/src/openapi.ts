@@ -40,8 +40,8 @@ function operationOf(description: RouteDescription, { config }: RouteOptions): O
   const parameters = [...parametersOf(params, 'path'), ...parametersOf(query, 'query')]
   return {
     summary,
-    ...(parameters.length > 0 && { parameters }),
-    ...(body !== undefined && { requestBody: { required: true, content: jsonOf(body, 'input') } }),
+    parameters: parameters.length > 0 ? parameters : undefined,
+    requestBody: body && { required: true, content: jsonOf(body, 'input') },
     responses: {
       200: { description: 'Done', content: jsonOf(answer, 'output') },
       default: { description: 'An error', content: jsonOf(errorSchema, 'output') },

@@ -1,5 +1,5 @@
 import { paramsBlock } from '@ethereumjs/block'
-import { type ChainConfig, Common, Hardfork, type ParamsDict } from '@ethereumjs/common'
+import { type ChainConfig, Common, type CustomCrypto, Hardfork, type ParamsDict } from '@ethereumjs/common'
 import { paramsEVM } from '@ethereumjs/evm'
 import { paramsTx } from '@ethereumjs/tx'
 import type { KZG } from '@ethereumjs/util'
@@ -24,7 +24,7 @@ export class FixedCommon extends Common {
    * format of headers before their fork.
    */
   constructor(chain: ChainConfig, params: ParamsDict = {}, kzg?: KZG, earlyEips: readonly number[] = []) {
-    super({ chain, customCrypto: { keccak256, ecrecover: recoverPublicKey, ...(kzg && { kzg }) } })
+    super({ chain, customCrypto: { keccak256, ecrecover: recoverPublicKey, kzg } as CustomCrypto })
     for (const source of [paramsBlock, paramsTx, paramsEVM, paramsVM, params]) this.updateParams(source)
     this.#fixed = true
     for (const eip of earlyEips) this.#activeEips.set(eip, true)

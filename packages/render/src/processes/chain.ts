@@ -10,11 +10,7 @@ type Chain = ComponentOf<'chain'>
 /** The nodes of a chain, one process each. Every node is configured with the addresses of all others. */
 export function chainProcesses(name: string, chain: Chain): ProcessSet {
   const { consensus, genesis } = chain
-  const config = {
-    ...nodeSettingsSchema.parse(chain.config),
-    consensus,
-    ...(genesis && { genesis }),
-  } satisfies Partial<NodeConfig>
+  const config = { ...nodeSettingsSchema.parse(chain.config), consensus, genesis } satisfies Partial<NodeConfig>
   return processSet({
     name,
     component: chain,
