@@ -34,14 +34,16 @@ export function judgeTraffic(options: {
   const shares = `${percent} % of requests go to ${names.next}: ${failuresText(next)} failed (${names.old}: ${failuresText(old)})`
   const enough = next.requests >= trial.requests
   const slow = enough && isSlower(next, old) ? [`an answer takes ${millis(next)} ms instead of ${millis(old)} ms`] : []
-  const doubts = [...slow, ...problems]
+  // Prometheus may scrape the new version first.
+  const isAlone = percent < 100 && old.requests === 0 && next.failed > 0
+  const doubts = [...slow, ...problems, ...(isAlone ? [`no request to ${names.old} was counted`] : [])]
   const report = (state: GateReport['state'], ...why: readonly string[]) => ({
     state,
     reason: [shares, ...why].join('; '),
   })
   if (decision?.answer === 'abort') return report('fail', `stopped by ${decision.by}`)
   if (harm !== undefined) return report('fail', harm)
-  if (failsMore(next, old)) return report('fail')
+  if (!isAlone && failsMore(next, old)) return report('fail')
   if (decision !== undefined) return report('pass', `promoted by ${decision.by}`)
   const goes = enough && doubts.length === 0 && !trial.confirm
   const endsMs = startedMs + trial.keepMs + (goes ? 0 : trial.stepMs)

@@ -43,7 +43,9 @@ export async function readCounts(
 function countsIn(page: string, services: readonly string[]): RequestCounts {
   const samples = [...page.matchAll(metric)].map(([, name, labels = '', value]) => {
     const label = (key: string) => new RegExp(`(?:^|,)${key}="([^"]*)"`).exec(labels)?.[1] ?? ''
-    return { name, code: Number(label('code')), service: label('service'), value: Number(value) }
+    // The time of a WebSocket is how long it was open.
+    const isTime = name !== 'requests_total' && label('protocol') !== 'websocket'
+    return { name, isTime, code: Number(label('code')), service: label('service'), value: Number(value) }
   })
   const own = samples.filter(({ service }) => services.includes(service))
   const total = (counted: typeof own) => counted.reduce((sum, { value }) => sum + value, 0)
@@ -51,6 +53,6 @@ function countsIn(page: string, services: readonly string[]): RequestCounts {
   return {
     requests: total(requests),
     failed: total(requests.filter(({ code }) => code >= 500)),
-    seconds: total(own.filter(({ name }) => name !== 'requests_total')),
+    seconds: total(own.filter(({ isTime }) => isTime)),
   }
 }

@@ -143,23 +143,29 @@ describe('a new version that is tried first', () => {
     expect(waits[0]).toMatch(/; without, all requests go back to release 1 at \d\d:\d\d UTC$/)
   })
 
-  it('is judged by Prometheus queries, if it has any, although the ingress controller sees no failure', async () => {
-    const { deploy, target, clock } = await running()
-    const rates: Readonly<Record<string, number>> = { 'old all': 95, 'next all': 5, 'next failed': 1 }
-    const askPods = async ({ path }: { readonly path: string }) => {
-      const rate = rates[new URL(path, 'http://prometheus').searchParams.get('query') ?? '']
-      const result =
-        rate === undefined ? [] : [{ metric: {}, value: [0, `${rate * Math.floor(clock.nowMs() / 1000)}`] }]
-      return [JSON.stringify({ data: { result } })]
-    }
-    const of = (version: string) => ({ requests: `${version} all`, failed: `${version} failed` })
-    const queries = { old: of('old'), next: of('next') }
-    const result = await deploy(release(2, { queries }), { target: Object.assign(target, { askPods }) })
-    expect(result).toMatchObject({
-      state: 'rolled-back',
-      release: { paragraph: expect.stringContaining('release 2: 6 of 30 failed (release 1: 0 of 570)') },
-    })
-  })
+  it.each([
+    [95, 'release 2: 6 of 30 failed (release 1: 0 of 570)'],
+    [0, '(release 1: 0 of 0); no request to release 1 was counted'],
+  ])(
+    'is judged by Prometheus queries, if it has any, with %i requests a second to the old version',
+    async (old, why) => {
+      const { deploy, target, clock } = await running()
+      const rates: Readonly<Record<string, number>> = { 'old all': old, 'next all': 5, 'next failed': 1 }
+      const askPods = async ({ path }: { readonly path: string }) => {
+        const rate = rates[new URL(path, 'http://prometheus').searchParams.get('query') ?? '']
+        const result =
+          rate === undefined ? [] : [{ metric: {}, value: [0, `${rate * Math.floor(clock.nowMs() / 1000)}`] }]
+        return [JSON.stringify({ data: { result } })]
+      }
+      const of = (version: string) => ({ requests: `${version} all`, failed: `${version} failed` })
+      const queries = { old: of('old'), next: of('next') }
+      const result = await deploy(release(2, { queries }), { target: Object.assign(target, { askPods }) })
+      expect(result).toMatchObject({
+        state: 'rolled-back',
+        release: { paragraph: expect.stringContaining(why) },
+      })
+    },
+  )
 
   describe('and the chain', () => {
     const contract = `0x${'aB'.repeat(20)}`
