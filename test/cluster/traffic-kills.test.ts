@@ -53,7 +53,6 @@ async function deployed(expect: ExpectStatic) {
       await command.line(waits)
       await expect.poll(() => answers.length).toBeGreaterThan(Math.max(from + 1_000, percent === '100' ? requests : 0))
       const measured = answers.slice(from)
-      console.info(`${strategy} at ${percent} %: ${shareOf(measured).toFixed(2)} % of ${measured.length} requests`)
       expect(Math.abs(shareOf(measured) - Number(percent))).toBeLessThan(2)
       await place.ends(0, 'promote')
     }
@@ -62,7 +61,6 @@ async function deployed(expect: ExpectStatic) {
     await Promise.all(sending)
     expect(exitCode, `${stdout}\n${stderr}`).toBe(0)
     const failures = answers.filter((answer) => answer !== '1' && answer !== '2')
-    console.info(`${strategy}: ${failures.length} of ${answers.length} requests failed`)
     expect(failures).toEqual([])
     expect(await versions(20)).toEqual(new Set(['2']))
   }
