@@ -2,10 +2,10 @@ import { copyFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createLogger } from '@windlass/service/logger'
 import { expect, test } from 'vitest'
+import { registryIn } from '../../testing/model-registry.ts'
 import { temporaryDirectory } from '../../testing/temporary-directory.ts'
 import { trainedModel } from '../../testing/trained-model.ts'
 import { ActiveModel } from './active-model.ts'
-import { registryIn } from '../../testing/model-registry.ts'
 
 test('activates a model whose file arrives after the record that it is active', async () => {
   await using one = await temporaryDirectory()

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { growForest } from '../../testing/grow-forest.ts'
 import { randomRows } from '../../testing/random-rows.ts'
 import { trainedModel } from '../../testing/trained-model.ts'
-import { growForest } from '../../testing/grow-forest.ts'
 import { scoreByModel } from './model.ts'
 import { decodeModel, encodeModel } from './model-bytes.ts'
 

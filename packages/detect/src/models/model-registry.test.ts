@@ -2,10 +2,10 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type DurableFiles, diskFiles } from '@windlass/service/write-atomically'
 import { expect, test } from 'vitest'
+import { loadActive, registryIn } from '../../testing/model-registry.ts'
 import { temporaryDirectory } from '../../testing/temporary-directory.ts'
 import { trainedModel } from '../../testing/trained-model.ts'
-import { loadActive, registryIn } from '../../testing/model-registry.ts'
-import { ModelRegistry } from './model-registry.ts'
+import type { ModelRegistry } from './model-registry.ts'
 
 /** Simulates a process that dies during a step: a file being written is cut in half, and later steps fail. */
 function dyingFiles(survivedSteps: number): DurableFiles & { readonly isDead: boolean } {

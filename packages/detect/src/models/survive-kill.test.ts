@@ -3,9 +3,9 @@ import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
+import { loadActive, registryIn } from '../../testing/model-registry.ts'
 import { temporaryDirectory } from '../../testing/temporary-directory.ts'
 import { trainedModel } from '../../testing/trained-model.ts'
-import { loadActive, registryIn } from '../../testing/model-registry.ts'
 
 const trainer = fileURLToPath(new URL('./fixtures/train-until-killed.ts', import.meta.url))
 

@@ -1,6 +1,7 @@
 import { createLogger } from '@windlass/service/logger'
 import { expect, test } from 'vitest'
 import { mainnetSample } from '../../testing/mainnet-sample.ts'
+import { loadActive, registryIn } from '../../testing/model-registry.ts'
 import { scoredJson } from '../../testing/scored-json.ts'
 import { temporaryDirectory } from '../../testing/temporary-directory.ts'
 import { trainedModel } from '../../testing/trained-model.ts'
@@ -9,7 +10,6 @@ import { type FeatureSubject, subjectsOf } from '../read/features/feature-subjec
 import { allAtOnce } from '../read/waiting/in-turns.ts'
 import type { Label } from '../store/label.ts'
 import { ActiveModel } from './active-model.ts'
-import { loadActive, registryIn } from '../../testing/model-registry.ts'
 import { labelModelFeatures, trainModel, trainOnLabels } from './train-model.ts'
 import { Trainer } from './trainer.ts'
 
