@@ -5,7 +5,7 @@ import { programOf, type Version } from './version.ts'
 
 const pollMs = 100
 const patienceMs = 120_000
-const requestSeconds = 4
+const measuredRequests = 10_000
 /** V8 compiles the path of a request after about 12,000 of them, however long these take on a busy machine. */
 const warmUpRequests = 16_000
 
@@ -60,16 +60,16 @@ export class MeasuredProgram extends Program {
   /** CPU time in ms that it needs to answer one request, sent by another process over 20 connections. */
   async cpuMsOfRequest(url: string, body: unknown): Promise<number> {
     const request = ['-m', 'POST', '-H', 'content-type=application/json', '-b', JSON.stringify(body), url]
-    const send = async (seconds: number): Promise<number> => {
-      const args = ['-c', '20', '-d', String(seconds), '-j', '-n', ...request]
+    const send = async (...limit: readonly string[]): Promise<number> => {
+      const args = ['-c', '20', ...limit, '-j', '-n', ...request]
       const { stdout } = await runProgram({ command: 'autocannon', args })
       const { requests, non2xx, errors } = JSON.parse(stdout.trim().split('\n').at(-1) ?? '')
       if (non2xx + errors > 0) throw new Error(`${non2xx} requests were refused and ${errors} failed: ${request}`)
       return requests.total
     }
-    for (let sent = 0; sent < warmUpRequests; ) sent += await send(2)
+    await send('-a', String(warmUpRequests))
     const before = await this.metrics()
-    const requests = await send(requestSeconds)
+    const requests = await send('-a', String(measuredRequests))
     return (1000 * cpuSecondsBetween(before, await this.metrics())) / requests
   }
 }
