@@ -40,6 +40,8 @@ export const questionSchemas = {
   decide: z.strictObject({ release: releaseNumber, gate: z.string(), answer: z.enum(['promote', 'abort']) }),
   /** The last restore drill of each component. */
   drills: z.strictObject({}),
+  /** Each cluster of the environment with the address of its page, then what is compared between them. */
+  clusters: z.strictObject({}),
   /** How a wallet reaches the chains of this machine. */
   access: z.strictObject({}),
   label: z.strictObject({
@@ -58,6 +60,7 @@ interface Results {
   readonly plan: PlannedChange
   readonly run: unknown
   readonly decide: unknown
+  readonly clusters: readonly { name: string; isGood: boolean; text: string; url?: string | undefined }[]
   readonly drills: readonly { component: string; atMs: number; isGood: boolean; text: string }[]
   readonly access: readonly ChainAccess[]
   readonly label: unknown

@@ -267,6 +267,18 @@ test('promotes and aborts the step that it shows, if it may change the release',
   })
 })
 
+test('shows all clusters of the environment, with links to the others', async () => {
+  await withPage(simulatedSource(typical), async () => {
+    const clusters = browser.page.getByRole('region', { name: 'Clusters' })
+    await clusters
+      .getByRole('listitem')
+      .filter({ hasText: 'us unknown' })
+      .getByRole('img', { name: 'failed' })
+      .waitFor()
+    expect(await clusters.getByRole('link').allTextContents()).toEqual(['Open us'])
+  })
+})
+
 test('shows the last restore drills', async () => {
   await withPage(simulatedSource(typical), async () => {
     const drills = browser.page.getByRole('region', { name: 'Restore drills' }).getByRole('listitem')

@@ -125,6 +125,13 @@ export function simulatedSource(amounts: Amounts, state: Partial<DashboardState>
           accounts: [{ address: hashOf('account', 40), privateKey: hashOf('key') }],
         },
       ],
+      clusters: async () =>
+        amounts.releases === 0
+          ? []
+          : [
+              { name: 'eu', isGood: true, text: 'healthy: release 3 (test) is deployed' },
+              { name: 'us', isGood: false, text: 'unknown: cannot read the releases', url: 'http://127.0.0.1:1/' },
+            ],
       drills: async () =>
         amounts.releases === 0
           ? []

@@ -1,34 +1,68 @@
+import { systemClock } from '@windlass/rollout/clock'
+import { healthOf } from '@windlass/rollout/health'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { untilAborted } from '../interruption.ts'
 import { authorizationOf, type DetectorFlags } from '../release/call-detector.ts'
+import { type Clusters, openClusters } from '../release/clusters.ts'
+import { compareClusters } from '../release/compare-clusters.ts'
 import { openRunningTarget } from '../release/running-release.ts'
+import { clustersOf } from '../release/stack-file.ts'
 import { loadWanted } from '../release/wanted-stack.ts'
+import { healthLines } from '../reporters/status-lines.ts'
 import { openTarget, sayTarget } from '../target/open-target.ts'
-import { servePage } from './dashboard/serve-page.ts'
+import { type ClusterRows, servePage } from './dashboard/serve-page.ts'
 
 interface DashboardFlags extends Omit<DetectorFlags, 'component'> {
   readonly port: number
   readonly allowChanges: boolean
 }
 
-/** Serves a web page that shows the release, until Ctrl-C. */
+/** Serves a web page that shows the release, until Ctrl-C. Each cluster has a page of its own, which also lists the others. */
 export async function dashboard(options: DashboardFlags, context: CommandContext): Promise<CommandResult> {
-  const { port, allowChanges, keyFile: _, ...running } = options
-  const { file, env } = running
+  const { allowChanges, file, env } = options
   const { interruption, terminal, format } = context
   const authorization = await authorizationOf(options, context)
-  const stack = file === undefined ? undefined : (await loadWanted({ file, env }, context)).stack
-  await using target = await (stack ? openTarget(stack, context) : openRunningTarget(running, context))
-  sayTarget(target, context, 'dashboard')
-  await using page = await servePage({
-    ...{ target, stack },
-    flags: { running, described: running, allowChanges },
-    authorization,
-    port,
-    context,
-  })
-  const { url } = page
+  const names = await clustersOf(options, context)
+  await using opened = new AsyncDisposableStack()
+  const urls = new Map<string | undefined, string>()
+  for (const name of names.length === 0 ? [undefined] : names) {
+    const running = { file, env: name === undefined ? env : `${env}/${name}` }
+    const stack = file === undefined ? undefined : (await loadWanted({ file, env: running.env }, context)).stack
+    const target = opened.use(await (stack ? openTarget(stack, context) : openRunningTarget(running, context)))
+    sayTarget(target, context, 'dashboard')
+    const clusters = async (signal: AbortSignal) => {
+      await using all = await openClusters({ file, environment: env ?? '' }, context)
+      const rows = await clusterRows(all, signal)
+      return rows.map((row) => ({ ...row, url: row.name === name ? undefined : urls.get(row.name) }))
+    }
+    const flags = { running, described: running, allowChanges }
+    const port = urls.size === 0 ? options.port : 0
+    const page = await servePage({
+      target,
+      stack,
+      flags,
+      authorization,
+      port,
+      context,
+      clusters: name ? clusters : undefined,
+    })
+    urls.set(name, opened.use(page).url)
+  }
+  const [url] = urls.values()
   terminal.stdout.write(format === 'json' ? `${JSON.stringify({ url })}\n` : `Open ${url}\nPress Ctrl-C to stop.\n`)
   await untilAborted(interruption.drain)
   return done(undefined)
+}
+
+async function clusterRows(clusters: Clusters, signal: AbortSignal): Promise<ClusterRows> {
+  const answering = clusters.answering.map(async ({ name, target }) => {
+    const health = await healthOf({ target, clock: systemClock, signal })
+    return { name, isGood: health.state === 'healthy', text: healthLines(health).slice(0, 2).join(';') }
+  })
+  const [rows, checks] = await Promise.all([Promise.all(answering), compareClusters(clusters, signal)])
+  return [
+    ...rows,
+    ...[...clusters.silent].map(([name, text]) => ({ name, isGood: false, text })),
+    ...checks.map(({ title, state, detail }) => ({ name: `${title}:`, isGood: state === 'pass', text: detail })),
+  ]
 }

@@ -2,7 +2,6 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
 import type { Precondition } from '@windlass/rollout/release-context'
 import { withLock } from '@windlass/rollout/with-lock'
-import { clustersIn } from '@windlass/stack/load-stack'
 import { parseStack, type Stack, stackSchema } from '@windlass/stack/stack'
 import type { Target } from '@windlass/target/target'
 import { z } from 'zod'
@@ -10,8 +9,7 @@ import type { CommandContext } from '../command.ts'
 import { openTarget } from '../target/open-target.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 import { procedureOf } from './procedure.ts'
-import { requiredStackFile } from './stack-file.ts'
-import { stackFiles } from './text-file.ts'
+import { clustersOf } from './stack-file.ts'
 import { loadWanted } from './wanted-stack.ts'
 
 /** Which cluster is active. Every cluster keeps this record, and the latest one counts. */
@@ -56,10 +54,9 @@ export async function openClusters(
   context: CommandContext,
 ): Promise<Clusters> {
   const { drain } = context.interruption
-  const path = requiredStackFile(file, context)
   const stacks = new Map<string, Stack>()
-  for (const name of await clustersIn({ path, ...stackFiles, signal: drain }, environment))
-    stacks.set(name, (await loadWanted({ file: path, env: `${environment}/${name}` }, context)).stack)
+  for (const name of await clustersOf({ file, env: environment }, context))
+    stacks.set(name, (await loadWanted({ file, env: `${environment}/${name}` }, context)).stack)
   const opened = new AsyncDisposableStack()
   const silent = new Map<string, string>()
   const limit = AbortSignal.timeout(answerMs)

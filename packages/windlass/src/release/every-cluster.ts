@@ -1,11 +1,9 @@
 import { describeError } from '@windlass/errors/describe-error'
-import { clustersIn } from '@windlass/stack/load-stack'
 import type { CommandContext, CommandResult, Execute, ExitCode } from '../command.ts'
 import { errorLines, exitCodeOf } from '../error-report.ts'
 import { checkLines } from '../reporters/check-lines.ts'
 import type { RunningFlags } from './running-release.ts'
-import { stackFileHere } from './stack-file.ts'
-import { stackFiles } from './text-file.ts'
+import { clustersOf } from './stack-file.ts'
 
 /**
  * Lets a command work on an environment that spans several clusters: on one after the other. A command that `changes`
@@ -19,13 +17,9 @@ export function onEveryCluster<Options extends RunningFlags>(
 ): Execute<Options> {
   return async (options, context) => {
     const { env: environment } = options
-    const path = options.file ?? stackFileHere(context)
     const { interruption, format, terminal } = context
     const signal = interruption.drain
-    const clusters =
-      environment === undefined || path === undefined
-        ? []
-        : await clustersIn({ path, ...stackFiles, signal }, environment)
+    const clusters = await clustersOf(options, context)
     if (environment === undefined || clusters.length === 0) return await execute(options, context)
     const results = new Map<string, CommandResult>()
     for (const cluster of clusters) {
@@ -37,7 +31,7 @@ export function onEveryCluster<Options extends RunningFlags>(
     const failed = [...results].flatMap(([cluster, { exitCode }]) => (exitCode === 0 ? [] : [cluster]))
     const left = clusters.filter((cluster) => !results.has(cluster))
     const isCompared = apart !== undefined && left.length === 0 && !signal.aborted
-    const checks = isCompared ? await compared({ file: path, environment }, context) : []
+    const checks = isCompared ? await compared({ file: options.file, environment }, context) : []
     const isApart = checks.some(({ state }) => state === 'fail')
     const succeeded = isApart ? 'the clusters disagree' : 'all clusters succeeded'
     const verdict = failed.length === 0 ? succeeded : `${failed.join(', ')} did not succeed`

@@ -1,6 +1,8 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { clustersIn } from '@windlass/stack/load-stack'
 import { type CommandContext, usageError } from '../command.ts'
+import { stackFiles } from './text-file.ts'
 
 const fileNames = ['windlass.yaml', 'windlass.yml']
 
@@ -17,4 +19,15 @@ export function requiredStackFile(file: string | undefined, context: CommandCont
     'There is no windlass.yaml in this directory.',
     'Pass a stack file, or create one with `windlass init`.',
   )
+}
+
+/** The clusters of the environment that these flags select; empty if they select a single place. */
+export async function clustersOf(
+  { file, env }: { readonly file?: string | undefined; readonly env?: string | undefined },
+  context: CommandContext,
+): Promise<readonly string[]> {
+  const path = env === undefined ? undefined : (file ?? stackFileHere(context))
+  return path === undefined
+    ? []
+    : await clustersIn({ path, ...stackFiles, signal: context.interruption.drain }, env ?? '')
 }

@@ -7,6 +7,7 @@ import { Mark } from '../parts/mark.tsx'
 import { Panel } from '../parts/panel.tsx'
 import { Pending } from '../parts/waiting.tsx'
 import { linkTo } from '../route.ts'
+import { ClustersPanel } from './clusters-panel.tsx'
 import { ComponentsPanel } from './components-panel.tsx'
 import { DrillsPanel } from './drills-panel.tsx'
 import { HeadlineBanner } from './headline-banner.tsx'
@@ -24,6 +25,7 @@ export function OverviewView() {
   return (
     <div class="view">
       <HeadlineBanner overview={overview} />
+      <ClustersPanel />
       {isNew && <RolloutPanel rollout={rollout} />}
       {chains.length + detectors.length > 0 && (
         <div class="side">

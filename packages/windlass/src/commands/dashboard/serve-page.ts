@@ -16,6 +16,8 @@ import { runningStack } from '../../release/wanted-stack.ts'
 import type { OpenedTarget } from '../../target/opened-target.ts'
 import { CommandActions, type PageFlags } from './command-actions.ts'
 
+export type ClusterRows = Awaited<ReturnType<ReturnType<typeof releaseSource>['answers']['clusters']>>
+
 /** The page at its address, until it is disposed of. */
 export interface ServedPage extends AsyncDisposable {
   readonly url: string
@@ -27,6 +29,8 @@ export async function servePage(options: {
   /** The stack file that selected the release, if there is one. */
   readonly stack?: Stack | undefined
   readonly flags: PageFlags
+  /** The state of all clusters, if the environment spans several. */
+  readonly clusters?: ((signal: AbortSignal) => Promise<ClusterRows>) | undefined
   /** The header with the key for the detectors, if they require one. It never reaches the browser. */
   readonly authorization: Readonly<Record<string, string>>
   /** 0 takes a free one. */
@@ -71,6 +75,7 @@ export async function servePage(options: {
         if (running === undefined) return []
         return (await nextSteps(running, (await target.observe({ signal: ended })).resources, ended)).chains
       },
+      clusters: async (_, ended) => (await options.clusters?.(ended)) ?? [],
       drills: async (_, ended) =>
         (await readDrills(target.records, ended)).map((one) => ({ ...one, isGood: isGood(one), text: drillText(one) })),
     },
