@@ -8,7 +8,7 @@ import { RunningCommand } from '../../harness/running-command.ts'
 import { kubectl } from '../harness/kubectl.ts'
 import { registryImage } from '../harness/registry-image.ts'
 
-const tools = 'backup-tools:2'
+const tools = 'backup-tools:1'
 const psql = ['psql', '-h', '/tmp', '-U', 'postgres', '-Atc']
 const resources = { requests: { cpu: '10m', memory: '64Mi' }, limits: { cpu: '1', memory: '512Mi' } }
 
@@ -126,8 +126,12 @@ describe('a release with a standby', () => {
   })
 
   test('does not start its outdated database in the cluster that returns, which then becomes a standby', async () => {
-    await kubectl(us, 'delete', 'pod', 'shop-db-0')
     const guard = () => kubectl(us, 'logs', 'shop-db-0', '-c', 'guard').catch(() => '')
+    // Copies that cannot be reached are no permission to start.
+    await kubectl(outside, 'label', 'pod', 'copies', '--overwrite', 'run=away')
+    await kubectl(us, 'delete', 'pod', 'shop-db-0')
+    await expect.poll(guard).toContain('unable to open config file')
+    await kubectl(outside, 'label', 'pod', 'copies', '--overwrite', 'run=copies')
     await expect.poll(guard).toContain('eu has taken over')
     await reach('eu', 'us')
     expect(await ends(2, 'health')).toContain('us still has the release of its former role')

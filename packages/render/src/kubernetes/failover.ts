@@ -4,7 +4,6 @@ import type { IContainer, IPodSpec, IPodTemplate } from 'kubernetes-models/v1'
 import { type ComponentObjects, namespaceOf, objectNameOf } from '../object/context.ts'
 import { podTemplateOf } from '../object/demand.ts'
 import type { KubernetesObject } from '../object/object.ts'
-import { lines } from './objects/config-map.ts'
 
 /** What a standby has of a component that moves: everything that its pods and its restore need, and nothing that runs. */
 const standbyKinds: ReadonlySet<string> = new Set([
@@ -55,9 +54,7 @@ export function withFailover(
   const copies = (named('-backup-copy').find(({ kind }) => kind === 'PodTemplate') as IPodTemplate | undefined)
     ?.template?.spec
   const restic = copies?.containers[0]
-  if (copies === undefined || restic?.command === undefined) return objects
-  restic.command[2] += markScript(stack.environment)
-  if (!stack.failover?.guard) return changed
+  if (copies === undefined || restic === undefined || !stack.failover?.guard) return objects
   for (const object of [...named(''), ...named('-backup')]) {
     const pod = podTemplateOf(object)?.spec
     if (pod !== undefined) addGuard(stack, pod, { ...copies, containers: [restic] })
@@ -71,31 +68,6 @@ function withDnsRecord(object: KubernetesObject, host: string): KubernetesObject
   const record = { 'external-dns.alpha.kubernetes.io/hostname': host, 'external-dns.alpha.kubernetes.io/ttl': '60' }
   return { ...object, metadata: { ...object.metadata, annotations: { ...object.metadata.annotations, ...record } } }
 }
-
-/**
- * More commands for the pods that run restic: `mark CLUSTER`, `active`, and `guard CLUSTER NAMESPACE`. The mark is an
- * entry beside the copies, the one place that all clusters reach also when they do not reach each other.
- */
-const markScript = (environment: string) =>
-  lines(
-    `mark=active-in-${environment}`,
-    'active() {',
-    '  said=$(restic --no-lock snapshots --json --host "$mark" --latest 1 2>&1) ||',
-    '    case $said in *"Is there a repository"*) ;; *) printf "cannot read the copies: %s\\n" "$said" >&2; exit 1 ;; esac',
-    `  printf %s "$said" | sed -n 's/.*"tags":\\["\\([^"]*\\)".*/\\1/p'`,
-    '}',
-    'case $1 in',
-    'active) active ;;',
-    '# The cluster that held a lock is stopped or lost.',
-    'mark) restic unlock --remove-all; echo "$2" | restic backup --stdin --host "$mark" --tag "$2" ;;',
-    'guard)',
-    '  # A drill runs in a closed namespace.',
-    '  [ "$NAMESPACE" = "$3" ] || exit 0',
-    '  until cluster=$(active); do sleep 5; done',
-    '  [ -z "$cluster" ] || [ "$cluster" = "$2" ] || { echo "$cluster has taken over; this data is outdated"; exit 1; }',
-    '  ;;',
-    'esac',
-  )
 
 /** Restic needs 100 MiB to derive its key. */
 const guardResources = { requests: { cpu: '10m', memory: '64Mi' }, limits: { cpu: '1', memory: '256Mi' } }

@@ -66,7 +66,7 @@ export function renderGithubWorkflow({
     throw new CodedError('RENDER_WORKFLOW_IMPOSSIBLE', `No environment of ${file} runs on Kubernetes.`, {
       hint: 'Add one with `target: {kubernetes: {context: …, namespace: …}}`: a pipeline cannot deploy to this machine.',
     })
-  const names = environments.map(({ environment }) => environment)
+  const names = [...new Set(environments.map(({ environment }) => environment))]
   const images = ci === undefined ? [] : builtImages(ci, environments)
   const registry = ci === undefined || images.length === 0 ? undefined : ci.registry
   const secrets = [...new Set(environments.flatMap(variablesOf))].toSorted().map(secretName)

@@ -1,11 +1,11 @@
-import { type CheckResult, fails } from '@windlass/cluster/check-result'
+import type { CheckResult } from '@windlass/cluster/check-result'
 import { withLock } from '@windlass/rollout/with-lock'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
 import { agrees } from '../release/agrees.ts'
 import {
   type Cluster,
   type Clusters,
-  openClusters,
+  openStandbys,
   type Roles,
   readRoles,
   silentCluster,
@@ -18,18 +18,15 @@ import { deployStack } from '../release/deploy-stack.ts'
 import { fence, markedCluster, type Steps, takeOver } from '../release/move-data.ts'
 import { procedureOf } from '../release/procedure.ts'
 import type { RunningFlags } from '../release/running-release.ts'
-import { type ActiveForm, activeForm, checkCopies, checkPlace, checkVersions } from '../release/standby.ts'
+import { type ActiveForm, activeForm, checkCopies, checkPlace } from '../release/standby.ts'
 import { runningStack } from '../release/wanted-stack.ts'
 import { checkLines } from '../reporters/check-lines.ts'
 import { durationText } from '../reporters/duration-text.ts'
 import { sayTarget } from '../target/open-target.ts'
 import { mirrorOf } from './preflight.ts'
 
-interface StandbyFlags extends RunningFlags {
+interface FailoverFlags extends RunningFlags {
   readonly mirror?: readonly string[]
-}
-
-interface FailoverFlags extends StandbyFlags {
   readonly to: string
   /** Clusters that a person knows to be off. */
   readonly lost?: readonly string[]
@@ -37,51 +34,6 @@ interface FailoverFlags extends StandbyFlags {
   readonly at?: number | undefined
   readonly yes: boolean
 }
-
-async function openStandbys({ file, env = '' }: RunningFlags, context: CommandContext) {
-  const clusters = await openClusters({ file, environment: env }, context)
-  const { roles, silent } = clusters
-  if (roles !== undefined) return { ...clusters, roles }
-  await clusters[Symbol.asyncDispose]()
-  for (const [name, reason] of silent) throw silentCluster(name, reason, 'No cluster that answers has a release.')
-  throw usageError(
-    `No standby is deployed for ${env === '' ? 'this machine' : env}.`,
-    'Pass --env with an environment that has `clusters` and `failover`, and deploy it first.',
-  )
-}
-
-/** Checks whether each standby could take over now. Changes nothing. */
-export async function standby(options: StandbyFlags, context: CommandContext): Promise<CommandResult> {
-  await using clusters = await openStandbys(options, context)
-  const { answering, silent, roles } = clusters
-  const signal = context.interruption.drain
-  const active = answering.find(({ name }) => name === roles.active)
-  const running = active && (await runningStack(active.target.records, signal))
-  const found = new Map<string, readonly CheckResult[]>()
-  for (const [name, reason] of silent) found.set(name, [{ id: 'api', title: 'API server', ...fails(reason) }])
-  for (const cluster of answering.filter((other) => other !== active)) {
-    const form = await activeForm(cluster, signal)
-    found.set(cluster.name, [
-      ...(await checkCopies(form, signal)),
-      ...(await compareChains([cluster, ...(active ? [active] : [])], signal)),
-      ...(running ? [checkVersions(form, running)] : []),
-      ...(await checkPlace(form, (options.mirror ?? []).map(mirrorOf), context)),
-    ])
-  }
-  // Other warnings are about what could not be checked.
-  const isReady = ({ id, state }: CheckResult) => state === 'pass' || (state === 'warn' && !behindIds.includes(id))
-  const unready = [...found].flatMap(([name, checks]) => (checks.every(isReady) ? [] : [name]))
-  return {
-    exitCode: unready.length === 0 ? exitCode.done : exitCode.failed,
-    data: { active: roles.active, unready, clusters: Object.fromEntries(found) },
-    lines: [
-      ...[...found].flatMap(([name, checks]) => [name, ...checkLines(checks).slice(0, -1)]),
-      `${roles.active} is active; ${unready.length === 0 ? 'every standby is ready' : `not ready: ${unready.join(', ')}`}`,
-    ],
-  }
-}
-
-const behindIds = ['copies', 'chain', 'versions']
 
 /**
  * Makes a cluster the active one: stops the others, moves the data, and starts its release. Every step can be repeated,

@@ -45,7 +45,7 @@ export function addBackupCommands(program: Command, run: Run): void {
   running(program.command('standby'))
     .addOption(mirror)
     .description('check whether each standby cluster could take over, and how far it is behind')
-    .action(run(async () => (await import('../commands/failover.ts')).standby))
+    .action(run(async () => (await import('../commands/standby.ts')).standby))
 
   running(program.command('failover'))
     .requiredOption('--to <cluster>', 'cluster that becomes the active one')

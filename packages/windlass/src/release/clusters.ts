@@ -5,10 +5,11 @@ import { withLock } from '@windlass/rollout/with-lock'
 import { parseStack, type Stack, stackSchema } from '@windlass/stack/stack'
 import type { Target } from '@windlass/target/target'
 import { z } from 'zod'
-import type { CommandContext } from '../command.ts'
+import { type CommandContext, usageError } from '../command.ts'
 import { openTarget } from '../target/open-target.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 import { procedureOf } from './procedure.ts'
+import type { RunningFlags } from './running-release.ts'
 import { clustersOf } from './stack-file.ts'
 import { loadWanted } from './wanted-stack.ts'
 
@@ -72,6 +73,19 @@ export async function openClusters(
   const answering = (await Promise.all(asked)).flat()
   const [roles] = answering.flatMap((cluster) => cluster.roles ?? []).toSorted((a, b) => b.atMs - a.atMs)
   return { answering, silent, roles, [Symbol.asyncDispose]: () => opened.disposeAsync() }
+}
+
+/** The clusters of an environment with standbys. Throws if none that answers has a release. */
+export async function openStandbys({ file, env = '' }: RunningFlags, context: CommandContext) {
+  const clusters = await openClusters({ file, environment: env }, context)
+  const { roles, silent } = clusters
+  if (roles !== undefined) return { ...clusters, roles }
+  await clusters[Symbol.asyncDispose]()
+  for (const [name, reason] of silent) throw silentCluster(name, reason, 'No cluster that answers has a release.')
+  throw usageError(
+    `No standby is deployed for ${env === '' ? 'this machine' : env}.`,
+    'Pass --env with an environment that has `clusters` and `failover`, and deploy it first.',
+  )
 }
 
 export async function readRoles({ records }: Target, signal: AbortSignal): Promise<Roles | undefined> {

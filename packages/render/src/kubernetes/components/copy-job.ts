@@ -58,7 +58,7 @@ export function copyObjects(options: {
     // The account of the backup, under the labels that its network policy selects.
     context: companion,
     pod: {
-      ...{ ...pod, command: ['sh', '-ceu', script(copies, host), 'copies'] },
+      ...{ ...pod, command: ['sh', '-ceu', script(copies, host, companion.stack.failover !== undefined), 'copies'] },
       ...(method === 'copy' && { affinity: { ...pod.affinity, podAffinity: besideReplica } }),
     },
     container: {
@@ -121,7 +121,7 @@ function destinationOf(to: string): { repository: string; volumes: readonly IVol
  * `backup CLAIM TIME`, `list`, or `restore ID`. The data is at the root of each copy, so that restoring it does not touch
  * the mount point, which belongs to root.
  */
-function script({ keep, appendOnly, hostKey }: Copies, host: string | undefined): string {
+function script({ keep, appendOnly, hostKey }: Copies, host: string | undefined, hasStandbys: boolean): string {
   const { days, weeks, months } = keep
   const ssh = `ssh -i /tmp/ssh-key -o UserKnownHostsFile=/tmp/known_hosts -o BatchMode=yes ${host} -s sftp || true`
   const forget = `restic forget --host "$2" --group-by host,tags --keep-within 2d --keep-daily ${days} --keep-weekly ${weeks} --keep-monthly ${months} --prune`
@@ -136,6 +136,12 @@ function script({ keep, appendOnly, hostKey }: Copies, host: string | undefined)
           `echo '${ssh}' >/tmp/sftp`,
           `restic() { command restic --no-cache -o sftp.command='sh /tmp/sftp' "$@"; }`,
         ]),
+    '# Restic also asks whether there is a repository if it cannot reach it.',
+    'snapshots() {',
+    '  said=$(restic --no-lock snapshots --json "$@" 2>&1) ||',
+    '    case $said in *"does not exist"* | *"no such file"*) said="[]" ;; *) printf "%s\\n" "$said" >&2; exit 1 ;; esac',
+    '  printf "%s\\n" "$said"',
+    '}',
     'case $1 in',
     'backup)',
     '  if ! said=$(restic --no-lock cat config 2>&1 >/dev/null); then',
@@ -158,12 +164,29 @@ function script({ keep, appendOnly, hostKey }: Copies, host: string | undefined)
     '  cat /tmp/said',
     ...(appendOnly ? [] : [`  ${forget}`]),
     '  ;;',
-    'list)',
-    '  said=$(restic --no-lock snapshots --json --tag windlass 2>&1) ||',
-    '    case $said in *"Is there a repository"*) said="[]" ;; *) printf "%s\\n" "$said" >&2; exit 1 ;; esac',
-    '  printf "%s\\n" "$said"',
-    '  ;;',
+    'list) snapshots --tag windlass ;;',
+    ...(hasStandbys ? markLines : []),
     `restore) restic --no-lock restore "$2" --target ${dataDirectory} ;;`,
     'esac',
   )
 }
+
+/**
+ * `mark CLUSTER`, `active`, and `guard CLUSTER NAMESPACE`. The mark names the active cluster. It is an entry beside the
+ * copies, the one place that all clusters reach also when they do not reach each other.
+ */
+const markLines = [
+  'mark)',
+  '  # A cluster that held a lock is stopped or lost.',
+  '  restic unlock --remove-all',
+  '  echo "$2" | restic backup --stdin --host "active-in-$COPIES_ENVIRONMENT" --tag "$2"',
+  '  ;;',
+  'active | guard)',
+  '  # A drill runs in a closed namespace.',
+  '  [ "$1" = active ] || [ "$NAMESPACE" = "$3" ] || exit 0',
+  '  until found=$(snapshots --host "active-in-$COPIES_ENVIRONMENT" --latest 1); do [ "$1" = guard ] || exit 1; sleep 5; done',
+  `  cluster=$(printf %s "$found" | sed -n 's/.*"tags":\\["\\([^"]*\\)".*/\\1/p')`,
+  '  [ "$1" = guard ] || { echo "$cluster"; exit 0; }',
+  '  [ -z "$cluster" ] || [ "$cluster" = "$2" ] || { echo "$cluster has taken over; this data is outdated"; exit 1; }',
+  '  ;;',
+]
