@@ -55,7 +55,7 @@ const refusals: Readonly<Record<string, readonly [cause: Cause, what: string]>> 
   CLUSTER_QUOTA_EXCEEDED: ['quota-exceeded', 'The quota of the namespace leaves no room for'],
   CLUSTER_SECRET_GONE: ['secret-missing', 'A secret no longer exists that is needed by'],
   CLUSTER_SECRET_UNRESOLVED: ['secret-missing', 'A secret has no value that is needed by'],
-  CLUSTER_WEBHOOK_AWAY: ['webhook-away', 'An admission webhook does not answer, which blocks changes to'],
+  CLUSTER_WEBHOOK_AWAY: ['webhook-away', 'A webhook does not answer, which blocks changes to'],
   CLUSTER_UNREACHABLE: ['target-away', 'The API server did not answer a request for'],
 }
 

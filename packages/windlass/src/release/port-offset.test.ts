@@ -55,3 +55,8 @@ test.each([
   const { components } = await withPortOffset(described, movedBy100, signal)
   expect(components['web']).toMatchObject({ env: { ADDRESS: moved } })
 })
+
+test('the ports of a consensus client move with those of its node', async () => {
+  const { components } = await withPortOffset(await template('ethereum'), movedBy100, signal)
+  expect(components['node']).toMatchObject({ ports: { rpc: 8645 }, beacon: { ports: { engine: 8651, p2p: 9100 } } })
+})

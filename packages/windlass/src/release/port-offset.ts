@@ -1,3 +1,4 @@
+import type { Component } from '@windlass/stack/component'
 import { localPort } from '@windlass/stack/replicas'
 import type { Stack } from '@windlass/stack/stack'
 import type { Target } from '@windlass/target/target'
@@ -27,12 +28,9 @@ export async function withPortOffset(stack: Stack, { records }: Target, signal: 
       ? value.replace(addressHere, (port) => (own.has(Number(port)) ? String(Number(port) + offset) : port))
       : value,
   ) as Stack['components']
-  const components = Object.entries(moved).map(([component, described]) => {
-    if (!('ports' in described)) return [component, described]
-    const ports = Object.entries(described.ports).map(([port, number]) => [port, number + offset])
-    return [component, { ...described, ports: Object.fromEntries(ports) }]
-  })
-  return { ...stack, portOffset: offset, components: Object.fromEntries(components) }
+  for (const ports of Object.values(moved).flatMap(portMapsOf))
+    for (const [port, number] of Object.entries(ports)) ports[port] = number + offset
+  return { ...stack, portOffset: offset, components: moved }
 }
 
 /** Moves all ports of a stack by the same number, so that all are free. While it runs, they stay. */
@@ -52,11 +50,15 @@ export async function chooseFreePorts(stack: Stack, target: Target, signal: Abor
 
 /** The ports of all replicas. */
 function portsOf({ components }: Stack): number[] {
-  return Object.values(components).flatMap((component) =>
-    'ports' in component
-      ? Object.values(component.ports).flatMap((port) =>
-          Array.from({ length: component.replicas }, (_, ordinal) => localPort(port, ordinal)),
-        )
-      : [],
-  )
+  return Object.values(components).flatMap((component) => {
+    const ordinals = Array.from({ length: 'replicas' in component ? component.replicas : 1 }, (_, ordinal) => ordinal)
+    const ports = portMapsOf(component).flatMap((map) => Object.values(map))
+    return ports.flatMap((port) => ordinals.map((ordinal) => localPort(port, ordinal)))
+  })
+}
+
+/** The ports of a component by name, and those of its consensus client. */
+function portMapsOf(component: Component): Record<string, number>[] {
+  const beacon = component.kind === 'chain' ? component.beacon : undefined
+  return [component, beacon ?? {}].flatMap((part) => ('ports' in part ? [part.ports as Record<string, number>] : []))
 }

@@ -16,6 +16,8 @@ const resources = { requests: { cpu: '100m', memory: '256Mi' }, limits: { cpu: '
 /** Mount path of the volume that is copied. */
 const dataDirectory = '/data'
 const repositoryDirectory = '/copies'
+/** The only file in the copy of an empty volume; it is not restored. */
+const emptyMark = '.windlass-empty-volume'
 
 /** Words in the template that each run replaces. */
 export const placeholders = { claim: 'the-claim', pod: 'the-pod', snapshot: 'the-snapshot', time: 'the-time' } as const
@@ -153,6 +155,8 @@ function script({ keep, appendOnly, hostKey }: Copies, host: string | undefined,
     '  # Another backup may be running, or one that was killed has left its lock, which is stale after 30 minutes.',
     '  while [ -n "$(restic --no-lock list locks)" ]; do restic unlock; sleep 5; done',
     `  cd ${dataDirectory}`,
+    '  # Restic refuses a copy without files.',
+    `  [ -n "$(ls -A | grep -vxF lost+found)" ] || { cd "$(mktemp -d)"; touch ${emptyMark}; }`,
     '  tags="windlass,format=1,environment=$COPIES_ENVIRONMENT"',
     '  if ! restic backup --host "$2" --time "$3" --tag "$tags" --exclude lost+found . >/tmp/said; then',
     '    # An incomplete copy must not be taken for a backup. Where it cannot be deleted, a note says so.',
@@ -166,7 +170,7 @@ function script({ keep, appendOnly, hostKey }: Copies, host: string | undefined,
     '  ;;',
     'list) snapshots --tag windlass ;;',
     ...(hasStandbys ? markLines : []),
-    `restore) restic --no-lock restore "$2" --target ${dataDirectory} ;;`,
+    `restore) restic --no-lock restore "$2" --exclude ${emptyMark} --target ${dataDirectory} ;;`,
     'esac',
   )
 }

@@ -11,7 +11,7 @@ import type { Alert } from './alert.ts'
 
 type Thresholds = ComponentOf<'monitoring'>['thresholds']
 
-const { leastNodes, leastPeers } = alertBounds
+const { leastPeers } = alertBounds
 
 /** Metrics that all consensus clients of Ethereum have; execution clients have none in common. */
 const beaconMetrics = {
@@ -57,6 +57,8 @@ function ethereumForms(
 }
 
 function windlassAlerts(pods: Pods, chain: ComponentOf<'chain'>, thresholds: Thresholds): readonly Alert[] {
+  // A single node has its peers in other clusters, or in a public network.
+  const leastNodes = Math.min(alertBounds.leastNodes, chain.replicas)
   const up = select(prometheusMetrics.up, pods)
   // A pod without an address is no scrape target, so only its phase shows that it is waiting.
   const homeless = select(kubeStateMetrics.podPhase, { ...pods, phase: { matches: 'Pending|Failed|Unknown' } })
