@@ -59,6 +59,14 @@ describe('the copies of a release', { tags: 'rare' }, () => {
     expect(await words()).toEqual(['saved', 'saved', 'saved'])
   })
 
+  test('include an empty volume', async () => {
+    await shell('tested-two-0', 'rm /data/word')
+    await place.ends(0, 'backup', 'two')
+    await write('later')
+    await place.ends(0, 'restore', 'two', '--yes')
+    expect(await shell('tested-two-0', 'ls -A /data')).toBe('')
+  })
+
   test('are passed over if they are foreign or incomplete, and refused if they are newer', async () => {
     const save = 'restic --no-cache backup --stdin --host data-tested-two-0 --tag windlass'
     const planned = async () => (await place.json<{ restores: object[] }>('restore', 'two', '--dry-run')).restores

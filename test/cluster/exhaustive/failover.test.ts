@@ -113,7 +113,7 @@ describe('a release with a standby', () => {
     expect((await ends(0, 'deploy')).match(/nothing to do/g)).toHaveLength(2)
     expect(await running(eu)).toEqual([])
     expect(await ends(1, 'rollback', '--env', 'test/eu')).toContain('WINDLASS_OTHER_ACTIVE')
-    expect(await ends(0, 'health')).toContain('Active cluster: us')
+    expect(await ends(0, 'health')).toMatch(/this is a standby; us is the active cluster.*Active cluster: us/s)
   })
 
   test('takes over from a lost cluster only if a person confirms it, and says what is lost', async () => {

@@ -8,6 +8,7 @@ import { withLock } from '@windlass/rollout/with-lock'
 import { copiesOf, isStandby, moves } from '@windlass/stack/failover'
 import { parseStack, type Stack } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
+import { errorLines } from '../error-report.ts'
 import { procedureOf } from '../release/procedure.ts'
 import { renderStack } from '../release/render-stack.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
@@ -87,15 +88,21 @@ export async function backup(options: BackupFlags, context: CommandContext): Pro
   const { place, all, target } = opened
   if (opened.elsewhere) return opened.elsewhere
   const taken: { readonly component: string; readonly tookMs: number }[] = []
+  const failures: unknown[] = []
+  const signal = context.interruption.drain
   for (const of of choose(all, options.component)) {
     const startedMs = Date.now()
-    await takeBackup(place, of, { signal: context.interruption.drain })
-    taken.push({ component: of.component, tookMs: Date.now() - startedMs })
+    await takeBackup(place, of, { signal }).then(
+      () => taken.push({ component: of.component, tookMs: Date.now() - startedMs }),
+      (error: unknown) => failures.push(error),
+    )
+    signal.throwIfAborted()
   }
-  return done(
-    { target: target.description, taken },
-    taken.map(({ component, tookMs }) => `${component} was backed up in ${durationText(tookMs)}`),
-  )
+  const lines = taken.map(({ component, tookMs }) => `${component} was backed up in ${durationText(tookMs)}`)
+  if (failures.length === 0) return done({ target: target.description, taken }, lines)
+  // One that fails must not cost the others their backup.
+  for (const line of [...lines, ...failures.slice(1).flatMap(errorLines)]) context.terminal.stderr.write(`${line}\n`)
+  throw failures[0]
 }
 
 /** Lists the backups of components, the newest first. */

@@ -2,10 +2,11 @@ import { describeError } from '@windlass/errors/describe-error'
 import { bytesText, cpuText } from '@windlass/rollout/amount-text'
 import { systemClock } from '@windlass/rollout/clock'
 import { healthOf, type ReleaseHealth, unseenHealth } from '@windlass/rollout/health'
+import { isStandby } from '@windlass/stack/failover'
 import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
 import { exitCodeOf } from '../error-report.ts'
 import { drillText, readDrills } from '../release/drills.ts'
-import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
+import { openRunningTarget, type RunningFlags, stackOfRunning } from '../release/running-release.ts'
 import { healthLines } from '../reporters/status-lines.ts'
 import { tableLines } from '../reporters/text-layout.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
@@ -38,8 +39,12 @@ export async function health(options: HealthFlags, context: CommandContext): Pro
   const signal = context.interruption.drain
   const report = await healthOf({ target: opened, clock: systemClock, signal, withinMs: options.timeout * 1_000 })
   const drills = report.state === 'unknown' ? [] : await readDrills(opened.records, signal).catch(() => [])
+  // Only a cluster of an environment can be a standby.
+  const isCluster = options.env?.includes('/') && report.state !== 'unknown'
+  const stack = isCluster ? await stackOfRunning({}, opened, context) : undefined
   const notes = [
     ...report.notes,
+    ...(stack && isStandby(stack) ? [`this is a standby; ${stack.failover?.active} is the active cluster`] : []),
     ...drills.map(
       (drill) => `${drill.component}: ${drillText(drill)}, on ${new Date(drill.atMs).toISOString().slice(0, 10)}`,
     ),
