@@ -25,11 +25,11 @@ metadata:
     app.kubernetes.io/managed-by: windlass
 spec:
   hard:
-    requests.cpu: 7800m
-    requests.memory: 26080Mi
-    limits.cpu: "37"
-    limits.memory: 68480Mi
-    pods: "25"
+    requests.cpu: 11550m
+    requests.memory: 33760Mi
+    limits.cpu: "52"
+    limits.memory: 99200Mi
+    pods: "40"
 ---
 apiVersion: v1
 kind: LimitRange
@@ -975,7 +975,7 @@ spec:
           matchLabels:
             app.kubernetes.io/name: api
             app.kubernetes.io/instance: anomaly-detection
-      terminationGracePeriodSeconds: 35
+      terminationGracePeriodSeconds: 50
       securityContext:
         runAsNonRoot: true
         runAsUser: 1000
@@ -1024,7 +1024,7 @@ spec:
         lifecycle:
           preStop:
             sleep:
-              seconds: 5
+              seconds: 20
         resources:
           requests:
             cpu: 250m
@@ -2196,6 +2196,60 @@ spec:
         name: vault
         kind: ClusterSecretStore
 ---
+apiVersion: cert-manager.io/v1
+kind: Certificate
+metadata:
+  name: anomaly-detection-entry-tls
+  namespace: blockchain-anomaly-detection
+  labels:
+    app.kubernetes.io/name: entry
+    app.kubernetes.io/instance: anomaly-detection
+    app.kubernetes.io/component: ingress
+    app.kubernetes.io/part-of: anomaly-detection
+    app.kubernetes.io/managed-by: windlass
+spec:
+  secretName: anomaly-detection-entry-tls
+  dnsNames:
+  - anomalies.example.com
+  issuerRef:
+    group: cert-manager.io
+    kind: ClusterIssuer
+    name: letsencrypt
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: Gateway
+metadata:
+  name: anomaly-detection-entry
+  namespace: blockchain-anomaly-detection
+  labels:
+    app.kubernetes.io/name: entry
+    app.kubernetes.io/instance: anomaly-detection
+    app.kubernetes.io/component: ingress
+    app.kubernetes.io/part-of: anomaly-detection
+    app.kubernetes.io/managed-by: windlass
+spec:
+  gatewayClassName: traefik
+  listeners:
+  - name: http
+    protocol: HTTP
+    port: 8000
+    hostname: anomalies.example.com
+    allowedRoutes:
+      namespaces:
+        from: Same
+  - name: https
+    protocol: HTTPS
+    port: 8443
+    hostname: anomalies.example.com
+    allowedRoutes:
+      namespaces:
+        from: Same
+    tls:
+      mode: Terminate
+      certificateRefs:
+      - kind: Secret
+        name: anomaly-detection-entry-tls
+---
 apiVersion: traefik.io/v1alpha1
 kind: Middleware
 metadata:
@@ -2247,9 +2301,9 @@ spec:
     secret: anomaly-detection-entry-external-secrets
 ---
 apiVersion: traefik.io/v1alpha1
-kind: Middleware
+kind: TraefikService
 metadata:
-  name: anomaly-detection-entry-redirect
+  name: anomaly-detection-entry-anomaly-detection-api-service-80
   namespace: blockchain-anomaly-detection
   labels:
     app.kubernetes.io/name: entry
@@ -2258,12 +2312,18 @@ metadata:
     app.kubernetes.io/part-of: anomaly-detection
     app.kubernetes.io/managed-by: windlass
 spec:
-  redirectScheme:
-    scheme: https
-    permanent: true
+  weighted:
+    services:
+    - name: anomaly-detection-api-service
+      port: 80
+      sticky:
+        cookie:
+          name: windlass-replica
+          maxAge: 10800
+          httpOnly: true
 ---
-apiVersion: networking.k8s.io/v1
-kind: Ingress
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
 metadata:
   name: anomaly-detection-entry
   namespace: blockchain-anomaly-detection
@@ -2273,31 +2333,40 @@ metadata:
     app.kubernetes.io/component: ingress
     app.kubernetes.io/part-of: anomaly-detection
     app.kubernetes.io/managed-by: windlass
-  annotations:
-    cert-manager.io/cluster-issuer: letsencrypt
-    traefik.ingress.kubernetes.io/router.entrypoints: websecure
-    traefik.ingress.kubernetes.io/router.tls: "true"
-    traefik.ingress.kubernetes.io/router.middlewares: blockchain-anomaly-detection-anomaly-detection-entry-rate-limit@kubernetescrd,blockchain-anomaly-detection-anomaly-detection-entry-connections@kubernetescrd,blockchain-anomaly-detection-anomaly-detection-entry-passwords@kubernetescrd
 spec:
-  ingressClassName: traefik
-  tls:
-  - hosts:
-    - anomalies.example.com
-    secretName: anomaly-detection-entry-tls
+  parentRefs:
+  - name: anomaly-detection-entry
+    sectionName: https
+  hostnames:
+  - anomalies.example.com
   rules:
-  - host: anomalies.example.com
-    http:
-      paths:
-      - path: /
-        pathType: Prefix
-        backend:
-          service:
-            name: anomaly-detection-api-service
-            port:
-              number: 80
+  - matches:
+    - path:
+        type: PathPrefix
+        value: /
+    filters:
+    - type: ExtensionRef
+      extensionRef:
+        group: traefik.io
+        kind: Middleware
+        name: anomaly-detection-entry-rate-limit
+    - type: ExtensionRef
+      extensionRef:
+        group: traefik.io
+        kind: Middleware
+        name: anomaly-detection-entry-connections
+    - type: ExtensionRef
+      extensionRef:
+        group: traefik.io
+        kind: Middleware
+        name: anomaly-detection-entry-passwords
+    backendRefs:
+    - group: traefik.io
+      kind: TraefikService
+      name: anomaly-detection-entry-anomaly-detection-api-service-80
 ---
-apiVersion: networking.k8s.io/v1
-kind: Ingress
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
 metadata:
   name: anomaly-detection-entry-redirect
   namespace: blockchain-anomaly-detection
@@ -2307,19 +2376,15 @@ metadata:
     app.kubernetes.io/component: ingress
     app.kubernetes.io/part-of: anomaly-detection
     app.kubernetes.io/managed-by: windlass
-  annotations:
-    traefik.ingress.kubernetes.io/router.entrypoints: web
-    traefik.ingress.kubernetes.io/router.middlewares: blockchain-anomaly-detection-anomaly-detection-entry-redirect@kubernetescrd
 spec:
-  ingressClassName: traefik
+  parentRefs:
+  - name: anomaly-detection-entry
+    sectionName: http
+  hostnames:
+  - anomalies.example.com
   rules:
-  - host: anomalies.example.com
-    http:
-      paths:
-      - path: /
-        pathType: Prefix
-        backend:
-          service:
-            name: anomaly-detection-api-service
-            port:
-              number: 80
+  - filters:
+    - type: RequestRedirect
+      requestRedirect:
+        scheme: https
+        statusCode: 301

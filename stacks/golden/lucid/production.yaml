@@ -25,11 +25,11 @@ metadata:
     app.kubernetes.io/managed-by: windlass
 spec:
   hard:
-    requests.cpu: 14875m
-    requests.memory: 25920Mi
-    limits.cpu: 82750m
-    limits.memory: 87680Mi
-    pods: "120"
+    requests.cpu: 16450m
+    requests.memory: 28000Mi
+    limits.cpu: 91625m
+    limits.memory: 96000Mi
+    pods: "134"
 ---
 apiVersion: v1
 kind: LimitRange
@@ -577,7 +577,7 @@ subjects:
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: lucid-mongodb-backup-config-41272b2c
+  name: lucid-mongodb-backup-config-9e0d98cd
   namespace: lucid
   labels:
     app.kubernetes.io/name: mongodb-backup
@@ -615,7 +615,7 @@ data:
     }
   take-snapshots: |
     set -eu
-    taken=$(kubectl create -f /etc/windlass/snapshots.json -o name)
+    taken=$(kubectl create --validate=false -f /etc/windlass/snapshots.json -o name)
     # A snapshot that does not become usable is a backup that failed.
     kubectl wait --for=jsonpath='{.status.readyToUse}'=true --timeout=15m $taken
     kubectl get volumesnapshots -l app.kubernetes.io/name=mongodb-backup,app.kubernetes.io/instance=lucid --sort-by=.metadata.creationTimestamp -o name |
@@ -703,7 +703,7 @@ spec:
               sizeLimit: 256Mi
           - name: config
             configMap:
-              name: lucid-mongodb-backup-config-41272b2c
+              name: lucid-mongodb-backup-config-9e0d98cd
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -1058,6 +1058,60 @@ spec:
     - port: 8089
       protocol: TCP
 ---
+apiVersion: cert-manager.io/v1
+kind: Certificate
+metadata:
+  name: lucid-entry-tls
+  namespace: lucid
+  labels:
+    app.kubernetes.io/name: entry
+    app.kubernetes.io/instance: lucid
+    app.kubernetes.io/component: ingress
+    app.kubernetes.io/part-of: lucid
+    app.kubernetes.io/managed-by: windlass
+spec:
+  secretName: lucid-entry-tls
+  dnsNames:
+  - lucid.example.com
+  issuerRef:
+    group: cert-manager.io
+    kind: ClusterIssuer
+    name: letsencrypt
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: Gateway
+metadata:
+  name: lucid-entry
+  namespace: lucid
+  labels:
+    app.kubernetes.io/name: entry
+    app.kubernetes.io/instance: lucid
+    app.kubernetes.io/component: ingress
+    app.kubernetes.io/part-of: lucid
+    app.kubernetes.io/managed-by: windlass
+spec:
+  gatewayClassName: traefik
+  listeners:
+  - name: http
+    protocol: HTTP
+    port: 8000
+    hostname: lucid.example.com
+    allowedRoutes:
+      namespaces:
+        from: Same
+  - name: https
+    protocol: HTTPS
+    port: 8443
+    hostname: lucid.example.com
+    allowedRoutes:
+      namespaces:
+        from: Same
+    tls:
+      mode: Terminate
+      certificateRefs:
+      - kind: Secret
+        name: lucid-entry-tls
+---
 apiVersion: traefik.io/v1alpha1
 kind: Middleware
 metadata:
@@ -1093,24 +1147,8 @@ spec:
       ipStrategy:
         depth: 0
 ---
-apiVersion: traefik.io/v1alpha1
-kind: Middleware
-metadata:
-  name: lucid-entry-redirect
-  namespace: lucid
-  labels:
-    app.kubernetes.io/name: entry
-    app.kubernetes.io/instance: lucid
-    app.kubernetes.io/component: ingress
-    app.kubernetes.io/part-of: lucid
-    app.kubernetes.io/managed-by: windlass
-spec:
-  redirectScheme:
-    scheme: https
-    permanent: true
----
-apiVersion: networking.k8s.io/v1
-kind: Ingress
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
 metadata:
   name: lucid-entry
   namespace: lucid
@@ -1120,38 +1158,52 @@ metadata:
     app.kubernetes.io/component: ingress
     app.kubernetes.io/part-of: lucid
     app.kubernetes.io/managed-by: windlass
-  annotations:
-    cert-manager.io/cluster-issuer: letsencrypt
-    traefik.ingress.kubernetes.io/router.entrypoints: websecure
-    traefik.ingress.kubernetes.io/router.tls: "true"
-    traefik.ingress.kubernetes.io/router.middlewares: lucid-lucid-entry-rate-limit@kubernetescrd,lucid-lucid-entry-connections@kubernetescrd
 spec:
-  ingressClassName: traefik
-  tls:
-  - hosts:
-    - lucid.example.com
-    secretName: lucid-entry-tls
+  parentRefs:
+  - name: lucid-entry
+    sectionName: https
+  hostnames:
+  - lucid.example.com
   rules:
-  - host: lucid.example.com
-    http:
-      paths:
-      - path: /
-        pathType: Prefix
-        backend:
-          service:
-            name: lucid-api-gateway
-            port:
-              number: 8080
-      - path: /admin
-        pathType: Prefix
-        backend:
-          service:
-            name: lucid-admin-interface
-            port:
-              number: 8083
+  - matches:
+    - path:
+        type: PathPrefix
+        value: /
+    filters:
+    - type: ExtensionRef
+      extensionRef:
+        group: traefik.io
+        kind: Middleware
+        name: lucid-entry-rate-limit
+    - type: ExtensionRef
+      extensionRef:
+        group: traefik.io
+        kind: Middleware
+        name: lucid-entry-connections
+    backendRefs:
+    - name: lucid-api-gateway
+      port: 8080
+  - matches:
+    - path:
+        type: PathPrefix
+        value: /admin
+    filters:
+    - type: ExtensionRef
+      extensionRef:
+        group: traefik.io
+        kind: Middleware
+        name: lucid-entry-rate-limit
+    - type: ExtensionRef
+      extensionRef:
+        group: traefik.io
+        kind: Middleware
+        name: lucid-entry-connections
+    backendRefs:
+    - name: lucid-admin-interface
+      port: 8083
 ---
-apiVersion: networking.k8s.io/v1
-kind: Ingress
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
 metadata:
   name: lucid-entry-redirect
   namespace: lucid
@@ -1161,26 +1213,15 @@ metadata:
     app.kubernetes.io/component: ingress
     app.kubernetes.io/part-of: lucid
     app.kubernetes.io/managed-by: windlass
-  annotations:
-    traefik.ingress.kubernetes.io/router.entrypoints: web
-    traefik.ingress.kubernetes.io/router.middlewares: lucid-lucid-entry-redirect@kubernetescrd
 spec:
-  ingressClassName: traefik
+  parentRefs:
+  - name: lucid-entry
+    sectionName: http
+  hostnames:
+  - lucid.example.com
   rules:
-  - host: lucid.example.com
-    http:
-      paths:
-      - path: /
-        pathType: Prefix
-        backend:
-          service:
-            name: lucid-api-gateway
-            port:
-              number: 8080
-      - path: /admin
-        pathType: Prefix
-        backend:
-          service:
-            name: lucid-admin-interface
-            port:
-              number: 8083
+  - filters:
+    - type: RequestRedirect
+      requestRedirect:
+        scheme: https
+        statusCode: 301

@@ -583,7 +583,7 @@ spec:
           matchLabels:
             app.kubernetes.io/name: node
             app.kubernetes.io/instance: xai-blockchain
-      terminationGracePeriodSeconds: 35
+      terminationGracePeriodSeconds: 50
       securityContext:
         runAsNonRoot: true
         runAsUser: 1000
@@ -640,7 +640,7 @@ spec:
         lifecycle:
           preStop:
             sleep:
-              seconds: 5
+              seconds: 20
         resources:
           requests:
             cpu: "1"
@@ -800,7 +800,7 @@ subjects:
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: xai-blockchain-node-backup-config-fbf9cfca
+  name: xai-blockchain-node-backup-config-5b1a5f57
   namespace: xai-blockchain
   labels:
     app.kubernetes.io/name: node-backup
@@ -878,7 +878,7 @@ data:
     }
   take-snapshots: |
     set -eu
-    taken=$(kubectl create -f /etc/windlass/snapshots.json -o name)
+    taken=$(kubectl create --validate=false -f /etc/windlass/snapshots.json -o name)
     # A snapshot that does not become usable is a backup that failed.
     kubectl wait --for=jsonpath='{.status.readyToUse}'=true --timeout=15m $taken
     kubectl get volumesnapshots -l app.kubernetes.io/name=node-backup,app.kubernetes.io/instance=xai-blockchain --sort-by=.metadata.creationTimestamp -o name |
@@ -966,7 +966,7 @@ spec:
               sizeLimit: 256Mi
           - name: config
             configMap:
-              name: xai-blockchain-node-backup-config-fbf9cfca
+              name: xai-blockchain-node-backup-config-5b1a5f57
 ---
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
@@ -1356,6 +1356,32 @@ spec:
         description: The recovery point objective is 12 hours.
         runbook_url: "{{ $externalURL }}/alerts?search=BackupTooOld"
         runbook: docs/runbooks/backup-too-old.md
+    - alert: BackupFailed
+      expr: (max by (namespace, cronjob) (kube_cronjob_status_last_successful_time{namespace="xai-blockchain",cronjob="xai-blockchain-node-backup"}) or max by (namespace, cronjob) (kube_cronjob_created{namespace="xai-blockchain",cronjob="xai-blockchain-node-backup"})) < on (namespace) group_left () max by (namespace) (kube_job_status_start_time{namespace="xai-blockchain",job_name=~"xai-blockchain-node-backup-[0-9]+"} and on (job_name) kube_job_status_failed{namespace="xai-blockchain",job_name=~"xai-blockchain-node-backup-[0-9]+"} > 0)
+      for: 10m
+      labels:
+        severity: warning
+        stack: xai-blockchain
+        component: node
+        namespace: xai-blockchain
+      annotations:
+        summary: The last run of {{ $labels.cronjob }} failed
+        description: The destination may be full, a password wrong, or the snapshot class missing.
+        runbook_url: "{{ $externalURL }}/alerts?search=BackupFailed"
+        runbook: docs/runbooks/backup-failed.md
+    - alert: BackupNotProven
+      expr: time() - (max by (namespace) (kube_lease_renew_time{namespace="xai-blockchain",lease="xai-blockchain-node-backup-drill"}) or on (namespace) max by (namespace, cronjob) (kube_cronjob_created{namespace="xai-blockchain",cronjob="xai-blockchain-node-backup"})) > 3024000
+      for: 10m
+      labels:
+        severity: warning
+        stack: xai-blockchain
+        component: node
+        namespace: xai-blockchain
+      annotations:
+        summary: The last drill of xai-blockchain-node-backup failed, or there was none for 35 days
+        description: It is not known whether the backups can be restored within their objectives.
+        runbook_url: "{{ $externalURL }}/alerts?search=BackupNotProven"
+        runbook: docs/runbooks/backup-not-proven.md
 ---
 apiVersion: monitoring.coreos.com/v1alpha1
 kind: AlertmanagerConfig
@@ -1653,6 +1679,60 @@ spec:
         name: vault
         kind: ClusterSecretStore
 ---
+apiVersion: cert-manager.io/v1
+kind: Certificate
+metadata:
+  name: xai-blockchain-entry-tls
+  namespace: xai-blockchain
+  labels:
+    app.kubernetes.io/name: entry
+    app.kubernetes.io/instance: xai-blockchain
+    app.kubernetes.io/component: ingress
+    app.kubernetes.io/part-of: xai-blockchain
+    app.kubernetes.io/managed-by: windlass
+spec:
+  secretName: xai-blockchain-entry-tls
+  dnsNames:
+  - rpc.example.com
+  issuerRef:
+    group: cert-manager.io
+    kind: ClusterIssuer
+    name: letsencrypt
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: Gateway
+metadata:
+  name: xai-blockchain-entry
+  namespace: xai-blockchain
+  labels:
+    app.kubernetes.io/name: entry
+    app.kubernetes.io/instance: xai-blockchain
+    app.kubernetes.io/component: ingress
+    app.kubernetes.io/part-of: xai-blockchain
+    app.kubernetes.io/managed-by: windlass
+spec:
+  gatewayClassName: traefik
+  listeners:
+  - name: http
+    protocol: HTTP
+    port: 8000
+    hostname: rpc.example.com
+    allowedRoutes:
+      namespaces:
+        from: Same
+  - name: https
+    protocol: HTTPS
+    port: 8443
+    hostname: rpc.example.com
+    allowedRoutes:
+      namespaces:
+        from: Same
+    tls:
+      mode: Terminate
+      certificateRefs:
+      - kind: Secret
+        name: xai-blockchain-entry-tls
+---
 apiVersion: traefik.io/v1alpha1
 kind: Middleware
 metadata:
@@ -1731,24 +1811,8 @@ spec:
   basicAuth:
     secret: xai-blockchain-entry-external-secrets
 ---
-apiVersion: traefik.io/v1alpha1
-kind: Middleware
-metadata:
-  name: xai-blockchain-entry-redirect
-  namespace: xai-blockchain
-  labels:
-    app.kubernetes.io/name: entry
-    app.kubernetes.io/instance: xai-blockchain
-    app.kubernetes.io/component: ingress
-    app.kubernetes.io/part-of: xai-blockchain
-    app.kubernetes.io/managed-by: windlass
-spec:
-  redirectScheme:
-    scheme: https
-    permanent: true
----
-apiVersion: networking.k8s.io/v1
-kind: Ingress
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
 metadata:
   name: xai-blockchain-entry
   namespace: xai-blockchain
@@ -1758,38 +1822,74 @@ metadata:
     app.kubernetes.io/component: ingress
     app.kubernetes.io/part-of: xai-blockchain
     app.kubernetes.io/managed-by: windlass
-  annotations:
-    cert-manager.io/cluster-issuer: letsencrypt
-    traefik.ingress.kubernetes.io/router.entrypoints: websecure
-    traefik.ingress.kubernetes.io/router.tls: "true"
-    traefik.ingress.kubernetes.io/router.middlewares: xai-blockchain-xai-blockchain-entry-rate-limit@kubernetescrd,xai-blockchain-xai-blockchain-entry-connections@kubernetescrd,xai-blockchain-xai-blockchain-entry-origins@kubernetescrd,xai-blockchain-xai-blockchain-entry-passwords@kubernetescrd
 spec:
-  ingressClassName: traefik
-  tls:
-  - hosts:
-    - rpc.example.com
-    secretName: xai-blockchain-entry-tls
+  parentRefs:
+  - name: xai-blockchain-entry
+    sectionName: https
+  hostnames:
+  - rpc.example.com
   rules:
-  - host: rpc.example.com
-    http:
-      paths:
-      - path: /
-        pathType: Prefix
-        backend:
-          service:
-            name: xai-blockchain-node-rpc
-            port:
-              number: 8546
-      - path: /ws
-        pathType: Prefix
-        backend:
-          service:
-            name: xai-blockchain-node-ws
-            port:
-              number: 8547
+  - matches:
+    - path:
+        type: PathPrefix
+        value: /
+    filters:
+    - type: ExtensionRef
+      extensionRef:
+        group: traefik.io
+        kind: Middleware
+        name: xai-blockchain-entry-rate-limit
+    - type: ExtensionRef
+      extensionRef:
+        group: traefik.io
+        kind: Middleware
+        name: xai-blockchain-entry-connections
+    - type: ExtensionRef
+      extensionRef:
+        group: traefik.io
+        kind: Middleware
+        name: xai-blockchain-entry-origins
+    - type: ExtensionRef
+      extensionRef:
+        group: traefik.io
+        kind: Middleware
+        name: xai-blockchain-entry-passwords
+    backendRefs:
+    - name: xai-blockchain-node-rpc
+      port: 8546
+  - matches:
+    - path:
+        type: PathPrefix
+        value: /ws
+    filters:
+    - type: ExtensionRef
+      extensionRef:
+        group: traefik.io
+        kind: Middleware
+        name: xai-blockchain-entry-rate-limit
+    - type: ExtensionRef
+      extensionRef:
+        group: traefik.io
+        kind: Middleware
+        name: xai-blockchain-entry-connections
+    - type: ExtensionRef
+      extensionRef:
+        group: traefik.io
+        kind: Middleware
+        name: xai-blockchain-entry-origins
+    - type: ExtensionRef
+      extensionRef:
+        group: traefik.io
+        kind: Middleware
+        name: xai-blockchain-entry-passwords
+    backendRefs:
+    - name: xai-blockchain-node-ws
+      port: 8547
+    timeouts:
+      request: 0s
 ---
-apiVersion: networking.k8s.io/v1
-kind: Ingress
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
 metadata:
   name: xai-blockchain-entry-redirect
   namespace: xai-blockchain
@@ -1799,26 +1899,15 @@ metadata:
     app.kubernetes.io/component: ingress
     app.kubernetes.io/part-of: xai-blockchain
     app.kubernetes.io/managed-by: windlass
-  annotations:
-    traefik.ingress.kubernetes.io/router.entrypoints: web
-    traefik.ingress.kubernetes.io/router.middlewares: xai-blockchain-xai-blockchain-entry-redirect@kubernetescrd
 spec:
-  ingressClassName: traefik
+  parentRefs:
+  - name: xai-blockchain-entry
+    sectionName: http
+  hostnames:
+  - rpc.example.com
   rules:
-  - host: rpc.example.com
-    http:
-      paths:
-      - path: /
-        pathType: Prefix
-        backend:
-          service:
-            name: xai-blockchain-node-rpc
-            port:
-              number: 8546
-      - path: /ws
-        pathType: Prefix
-        backend:
-          service:
-            name: xai-blockchain-node-ws
-            port:
-              number: 8547
+  - filters:
+    - type: RequestRedirect
+      requestRedirect:
+        scheme: https
+        statusCode: 301

@@ -28,7 +28,7 @@ const statusOfCode: Readonly<Record<string, number>> = {
 export function addErrorStatus(app: ServerApp): void {
   app.addHook('onError', async (_request, _reply, error) => {
     // Any other problem of a model conflicts with the request.
-    const statusCode = statusOfCode[error.code] ?? (error.code?.startsWith('DETECT_MODEL_') ? 409 : undefined)
+    const statusCode = statusOfCode[error.code] ?? (error.code?.match(/^DETECT_MODEL_/) ? 409 : undefined)
     if (statusCode !== undefined) error.statusCode = statusCode
   })
 }

@@ -52,7 +52,7 @@ export function nodeTask(kind: keyof typeof tasks): Execute<TaskFlags> {
       if (serving < Math.min(spec.quorum, workload.replicas - 1) && !options.acceptQuorumLoss) {
         const message = [`${component} would lose its quorum: ${serving} of the other nodes serve`, ...problems]
         const hint = 'Nothing was changed. Wait for the other nodes, or pass --accept-quorum-loss.'
-        throw new CodedError('ROLLOUT_QUORUM', `${message.join('; ')}.`, { hint })
+        throw new CodedError('WINDLASS_QUORUM', `${message.join('; ')}.`, { hint })
       }
       const id = randomUUID()
       const text = [id, kind, ...(options.arguments ?? [])].join(' ')

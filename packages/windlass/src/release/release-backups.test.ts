@@ -39,7 +39,12 @@ test('only another image of an Ethereum client may convert a chain', () => {
 
 test('a rollback gets the last backup before the first migration after its release', async () => {
   // The first deploy after release 3 failed, and was repeated later.
-  const taken = [[1, 10], [3, 30], [3, 35], [5, 50]]
+  const taken = [
+    [1, 10],
+    [3, 30],
+    [3, 35],
+    [5, 50],
+  ]
   const backups = taken.map(([release, atMs]) => ({ component: 'db', release, sinceMs: atMs, atMs }))
   const records = { read: async () => ({ version: 1, backups }) } as unknown as RecordStore
   const timesFor = async (release: number) =>

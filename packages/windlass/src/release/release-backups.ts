@@ -1,6 +1,3 @@
-import { backedUpOf } from '@windlass/cluster/backups/backed-up'
-import { listCopies, listSnapshots } from '@windlass/cluster/backups/find-backups'
-import { takeBackup } from '@windlass/cluster/backups/run-pod'
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import type { Plan } from '@windlass/rollout/plan'
 import type { Precondition } from '@windlass/rollout/release-context'
@@ -58,6 +55,10 @@ export function backupFirst(options: {
   const { place, records } = target
   return async ({ plan, current }) => {
     if (place === undefined || current === undefined || plan.obstacles.length > 0) return
+    // A release on this machine must not wait for these to load.
+    const { backedUpOf } = await import('@windlass/cluster/backups/backed-up')
+    const { listCopies, listSnapshots } = await import('@windlass/cluster/backups/find-backups')
+    const { takeBackup } = await import('@windlass/cluster/backups/run-pod')
     const all = backedUpOf(current.rendered)
     for (const [component, why] of changedData(stack, plan)) {
       const of = all.find((found) => found.component === component)
