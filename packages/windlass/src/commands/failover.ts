@@ -74,6 +74,7 @@ export async function failover(options: FailoverFlags, context: CommandContext):
     if (!signal.aborted) releases.set(other.name, await deployRole(other, next.name, context))
   const chains = await compareChains(clusters.answering, signal)
   const failed = [...releases.values()].find((release) => release.exitCode !== exitCode.done)
+  const lostBlocks = chains.length > 0 ? 'blocks that only it has are lost; ' : ''
   const again = `windlass failover --to ${next.name}`
   return {
     exitCode: failed?.exitCode ?? exitCode.done,
@@ -82,9 +83,7 @@ export async function failover(options: FailoverFlags, context: CommandContext):
       ...[...releases].flatMap(([name, { lines }]) => lines.map((line, index) => (index ? line : `${name}: ${line}`))),
       ...restored.map(lossText),
       ...chains.map(({ title, detail }) => `${title}: ${detail}`),
-      ...(options.lost ?? []).map(
-        (name) => `${name}: blocks that only it has are lost; once it answers, run \`${again}\``,
-      ),
+      ...(options.lost ?? []).map((name) => `${name}: ${lostBlocks}once it answers, run \`${again}\``),
       failed
         ? `not finished: correct the cause, and run \`${again}\``
         : `${next.name} is active after ${durationText(tookMs)}`,
