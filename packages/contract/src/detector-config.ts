@@ -130,11 +130,15 @@ export const detectorSettingsSchema = z.strictObject({
     .int()
     .min(1024)
     .optional()
-    .describe('Addresses whose history is kept; each takes about 1 KB of memory; 131,072 if left out'),
+    .describe('Addresses whose history is kept; 131,072 if left out, which take 110 MB; ten times as many take 640 MB'),
   ownAddresses: z
     .array(z.strictObject({ address: addressSchema, name: z.string().min(1) }))
     .optional()
     .describe('Your own addresses; alerts on them come first and name them'),
+  assets: z
+    .array(z.strictObject({ address: addressSchema, name: z.string().min(1), decimals: z.int().min(0).max(77) }))
+    .optional()
+    .describe('Tokens whose amounts alerts state by name, besides USDT, USDC, DAI, WETH, WBTC and stETH'),
   alertsPerDay: z.number().min(0).default(50).describe('Expected number of alerts per day of transactions'),
   anomalyThreshold: z
     .number()

@@ -211,6 +211,8 @@ export interface Alert {
   readonly valueWei: string
   readonly atMs: number
   readonly label?: 'attack' | 'benign' | undefined
+  readonly addresses?: readonly { readonly address: string; readonly role: string }[] | undefined
+  readonly nextStep?: string | undefined
   /** Name of the source that the transaction came from. */
   readonly source?: string | undefined
 }

@@ -87,8 +87,8 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
   const sources = await createSources({ sources: config.sources, clientName, directory: cursors, now, events })
   const isRead = ({ kind }: Source) => config.role === 'all' || (config.role === 'consumer' && kind !== 'blocks')
   const createAnalysis = ({ name, kind }: Source) => {
-    const { alertsPerDay, accounts, ownAddresses } = config
-    const pipeline = { alertsPerDay, accounts, ownAddresses, labels: () => stores.labels.list() }
+    const { alertsPerDay, accounts, ownAddresses, assets: tokens } = config
+    const pipeline = { alertsPerDay, accounts, ownAddresses, tokens, labels: () => stores.labels.list() }
     return new ChainAnalysis({ source: name, kind, pipeline, logger, snapshots: stores.snapshots[kind] })
   }
   const detector = new Detector({

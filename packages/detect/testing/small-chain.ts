@@ -1,4 +1,4 @@
-import { Pipeline } from '../src/analyse/pipeline.ts'
+import { Pipeline, type PipelineOptions } from '../src/analyse/pipeline.ts'
 import type { TransactionLog } from '../src/read/transactions/transaction.ts'
 import { trainedModel } from './trained-model.ts'
 
@@ -32,11 +32,12 @@ interface Sent {
 }
 
 /** Analyses a chain of a few transactions and returns the alerts. */
-export function alertsOf(sent: readonly Sent[]) {
+export function alertsOf(sent: readonly Sent[], options: Partial<PipelineOptions> = {}) {
   const pipeline = new Pipeline({
     alertsPerDay: 100_000,
     models: [{ id: 'model-000001', ...trainedModel(1) }],
     accounts: 1_024,
+    ...options,
   })
   let timestampSeconds = 1_700_000_000n
   const subjects = sent.map(

@@ -24,7 +24,7 @@ test('a detector that does not answer keeps what it answered before', async () =
   }
   const answers: Readonly<Record<string, unknown>> = {
     '/api/v1/stream/status': { model: null, sources: [], transactionsScored: 7, anomalies: 0 },
-    '/api/v1/labels': { labels: [] },
+    '/api/v1/labels?limit=1': { labels: [] },
   }
   const ask = async (_: string, { path }: CallRequest) => {
     if (isAway) throw new Error('connection refused')

@@ -11,6 +11,7 @@ const shownAlerts = 1_000
 const shownRates = 120
 const dayMs = 24 * 60 * 60 * 1_000
 
+const verdictSchema = z.object({ label: z.enum(['attack', 'benign']) })
 const alertsSchema = z.object({
   total: z.number(),
   anomalies: z.array(
@@ -25,10 +26,13 @@ const alertsSchema = z.object({
       value: z.string(),
       scoredAtMs: z.number(),
       source: z.string().optional(),
+      addresses: z.array(z.object({ address: z.string(), role: z.string() })).optional(),
+      nextStep: z.string().optional(),
+      label: verdictSchema.optional(),
     }),
   ),
 })
-const labelsSchema = z.object({ labels: z.array(z.object({ hash: z.string(), label: z.enum(['attack', 'benign']) })) })
+const labelsSchema = z.object({ labels: z.array(verdictSchema.extend({ hash: z.string() })) })
 
 /** Sends a request to a detector and returns the body of its answer. Throws what it answers with. */
 export type AskDetector = (component: string, request: CallRequest, signal: AbortSignal) => Promise<unknown>
@@ -70,14 +74,15 @@ export class DetectorReader {
         get(`/api/v1/anomalies?limit=${shownAlerts}`)
           .then((body) => ({ ...alertsSchema.parse(body), problem: undefined }))
           .catch(noneRead),
-        get('/api/v1/labels').then(labelsSchema.parse, () => ({ labels: [] })),
+        // Alerts contain their labels. Earlier versions list all labels instead, whatever the limit.
+        get('/api/v1/labels?limit=1').then(labelsSchema.parse, () => ({ labels: [] })),
       ])
       const verdicts = new Map(labels.labels.map(({ hash, label }) => [hash, label]))
       const alerts = found.anomalies.map(({ value, scoredAtMs, ...alert }) => ({
         ...alert,
         valueWei: value,
         atMs: scoredAtMs,
-        label: verdicts.get(alert.hash),
+        label: alert.label?.label ?? verdicts.get(alert.hash),
       }))
       const answer: Detector = {
         component,

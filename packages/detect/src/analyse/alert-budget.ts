@@ -56,6 +56,8 @@ export interface Candidate {
   readonly suspicion: number
   /** Rank of the evidence among that of the same known attack, from 1; `undefined` for a statistical anomaly. */
   readonly rank: number | undefined
+  /** Rank among conclusive evidence; `undefined` for weaker evidence. */
+  readonly conclusiveRank?: number | undefined
   /** Whether matches of this kind are routine on the chain. */
   readonly isRoutine?: boolean
   /** Damage from 0 to 3, as in the evidence of a detector. */
@@ -99,7 +101,7 @@ export class AlertBudget {
     return this.#counters.numbers[observedSeconds] as number
   }
 
-  decide({ suspicion, rank, isRoutine = false, harm = 0, isReported, atSeconds }: Candidate): Decision {
+  decide({ suspicion, rank, conclusiveRank, isRoutine = false, harm = 0, isReported, atSeconds }: Candidate): Decision {
     const { numbers, saveOld } = this.#counters
     saveOld(0, counters)
     this.#observe(atSeconds)
@@ -114,11 +116,13 @@ export class AlertBudget {
     const isTheft = harm >= leastTheft
     const accepted = tolerated + (isTheft ? theftFactor : isRoutine ? routineShare : 1) * accrued
     const lowestRank = 1 + (isRoutine && !isTheft ? unused * accepted : accepted)
-    const isKnownAttack = rank !== undefined && rank <= lowestRank
+    // Weak matches grow with the traffic and use up the budget. Conclusive evidence competes only with its like.
+    const isConclusive = conclusiveRank !== undefined && conclusiveRank <= routineShare * accrued
+    const isKnownAttack = isConclusive || (rank !== undefined && rank <= lowestRank)
     const isWeak = rank !== undefined && suspicion < initialMinSuspicion * (1 - this.#warmUpProgress())
     const thefts = this.#thefts.numbers[0] as number
     // Suspected thefts grow with the traffic. They displace what is routine or merely unusual, but no rare attack.
-    const allowed = isTheft ? Number.POSITIVE_INFINITY : maxOverdraft + (isRoutine ? 0 : thefts)
+    const allowed = isTheft || isConclusive ? Number.POSITIVE_INFINITY : maxOverdraft + (isRoutine ? 0 : thefts)
     const overdraft = isKnownAttack && !isWeak ? allowed : 0
     const share = this.#budgetedShare()
     const isRare =

@@ -91,7 +91,7 @@ class Watch {
         if (deviation === undefined || this.#episodes.has(episode)) continue
         this.#episodes.set(episode, {
           afterSeconds: block.atSeconds - startSeconds,
-          explanation: deviation.explain(),
+          explanation: deviation.explain(String),
         })
       }
     }

@@ -1,7 +1,6 @@
 import { forecastSeriesSchema } from '@windlass/contract/stream-status'
 import type { Label } from '../store/label.ts'
 import type { Evidence } from './detectors/detector.ts'
-import { amountText } from './detectors/words.ts'
 import { type Address, isSameAddress, parseAddress, shortAddress } from './history/address.ts'
 import { type ChainEvent, mayTrade } from './history/chain-event.ts'
 import type { History } from './history/history.ts'
@@ -88,7 +87,7 @@ export class Lessons {
         harm: 2,
         roles: { attacker, sender: from, recipient: to, token },
         movement,
-        explain: () =>
+        explain: (amountText) =>
           `${shortAddress(from)} sent ${amountText(movement)} to ${shortAddress(to)}; ${shortAddress(attacker)} took part in a confirmed attack.`,
       }
     }

@@ -114,6 +114,22 @@ describe('the state of a pipeline', () => {
     expect(alerts(after.analyze(subjects.slice(700)))).toEqual(alerts(expected.slice(700)))
   })
 
+  test('keeps the history if the number of accounts changes', () => {
+    const before = new Pipeline({ alertsPerDay: 20_000, models, accounts: 30_000 })
+    before.analyze(subjects.slice(0, 700))
+    const after = new Pipeline({ alertsPerDay: 20_000, models, accounts: 50_000 })
+    after.restore(before.snapshot())
+    expect(() => after.revertTo(24475999n)).toThrow(expect.objectContaining({ code: 'DETECT_REVERT_TOO_DEEP' }))
+    after.analyze(subjects.slice(700))
+    // A record in the wrong place would be added a second time.
+    const tables = (pipeline: Pipeline) =>
+      readSnapshot(pipeline.snapshot())
+        .regions.filter(({ name }) => name !== 'pair-middles')
+        .map(({ name, numbers }) => [name, numbers.filter((number) => number !== 0).length])
+    before.analyze(subjects.slice(700))
+    expect(tables(after)).toEqual(tables(before))
+  })
+
   test('rejects a damaged snapshot and keeps its state', () => {
     const pipeline = create()
     const snapshot = pipeline.snapshot()

@@ -12,8 +12,9 @@ import { detailsOf } from './alert-details.ts'
 import { ChainForecast } from './chain-forecast.ts'
 import type { Evidence, Surroundings } from './detectors/detector.ts'
 import { detectors } from './detectors/detectors.ts'
+import { amountText, commonTokens, type Token } from './detectors/words.ts'
 import { isService } from './history/account.ts'
-import { parseAddress } from './history/address.ts'
+import { type Address, isSameAddress, parseAddress } from './history/address.ts'
 import { type ChainEvent, chainEventOf } from './history/chain-event.ts'
 import { History } from './history/history.ts'
 import { Holdings } from './history/holdings.ts'
@@ -51,12 +52,14 @@ export interface PipelineOptions {
   readonly alertsPerDay: number
   /** At most four models. Each scores every transaction, and the most suspicious result counts. */
   readonly models: readonly Model[]
-  /** Maximum number of accounts in the history. Each takes 0.8 KB of memory. */
+  /** Maximum number of accounts in the history. */
   readonly accounts?: number | undefined
   /** Returns the present labels, and the same array as long as nothing changed. */
   readonly labels?: (() => readonly Label[]) | undefined
   /** Addresses of the user, whose alerts come first. */
   readonly ownAddresses?: readonly { readonly address: string; readonly name: string }[] | undefined
+  /** Tokens that alerts name, besides the common ones. */
+  readonly tokens?: readonly Token[] | undefined
   /** Whether no block will leave the chain, so that none has to be undone. */
   readonly isFinal?: boolean
 }
@@ -118,7 +121,8 @@ export class Pipeline {
   readonly #seen: SeenTransactions
   readonly #scoreRanks: RankSketch
   readonly #labels: () => readonly Label[]
-  readonly #ownAddresses: ReadonlyMap<number, string>
+  readonly #ownAddresses: ReadonlyMap<number, readonly (Address & { readonly name: string })[]>
+  readonly #tokens: readonly Token[]
   #learnedFrom: readonly Label[] = []
   #lessons = new Lessons([])
   #models: readonly Model[] = []
@@ -131,16 +135,20 @@ export class Pipeline {
     this.#state = state
     this.useModels(models)
     this.#labels = labels ?? (() => this.#learnedFrom)
-    this.#ownAddresses = new Map(ownAddresses.map(({ address, name }) => [parseAddress(address).tail, name]))
-    this.#history = new History(state, accounts)
-    const repetitions = new Repetitions({ state, records: 2 * accounts })
+    const own = ownAddresses.map(({ address, name }) => ({ ...parseAddress(address), name }))
+    this.#ownAddresses = Map.groupBy(own, ({ tail }) => tail)
+    this.#tokens = [...commonTokens, ...(options.tokens ?? [])]
+    // Relations, holdings and counts take most of the memory. Beyond the default they grow with the square root.
+    const active = Math.min(accounts, Math.ceil(Math.sqrt(accounts * defaultAccounts)))
+    this.#history = new History(state, accounts, 2 * active)
+    const repetitions = new Repetitions({ state, records: 2 * active })
     this.#budget = new AlertBudget({ state, alertsPerDay })
     this.#forecast = new ChainForecast({ state, alertsPerDay })
     this.#ranks = Array.from({ length: maxModels }, (_, index) => new RankSketch(state, `model-ranks-${index}`, 1))
     this.#incidents = new Incidents({ state })
     this.#reports = new Reports({ state, name: 'reports' })
     this.#seen = new SeenTransactions({ state })
-    this.#holdings = new Holdings({ state, records: accounts })
+    this.#holdings = new Holdings({ state, records: active })
     this.#scoreRanks = new RankSketch(state, 'score-ranks', maxScoredSuspicion)
     this.#surroundings = detectors.map((_, topic) => ({
       history: this.#history,
@@ -247,22 +255,20 @@ export class Pipeline {
   }
 
   #decide(finding: Finding, event: ChainEvent): { readonly tail: number; readonly alert: Alert | undefined } {
-    const { actor, detector, suspicion, attackKind, explain, roles = {} } = finding
-    const { atSeconds, subject } = event
+    const { actor, detector, suspicion, attackKind, explain } = finding
+    const { atSeconds } = event
     const { isMuted, isConfirmed, isOrdinary } = this.#lessons.verdictOn(detector, actor)
-    const own =
-      this.#ownAddresses.size === 0
-        ? []
-        : Object.values(roles).flatMap((address) => this.#ownAddresses.get(address?.tail ?? 0) ?? [])
+    const own = this.#ownAddresses.size === 0 ? [] : this.#ownNames(finding, event)
     // Every transaction has a finding of a model, and most of them mean nothing.
     const isUrgent = attackKind !== undefined && (isConfirmed || own.length > 0)
     const harm = Math.min(severities.length - 1, (finding.harm ?? 0) + Number(own.length > 0))
     const report = { actor, kind: attackKind ?? modelKind, harm, atSeconds }
     const ranked = attackKind === undefined || isOrdinary ? undefined : this.#incidents.add({ ...report, suspicion })
-    const { isRoutine = false, addresses = 1 } = ranked ?? {}
+    const { isRoutine = false, addresses = 1, conclusiveRank } = ranked ?? {}
     const { tail, isAlert, isWeak } = this.#budget.decide({
       suspicion,
       rank: isUrgent ? 1 : ranked?.rank,
+      conclusiveRank,
       isRoutine,
       harm: isUrgent ? Math.max(harm, 2) : harm,
       isReported: () => isMuted || finding.isHabit === true || this.#reports.includes(report),
@@ -277,7 +283,7 @@ export class Pipeline {
     else this.#reports.add(report)
     if (attackKind !== undefined) this.#incidents.addAlert(attackKind)
     const others = addresses - 1
-    const facts = [explain().replace(/\.$/, '')]
+    const facts = [explain((amount) => amountText(amount, this.#tokens)).replace(/\.$/, '')]
     if (others >= routineAddresses) facts.push(`${others} other addresses raised the same suspicion before`)
     for (const name of own) facts.push(`this concerns your ${name}`)
     const alert = {
@@ -285,9 +291,20 @@ export class Pipeline {
       detector,
       explanation: `${facts.join('; ')}.`,
       nextStep: nextSteps[detector] ?? modelStep,
-      ...detailsOf(finding, subject),
+      own: own.length > 0 ? own : undefined,
+      ...detailsOf(finding, this.#tokens),
     }
     return { tail, alert }
+  }
+
+  /** Returns the names of the user's addresses that have a role, or whose money moves: roles name one victim only. */
+  #ownNames({ roles }: Finding, { movements }: ChainEvent): string[] {
+    // A forecast has no roles, and is not about its transaction.
+    const involved = roles ? [...Object.values(roles), ...movements.flatMap(({ from, to }) => [from, to])] : []
+    const own = involved.flatMap(
+      (address) => this.#ownAddresses.get(address?.tail ?? 0)?.find((one) => isSameAddress(one, address)) ?? [],
+    )
+    return [...new Set(own.map(({ name }) => name))]
   }
 
   /** Latest forecasts and values for the whole chain. */

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { furtherAttacks } from '../../testing/further-attacks.ts'
 import { Pipeline } from '../analyse/pipeline.ts'
 import { trainModel } from '../models/train-model.ts'
 import { type FeatureSubject, subjectsOf } from '../read/features/feature-subject.ts'
@@ -25,6 +26,11 @@ test('detects nearly all simulated attacks among real transactions, from the fir
   expect(attacks).toHaveLength(35)
   expect(attacks.filter(({ found }) => found < 1)).toEqual([])
   expect(attacks.reduce((sum, { found }) => sum + found, 0)).toBeGreaterThanOrEqual(66)
+}, 120_000)
+
+test('detects attacks of other kinds, which the evaluation does not simulate', async () => {
+  const { attacks } = await evaluateAttacks(background, [901, 902, 903], raiseAlerts, furtherAttacks)
+  expect(attacks.filter(({ found }) => found < 2)).toEqual([])
 }, 120_000)
 
 test('raises hardly any alerts on ordinary events that look like attacks', async () => {

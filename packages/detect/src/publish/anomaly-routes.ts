@@ -59,7 +59,7 @@ const querySchema = z.object({
   skip: z.coerce.number().int().min(0).default(0),
 })
 
-/** One page of anomalies, latest first. */
+/** One page of anomalies: those about the user's own addresses, then the others, each latest first. */
 export const anomaliesSchema = z.object({
   /** Number of anomalies on all pages. */
   total: z.int().min(0),
@@ -80,7 +80,7 @@ const shown = route('reader', 'Shows a transaction with its score', { params, an
 /** Adds the routes for anomalies and scored transactions. */
 export function addAnomalyRoutes(app: ServerApp, { anomalies, labels, find }: ScoredStores): void {
   app.get('/api/v1/anomalies', listed, async ({ query }) => {
-    const { total, anomalies: page } = await anomalies.list(parseRequest(querySchema, query))
+    const { total, anomalies: page } = await anomalies.list({ ...parseRequest(querySchema, query), ownFirst: true })
     const withLabel = (anomaly: Anomaly) => {
       const { hash, transaction, ...label } = labels.get(anomaly.transaction.hash) ?? {}
       return hash === undefined ? jsonOf(anomaly) : { ...jsonOf(anomaly), label }

@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { anomaly } from '../../testing/anomaly.ts'
+import { expectOwnFirst } from '../../testing/own-first.ts'
 import { AnomalyBuffer } from './anomaly-buffer.ts'
 import type { EvictionReason } from './anomaly-store.ts'
 import type { Anomaly } from './scored-transaction.ts'
@@ -93,4 +94,8 @@ test('stores a transaction that is scored twice only once', async () => {
   const buffer = new AnomalyBuffer({ maxSize: 100, ttlMs: 10, now: () => 0, onEvicted: () => {} })
   for (const scoredAtMs of [0, 1]) await buffer.add([anomaly(1, scoredAtMs), anomaly(2, scoredAtMs)])
   expect(await buffer.list({ limit: 10, skip: 0 })).toEqual({ total: 2, anomalies: [anomaly(2, 0), anomaly(1, 0)] })
+})
+
+test("lists anomalies about the user's own addresses first, on every page", async () => {
+  await expectOwnFirst(new AnomalyBuffer({ maxSize: 100, ttlMs: 1_000, now: () => 0, onEvicted: () => {} }))
 })

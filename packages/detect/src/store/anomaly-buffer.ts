@@ -21,9 +21,10 @@ export class AnomalyBuffer implements AnomalyStore {
     this.#drop([...current.values().take(Math.max(0, current.size - this.#options.maxSize))], 'capacity')
   }
 
-  async list({ severity, limit, skip }: Parameters<AnomalyStore['list']>[0]): Promise<AnomalyPage> {
+  async list({ severity, ownFirst, limit, skip }: Parameters<AnomalyStore['list']>[0]): Promise<AnomalyPage> {
     const present = [...this.#current().values()].reverse()
     const chosen = severity === undefined ? present : present.filter((anomaly) => anomaly.severity === severity)
+    if (ownFirst) chosen.sort((one, other) => Number(one.own === undefined) - Number(other.own === undefined))
     return { total: chosen.length, anomalies: chosen.slice(skip, skip + limit) }
   }
 

@@ -29,6 +29,8 @@ export interface AnomalyStore {
   /** Lists one page of anomalies, latest first. */
   list(options: {
     readonly severity?: Severity | undefined
+    /** Whether those about the user's own addresses come before all others. */
+    readonly ownFirst?: boolean
     readonly limit: number
     readonly skip: number
   }): Promise<AnomalyPage>

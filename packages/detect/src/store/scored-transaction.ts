@@ -55,12 +55,14 @@ export const scoredTransactionSchema = z.object({
     .readonly()
     .optional(),
   nextStep: z.string().optional(),
+  /** Names of the user's own addresses that the alert concerns. */
+  own: z.array(z.string()).readonly().optional(),
 })
 
 export type ScoredTransactionJson = z.output<typeof scoredTransactionSchema>
 
 /** What a reader of an alert needs in order to act. */
-export type AlertDetails = Readonly<Pick<ScoredTransactionJson, 'addresses' | 'amounts' | 'nextStep'>>
+export type AlertDetails = Readonly<Pick<ScoredTransactionJson, 'addresses' | 'amounts' | 'nextStep' | 'own'>>
 
 type ScoreFields = 'blockHash' | 'source' | 'model' | 'score' | 'scoredAtMs' | 'features'
 

@@ -15,10 +15,14 @@ export interface Region {
   readonly saveOld: (offset: number, length: number) => void
 }
 
+/** Fills an empty region from stored numbers of another length. */
+type Resize = (stored: Float64Array) => void
+
 interface NamedRegion extends Region {
   readonly name: string
   /** For each page, the journal that contains its old numbers. */
   readonly savedIn: Uint32Array
+  readonly resize: Resize | undefined
 }
 
 /** The complete state of the pipeline in flat arrays. Snapshots copy them, and journals of old numbers undo blocks. */
@@ -48,7 +52,7 @@ export class State {
    *
    * @param pageLength Numbers that are recorded together in the undo log: for a region of records, the record length.
    */
-  region(name: string, length: number, pageLength = defaultPageLength): Region {
+  region(name: string, length: number, pageLength = defaultPageLength, resize?: Resize): Region {
     const index = this.#regions.length
     const numbers = new Float64Array(length)
     const savedIn = new Uint32Array(Math.ceil(length / pageLength))
@@ -62,7 +66,7 @@ export class State {
         this.#current.add(index, numbers, start, Math.min(pageLength, length - start))
       }
     }
-    this.#regions.push({ name, numbers, saveOld, savedIn })
+    this.#regions.push({ name, numbers, saveOld, savedIn, resize })
     return { numbers, saveOld }
   }
 
@@ -102,7 +106,7 @@ export class State {
 
   /**
    * Replaces the state with a snapshot. One of an earlier version may lack some regions, which are then empty, and
-   * contain others, which are ignored.
+   * contain others, which are ignored. If regions are resized, the blocks of the snapshot can no longer be undone.
    *
    * @throws CodedError `DETECT_SNAPSHOT_INVALID` if the snapshot is damaged or has another layout; the state is unchanged
    *   then.
@@ -112,15 +116,19 @@ export class State {
     const own = new Map(distinctNames(this.#regions).map((name, index) => [name, index]))
     /** For each stored region, the index of the current one. */
     const places = distinctNames(regions).map((name) => own.get(name) ?? noRegion)
-    const fits = places.every(
-      (place, index) => place === noRegion || this.#regions[place]?.numbers.length === regions[index]?.numbers.length,
-    )
-    if (!fits || places.every((place) => place === noRegion))
+    const kept = regions.flatMap(({ numbers: stored }, index) => {
+      const region = this.#regions[places[index] as number]
+      return region === undefined ? [] : [{ ...region, stored, fits: stored.length === region.numbers.length }]
+    })
+    if (kept.length === 0 || kept.some(({ fits, resize }) => !fits && resize === undefined))
       throw invalidSnapshot('it was written with other settings')
     for (const { numbers } of this.#regions) numbers.fill(0)
-    for (const [index, place] of places.entries()) this.#regions[place]?.numbers.set(regions[index]?.numbers ?? [])
-    this.#settledBlock = settledBlock
-    this.#journals = journals.map((journal) => BlockJournal.of(journal, places))
+    for (const { numbers, stored, fits, resize } of kept)
+      if (fits) numbers.set(stored)
+      else resize?.(stored)
+    const isResized = kept.some(({ fits }) => !fits)
+    this.#settledBlock = (isResized ? journals.at(-1)?.block : undefined) ?? settledBlock
+    this.#journals = isResized ? [] : journals.map((journal) => BlockJournal.of(journal, places))
     this.#current = this.#journals.at(-1) ?? new BlockJournal(-1)
     this.#journal++
   }

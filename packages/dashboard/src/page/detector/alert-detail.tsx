@@ -12,7 +12,7 @@ import { amountText, countText } from '../words.ts'
 
 /** The transaction of an alert, the history of its addresses, and the buttons that label it. */
 export function AlertDetail({ alert, component }: { readonly alert: Alert; readonly component: string }) {
-  const { hash, from, to, valueWei, detector, score, source } = alert
+  const { hash, from, to, valueWei, detector, score, source, addresses = [], nextStep } = alert
   const { chains = [] } = useLive().state
   // A detector may follow public chains too, so only the nodes can tell whether the transaction is on one of ours.
   const asked = useAnswer('search', { text: hash }, (found) =>
@@ -29,6 +29,8 @@ export function AlertDetail({ alert, component }: { readonly alert: Alert; reado
           From: shown(from),
           To: to === null ? 'new contract' : shown(to),
           Amount: amountText(valueWei),
+          ...Object.fromEntries(addresses.map(({ role, address }) => [`The ${role}`, shown(address)])),
+          'Next step': nextStep,
           'Found by': detector,
           Score: score.toFixed(2),
           Source: source,

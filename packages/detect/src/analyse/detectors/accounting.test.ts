@@ -96,3 +96,14 @@ test('a theft of tokens from ten wallets is critical', () => {
   }
   expect([theft(3), theft(10)]).toEqual(['token-drain high', 'token-drain critical'])
 })
+
+test('a treasury with one payer is drained through a program; a beneficiary who claims tokens is no thief', () => {
+  const send = (from: string, to: string, amount: number) => ({
+    ...use(from, transferLog(token, from, to, amount)),
+    to: token,
+  })
+  const trades = Array.from({ length: 10 }, (_, index) => send(user(index), user(index + 20), 1_000 + index))
+  const before = [send(wallet, shop, 1e6), ...trades]
+  expect(lastAlert(...before, { ...use(thief, payout(other, 1e6)), to: other })).toBe('drained-contract high')
+  expect(lastAlert(...before, use(thief, payout(thief, 1e6)))).toBeUndefined()
+})

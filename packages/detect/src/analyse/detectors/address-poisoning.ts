@@ -4,7 +4,6 @@ import type { History } from '../history/history.ts'
 import type { Movement } from '../history/movement.ts'
 import { type Detector, type Evidence, inspectEach, type Surroundings } from './detector.ts'
 import { findResemblance } from './resemblance.ts'
-import { amountText } from './words.ts'
 
 /**
  * Detects address poisoning: the attacker puts an address that resembles a known one into the history of a wallet, so
@@ -33,7 +32,7 @@ function inspectWallet(wallet: Address, movement: Movement, event: ChainEvent, h
     suspicion: found.suspicion,
     roles: { victim: wallet, 'look-alike': stranger, original: found.original, token: movement.token },
     movement,
-    explain() {
+    explain(amountText) {
       const { like, original, relation } = found.inWords()
       const amount = amountText(movement)
       return stranger === movement.from

@@ -4,6 +4,7 @@ import type { History } from '../history/history.ts'
 import type { Holdings } from '../history/holdings.ts'
 import type { Movement } from '../history/movement.ts'
 import type { Repetition } from '../history/repetitions.ts'
+import type { Amount } from './words.ts'
 
 /** Evidence of an attack. */
 export interface Evidence {
@@ -19,9 +20,9 @@ export interface Evidence {
   /** The addresses involved, by their role. */
   readonly roles?: Readonly<Record<string, Address | undefined>> | undefined
   /** What was taken or sent. */
-  readonly movement?: Pick<Movement, 'amount' | 'token'> | undefined
+  readonly movement?: Amount | undefined
   /** Returns the explanation, in one sentence. */
-  readonly explain: () => string
+  readonly explain: (amountText: (amount: Amount) => string) => string
 }
 
 export interface Surroundings {

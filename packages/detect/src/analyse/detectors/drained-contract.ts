@@ -1,11 +1,12 @@
 import { isService, isUnused } from '../history/account.ts'
-import { isSameAddress, parseHex, shortAddress } from '../history/address.ts'
+import { addressZero, isSameAddress, parseHex, shortAddress } from '../history/address.ts'
 import { callWordsOf } from '../history/call-words.ts'
 import { type ChainEvent, mayTrade } from '../history/chain-event.ts'
+import type { Holdings } from '../history/holdings.ts'
 import type { Movement } from '../history/movement.ts'
 import { hashOf } from '../history/record-table.ts'
 import { type Detector, type Evidence, harmOf, inspectEach, manyVictims, type Surroundings } from './detector.ts'
-import { amountText, minutesText } from './words.ts'
+import { minutesText } from './words.ts'
 
 /** Minimum number of addresses that paid into the contract. */
 const minPayers = 3
@@ -55,7 +56,8 @@ function inspectPayout(movement: Movement, event: ChainEvent, surroundings: Surr
   const users = Math.max(account.senders, account.recipients)
   const isShared = users >= minPayers - 0.5
   const isChanged = history.hasNewControl(contract, event)
-  if (!isShared && !isChanged && !isCalled) return undefined
+  const isTreasury = !isShared && isLargestHolding(movement, event, holdings)
+  if (!isShared && !isChanged && !isCalled && !isTreasury) return undefined
   const isTaker = isSameAddress(to, sender) || isSameAddress(to, target)
   const isNewAddress = isChanged || isUnused(history.accountOf(to))
   if (!isTaker && !isNewAddress) return undefined
@@ -83,23 +85,32 @@ function inspectPayout(movement: Movement, event: ChainEvent, surroundings: Surr
   if (!isExcess && (isBusy || !(isEmptied || isUnusual))) return undefined
   const coinHarm = token === undefined ? harmOf(history, amount) : 0
   // The wallet of one owner is emptied on purpose, too: it takes a fortune, or much more than it used to pay.
-  const isFortune = coinHarm > 0 || (largestSent > 0 && amount >= unusualWithdrawal * largestSent)
+  const isFortune = isTreasury || coinHarm > 0 || (largestSent > 0 && amount >= unusualWithdrawal * largestSent)
   if (!isShared && !isChanged && !(isEmptied && isFortune && before === undefined)) return undefined
   if (isPaidFor({ ...movement, amount }, event, surroundings)) return undefined
   return {
     actor: copies > 0.5 ? contract : sender,
     suspicion: 4,
-    harm: 1 + Math.max(coinHarm, Number(isShared) + Number(isChanged || users >= manyVictims - 0.5)),
+    harm: 1 + Math.max(coinHarm, Number(isShared || isTreasury) + Number(isChanged || users >= manyVictims - 0.5)),
     roles: { victim: contract, thief: sender, recipient: to, token },
     movement: { amount, token },
-    explain() {
+    explain(amountText) {
       const [loot, place] = [amountText({ amount, token }), shortAddress(contract)]
       const what = isEmptied
-        ? `${copies > 0.5 ? `and ${Math.round(copies)} others ` : ''}took ${Math.round(100 * Math.min(1, share))} % of the ${loot} in ${place}, which ${Math.round(users)} addresses use`
-        : `took over ${isExcess ? excessPayout : unusualWithdrawal} times as many ${loot} out of ${place} as anyone before; ${Math.round(users)} addresses use it`
-      return `${shortAddress(sender)} ${what}${isChanged ? '; its owner or program changed within a day' : ''}.`
+        ? `${copies > 0.5 ? `and ${Math.round(copies)} others ` : ''}took ${loot} out of ${place}, ${Math.round(100 * Math.min(1, share))} % of what it held`
+        : `took ${loot} out of ${place}, over ${isExcess ? excessPayout : unusualWithdrawal} times as many as anyone before`
+      return `${shortAddress(sender)} ${what}${isShared ? `; ${Math.round(users)} addresses use it` : ''}${isChanged ? '; its owner or program changed within a day' : ''}.`
     },
   }
+}
+
+/** Returns whether as much of a token in use moves as ever, and not to the caller of its holder, as after vesting. */
+function isLargestHolding({ from, to, token, amount }: Movement, event: ChainEvent, holdings: Holdings): boolean {
+  if (token === undefined || (isSameAddress(from, event.target) && isSameAddress(to, event.sender))) return false
+  const { balance: transfers, largestSent } = holdings.of(token, addressZero)
+  // Non-fungible tokens all have the amount 1. Money that only passes through is no holding.
+  const isHeld = amount > 1 && holdings.of(from, token).receivedAt < event.atSeconds
+  return transfers >= minPayouts && amount >= minShareOfBalance * largestSent && isHeld
 }
 
 /** Returns all that a transaction moves in this way, less what the contract gets of the same token, as for a loan. */

@@ -5,7 +5,7 @@ import type { History, PaidBefore } from '../history/history.ts'
 import type { Movement } from '../history/movement.ts'
 import { hashOf } from '../history/record-table.ts'
 import { type Detector, type Evidence, harmOf, manyVictims, type Surroundings } from './detector.ts'
-import { amountText, coinsText } from './words.ts'
+import { coinsText } from './words.ts'
 
 const passThroughSeconds = 86_400
 const minPauseSeconds = 300
@@ -125,7 +125,7 @@ function inspectTokens(
     harm: isPayout ? 2 + Number(holdsForMany(wallet)) : 1,
     roles: { victim: sender, thief: to, token },
     movement: { amount, token },
-    explain: () =>
+    explain: (amountText) =>
       `${shortAddress(sender)} sent ${isAll ? 'nearly all its ' : ''}${amountText({ amount, token })} to ${shortAddress(to)}, a new address, ${isLarge ? 'and had never sent a fifth as many before' : 'as it did with other tokens before'}.`,
   }
 }

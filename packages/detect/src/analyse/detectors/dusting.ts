@@ -2,7 +2,6 @@ import { type Account, isService } from '../history/account.ts'
 import { type Address, addressZero, isSameAddress, shortAddress } from '../history/address.ts'
 import { type ChainEvent, gasOfPayment, isDust } from '../history/chain-event.ts'
 import type { Detector, Evidence, Surroundings } from './detector.ts'
-import { amountText } from './words.ts'
 
 const minRecipients = 3
 /** The value of tokens that others use is unknown, so equal amounts must go to more addresses. */
@@ -47,7 +46,7 @@ export const dusting: Detector = {
       suspicion: 1 + (isTokens ? count / 2 : count),
       roles: { sender, 'latest recipient': to, token },
       movement,
-      explain: () =>
+      explain: (amountText) =>
         `${shortAddress(sender)} sent ${what}${amountText(movement)} to ${Math.round(count)} addresses it had never paid.`,
     }
   },
@@ -87,10 +86,10 @@ function dustAtOnce({ sender, target, movements }: ChainEvent, { history }: Surr
   if (!isUnsolicited) return undefined
   return {
     actor: sender,
-    suspicion: 1 + movements.length / 6,
+    suspicion: 1 + movements.length / 2,
     roles: { sender, token },
     movement: first,
-    explain: () =>
+    explain: (amountText) =>
       `${shortAddress(sender)} sent ${amountText(first)} to ${movements.length} unrelated addresses at once.`,
   }
 }

@@ -24,8 +24,8 @@ export const excessMint: Detector = {
         harm: 2,
         roles: { thief: sender, token },
         movement: { amount, token },
-        explain: () =>
-          `${shortAddress(sender)} ${isCreated ? 'created' : 'moved'} tokens of ${shortAddress(token)}, over ${(10 ** Math.floor(Math.log10(amount / largest))).toLocaleString('en')} times as many as anyone had moved at once.`,
+        explain: (amountText) =>
+          `${shortAddress(sender)} ${isCreated ? 'created' : 'moved'} ${amountText({ amount, token })}, over ${(10 ** Math.floor(Math.log10(amount / largest))).toLocaleString('en')} times as many as anyone had moved at once.`,
       }
     }
     return undefined

@@ -3,7 +3,7 @@ import { isSameAddress, shortAddress } from '../history/address.ts'
 import { type ChainEvent, isDust } from '../history/chain-event.ts'
 import type { Movement } from '../history/movement.ts'
 import { type Detector, type Evidence, inspectEach, type Surroundings } from './detector.ts'
-import { amountText, minutesText } from './words.ts'
+import { minutesText } from './words.ts'
 
 const minEqual = 4
 /** Minimum number of payments if the amounts differ. */
@@ -41,7 +41,7 @@ function inspectMovement(
     suspicion: 1 + count / 2,
     roles: { sender, 'latest recipient': movement.to, token: movement.token },
     movement,
-    explain: () =>
+    explain: (amountText) =>
       `${shortAddress(sender)} made ${Math.round(count)} ${isEqual ? 'similar ' : ''}payments${isEqual ? `, such as ${amountText(movement)},` : ''} to new addresses within ${minutesText({ from: startedAt, to: atSeconds })}.`,
   }
 }

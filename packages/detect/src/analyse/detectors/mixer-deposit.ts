@@ -5,7 +5,6 @@ import { isTokenCall } from '../history/calls.ts'
 import { type ChainEvent, isDust, isPurchase } from '../history/chain-event.ts'
 import type { Movement } from '../history/movement.ts'
 import type { Detector } from './detector.ts'
-import { amountText } from './words.ts'
 
 const minDeposits = 3
 /** Minimum for other round amounts such as 0.5, which are also common prices. */
@@ -40,7 +39,7 @@ export const mixerDeposit: Detector = {
       suspicion: 1 + count / 2,
       roles: { depositor: event.sender, mixer: to },
       movement,
-      explain: () =>
+      explain: (amountText) =>
         isEqual
           ? `${shortAddress(to)} received ${Math.round(count)} equal deposits of ${amountText(movement)}, as a mixer does.`
           : `${shortAddress(to)} received ${Math.round(count)} deposits of round amounts such as ${amountText(movement)}, as a mixer does.`,

@@ -2,7 +2,6 @@ import { isSimulatedLookAlike } from '@windlass/contract/traffic-config'
 import { isSameAddress, shortAddress } from '../history/address.ts'
 import { type Detector, harmOf } from './detector.ts'
 import { findResemblance } from './resemblance.ts'
-import { amountText } from './words.ts'
 
 /** Wallets make so many payments that some resemblances are coincidences. */
 const minSuspicion = 3.5
@@ -28,7 +27,7 @@ export const poisonedPayment: Detector = {
         harm: isSimulated ? 0 : 1 + (movement.token === undefined ? harmOf(history, amount) : 1),
         roles: { victim: from, 'look-alike': to, original: found.original, token: movement.token },
         movement,
-        explain() {
+        explain(amountText) {
           const { like, original, relation } = found.inWords()
           return `${shortAddress(from)} sent ${amountText(movement)} to ${like}, an address that resembles ${original}, ${relation}.${isSimulated ? ' The traffic program of this stack simulated this attack.' : ''}`
         },

@@ -40,7 +40,7 @@ export function findResemblance(options: {
   if (suspicion < minSuspicion) return undefined
   return {
     suspicion,
-    original: known.address,
+    original: history.inFull(wallet, known.address),
     inWords() {
       const { paid, paidAt, firstAt } = known.relation
       const when = agoText({ from: paid > 0 ? paidAt : firstAt, to: event.atSeconds })

@@ -2,7 +2,7 @@ import { isService } from '../history/account.ts'
 import { isSameAddress, shortAddress } from '../history/address.ts'
 import { isDust } from '../history/chain-event.ts'
 import { type Detector, manyVictims } from './detector.ts'
-import { amountText, minutesText } from './words.ts'
+import { minutesText } from './words.ts'
 
 const minWallets = 4
 /** Minimum age of emptied wallets that had sent nothing before. Single-use addresses are younger. */
@@ -37,7 +37,7 @@ export const sweeper: Detector = {
       harm: count >= manyVictims - 0.5 ? 2 : 1,
       roles: { victim: sender, thief: to, token },
       movement,
-      explain: () =>
+      explain: (amountText) =>
         `${shortAddress(to)} collected money from ${Math.round(count)} wallets within ${minutesText({ from: startedAt, to: atSeconds })}, last ${amountText(movement)} from ${shortAddress(sender)}.`,
     }
   },

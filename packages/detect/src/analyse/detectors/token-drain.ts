@@ -4,7 +4,7 @@ import type { ChainEvent } from '../history/chain-event.ts'
 import type { History } from '../history/history.ts'
 import type { Movement } from '../history/movement.ts'
 import { type Detector, manyVictims } from './detector.ts'
-import { agoText, amountText } from './words.ts'
+import { agoText } from './words.ts'
 
 /** A contract with more calls is a service such as an exchange, which moves the tokens of its users. */
 const maxUsers = 20
@@ -36,7 +36,7 @@ export const tokenDrain: Detector = {
         harm: isClear ? 2 + Number(victims >= manyVictims - 0.5) : 0,
         roles: { victim: owner, thief: sender, contract: event.target, token },
         movement,
-        explain: () => {
+        explain: (amountText) => {
           const taken = `${shortAddress(sender)} took ${amountText(movement)} from ${shortAddress(owner)}`
           return approvedAt === undefined
             ? `${taken}, which received no tokens in return and did not send the transaction${isClear ? '' : `, as from ${Math.round(count)} wallets`}.`

@@ -3,7 +3,6 @@ import { type Address, isSameAddress, shortAddress } from '../history/address.ts
 import { isDust } from '../history/chain-event.ts'
 import type { History } from '../history/history.ts'
 import type { Detector } from './detector.ts'
-import { amountText } from './words.ts'
 
 const maxDurationSeconds = 86_400
 /** Tolerated difference between the amounts, because of fees or as a disguise. */
@@ -33,7 +32,7 @@ export const washTrading: Detector = {
           actor: first([...wallets, to]),
           suspicion: 2.5,
           ...details,
-          explain: () =>
+          explain: (amountText) =>
             `${amountText(movement)} was passed to ${shortAddress(to)} through ${wallets.map(shortAddress).join(', ')}, which did nothing else${hasSidePayments ? ' except for one small payment each' : ''}.`,
         }
       }
@@ -47,7 +46,7 @@ export const washTrading: Detector = {
         actor: first(circle),
         suspicion: 2 + circle.length / 2 + count / 2,
         ...details,
-        explain: () =>
+        explain: (amountText) =>
           `${amountText(movement)} circulated between ${circle.map(shortAddress).join(', ')} and returned to the first.`,
       }
     }

@@ -1,28 +1,37 @@
-import { type Address, shortAddress } from '../history/address.ts'
+import { fullAddress, shortAddress } from '../history/address.ts'
 import type { Movement } from '../history/movement.ts'
 
-/** Tokens of Ethereum whose name and decimals most alerts need, by the last twelve digits of their address. */
-const knownTokens: ReadonlyMap<number, { readonly name: string; readonly decimals: number }> = new Map([
-  [0x97c13d831ec7, { name: 'USDT', decimals: 6 }],
-  [0xb0ce3606eb48, { name: 'USDC', decimals: 6 }],
-  [0xeac495271d0f, { name: 'DAI', decimals: 18 }],
-  [0xd9083c756cc2, { name: 'WETH', decimals: 18 }],
-  [0x7c193bc2c599, { name: 'WBTC', decimals: 8 }],
-  [0x095312d7fe84, { name: 'stETH', decimals: 18 }],
-])
+export interface Token {
+  readonly address: string
+  readonly name: string
+  readonly decimals: number
+}
 
-export function knownTokenOf({ tail }: Address): { readonly name: string; readonly decimals: number } | undefined {
-  return knownTokens.get(tail)
+/** The tokens of Ethereum that most alerts are about. */
+export const commonTokens: readonly Token[] = [
+  { address: '0xdac17f958d2ee523a2206206994597c13d831ec7', name: 'USDT', decimals: 6 },
+  { address: '0xa0b86991c6218b36c1d19d4a2e9eb0ce3606eb48', name: 'USDC', decimals: 6 },
+  { address: '0x6b175474e89094c44da98b954eedeac495271d0f', name: 'DAI', decimals: 18 },
+  { address: '0xc02aaa39b223fe8d0a0e5c4f27ead9083c756cc2', name: 'WETH', decimals: 18 },
+  { address: '0x2260fac5e5542a773aa44fbcfedf7c193bc2c599', name: 'WBTC', decimals: 8 },
+  { address: '0xae7ab96520de3a18e5e111b5eaab095312d7fe84', name: 'stETH', decimals: 18 },
+]
+
+export type Amount = Pick<Movement, 'amount' | 'token'>
+
+/** Returns an amount in whole coins or tokens, with their name; in the smallest units if the token is unknown. */
+export function namedAmount({ amount, token }: Amount, tokens: readonly Token[]) {
+  if (token === undefined) return { units: amount, name: 'ETH' }
+  const full = fullAddress(token)
+  const { name = null, decimals = 0 } = tokens.findLast(({ address }) => address.toLowerCase() === full) ?? {}
+  return { units: amount / 10 ** decimals, name }
 }
 
 /** Formats an amount with its unit. Amounts of unknown tokens are left out, because their decimals are unknown. */
-export function amountText({ amount, token }: Pick<Movement, 'amount' | 'token'>): string {
-  if (token === undefined) return coinsText(amount)
-  if (amount === 0) return '0 tokens'
-  const known = knownTokenOf(token)
-  return known === undefined
-    ? `tokens of ${shortAddress(token)}`
-    : `${roundedText(amount / 10 ** known.decimals)} ${known.name}`
+export function amountText(moved: Amount, tokens: readonly Token[]): string {
+  const { units, name } = namedAmount(moved, tokens)
+  if (name !== null || moved.token === undefined) return `${roundedText(units)} ${name}`
+  return units === 0 ? '0 tokens' : `tokens of ${shortAddress(moved.token)}`
 }
 
 export function coinsText(amount: number): string {

@@ -5,20 +5,36 @@
 export interface Address {
   readonly head: number
   readonly tail: number
+  /** All 40 digits. Addresses in keys of the history lack them. */
+  readonly digits?: string | undefined
 }
 
 const digits = 12
-const tailStart = 42 - digits
 
 /** @param text 0x and 40 hex digits. */
 export function parseAddress(text: string): Address {
-  return { head: parseHex(text, 2, 2 + digits), tail: parseHex(text, tailStart, tailStart + digits) }
+  return addressAt(text, 2)
 }
 
 /** Parses the address in an ABI word or log topic, which is in its last 20 bytes. */
 export function addressInWord(text: string, wordStart: number): Address {
-  const start = wordStart + 24
-  return { head: parseHex(text, start, start + digits), tail: parseHex(text, start + 28, start + 40) }
+  return addressAt(text, wordStart + 24)
+}
+
+function addressAt(text: string, start: number): Address {
+  const end = start + 40
+  const head = parseHex(text, start, start + digits)
+  return { head, tail: parseHex(text, end - digits, end), digits: text.slice(start, end) }
+}
+
+/** Returns all digits in lower case; those at the ends only if the others are unknown. */
+export function fullAddress(address: Address): string {
+  return `0x${address.digits?.toLowerCase() ?? `${hex(address.head)}…${hex(address.tail)}`}`
+}
+
+/** Adds the 16 digits in the middle, from two numbers of 8 digits. */
+export function withMiddle({ head, tail }: Address, high: number, low: number): Address {
+  return { head, tail, digits: `${hex(head)}${hex(high).slice(-8)}${hex(low).slice(-8)}${hex(tail)}` }
 }
 
 /** Parses the hex digits from `start` to `end`. The result is exact for up to 13 digits. */

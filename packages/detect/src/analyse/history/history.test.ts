@@ -6,7 +6,7 @@ import { chainEventOf } from './chain-event.ts'
 import { History } from './history.ts'
 
 test('an address that imitates the last 12 digits of another one has its own history', () => {
-  const history = new History(new State(), 8)
+  const history = new History(new State(), 8, 16)
   const [payer, imitator] = ['a', 'b'].map((digit) => `0x${digit.repeat(28)}${'7'.repeat(12)}`) as [string, string]
   const payment = {
     ...{ hash: hashOf('payment'), from: payer, to: `0x${'1'.repeat(40)}`, valueWei: 10n ** 18n },

@@ -1,4 +1,4 @@
-import type { State } from '../../store/state.ts'
+import type { Region, State } from '../../store/state.ts'
 import { RankSketch } from '../rank-sketch.ts'
 import {
   type Account,
@@ -10,11 +10,11 @@ import {
   sourceFields,
   unseen,
 } from './account.ts'
-import { type Address, isSameAddress, sharedDigits } from './address.ts'
+import { type Address, isSameAddress, parseHex, sharedDigits, withMiddle } from './address.ts'
 import { AddressEnds } from './address-ends.ts'
 import { type ChainEvent, isDust } from './chain-event.ts'
 import type { Approval, Movement } from './movement.ts'
-import { firstField, hashOf, RecordTable, seenAtField, ways } from './record-table.ts'
+import { firstField, type GroupOfKey, hashOf, RecordTable, seenAtField, ways } from './record-table.ts'
 
 /** Half-life of the decaying counts. */
 const halfLifeSeconds = 86_400
@@ -80,6 +80,8 @@ export interface Source {
 export class History {
   readonly #accounts: RecordTable
   readonly #pairs: RecordTable
+  /** For each pair, the middle of the other address as two numbers. The first is increased by 1; 0 means unknown. */
+  readonly #middles: Region
   readonly #amounts: RankSketch
   /** Finds look-alike addresses that match at one end only. */
   readonly #ends: AddressEnds
@@ -88,12 +90,14 @@ export class History {
     cachedAccounts,
   ).fill(undefined)
 
-  /** @param accounts Maximum number of accounts. Each takes 0.3 KB, and its relations another 0.3 KB. */
-  constructor(state: State, accounts: number) {
+  /** An account takes 0.3 KB, and a pair of addresses 0.2 KB. */
+  constructor(state: State, accounts: number, pairs: number) {
     this.#accounts = new RecordTable({ state, name: 'accounts', records: accounts, fields: accountFields })
-    this.#pairs = new RecordTable({ state, name: 'pairs', records: 2 * accounts, fields: pairFields })
+    const groupOfKey: GroupOfKey = (head, tail, start, end) => groupOf({ head, tail }, { head: start, tail: end })
+    this.#pairs = new RecordTable({ state, name: 'pairs', records: pairs, fields: pairFields, groupOfKey })
+    this.#middles = state.region('pair-middles', (2 * this.#pairs.numbers.length) / pairFields, 2, () => {})
     this.#amounts = new RankSketch(state, 'amounts', amountScale)
-    this.#ends = new AddressEnds({ state, records: 2 * accounts })
+    this.#ends = new AddressEnds({ state, records: pairs })
   }
 
   accountOf(address: Address): Account {
@@ -152,8 +156,19 @@ export class History {
 
   /** Returns `undefined` if `owner` has no history with `other`. */
   relationOf(owner: Address, other: Address): Relation | undefined {
-    const at = this.#pairs.find(groupOf(owner, other), owner.head, owner.tail, other.head, other.tail)
+    const at = this.#findPair(owner, other)
     return at < 0 ? undefined : this.#relationAt(at)
+  }
+
+  /** Adds all digits to an address with which `owner` has a history, unless an earlier version stored it. */
+  inFull(owner: Address, other: Address): Address {
+    const at = (2 * this.#findPair(owner, other)) / pairFields
+    const [high = 0, low = 0] = at < 0 ? [] : this.#middles.numbers.subarray(at, at + 2)
+    return high === 0 ? other : withMiddle(other, high - 1, low)
+  }
+
+  #findPair(owner: Address, other: Address): number {
+    return this.#pairs.find(groupOf(owner, other), owner.head, owner.tail, other.head, other.tail)
   }
 
   /** Finds an address with which `owner` has a history and that resembles `other` at both ends or clearly at one. */
@@ -319,6 +334,12 @@ export class History {
   #openPair(owner: Address, other: Address, atSeconds: number): number {
     const at = this.#pairs.open(groupOf(owner, other), atSeconds, owner.head, owner.tail, other.head, other.tail)
     const { numbers } = this.#pairs
+    const middle = (2 * at) / pairFields
+    if (numbers[at + pairField.firstAt] === 0 || this.#middles.numbers[middle] === 0) {
+      this.#middles.saveOld(middle, 2)
+      this.#middles.numbers[middle] = other.digits === undefined ? 0 : 1 + parseHex(other.digits, 12, 20)
+      this.#middles.numbers[middle + 1] = parseHex(other.digits ?? '', 20, 28)
+    }
     numbers[at + seenAtField] = atSeconds
     numbers[at + pairField.firstAt] ||= atSeconds
     return at

@@ -1,7 +1,7 @@
 import type { State } from '../../store/state.ts'
-import { type Address, addressZero } from './address.ts'
+import { type Address, addressZero, isSameAddress } from './address.ts'
 import type { ChainEvent } from './chain-event.ts'
-import { firstField, hashOf, RecordTable, seenAtField } from './record-table.ts'
+import { firstField, groupByLast, hashOf, RecordTable, seenAtField } from './record-table.ts'
 
 const balance = firstField
 const largestSent = firstField + 1
@@ -22,7 +22,7 @@ export class Holdings {
   readonly #table: RecordTable
 
   constructor({ state, records }: { readonly state: State; readonly records: number }) {
-    this.#table = new RecordTable({ state, name: 'holdings', records, fields })
+    this.#table = new RecordTable({ state, name: 'holdings', records, fields, groupOfKey: groupByLast })
   }
 
   /** The record of a token and address 0 is about all its transfers, and has their number as its balance. */
@@ -41,9 +41,12 @@ export class Holdings {
     const { numbers } = this.#table
     for (const { from, to, token, amount } of movements) {
       if (token === undefined || amount === 0) continue
+      // An address that is given ever more new tokens must not make these amounts usual.
+      const held = isSameAddress(from, addressZero) ? this.of(to, token).balance : 0
       const all = this.#open(token, addressZero, atSeconds)
+      const largest = numbers[all + largestSent] as number
       numbers[all + balance] = (numbers[all + balance] as number) + 1
-      numbers[all + largestSent] = Math.max(numbers[all + largestSent] as number, amount)
+      if (held === 0 || held < largest) numbers[all + largestSent] = Math.max(largest, amount)
       const sent = this.#open(from, token, atSeconds)
       numbers[sent + balance] = Math.max(0, (numbers[sent + balance] as number) - amount)
       numbers[sent + largestSent] = Math.max(numbers[sent + largestSent] as number, amount)

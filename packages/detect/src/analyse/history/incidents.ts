@@ -24,6 +24,8 @@ export interface Match {
 
 /** Minimum number of matching addresses for each alert of a routine kind. */
 const routineFactor = 2
+/** From this suspicion on, evidence is no coincidence at any amount of traffic. */
+const conclusiveSuspicion = 10
 
 interface Ranked {
   /**
@@ -31,6 +33,8 @@ interface Ranked {
    * more than its number of alerts: among many matches, new records are frequent at first.
    */
   readonly rank: number
+  /** For conclusive evidence, the rank whatever alerts weaker evidence raised. */
+  readonly conclusiveRank: number | undefined
   /** Number of addresses with evidence of this kind. */
   readonly addresses: number
   /** Whether many more addresses match than raise alerts. */
@@ -69,7 +73,8 @@ export class Incidents {
     }
     const alerts = 1 + (counts[start] as number)
     const isRoutine = addresses > routineFactor * alerts
-    return { rank: isRoutine ? Math.max(asStrong, alerts) : asStrong, addresses, isRoutine }
+    const conclusiveRank = suspicion >= conclusiveSuspicion ? asStrong : undefined
+    return { rank: isRoutine ? Math.max(asStrong, alerts) : asStrong, conclusiveRank, addresses, isRoutine }
   }
 
   /** Counts an alert. */

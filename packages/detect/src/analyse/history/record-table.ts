@@ -7,6 +7,9 @@ export const ways = 8
 export const seenAtField = 4
 export const firstField = 5
 
+/** Returns the group of a record from the four numbers of its key. */
+export type GroupOfKey = (...key: [number, number, number, number]) => number
+
 /**
  * A hash table with a fixed number of records in one flat array. If a bucket is full, a new record replaces the least
  * recently seen one.
@@ -25,10 +28,19 @@ export class RecordTable {
     readonly name: string
     readonly records: number
     readonly fields: number
+    /** Places the records of a table of another size. By default the hash of the first three numbers. */
+    readonly groupOfKey?: GroupOfKey
   }) {
-    const { state, name, records, fields } = options
+    const { state, name, records, fields, groupOfKey = hashOf } = options
     this.#buckets = Math.ceil(records / ways)
-    this.#region = state.region(name, this.#buckets * ways * fields, fields)
+    this.#region = state.region(name, this.#buckets * ways * fields, fields, (stored) => {
+      for (let from = 0; from < stored.length; from += fields) {
+        const [key0 = 0, key1 = 0, key2 = 0, key3 = 0, seenAt = 0] = stored.subarray(from, from + firstField)
+        const at = this.#oldest(groupOfKey(key0, key1, key2, key3))
+        if (seenAt > (this.numbers[at + seenAtField] as number))
+          this.numbers.set(stored.subarray(from, from + fields), at)
+      }
+    })
     this.#fields = fields
     this.numbers = this.#region.numbers
   }
@@ -82,6 +94,9 @@ export class RecordTable {
     return ((group >>> 0) % (this.#buckets >>> 0)) * ways * this.#fields
   }
 }
+
+/** For tables that hash the first two numbers of a key and its last. */
+export const groupByLast: GroupOfKey = (key0, key1, _, key3) => hashOf(key0, key1, key3)
 
 /** Hashes numbers below 2^53 to an evenly distributed integer below 2^32. */
 export function hashOf(one: number, other: number, third = 0): number {

@@ -1,6 +1,6 @@
 import type { State } from '../../store/state.ts'
 import type { Address } from './address.ts'
-import { firstField, hashOf, RecordTable, seenAtField } from './record-table.ts'
+import { firstField, groupByLast, hashOf, RecordTable, seenAtField } from './record-table.ts'
 
 const halfLifeSeconds = 86_400
 const count = firstField
@@ -26,7 +26,7 @@ export class Repetitions {
   readonly #table: RecordTable
 
   constructor({ state, records }: { readonly state: State; readonly records: number }) {
-    this.#table = new RecordTable({ state, name: 'repetitions', records, fields })
+    this.#table = new RecordTable({ state, name: 'repetitions', records, fields, groupOfKey: groupByLast })
   }
 
   add({ address: { head, tail }, topic, kind, atSeconds }: Repeated): Repetition {

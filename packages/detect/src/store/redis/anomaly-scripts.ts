@@ -2,11 +2,12 @@
  * Lua scripts for the shared anomalies. Redis runs each one atomically.
  *
  * `KEYS[1]` is a sorted set of all transaction hashes by scoring time, `KEYS[2]` maps each hash to the anomaly in JSON,
- * and each further key is a sorted set of the hashes of one severity. `ARGV[1]` is a time in milliseconds: anomalies up
- * to then have expired. Every script drops these first and returns their number as its first value.
+ * and each further key is a sorted set of the hashes of one severity; the last has those about the user's own addresses.
+ * `ARGV[1]` is a time in milliseconds: anomalies up to then have expired. Every script drops these first and returns
+ * their number as its first value.
  */
 const prelude = `
-local byTime, anomalies = KEYS[1], KEYS[2]
+local byTime, anomalies, own = KEYS[1], KEYS[2], KEYS[#KEYS]
 local function drop(hashes)
   for first = 1, #hashes, 1000 do
     local some = { unpack(hashes, first, math.min(first + 999, #hashes)) }
@@ -30,6 +31,7 @@ for at = 3, #ARGV, 4 do
   local hash, severityKey, scoredAtMs, json = ARGV[at], KEYS[tonumber(ARGV[at + 1])], ARGV[at + 2], ARGV[at + 3]
   if redis.call('ZADD', byTime, 'NX', scoredAtMs, hash) == 1 then
     redis.call('ZADD', severityKey, scoredAtMs, hash)
+    if cjson.decode(json).own then redis.call('ZADD', own, scoredAtMs, hash) end
     redis.call('HSET', anomalies, hash, json)
   end
 end
@@ -40,13 +42,19 @@ return { #expired, math.max(surplus, 0) }
 
 /**
  * Lists anomalies, latest first. ARGV[2]: index of the sorted set to read; ARGV[3] and ARGV[4]: first and last
- * position. Returns the size of the set and the JSON of the anomalies.
+ * position; ARGV[5]: 1 if the user's own come first. Returns the size of the set and the JSON of the anomalies.
  */
 export const listScript = `${prelude}
 local key = KEYS[tonumber(ARGV[2])]
-local hashes = redis.call('ZREVRANGE', key, ARGV[3], ARGV[4])
-local found = {}
-if #hashes > 0 then found = redis.call('HMGET', anomalies, unpack(hashes)) end
+local hashes, isFirst, found = {}, {}, {}
+for _, hash in ipairs(ARGV[5] == '1' and redis.call('ZREVRANGE', own, 0, -1) or {}) do
+  isFirst[hash] = redis.call('ZSCORE', key, hash)
+  if isFirst[hash] then hashes[#hashes + 1] = hash end
+end
+for _, hash in ipairs(redis.call('ZREVRANGE', key, 0, ARGV[4])) do
+  if not isFirst[hash] then hashes[#hashes + 1] = hash end
+end
+for at = ARGV[3] + 1, math.min(ARGV[4] + 1, #hashes) do found[#found + 1] = redis.call('HGET', anomalies, hashes[at]) end
 return { #expired, redis.call('ZCARD', key), found }
 `
 

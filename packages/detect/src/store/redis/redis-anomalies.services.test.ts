@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { anomaly } from '../../../testing/anomaly.ts'
+import { expectOwnFirst } from '../../../testing/own-first.ts'
 import { openRedis } from '../../../testing/open-redis.ts'
 import { type RedisSpace, redisSpace } from '../../../testing/redis-space.ts'
 import { servicesOf } from '../../../testing/services.ts'
@@ -129,4 +130,9 @@ test('a full list stays within its maximum size when large batches are added', a
   await shared.dropBlocks(new Set(['block 0']))
   expect(await shared.size()).toBe(6_666)
   await shared.clear()
+})
+
+test("lists anomalies about the user's own addresses first, on every page", async () => {
+  await store().clear()
+  await expectOwnFirst(store())
 })

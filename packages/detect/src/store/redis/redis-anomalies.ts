@@ -8,7 +8,7 @@ import type { RedisConnection } from './redis-connection.ts'
 // The shared hash tag keeps all keys on one node of a Redis cluster.
 const byTimeKey = '{anomalies}:by-time'
 const jsonKey = '{anomalies}:json'
-const keys = [byTimeKey, jsonKey, ...severities.map((severity) => `{anomalies}:${severity}`)]
+const keys = [byTimeKey, jsonKey, ...[...severities, 'own'].map((name) => `{anomalies}:${name}`)]
 
 /** Indexes in {@link keys}, counted from 1 as in Lua. */
 const byTimeIndex = 1
@@ -44,9 +44,9 @@ export class RedisAnomalies implements AnomalyStore {
     this.#reportEvicted('capacity', surplus)
   }
 
-  async list({ severity, limit, skip }: Parameters<AnomalyStore['list']>[0]): Promise<AnomalyPage> {
+  async list({ severity, ownFirst = false, limit, skip }: Parameters<AnomalyStore['list']>[0]): Promise<AnomalyPage> {
     const index = severity === undefined ? byTimeIndex : indexOfSeverity(severity)
-    const answer = await this.#run('list alerts', listScript, [index, skip, skip + limit - 1])
+    const answer = await this.#run('list alerts', listScript, [index, skip, skip + limit - 1, Number(ownFirst)])
     const [expired, total, found] = pageSchema.parse(answer)
     this.#reportEvicted('age', expired)
     // The JSON is missing if the server ran out of memory and evicted it.
