@@ -64,7 +64,7 @@ export async function startNode(options: {
   addMetricsRoute(metricsServer.app, { path: '/metrics', metrics })
   metricsServer.app.get(nodeStatusPath, async (_request, reply) => describe?.() ?? reply.code(503).send())
   let streamSnapshot: (() => AsyncGenerator<Uint8Array>) | undefined
-  addSnapshotRoute({ server: metricsServer, snapshot: () => streamSnapshot?.() })
+  addSnapshotRoute(metricsServer, () => streamSnapshot?.())
   const metricsAddress = await metricsServer.listen({ signal })
 
   const observer: ImportObserver = {

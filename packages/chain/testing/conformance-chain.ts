@@ -25,14 +25,14 @@ export async function openConformanceChain(folder: string): Promise<ConformanceC
   await importChainFile({ ledger, file: join(folder, 'chain.rlp'), signal: new AbortController().signal })
   const pool = opened.use(new TransactionPool({ ledger, maxTransactions: 1_000 }))
   const failures: unknown[] = []
-  const rpc = createJsonRpc({
-    methods: rpcMethods({
+  const rpc = createJsonRpc(
+    rpcMethods({
       ...{ ledger, pool, clientVersion: 'Windlass/test', allowTestBlocks: true, peerCount: () => 0 },
       sync: () => ({ syncing: false, lagBlocks: 0 }),
     }),
-    onCall: () => {},
-    onFailure: (error) => failures.push(error),
-  })
+    () => {},
+    (error) => failures.push(error),
+  )
   const running = opened.move()
   return { ledger, pool, rpc, failures, [Symbol.asyncDispose]: () => running.disposeAsync() }
 }

@@ -13,15 +13,15 @@ export function createTestRpc(options: {
 }): JsonRpc {
   const { ledger, pool, onFailure = rethrow } = options
   const sync = () => ({ syncing: false, lagBlocks: 0 })
-  return createJsonRpc({
-    methods: rpcMethods({
+  return createJsonRpc(
+    rpcMethods({
       ...{ ledger, pool, sync, clientVersion: 'Windlass/test', peerCount: () => 0 },
       allowTestBlocks: options.allowTestBlocks ?? false,
       allowSignerVotes: options.allowSignerVotes ?? false,
     }),
-    onCall: () => {},
+    () => {},
     onFailure,
-  })
+  )
 }
 
 function rethrow(error: unknown): void {

@@ -24,7 +24,7 @@ describe('syncing from a peer', () => {
     const peer = heldLedger(blocksOn(firstBlock(), 300))
     const own = heldLedger()
     const { requests, fetchBlocks } = peerWith(peer)
-    expect(await syncFrom({ ledger: own, fetchBlocks, signal })).toEqual({ state: 'done', imported: 300 })
+    expect(await syncFrom(own, fetchBlocks, signal)).toEqual({ state: 'done', imported: 300 })
     expect(own.head.hash()).toEqual(peer.head.hash())
     expect(requests).toHaveLength(4)
   })
@@ -35,7 +35,7 @@ describe('syncing from a peer', () => {
     const peer = heldLedger([...shared, ...blocksOn(last, 90, 1)])
     const own = heldLedger([...shared, ...blocksOn(last, 70, 2)])
     const { requests, fetchBlocks } = peerWith(peer)
-    expect(await syncFrom({ ledger: own, fetchBlocks, signal })).toEqual({ state: 'done', imported: 90 })
+    expect(await syncFrom(own, fetchBlocks, signal)).toEqual({ state: 'done', imported: 90 })
     expect(own.head.hash()).toEqual(peer.head.hash())
     expect(requests[0]?.locator.length).toBeLessThan(25)
   })
@@ -43,7 +43,7 @@ describe('syncing from a peer', () => {
   test('imports nothing from a peer that is behind', async () => {
     const blocks = blocksOn(firstBlock(), 20)
     const { fetchBlocks } = peerWith(heldLedger(blocks.slice(0, 12)))
-    expect(await syncFrom({ ledger: heldLedger(blocks), fetchBlocks, signal })).toEqual({
+    expect(await syncFrom(heldLedger(blocks), fetchBlocks, signal)).toEqual({
       state: 'done',
       imported: 0,
     })
@@ -53,7 +53,7 @@ describe('syncing from a peer', () => {
     const blocks = blocksOn(firstBlock(), 10)
     const own = heldLedger([], (block) => block.header.number === 6n)
     const { fetchBlocks } = peerWith(heldLedger(blocks))
-    const outcome = await syncFrom({ ledger: own, fetchBlocks, signal })
+    const outcome = await syncFrom(own, fetchBlocks, signal)
     expect(outcome).toMatchObject({ state: 'refused', imported: 5, refusal: { height: 6n } })
     expect(own.head.header.number).toBe(5n)
   })
@@ -61,19 +61,19 @@ describe('syncing from a peer', () => {
   test('stops if a block does not follow its predecessor', async () => {
     const [first, , third] = blocksOn(firstBlock(), 3)
     const fetchBlocks = async () => (first && third ? [first, third] : [])
-    const outcome = await syncFrom({ ledger: heldLedger(), fetchBlocks, signal })
+    const outcome = await syncFrom(heldLedger(), fetchBlocks, signal)
     expect(outcome).toMatchObject({ state: 'disconnected-blocks', imported: 1 })
   })
 
   test('stops if the parent of the first block is unknown', async () => {
     const orphan = blockOn(blockOn(firstBlock()))
-    const outcome = await syncFrom({ ledger: heldLedger(), fetchBlocks: async () => [orphan], signal })
+    const outcome = await syncFrom(heldLedger(), async () => [orphan], signal)
     expect(outcome).toMatchObject({ state: 'disconnected-blocks', imported: 0 })
   })
 
   test('stops if the peer repeats the same blocks', async () => {
     const blocks = blocksOn(firstBlock(), 3)
-    const outcome = await syncFrom({ ledger: heldLedger(), fetchBlocks: async () => blocks, signal })
+    const outcome = await syncFrom(heldLedger(), async () => blocks, signal)
     expect(outcome).toMatchObject({ state: 'disconnected-blocks', imported: 3 })
   })
 
@@ -84,8 +84,6 @@ describe('syncing from a peer', () => {
       stop.abort(new Error('aborted by the test'))
       return blocks
     }
-    await expect(syncFrom({ ledger: heldLedger(), fetchBlocks, signal: stop.signal })).rejects.toThrow(
-      'aborted by the test',
-    )
+    await expect(syncFrom(heldLedger(), fetchBlocks, stop.signal)).rejects.toThrow('aborted by the test')
   })
 })

@@ -30,13 +30,12 @@ type SyncOutcome =
  * The blocks of a fork are imported as a side branch until fork choice prefers it. Each request continues from the last
  * block of the previous batch, and heights only increase, so that a peer cannot keep us busy forever.
  */
-export async function syncFrom(options: {
-  readonly ledger: Pick<Ledger, 'head' | 'genesis' | 'blockByNumber' | 'importBlock'>
+export async function syncFrom(
+  ledger: Pick<Ledger, 'head' | 'genesis' | 'blockByNumber' | 'importBlock'>,
   /** Fetches blocks from the peer; rejects if it does not answer. */
-  readonly fetchBlocks: (request: BlocksRequest) => Promise<readonly Block[]>
-  readonly signal: AbortSignal
-}): Promise<SyncOutcome> {
-  const { ledger, fetchBlocks, signal } = options
+  fetchBlocks: (request: BlocksRequest) => Promise<readonly Block[]>,
+  signal: AbortSignal,
+): Promise<SyncOutcome> {
   let imported = 0
   let last: Block | undefined
   while (true) {
@@ -154,7 +153,7 @@ async function syncWith(peer: Peer, options: SyncLoopOptions): Promise<void> {
     return blocks
   }
   try {
-    const outcome = await syncFrom({ ledger, fetchBlocks, signal })
+    const outcome = await syncFrom(ledger, fetchBlocks, signal)
     const { state, imported } = outcome
     if (imported > 0) {
       logger.info({ peer: peer.id, imported, height: Number(ledger.head.header.number) }, 'imported blocks from a peer')

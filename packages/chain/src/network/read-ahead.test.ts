@@ -43,7 +43,7 @@ async function sync(options: {
     ...{ exchange, peerId: 'main', helpers: [...Object.keys(others), 'gone'] },
     checkSeal: own.engine.checkSeal,
   })
-  return { outcome: await syncFrom({ ledger: own, fetchBlocks, signal }), own, asked }
+  return { outcome: await syncFrom(own, fetchBlocks, signal), own, asked }
 }
 
 describe('prefetching', () => {

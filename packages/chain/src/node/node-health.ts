@@ -29,8 +29,7 @@ type ProgressWatch = ReturnType<typeof createProgressWatch>
  * than `graceMs`, the time that fetching and executing a block may take. While no head changes, no node is stuck. `now`
  * returns milliseconds.
  */
-export function createProgressWatch(options: { readonly graceMs: number; readonly now: () => number }) {
-  const { graceMs, now } = options
+export function createProgressWatch(graceMs: number, now: () => number) {
   let own: bigint | undefined
   let bestWhenOwnChanged = 0n
   let ownChangedAtMs = now()
@@ -162,7 +161,7 @@ export function createNodeHealth(config: ProgramSettings, clock: () => number) {
     /** Marks the node as started and bases the checks on these parts. */
     watch(parts: WatchedParts): Disposable {
       const graceMs = Math.max(parts.ledger.rules.blockTimeSeconds * 1_000 * graceBlocks, minGraceMs)
-      watched = { ...parts, progress: createProgressWatch({ graceMs, now: clock }) }
+      watched = { ...parts, progress: createProgressWatch(graceMs, clock) }
       sample()
       const timer = setInterval(sample, 1_000)
       return { [Symbol.dispose]: () => clearInterval(timer) }

@@ -3,7 +3,7 @@ import { createProgressWatch } from './node-health.ts'
 
 function createTestProgress() {
   let nowMs = 0
-  const progress = createProgressWatch({ graceMs: 6_000, now: () => nowMs })
+  const progress = createProgressWatch(6_000, () => nowMs)
   return {
     progress,
     /** Advances the clock, records the heads and returns the state. */

@@ -39,7 +39,7 @@ export async function serveJsonRpc(options: {
   const http = opened.use(createHttpServer({ ...common, port: config.rpcPort, bodyLimitBytes: maxRequestBytes }))
   addRpcRoutes({
     server: http,
-    rpc: createJsonRpc({ methods, onCall: countCalls(metrics, 'HTTP'), onFailure }),
+    rpc: createJsonRpc(methods, countCalls(metrics, 'HTTP'), onFailure),
     limitLoopback,
   })
   const webSocket = opened.use(
@@ -48,7 +48,7 @@ export async function serveJsonRpc(options: {
   const connections = opened.use(
     acceptRpcConnections({
       server: webSocket,
-      rpc: createJsonRpc({ methods, onCall: countCalls(metrics, 'WebSocket'), onFailure }),
+      rpc: createJsonRpc(methods, countCalls(metrics, 'WebSocket'), onFailure),
       limitLoopback,
     }),
   )

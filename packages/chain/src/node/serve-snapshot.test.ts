@@ -15,7 +15,7 @@ test('serves four snapshots at a time, and disconnects clients that stop reading
       ended++
     }
   }
-  addSnapshotRoute({ server, snapshot: endless, pauseMs: 1_000 })
+  addSnapshotRoute(server, endless, 1_000)
   const { url } = await server.listen({ signal: stop.signal })
   const request = () => fetch(new URL(nodeSnapshotPath, url), { signal: stop.signal })
   const readers = await Promise.all([1, 2, 3, 4].map(request))

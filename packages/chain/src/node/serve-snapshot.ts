@@ -7,13 +7,12 @@ const maxReaders = 4
 const idleTimeoutMs = 60_000
 
 /** Serves a snapshot of the chain at {@link nodeSnapshotPath}. */
-export function addSnapshotRoute(options: {
-  readonly server: HttpServer
+export function addSnapshotRoute(
+  server: HttpServer,
   /** Starts a snapshot; returns `undefined` until the ledger is open. */
-  readonly snapshot: () => AsyncGenerator<Uint8Array> | undefined
-  readonly pauseMs?: number
-}): void {
-  const { server, snapshot, pauseMs = idleTimeoutMs } = options
+  snapshot: () => AsyncGenerator<Uint8Array> | undefined,
+  pauseMs = idleTimeoutMs,
+): void {
   let readers = 0
   server.app.get(nodeSnapshotPath, async (_request, reply) => {
     const stream = readers < maxReaders ? snapshot() : undefined

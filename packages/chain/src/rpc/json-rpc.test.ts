@@ -7,8 +7,8 @@ import { plainRpcMethod, RpcError, rpcMethod, serverError } from './server/rpc-m
 const failures: { error: unknown; method: string }[] = []
 const calls: { method: string; errorCode: number | undefined }[] = []
 
-const rpc = createJsonRpc({
-  methods: [
+const rpc = createJsonRpc(
+  [
     plainRpcMethod('seven', 'Returns 7.', () => 7),
     plainRpcMethod('long', 'Returns much.', () => 'x'.repeat(13_000_000)),
     plainRpcMethod('nothing', 'Finds nothing.', () => undefined),
@@ -23,9 +23,9 @@ const rpc = createJsonRpc({
       throw new Error('a secret path')
     }),
   ],
-  onCall: ({ method, errorCode }) => calls.push({ method, errorCode }),
-  onFailure: (error, method) => failures.push({ error, method }),
-})
+  ({ method, errorCode }) => calls.push({ method, errorCode }),
+  (error, method) => failures.push({ error, method }),
+)
 
 async function answer(request: unknown): Promise<unknown> {
   const text = await rpc.read(typeof request === 'string' ? request : JSON.stringify(request)).answer()
@@ -104,17 +104,17 @@ test.each([
   ['its own client', 'many'],
 ])('a call waits for few long calls of %s', async (_, client) => {
   const begun: string[] = []
-  const computing = createJsonRpc({
-    methods: [
+  const computing = createJsonRpc(
+    [
       rpcMethod('eth_call', 'Computes for longer than a turn.', { name: z.string() }, ({ name }) => {
         begun.push(name)
         const endMs = performance.now() + 2 * turnMs
         while (performance.now() < endMs);
       }),
     ],
-    onCall: () => {},
-    onFailure: () => {},
-  })
+    () => {},
+    () => {},
+  )
   const callOf = (client: string, name: string) =>
     computing.read(JSON.stringify(call('eth_call', [name]))).answer({ client })
   await Promise.all([...Array.from({ length: 10 }, (_, index) => callOf('many', `${index}`)), callOf(client, 'last')])

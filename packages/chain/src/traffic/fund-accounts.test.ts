@@ -7,7 +7,7 @@ test('funds accounts that have nothing, and no account twice', async () => {
   await using node = await startTestNode({ name: 'node', dataDir: directory.path })
   // The first accounts of "test test test test test test test test test test test junk".
   const addresses = ['0xf39fd6e51aad88f6f4ce6ab8827279cfffb92266', '0x70997970c51812dc3a010c7d01b50e0d17dc79c8']
-  const fund = () => fundAccounts({ url: node.rpc.url, addresses, signal: new AbortController().signal })
+  const fund = () => fundAccounts(node.rpc.url, addresses, new AbortController().signal)
   expect(await fund()).toEqual(addresses)
   const balances = () => Promise.all(addresses.map((address) => node.call('eth_getBalance', address, 'latest')))
   const funded = `0x${(10_000n * 10n ** 18n).toString(16)}`

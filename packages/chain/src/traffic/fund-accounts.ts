@@ -12,12 +12,11 @@ const amountWei = 10_000n * 10n ** 18n
  *
  * @throws CodedError like {@link callBatch}, and `CHAIN_RPC_ANSWER_INVALID` if the node refuses a transfer.
  */
-export async function fundAccounts(options: {
-  readonly url: string
-  readonly addresses: readonly string[]
-  readonly signal: AbortSignal
-}): Promise<readonly string[]> {
-  const { url, addresses, signal } = options
+export async function fundAccounts(
+  url: string,
+  addresses: readonly string[],
+  signal: AbortSignal,
+): Promise<readonly string[]> {
   const call = async (method: string, paramsOfCalls: readonly (readonly unknown[])[]) => {
     const calls = paramsOfCalls.map((params) => ({ method, params }))
     return (await callBatch({ url, calls, timeoutMs, signal })).map((reply) => {

@@ -22,8 +22,7 @@ const minCertificateDays = 14
  * are delivered, its backups can be restored, it bears its load, and nothing has more rights or connections than the
  * description grants.
  */
-export function goLiveChecks(options: { readonly stack: Stack }): readonly GoLiveCheck[] {
-  const { stack } = options
+export function goLiveChecks(stack: Stack): readonly GoLiveCheck[] {
   const { resources, workloads } = renderKubernetes({ stack })
   const named = Object.entries(stack.components).toSorted(([one], [other]) => (one < other ? -1 : 1))
   return [

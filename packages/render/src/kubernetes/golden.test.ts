@@ -62,7 +62,7 @@ describe.each(['xai', 'anomaly', 'lucid'])('the golden files of %s', async (name
   })
 
   test('contain the go-live checks', async () => {
-    const lines = goLiveChecks({ stack: production }).map(({ id, title }) => `${id}: ${title}`)
+    const lines = goLiveChecks(production).map(({ id, title }) => `${id}: ${title}`)
     await expect(`${lines.join('\n')}\n`).toMatchFileSnapshot(golden(name, 'go-live.txt'))
   })
 

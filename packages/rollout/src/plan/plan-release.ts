@@ -30,7 +30,7 @@ export function planRelease(options: PlanReleaseOptions): Plan {
   if (context.recreate) context.warnings.push(...givenUpWarnings(context.observation))
   const { intent } = context
   const goesBack = intent.kind === 'rollback'
-  if (goesBack) context.warnings.push(...returningSecretWarnings(rendered, { previous, release: intent.to }))
+  if (goesBack) context.warnings.push(...returningSecretWarnings(rendered, previous, intent.to))
   const operations: Operation[] = []
   /** By resource id: the operations that must finish before a dependent of the resource starts. */
   const exits = new Map<string, readonly string[]>()

@@ -85,7 +85,8 @@ function secretStart(line: string): number | undefined {
  */
 export function returningSecretWarnings(
   rendered: Rendered,
-  { previous, release }: { readonly previous: Rendered | undefined; readonly release: number },
+  previous: Rendered | undefined,
+  release: number,
 ): readonly string[] {
   const present = new Map(previous?.resources.map(({ id }) => [withoutContentHash(id), id]))
   return rendered.resources.flatMap(({ id, component, body }) => {

@@ -12,7 +12,7 @@ const scaled = (description: Stack, component: string, replicas: number): Stack 
 test('only the listed components change', async () => {
   const running = await loadLocalStack()
   const wanted = scaled(scaled(running, 'node', 5), 'traffic', 2)
-  expect(takeComponents({ running, wanted, names: ['node'] })).toEqual(scaled(running, 'node', 5))
+  expect(takeComponents(running, wanted, ['node'])).toEqual(scaled(running, 'node', 5))
 })
 
 test('a component that the new stack no longer has is removed, unless others need it', async () => {
@@ -21,22 +21,22 @@ test('a component that the new stack no longer has is removed, unless others nee
     const { [name]: _, ...components } = running.components
     return { ...running, components }
   }
-  const { components } = takeComponents({ running, wanted: without('traffic'), names: ['traffic'] })
+  const { components } = takeComponents(running, without('traffic'), ['traffic'])
   expect(components).toEqual(without('traffic').components)
-  expect(() => takeComponents({ running, wanted: without('node'), names: ['node'] })).toThrow(
+  expect(() => takeComponents(running, without('node'), ['node'])).toThrow(
     expect.objectContaining({ code: 'STACK_INVALID' }),
   )
 })
 
 test('if nothing runs, the stack has only the listed components', async () => {
   const wanted = await loadLocalStack()
-  const { components } = takeComponents({ running: undefined, wanted, names: ['node'] })
+  const { components } = takeComponents(undefined, wanted, ['node'])
   expect(Object.keys(components)).toEqual(['node'])
 })
 
 test('an unknown component is refused, with the existing names', async () => {
   const wanted = await loadLocalStack()
-  expect(() => takeComponents({ running: wanted, wanted, names: ['nodes'] })).toThrow(
+  expect(() => takeComponents(wanted, wanted, ['nodes'])).toThrow(
     expect.objectContaining({ code: 'STACK_COMPONENT_UNKNOWN', message: expect.stringContaining('`node`') }),
   )
 })

@@ -47,12 +47,7 @@ export function withComponents(options: {
  * Throws `STACK_COMPONENT_UNKNOWN` for a name that is in neither stack, and `STACK_INVALID` if the resulting stack is
  * invalid.
  */
-export function takeComponents(options: {
-  readonly running: Stack | undefined
-  readonly wanted: Stack
-  readonly names: readonly string[]
-}): Stack {
-  const { running, wanted, names } = options
+export function takeComponents(running: Stack | undefined, wanted: Stack, names: readonly string[]): Stack {
   const components = { ...running?.components }
   for (const name of names) {
     const component = wanted.components[name]

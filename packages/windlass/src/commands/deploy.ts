@@ -52,5 +52,5 @@ async function describedBy(options: {
   })
   if (names.length === 0) return wanted
   const running = await runningStack(target.records, context.interruption.drain)
-  return takeComponents({ running, wanted, names })
+  return takeComponents(running, wanted, names)
 }

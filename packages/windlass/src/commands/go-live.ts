@@ -50,7 +50,7 @@ export async function goLive(options: GoLiveFlags, context: CommandContext): Pro
   using connection = await connectTo(name, context, wanted.stack.timeouts?.requestSeconds)
   const capabilities = () => readCapabilities(connection, signal)
   const stack = await renderCharts(wanted.stack, { capabilities, signal })
-  const checks = goLiveChecks({ stack })
+  const checks = goLiveChecks(stack)
   const unknown = confirmed.find((id) => !checks.some((check) => check.id === id))
   if (unknown !== undefined)
     throw usageError(

@@ -86,7 +86,7 @@ async function renderKustomize(
 
 async function renderGoLive(stack: Stack, component: string | undefined): Promise<CommandResult> {
   const { goLiveChecks } = await import('@windlass/render/kubernetes/go-live')
-  const checks = goLiveChecks({ stack }).filter((check) => component === undefined || check.component === component)
+  const checks = goLiveChecks(stack).filter((check) => component === undefined || check.component === component)
   return done(
     checks,
     checks.map(({ id, title }) => `${title}  (${id})`),

@@ -19,7 +19,7 @@ async function outcomeOf(
     terminal,
     interruption: { drain: drain.signal, force: new AbortController().signal, [Symbol.dispose]() {} },
   }
-  const exitCode = await runCommand({ context, execute })
+  const exitCode = await runCommand(context, execute)
   return { exitCode, stdout: stdout(), stderr: stderr() }
 }
 

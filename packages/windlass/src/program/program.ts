@@ -66,7 +66,7 @@ export function createProgram(host: NodeJS.Process): { run(): Promise<ExitCode> 
       }
       // Exit only after the other listeners have stopped the processes that would be left behind.
       interruption.force.addEventListener('abort', () => setImmediate(() => host.exit(exitCode.interrupted)))
-      code = await runCommand({ context, execute: async () => (await load())(options, context) })
+      code = await runCommand(context, async () => (await load())(options, context))
     }
 
   addDescribingCommands(program, run)
@@ -127,11 +127,10 @@ complete -o default -F _windlass windlass
 `
 
 /** Runs a command and prints its result or error: data to stdout, diagnosis to stderr. */
-export async function runCommand(options: {
-  readonly context: CommandContext
-  readonly execute: (context: CommandContext) => CommandResult | Promise<CommandResult>
-}): Promise<ExitCode> {
-  const { context, execute } = options
+export async function runCommand(
+  context: CommandContext,
+  execute: (context: CommandContext) => CommandResult | Promise<CommandResult>,
+): Promise<ExitCode> {
   const { terminal, format, interruption } = context
   try {
     const result = await execute(context)

@@ -54,7 +54,7 @@ async function accountsOf(
   // Its libraries would delay the deploy.
   const { checksumAddress, fundAccounts } = await import('@windlass/chain/fund-accounts')
   const addresses = mnemonicAccounts.map(({ address }) => address)
-  const funded = count === 0 ? [] : await fundAccounts({ url, addresses, signal }).catch(() => [])
+  const funded = count === 0 ? [] : await fundAccounts(url, addresses, signal).catch(() => [])
   if (funded.length === addresses.length) return { mnemonic, accounts: mnemonicAccounts }
   const accounts = Array.from({ length: Math.min(addresses.length, count) }, (_, shown) => {
     const { address, privateKey } = developmentAccount(count - 1 - shown)

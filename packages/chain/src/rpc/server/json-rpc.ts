@@ -61,13 +61,12 @@ export interface JsonRpc {
 }
 
 /** Serves JSON-RPC 2.0: single calls, batches and notifications. */
-export function createJsonRpc(options: {
-  readonly methods: readonly RpcMethod[]
-  readonly onCall: CallObserver
+export function createJsonRpc(
+  methods: readonly RpcMethod[],
+  onCall: CallObserver,
   /** Called for internal errors. */
-  readonly onFailure: (error: unknown, method: string) => void
-}): JsonRpc {
-  const { methods, onCall, onFailure } = options
+  onFailure: (error: unknown, method: string) => void,
+): JsonRpc {
   const byName = new Map(methods.map((method) => [method.name, method]))
   const turn = new Turn()
 

@@ -7,7 +7,7 @@ const place = { namespace: 'shops', stack: 'shop' }
 
 function holder(kind: string, metadata: object) {
   const live = { metadata: { name: 'page', uid: 'one', resourceVersion: '1', creationTimestamp: '', ...metadata } }
-  return holderOf(place, { kind, live })
+  return holderOf(place, kind, live)
 }
 
 const managedFields = [{ manager: 'kubectl-create' }, { manager: 'service-controller', subresource: 'status' }]

@@ -118,7 +118,7 @@ async function newDifference(
     if (refused === undefined || missing.has(refused.code)) return undefined
     return { ...noDifference, id, holder: { kind: 'none' }, refused: refused.message }
   }
-  const holder = holderOf(place, { kind: object.kind, live })
+  const holder = holderOf(place, object.kind, live)
   return isGoing(live) ? undefined : objectDifference(place, { id, holder, path, live, object, signal })
 }
 
@@ -129,10 +129,7 @@ const missing: ReadonlySet<string> = new Set(['CLUSTER_NOT_FOUND', 'CLUSTER_NAME
  * The owner of the existing object of this name. An object that the release left behind, such as a volume, is still its
  * own, and a release may use any namespace.
  */
-export function holderOf(
-  place: Pick<Place, 'namespace' | 'stack'>,
-  { kind, live: { metadata } }: { readonly kind: string; readonly live: LiveObject },
-): Holder {
+export function holderOf(place: Pick<Place, 'namespace' | 'stack'>, kind: string, { metadata }: LiveObject): Holder {
   const { labels = {}, annotations = {}, managedFields = [] } = metadata
   const stack = labels[stackLabel]
   const isOwnNamespace = kind === 'Namespace' && metadata.name === place.namespace

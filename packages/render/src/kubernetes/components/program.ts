@@ -36,7 +36,7 @@ export function jobObjects(context: ComponentContext<'job'>): ComponentObjects {
   const { supporting, template } = programPods(context)
   const attempts = { retries, deadlineSeconds }
   const runs =
-    schedule === undefined ? job({ context, template, attempts }) : cronJob({ context, schedule, template, attempts })
+    schedule === undefined ? job(context, template, attempts) : cronJob({ context, schedule, template, attempts })
   return {
     objects: [...supporting, runs],
     ...(schedule === undefined && {

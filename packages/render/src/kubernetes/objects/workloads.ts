@@ -75,12 +75,7 @@ interface Attempts {
  * A program that runs once. Jobs are immutable, so each change creates another Job, named after its content. A Job is
  * kept as long as it is part of the release: if it were deleted on completion, it would be found missing and run again.
  */
-export function job(options: {
-  readonly context: Named
-  readonly template: IPodTemplateSpec
-  readonly attempts: Attempts
-}): Manifest<IJob> {
-  const { context, template, attempts } = options
+export function job(context: Named, template: IPodTemplateSpec, attempts: Attempts): Manifest<IJob> {
   const { name, ...metadata } = metadataOf(context)
   return {
     apiVersion: 'batch/v1',

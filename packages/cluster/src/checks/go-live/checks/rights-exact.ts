@@ -28,7 +28,7 @@ export async function checkServiceAccount(look: GoLiveLook, check: CheckOf<'righ
   const byHand = `kubectl auth can-i --list --as=system:serviceaccount:${look.facts.place.namespace}:${serviceAccount}`
   const granted = rights.flatMap(reviewsOf)
   const forbidden = dangerous.filter((review) => !rights.some((rule) => grants(rule, review)))
-  const ask = (review: Review) => isAllowed(look, { serviceAccount, review })
+  const ask = (review: Review) => isAllowed(look, serviceAccount, review)
   const [allowed, denied] = await Promise.all([Promise.all(granted.map(ask)), Promise.all(forbidden.map(ask))])
   if ([...allowed, ...denied].includes(undefined))
     return confirms('permissions cannot be checked (needs `create` of subjectaccessreviews)', byHand)
@@ -59,10 +59,7 @@ function reviewsOf({ apiGroups, resources, verbs }: GoLiveRight): readonly Revie
 }
 
 /** `undefined` if we may not create reviews. The API server answers a review but does not store it. */
-async function isAllowed(
-  { facts }: GoLiveLook,
-  { serviceAccount, review }: { readonly serviceAccount: string; readonly review: Review },
-): Promise<boolean | undefined> {
+async function isAllowed({ facts }: GoLiveLook, serviceAccount: string, review: Review): Promise<boolean | undefined> {
   const { connection, namespace } = facts.place
   const content = {
     apiVersion: 'authorization.k8s.io/v1',

@@ -88,7 +88,7 @@ function topicJob(context: ComponentContext<'broker'>): ComponentObjects['object
     volumes: [],
     restartPolicy: 'OnFailure',
   })
-  return [...serviceAccount(topics, []), job({ context: topics, template, attempts: { retries: 3 } })]
+  return [...serviceAccount(topics, []), job(topics, template, { retries: 3 })]
 }
 
 /**
