@@ -1,4 +1,5 @@
 import { type DetectorConfig, type DetectorSource, detectorSourceSchema } from '@windlass/contract/detector-config'
+import { omitEmpty } from '@windlass/contract/omit-empty'
 import { streamStatusPath } from '@windlass/contract/stream-status'
 import type { ComponentOf } from '@windlass/stack/component'
 import { secretFileVariable } from './variable-names.ts'
@@ -26,12 +27,12 @@ export function detectorAccess(
   detector: DetectorComponent,
 ): Pick<DetectorConfig, 'apiKeys' | 'webhooks' | 'sentry' | 'redis'> {
   const { apiKeys, webhooks, sentry, redis } = detector
-  return {
-    ...(redis && { redis: redisAccess(redis) }),
-    ...(apiKeys.length > 0 && { apiKeys: apiKeys.map(({ secret, ...key }) => ({ ...key, keyFile: fileOf(secret) })) }),
-    ...(webhooks.length > 0 && { webhooks: webhooks.map(({ url, secret }) => ({ url, secretFile: fileOf(secret) })) }),
-    ...(sentry && { sentry: { dsnFile: fileOf(sentry.secret), environment: sentry.environment } }),
-  }
+  return omitEmpty({
+    redis: redis && redisAccess(redis),
+    apiKeys: apiKeys.map(({ secret, ...key }) => ({ ...key, keyFile: fileOf(secret) })),
+    webhooks: webhooks.map(({ url, secret }) => ({ url, secretFile: fileOf(secret) })),
+    sentry: sentry && { dsnFile: fileOf(sentry.secret), environment: sentry.environment },
+  })
 }
 
 function redisAccess({ url, username, passwordSecret, caSecret }: NonNullable<DetectorComponent['redis']>) {

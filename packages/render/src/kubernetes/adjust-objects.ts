@@ -1,3 +1,4 @@
+import { omitEmpty } from '@windlass/contract/omit-empty'
 import { CodedError } from '@windlass/errors/coded-error'
 import { valueAt } from '@windlass/stack/path'
 import type { ObjectSettings, Patch } from '@windlass/stack/placement'
@@ -31,10 +32,7 @@ function withMetadata(object: KubernetesObject, settings: ObjectSettings['metada
   const { metadata } = object
   const labels = Object.assign({}, ...added.map((one) => one.labels), metadata.labels)
   const annotations = Object.assign({}, metadata.annotations, ...added.map((one) => one.annotations))
-  return {
-    ...object,
-    metadata: { ...metadata, labels, ...(Object.keys(annotations).length > 0 && { annotations }) },
-  }
+  return { ...object, metadata: { ...metadata, labels, ...omitEmpty<Partial<typeof metadata>>({ annotations }) } }
 }
 
 function patched(

@@ -1,3 +1,4 @@
+import { omitEmpty } from '@windlass/contract/omit-empty'
 import type { Stack } from '@windlass/stack/stack'
 import type { ILimitRange, INamespace, IResourceQuota } from 'kubernetes-models/v1'
 import { labelsOf, namespaceComponent } from '../object/context.ts'
@@ -11,7 +12,7 @@ export function namespaceObject(stack: Stack, namespace: string): Manifest<IName
   return {
     apiVersion: 'v1',
     kind: 'Namespace',
-    metadata: {
+    metadata: omitEmpty({
       name: namespace,
       labels: {
         ...labelsOf(stack, namespaceComponent, namespaceComponent),
@@ -20,8 +21,8 @@ export function namespaceObject(stack: Stack, namespace: string): Manifest<IName
         'pod-security.kubernetes.io/warn': 'restricted',
         ...mesh.labels,
       },
-      ...(Object.keys(mesh.annotations).length > 0 && { annotations: mesh.annotations }),
-    },
+      annotations: mesh.annotations,
+    }),
   }
 }
 

@@ -1,5 +1,6 @@
+import { omitEmpty } from '@windlass/contract/omit-empty'
 import { CodedError } from '@windlass/errors/coded-error'
-import type { Component, ComponentKind, ComponentOf } from '@windlass/stack/component'
+import type { Component, ComponentKind } from '@windlass/stack/component'
 import { nameLimit } from '@windlass/stack/name-limit'
 import type { Stack } from '@windlass/stack/stack'
 import { digestOf } from '@windlass/target/canonical-json'
@@ -44,14 +45,12 @@ import { type RunningRelease, withRunningPods } from './running-pods.ts'
  * for those they need. Throws `RENDER_NO_CLUSTER_FORM` for a stack of a local environment, `RENDER_OBJECT_TWICE` if two
  * components have an object of the same kind and name, and `RENDER_NAME_TOO_LONG` if a name is too long for its kind.
  */
-export function renderKubernetes({
-  stack,
-  running,
-}: {
+export function renderKubernetes(options: {
   readonly stack: Stack
   /** Its pods stay as they are wherever the description has not changed them. */
   readonly running?: RunningRelease | undefined
 }): Rendered {
+  const { stack, running } = options
   const rendered = running ? withRunningPods(stack, running, renderedComponents) : renderedComponents(stack)
   // A component without a workload is ready once all of its objects are.
   const awaited = new Map(
@@ -125,7 +124,7 @@ function renderedComponents(described: Stack): readonly RenderedComponent[] {
     .toSorted(([a, one], [b, other]) => phases.indexOf(one.phase) - phases.indexOf(other.phase) || (a < b ? -1 : 1))
     .map(([name, component]): RenderedComponent => {
       const seen = component.kind === 'monitoring' ? monitoredStack(stack, described) : stack
-      const { objects, switched, workload } = renderComponent({ stack: seen, namespace, name, component })
+      const { objects, switched, workload } = renderComponent(contextOf({ stack: seen, namespace, name, component }))
       return {
         name,
         phase: component.phase,
@@ -159,14 +158,8 @@ function turnoverOf(component: Component): Pick<Workload, 'turnoverMs'> {
   return { turnoverMs: (drainSeconds + startupSeconds) * 1_000 }
 }
 
-function renderComponent<K extends ComponentKind>(options: {
-  readonly stack: Stack
-  readonly namespace: string
-  readonly name: string
-  readonly component: ComponentOf<K> & Component
-}): ComponentObjects {
-  const context: ComponentContext<K> = contextOf<K>(options)
-  return componentObjects[options.component.kind as K](context)
+function renderComponent<K extends ComponentKind>(context: ComponentContext<K>): ComponentObjects {
+  return componentObjects[context.component.kind as K](context)
 }
 
 function resourcesOf(
@@ -182,7 +175,7 @@ function resourcesOf(
   const { name, phase, objects, needs, switched = [], workload } = component
   const namespaceId = resourceId(namespaceObject(stack, namespaceOf(stack)))
   const supporting = objects
-    .filter(isSupporting)
+    .filter(({ kind }) => supportingKinds.has(kind))
     .map(resourceId)
     .filter((id) => !switched.includes(id))
   const needed = needs.flatMap((need) => awaited.get(need) ?? [])
@@ -198,17 +191,8 @@ function resourcesOf(
     const all = id === namespaceId ? [] : [namespaceId, ...defined, ...before, ...components, ...former]
     // With them, Kubernetes would delete objects that others have created.
     const stays = object.kind === 'Namespace' || object.kind === 'CustomResourceDefinition'
-    const isSlow = object.kind === 'StatefulSet'
-    return {
-      id,
-      component: name,
-      phase,
-      needs: [...new Set(all)],
-      digest: digestOf(object),
-      body: object,
-      ...(stays && { stays }),
-      ...(isSlow && { isSlow }),
-    }
+    const marks = omitEmpty({ stays: stays || undefined, isSlow: object.kind === 'StatefulSet' || undefined })
+    return { id, component: name, phase, needs: [...new Set(all)], digest: digestOf(object), body: object, ...marks }
   })
 }
 
@@ -242,11 +226,7 @@ function scaledBy(object: KubernetesObject, objects: readonly KubernetesObject[]
   return objects.filter(({ kind, metadata }) => kind === target?.kind && metadata.name === target.name).map(resourceId)
 }
 
-/** Whether pods of the same component cannot start without this object, or must not start before it. */
-function isSupporting({ kind }: KubernetesObject): boolean {
-  return supportingKinds.has(kind)
-}
-
+/** Kinds without which the pods of the same component cannot start, or must not start. */
 const supportingKinds: ReadonlySet<string> = new Set([
   'ConfigMap',
   'ExternalSecret',

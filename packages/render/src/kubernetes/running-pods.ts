@@ -80,7 +80,7 @@ function keepPods<C extends RenderedComponent>(component: C, former: readonly Ku
       ...former.filter(({ kind, metadata: { name } }) => kind === 'ConfigMap' && names.has(name) && !known.has(name)),
       ...kept.filter(({ kind, metadata }) => kind !== 'ConfigMap' || !unused.has(metadata.name)),
     ],
-    ...(workload && main && { workload: { ...workload, resource: resourceId(main) } }),
+    workload: workload && main ? { ...workload, resource: resourceId(main) } : workload,
   }
 }
 

@@ -1,8 +1,9 @@
+import { omitEmpty } from '@windlass/contract/omit-empty'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { ComponentKind, ComponentOf } from '@windlass/stack/component'
 import type { Stack } from '@windlass/stack/stack'
 import type { Workload } from '@windlass/target/resource'
-import type { KubernetesObject } from './object.ts'
+import type { KubernetesObject, ObjectMetadata } from './object.ts'
 
 /** Prefix of Windlass's own labels and annotations. */
 export const ownPrefix = 'windlass.dev'
@@ -56,6 +57,14 @@ export function contextOf<K extends ComponentKind>(options: {
     labels: labelsOf(stack, name, component.kind),
     selector: selectorOf(stack, name),
   }
+}
+
+/** The metadata of an object that has the name of its component. */
+export function metadataOf(
+  { objectName: name, namespace, labels }: Pick<ObjectContext, 'objectName' | 'namespace' | 'labels'>,
+  annotations?: ObjectMetadata['annotations'],
+): ObjectMetadata {
+  return omitEmpty({ name, namespace, labels, annotations })
 }
 
 /** Name of the objects of a component. */

@@ -1,5 +1,7 @@
 import { type DetectorConfig, type DetectorSource, detectorSettingsSchema } from '@windlass/contract/detector-config'
-import type { Component, ComponentOf } from '@windlass/stack/component'
+import { omitEmpty } from '@windlass/contract/omit-empty'
+import type { ComponentOf } from '@windlass/stack/component'
+import type { Stack } from '@windlass/stack/stack'
 import type { ProcessSet } from '@windlass/target/process-set'
 import type { Workload } from '@windlass/target/resource'
 import { apiAnswers, detectorAccess, outsideSource } from '../detector-access.ts'
@@ -10,28 +12,17 @@ import { loopback, processSet, rpcUrls } from './process-set.ts'
 type Detector = ComponentOf<'detector'>
 
 /** A detector, configured with the addresses of the chains it follows. */
-export function detectorProcesses(
-  name: string,
-  detector: Detector,
-  components: Readonly<Record<string, Component>>,
-): ProcessSet {
+export function detectorProcesses(name: string, detector: Detector, components: Stack['components']): ProcessSet {
+  const url = detector.cache && `redis://${addressOf(name, detector.cache, components)}`
+  const redis = url ? { url, keyPrefix: 'windlass:' } : undefined
   const config = {
     ...detectorSettingsSchema.parse(detector.config),
     ...detectorAccess(detector),
-    ...(detector.role !== 'all' && { role: detector.role }),
-    ...(detector.cache && {
-      redis: { url: `redis://${addressOf(name, detector.cache, components)}`, keyPrefix: 'windlass:' },
-    }),
+    ...omitEmpty({ role: detector.role === 'all' ? undefined : detector.role, redis }),
     sources: detector.sources.map((source) => sourceOf(name, source, components)),
   } satisfies Partial<DetectorConfig>
-  return processSet({
-    name,
-    component: detector,
-    config,
-    replicas: detector.replicas,
-    ports: detector.ports,
-    probes: detector.probes,
-  })
+  const { replicas, ports, probes } = detector
+  return processSet({ name, component: detector, config, replicas, ports, probes })
 }
 
 /** A detector is healthy once its API answers and it has scored a transaction, as far as its role includes them. */
@@ -47,11 +38,7 @@ export function detectorWorkload(detector: Detector): Pick<Workload, 'replicas' 
   }
 }
 
-function sourceOf(
-  name: string,
-  source: Detector['sources'][number],
-  components: Readonly<Record<string, Component>>,
-): DetectorSource {
+function sourceOf(name: string, source: Detector['sources'][number], components: Stack['components']): DetectorSource {
   if (source.kind === 'blocks') return source
   if (!('component' in source)) return outsideSource(source)
   if (source.kind === 'kafka') {
@@ -65,7 +52,7 @@ function sourceOf(
 }
 
 /** Where programs of this machine reach Redis or Kafka, which run as a service of the stack. */
-function addressOf(name: string, needed: string, components: Readonly<Record<string, Component>>): string {
+function addressOf(name: string, needed: string, components: Stack['components']): string {
   const component = components[needed]
   const port = component && clientPortOf(component)?.port
   if (port === undefined) throw unrenderable(name, `it needs \`${needed}\`, which has no port here`)

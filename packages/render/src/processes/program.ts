@@ -2,6 +2,7 @@ import type { TrafficConfig } from '@windlass/contract/traffic-config'
 import type { Component, ComponentOf } from '@windlass/stack/component'
 import { isBuiltinProgram, isProgramFile } from '@windlass/stack/program'
 import { localPort } from '@windlass/stack/replicas'
+import type { Stack } from '@windlass/stack/stack'
 import type { ProcessSet } from '@windlass/target/process-set'
 import type { Workload } from '@windlass/target/resource'
 import { clientPortOf, portsOf } from '../object/ports.ts'
@@ -16,15 +17,18 @@ type Program = ComponentOf<'service' | 'job' | 'database'>
 export function programProcesses(
   name: string,
   program: Program,
-  components: Readonly<Record<string, Component>>,
+  components: Stack['components'],
   portOffset = 0,
 ): ProcessSet {
   const { image, run = [image], directory, build } = program
   const config = 'config' in program ? program.config : {}
+  const isTraffic = image === 'builtin:traffic'
   const ports = program.kind === 'job' ? {} : program.ports
   const isContainer =
     program.run === undefined && (build !== undefined || !(isBuiltinProgram(image) || isProgramFile(image)))
-  const called = calledPorts(program, components)
+  const called = [...new Set([...program.needs, ...program.talksTo])]
+    .toSorted()
+    .flatMap((other) => (components[other] ? [[other, components[other]] as const] : []))
   // The program in a container knows nothing of moved ports.
   const inside = Object.fromEntries(Object.entries(ports).map(([port, number]) => [port, number - portOffset]))
   const dataPath = program.kind === 'database' ? program.dataPath : '/data'
@@ -33,49 +37,34 @@ export function programProcesses(
     component: { ...program, image: run[0] ?? image },
     args: [...run.slice(1), ...program.args],
     directory,
-    container: isContainer ? { build, ports: inside, dataPath, calls: portsOfCalled(program, components) } : undefined,
-    ...(image === 'builtin:traffic'
-      ? { config: trafficConfig(program, components) }
-      : { config, connections: connectionVariables(called, isContainer ? containerHost : loopback) }),
+    container: isContainer
+      ? { build, ports: inside, dataPath, calls: called.flatMap(([, other]) => callablePorts(other)) }
+      : undefined,
+    config: isTraffic ? { ...config, urls: chainUrls(program, components) } : config,
+    connections: isTraffic ? {} : connectionVariables(called, isContainer ? containerHost : loopback),
+    ports,
     ...(program.kind === 'job'
-      ? { replicas: 1, ports, restart: retried(program) }
-      : { replicas: program.replicas, ports, probes: serviceProbes(program) }),
+      ? { replicas: 1, restart: retried(program) }
+      : { replicas: program.replicas, probes: serviceProbes(program) }),
   })
 }
 
 /** The name of this machine in the network of its containers. */
 const containerHost = 'host.docker.internal'
 
-/** The port for clients of each component that a program calls. */
-function calledPorts(
-  { needs, talksTo }: Program,
-  components: Readonly<Record<string, Component>>,
-): Readonly<Record<string, number>> {
-  const called = [...new Set([...needs, ...talksTo])].toSorted().flatMap((name): [string, number][] => {
-    const component = components[name]
-    const port = component && clientPortOf(component)
-    return port ? [[name, port.port]] : []
-  })
-  return Object.fromEntries(called)
+/** Every port of a component that a container may call, of all replicas: Prometheus reads their metrics. */
+function callablePorts(component: Component): number[] {
+  const replicas = 'replicas' in component ? component.replicas : 1
+  const ports = portsOf(component).filter(({ callers }) => callers.some((caller) => caller !== 'peers'))
+  return Array.from({ length: replicas }, (_, ordinal) => ports.map(({ port }) => localPort(port, ordinal))).flat()
 }
 
-/** Every port that a container may call, of all replicas: Prometheus reads their metrics. */
-function portsOfCalled({ needs, talksTo }: Program, components: Readonly<Record<string, Component>>): number[] {
-  return [...new Set([...needs, ...talksTo])].toSorted().flatMap((name) => {
-    const component = components[name]
-    if (component === undefined) return []
-    const replicas = 'replicas' in component ? component.replicas : 1
-    const ports = portsOf(component).filter(({ callers }) => callers.some((caller) => caller !== 'peers'))
-    return Array.from({ length: replicas }, (_, ordinal) => ports.map(({ port }) => localPort(port, ordinal))).flat()
+/** The same variables as on Kubernetes, with the address for clients of each component that a program calls. */
+function connectionVariables(called: readonly (readonly [string, Component])[], host: string): Record<string, string> {
+  const variables = called.flatMap(([name, component]) => {
+    const [prefix, port] = [environmentName(name), clientPortOf(component)?.port]
+    return port === undefined ? [] : Object.entries({ [`${prefix}_HOST`]: host, [`${prefix}_PORT`]: String(port) })
   })
-}
-
-/** The same variables as on Kubernetes, with the addresses of the components that a program calls. */
-function connectionVariables(called: Readonly<Record<string, number>>, host: string): Readonly<Record<string, string>> {
-  const variables = Object.entries(called).flatMap(([name, port]) => [
-    [`${environmentName(name)}_HOST`, host],
-    [`${environmentName(name)}_PORT`, String(port)],
-  ])
   return Object.fromEntries(variables)
 }
 
@@ -94,13 +83,6 @@ export function programWorkload(program: Program): Pick<Workload, 'replicas' | '
   }
 }
 
-function trafficConfig(
-  program: Program,
-  components: Readonly<Record<string, Component>>,
-): Readonly<Record<string, unknown>> {
-  const urls = program.needs.flatMap((need) => {
-    const needed = components[need]
-    return needed?.kind === 'chain' ? rpcUrls(needed) : []
-  })
-  return { ...('config' in program && program.config), urls } satisfies Partial<TrafficConfig> & Record<string, unknown>
+function chainUrls({ needs }: Program, components: Stack['components']): TrafficConfig['urls'] {
+  return needs.flatMap((need) => (components[need]?.kind === 'chain' ? rpcUrls(components[need]) : []))
 }

@@ -48,7 +48,7 @@ interface Form {
 function formOf(
   name: string,
   component: Component,
-  components: Readonly<Record<string, Component>>,
+  components: Stack['components'],
   portOffset: number | undefined,
 ): Form {
   switch (component.kind) {
@@ -58,10 +58,7 @@ function formOf(
         workload: chainWorkload(component),
       }
     case 'detector':
-      return {
-        body: detectorProcesses(name, component, components),
-        workload: detectorWorkload(component),
-      }
+      return { body: detectorProcesses(name, component, components), workload: detectorWorkload(component) }
     case 'service':
     case 'job':
     case 'database':

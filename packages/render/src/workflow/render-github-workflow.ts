@@ -89,7 +89,8 @@ export function renderGithubWorkflow({
     inputs['component']?.options?.push(...[...components].toSorted())
     const lines = images.map((image) => `  ${JSON.stringify(image)}`)
     for (const { env = {} } of steps) if ('IMAGES' in env) env['IMAGES'] = `[\n${lines.join(',\n')}\n]`
-    const login = { registry: hostOf(registry), ...(hostOf(registry) !== 'ghcr.io' && registryAccount) }
+    const account = hostOf(registry) === 'ghcr.io' ? {} : registryAccount
+    const login = { registry: hostOf(registry), ...account }
     for (const step of steps) if (step.name === 'Log in to the registry') Object.assign(step.with ?? {}, login)
   }
 

@@ -38,7 +38,7 @@ const workloadSchema = z.strictObject({
   component: z.string(),
   resource: z.string(),
   replicas: z.int().min(0),
-  maxReplicas: z.int().min(0).exactOptional(),
+  maxReplicas: z.int().min(0).optional(),
   rolling: z.discriminatedUnion('kind', [
     z.strictObject({ kind: z.literal('together') }),
     z.strictObject({ kind: z.literal('in-turn') }),

@@ -1,70 +1,45 @@
 import type { DetectorConfig, DetectorConfigInput, DetectorSource } from '@windlass/contract/detector-config'
-import type { Component, ComponentOf } from '@windlass/stack/component'
+import { omitEmpty } from '@windlass/contract/omit-empty'
+import type { ComponentOf } from '@windlass/stack/component'
 import { apiAnswers, detectorAccess, outsideSource } from '../../detector-access.ts'
 import type { ComponentContext, ComponentObjects } from '../../object/context.ts'
-import { portsOf } from '../../object/ports.ts'
 import { clientServiceOf, serviceOf } from '../../object/service-names.ts'
 import { unrenderable } from '../../unrenderable.ts'
 import { componentConfig, configFile, jsonFile } from '../objects/config-map.ts'
-import { componentSecrets, secretDirectory } from '../objects/secrets.ts'
-import { serviceAccount } from '../objects/service-account.ts'
-import { componentStorage } from '../objects/storage.ts'
-import { plainVariables, processVariables } from '../pods/main-container.ts'
-import { podTemplate } from '../pods/pod-template.ts'
+import { componentSecrets, type SecretKey, secretDirectory } from '../objects/secrets.ts'
+import { componentStorage, dataDirectory } from '../objects/storage.ts'
+import { processVariables } from '../pods/main-container.ts'
 import { probeActions } from '../pods/probes.ts'
-import { backupObjects } from './backup.ts'
 import { brokerAccess, brokerAddresses, brokerKeys } from './broker/access.ts'
 import { cachePasswordKey, sentinelMasterName } from './cache/redis-files.ts'
-import { replicas } from './replicas.ts'
+import { componentPods } from './component-pods.ts'
+import { servingReplicas } from './replicas.ts'
 
 type Detector = ComponentOf<'detector'>
 
-const dataDirectory = '/data'
 const cachePassword = 'cache-password'
 
 /**
  * A detector, configured with the addresses of its sources and its cache. If it has storage, its models are on a
  * volume.
  */
-export function detectorObjects(given: ComponentContext<'detector'>): ComponentObjects {
-  const context = { ...given, component: withUsefulReplicas(given.component) }
-  const { component: detector, name } = context
-  const config = componentConfig(context, { 'config.json': jsonFile(detectorConfig(context)) })
-  const password = cachePasswordKey(context)
-  const secrets = componentSecrets(context, detector.secrets, {
-    shared: { ...(password && { [cachePassword]: password }), ...brokerKeys(context) },
+export function detectorObjects(described: ComponentContext<'detector'>): ComponentObjects {
+  const detector = withUsefulReplicas(described.component)
+  const context = { ...described, component: detector }
+  const { pod, storage } = detector
+  const shared = omitEmpty<Record<string, SecretKey>>({
+    [cachePassword]: cachePasswordKey(context),
+    ...brokerKeys(context),
   })
-  const storage = detector.storage && componentStorage(context, detector.storage, dataDirectory)
-  const pod =
-    storage === undefined
-      ? { ...detector.pod, writable: { ...detector.pod.writable, data: dataDirectory } }
-      : detector.pod
-  const template = podTemplate({
-    context,
-    pod,
-    container: {
-      name,
-      image: detector.image,
-      env: [...processVariables({ configFile, dataDirectory }), ...secrets.env, ...plainVariables(detector.env)],
-      ports: portsOf(detector),
-      probes: probeActions({ probes: detector.probes, ports: detector.ports }),
-      resources: detector.resources,
-    },
-    storage,
-    volumes: [config, secrets],
+  const pods = componentPods(context, {
+    config: componentConfig(context, { 'config.json': jsonFile(detectorConfig(context)) }),
+    secrets: componentSecrets(context, detector.secrets, { shared }),
+    storage: storage && componentStorage(context, storage, dataDirectory),
+    pod: storage === undefined ? { ...pod, writable: { ...pod.writable, data: dataDirectory } } : pod,
+    env: processVariables({ configFile, dataDirectory }),
+    probes: probeActions(detector),
   })
-  const gates = detector.role === 'consumer' ? [] : [apiAnswers(detector)]
-  const { objects, workload } = replicas({ context, template, storage, gates })
-  return {
-    objects: [
-      ...serviceAccount(context, detector.pod.rights),
-      ...config.objects,
-      ...secrets.objects,
-      ...objects,
-      ...backupObjects(context),
-    ],
-    workload,
-  }
+  return servingReplicas(context, pods, detector.role === 'consumer' ? [] : [apiAnswers(detector)])
 }
 
 /** One consumer analyses all of a topic, so the autoscaler adds more only for more topics. Two always run, one as a standby. */
@@ -76,8 +51,8 @@ function withUsefulReplicas(detector: Detector): Detector {
 }
 
 function detectorConfig(context: ComponentContext<'detector'>): Omit<DetectorConfigInput, 'name'> {
-  const { component: detector, stack } = context
-  return {
+  const { component: detector } = context
+  const config = {
     ...detector.config,
     ...detectorAccess(detector),
     dataDir: dataDirectory,
@@ -85,8 +60,8 @@ function detectorConfig(context: ComponentContext<'detector'>): Omit<DetectorCon
     apiPort: detector.ports.api,
     role: detector.role,
     sources: detector.sources.map((source) => sourceOf(context, source)),
-    ...(detector.cache !== undefined && { redis: redisOf(context, detector.cache, stack.components[detector.cache]) }),
   }
+  return detector.cache === undefined ? config : { ...config, redis: redisOf(context, detector.cache) }
 }
 
 function sourceOf(context: ComponentContext<'detector'>, source: Detector['sources'][number]): DetectorSource {
@@ -99,13 +74,7 @@ function sourceOf(context: ComponentContext<'detector'>, source: Detector['sourc
       return outsideSource(source)
     case 'kafka': {
       const { kind, component, ...topic } = source
-      const broker = stack.components[component]
-      return {
-        kind,
-        brokers: [...brokerAddresses(stack, component)],
-        ...topic,
-        ...(broker?.kind === 'broker' && brokerAccess(component, broker)),
-      }
+      return { kind, brokers: [...brokerAddresses(stack, component)], ...topic, ...brokerAccess(stack, component) }
     }
     case 'node': {
       if (stack.components[source.component]?.kind !== 'chain')
@@ -116,11 +85,8 @@ function sourceOf(context: ComponentContext<'detector'>, source: Detector['sourc
   }
 }
 
-function redisOf(
-  context: ComponentContext<'detector'>,
-  cacheName: string,
-  cache: Component | undefined,
-): NonNullable<DetectorConfig['redis']> {
+function redisOf(context: ComponentContext<'detector'>, cacheName: string): NonNullable<DetectorConfig['redis']> {
+  const cache = context.stack.components[cacheName]
   const isCache = cache?.kind === 'cache'
   const passwordFile = isCache && cache.password && { passwordFile: `${secretDirectory}/${cachePassword}` }
   const keyPrefix = 'windlass:'

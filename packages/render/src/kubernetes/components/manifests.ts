@@ -1,3 +1,4 @@
+import { omitEmpty } from '@windlass/contract/omit-empty'
 import { isRecord, recordAt, valueAt } from '@windlass/stack/path'
 import type { ICronJob } from 'kubernetes-models/batch/v1'
 import type { INetworkPolicy } from 'kubernetes-models/networking.k8s.io/v1'
@@ -58,11 +59,8 @@ const serverFields = [
  */
 function namespacedObject({ stack, namespace, labels }: ObjectContext, object: KubernetesObject): KubernetesObject {
   const { metadata, kind } = object
-  const isNamespaced = !clusterKinds.has(kind)
-  const placed = {
-    ...object,
-    metadata: { ...metadata, ...(isNamespaced && { namespace }), labels: { ...labels, ...metadata.labels } },
-  }
+  const scoped = clusterKinds.has(kind) ? metadata : { ...metadata, namespace }
+  const placed = { ...object, metadata: { ...scoped, labels: { ...labels, ...metadata.labels } } }
   if (stack.mesh === 'none' || !jobKinds.has(kind)) return placed
   return withPodMetadata(placed, { labels: {}, annotations: meshJobAnnotations(stack.mesh) })
 }
@@ -100,23 +98,11 @@ function withPodMetadata(
   const { metadata } = template
   const labels = { ...metadata?.labels, ...added.labels }
   const annotations = { ...added.annotations, ...metadata?.annotations }
-  const changed: IPodTemplateSpec = {
-    ...template,
-    metadata: {
-      ...metadata,
-      ...(Object.keys(labels).length > 0 && { labels }),
-      ...(Object.keys(annotations).length > 0 && { annotations }),
-    },
-  }
-  if (object.kind !== 'CronJob')
-    return { ...object, spec: { ...specOf(object), template: changed } } as KubernetesObject
+  const changed: IPodTemplateSpec = { ...template, metadata: { ...metadata, ...omitEmpty({ labels, annotations }) } }
   const { spec } = object as ICronJob
+  if (object.kind !== 'CronJob') return { ...object, spec: { ...spec, template: changed } } as KubernetesObject
   const jobTemplate = { ...spec?.jobTemplate, spec: { ...spec?.jobTemplate.spec, template: changed } }
   return { ...object, spec: { ...spec, jobTemplate } } as KubernetesObject
-}
-
-function specOf(object: KubernetesObject): object {
-  return (object as { readonly spec?: object }).spec ?? {}
 }
 
 /**

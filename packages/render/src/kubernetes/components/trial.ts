@@ -85,7 +85,11 @@ function withTrial(tried: Tried, rendered: Rendered): Rendered {
     stepMs: strategy.minutes * 60_000,
     keepMs: strategy.strategy === 'blue-green' ? strategy.keepMinutes * 60_000 : 0,
     queries: queries && { old: queriesOf(tried, ''), next: queriesOf(tried, suffix) },
-    ...{ requests, confirm, rpcPort, reverts, detector },
+    requests,
+    confirm,
+    rpcPort,
+    reverts,
+    detector,
   }
   return {
     resources: [...rendered.resources, ...added],
@@ -106,18 +110,17 @@ function frontsOf({ stack, name, ingress }: Tried) {
 }
 
 /** The same object for the pods of the new version, which have another name. */
-function copyOf({ name, replicas }: Tried, original: KubernetesObject): KubernetesObject {
+function copyOf({ name, replicas }: Tried, original: KubernetesObject): KubernetesObject & { spec: unknown } {
   const text = JSON.stringify(original).replaceAll(`"${nameLabel}":"${name}"`, `"${nameLabel}":"${name}${suffix}"`)
   const { metadata, ...object } = JSON.parse(text) as Manifest<IDeployment>
   // One policy may name several components that have a `rollout`.
   const ending = original.kind === 'NetworkPolicy' ? `-for-${name}${suffix}` : suffix
   const { annotations: _, ...named } = { ...metadata, name: `${metadata.name}${ending}` }
-  const copy = {
+  return {
     ...object,
     metadata: named,
     spec: original.kind === 'Deployment' ? { ...object.spec, replicas } : object.spec,
   }
-  return copy
 }
 
 /** Traefik counts requests through its own objects and those through an HTTPRoute under different labels. */

@@ -6,6 +6,7 @@ import type {
   IHTTPRouteRule,
 } from '@kubernetes-models/gateway-api/gateway.networking.k8s.io/v1'
 import type { ITraefikService } from '@kubernetes-models/traefik/traefik.io/v1alpha1'
+import { omitEmpty } from '@windlass/contract/omit-empty'
 import type { ComponentOf } from '@windlass/stack/component'
 import type { ComponentContext } from '../../object/context.ts'
 import type { KubernetesObject, Manifest } from '../../object/object.ts'
@@ -107,13 +108,13 @@ const redirectRule: IHTTPRouteRule = {
 }
 
 function ruleOf(route: Route, filters: readonly IHTTPRouteFilter[], backend: IHTTPBackendRef): IHTTPRouteRule {
-  return {
+  return omitEmpty({
     matches: [{ path: { type: 'PathPrefix', value: route.path } }],
-    ...(filters.length > 0 && { filters: [...filters] }),
+    filters: [...filters],
     backendRefs: [{ ...backend }],
     // Zero disables the timeout: a WebSocket is one request for as long as it is open.
-    ...(route.isWebSocket && { timeouts: { request: '0s' } }),
-  }
+    timeouts: route.isWebSocket ? { request: '0s' } : undefined,
+  })
 }
 
 /**

@@ -1,4 +1,5 @@
 import type { IIngressRoute } from '@kubernetes-models/traefik/traefik.io/v1alpha1'
+import { omitEmpty } from '@windlass/contract/omit-empty'
 import type { ComponentOf } from '@windlass/stack/component'
 import type { IIngress } from 'kubernetes-models/networking.k8s.io/v1'
 import type { ComponentContext } from '../../object/context.ts'
@@ -34,11 +35,11 @@ function nginxObjects(context: ComponentContext<'ingress'>, secret: string | und
     ingressObject(context, {
       name: isWebSocket && groups.length > 1 ? `${objectName}-ws` : objectName,
       routes,
-      annotations: {
+      annotations: omitEmpty({
         // Only one Ingress may request the certificate for a Secret.
-        ...(issuer !== undefined && index === 0 && { [issuerAnnotation]: issuer }),
-        ...nginxAnnotations({ ingress, secret, isWebSocket }),
-      },
+        [issuerAnnotation]: index === 0 ? issuer : undefined,
+        ...nginxAnnotations(ingress, secret, isWebSocket),
+      }),
     }),
   )
 }
@@ -50,14 +51,12 @@ function traefikObjects(context: ComponentContext<'ingress'>, secret: string | u
   const routes = routesOf(context)
   const middlewares = trafficMiddlewares(context, secret)
   const isSecure = certificate !== undefined
+  const entry = isSecure ? { entrypoints: 'websecure', tls: 'true' } : { entrypoints: 'web' }
+  const names = middlewareNames(middlewares) || undefined
   const served = ingressObject(context, {
     name: objectName,
     routes,
-    annotations: {
-      ...(issuer !== undefined && { [issuerAnnotation]: issuer }),
-      ...routerAnnotations(isSecure ? { entrypoints: 'websecure', tls: 'true' } : { entrypoints: 'web' }),
-      ...(middlewares.length > 0 && routerAnnotations({ middlewares: middlewareNames(middlewares) })),
-    },
+    annotations: omitEmpty({ [issuerAnnotation]: issuer, ...prefixed(routerPrefix, { ...entry, middlewares: names }) }),
   })
   const balanced = component.balancing === 'ewma' ? [leastTimeRoute(context, middlewares)] : []
   if (!isSecure || !component.controller.middlewares) return [...middlewares, served, ...balanced]
@@ -65,7 +64,7 @@ function traefikObjects(context: ComponentContext<'ingress'>, secret: string | u
   const redirected = ingressObject(context, {
     name: redirect.metadata.name,
     routes,
-    annotations: routerAnnotations({ entrypoints: 'web', middlewares: middlewareNames([redirect]) }),
+    annotations: prefixed(routerPrefix, { entrypoints: 'web', middlewares: middlewareNames([redirect]) }),
     isSecure: false,
   })
   return [...middlewares, redirect, served, redirected, ...balanced]
@@ -85,9 +84,9 @@ function leastTimeRoute(
     apiVersion: 'traefik.io/v1alpha1',
     kind: 'IngressRoute',
     metadata: { name: `${objectName}-least-time`, namespace, labels },
-    spec: {
+    spec: omitEmpty({
       entryPoints: [secret === undefined ? 'web' : 'websecure'],
-      ...(secret !== undefined && { tls: { secretName: secret } }),
+      tls: omitEmpty({ secretName: secret }),
       routes: routesOf(context).map(({ path, service }) => ({
         kind: 'Rule',
         match: `Host(\`${component.host}\`) && PathPrefix(\`${path}\`)`,
@@ -96,14 +95,14 @@ function leastTimeRoute(
         middlewares: middlewares.map(({ metadata: { name } }) => ({ name })),
         services: [{ name: service.name, port: service.port, strategy: 'leasttime' }],
       })),
-    },
+    }),
   }
 }
 
-function routerAnnotations(annotations: Annotations): Annotations {
-  return Object.fromEntries(
-    Object.entries(annotations).map(([name, value]) => [`traefik.ingress.kubernetes.io/router.${name}`, value]),
-  )
+const routerPrefix = 'traefik.ingress.kubernetes.io/router.'
+
+function prefixed(prefix: string, annotations: Readonly<Record<string, string | undefined>>): Annotations {
+  return omitEmpty(Object.fromEntries(Object.entries(annotations).map(([name, value]) => [prefix + name, value])))
 }
 
 function ingressObject(
@@ -118,26 +117,20 @@ function ingressObject(
   const { component: ingress, namespace, labels } = context
   const { secret } = certificateOf(context)
   const { name, routes, annotations, isSecure = true } = options
+  const paths = routes.map(({ path, service }) => ({
+    path,
+    pathType: 'Prefix' as const,
+    backend: { service: { name: service.name, port: { number: service.port } } },
+  }))
   return {
     apiVersion: 'networking.k8s.io/v1',
     kind: 'Ingress',
     metadata: { name, namespace, labels, annotations },
-    spec: {
+    spec: omitEmpty({
       ingressClassName: ingressClassOf(ingress),
-      ...(secret !== undefined && isSecure && { tls: [{ hosts: [ingress.host], secretName: secret }] }),
-      rules: [
-        {
-          host: ingress.host,
-          http: {
-            paths: routes.map(({ path, service }) => ({
-              path,
-              pathType: 'Prefix',
-              backend: { service: { name: service.name, port: { number: service.port } } },
-            })),
-          },
-        },
-      ],
-    },
+      tls: secret !== undefined && isSecure ? [{ hosts: [ingress.host], secretName: secret }] : [],
+      rules: [{ host: ingress.host, http: { paths } }],
+    }),
   }
 }
 
@@ -146,27 +139,22 @@ function ingressObject(
  *
  * https://kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration/annotations/
  */
-function nginxAnnotations(options: {
-  readonly ingress: ComponentOf<'ingress'>
-  /** Name of the Secret that contains the users. */
-  readonly secret: string | undefined
-  readonly isWebSocket: boolean
-}): Annotations {
-  const { ingress, secret, isWebSocket } = options
-  const annotations: Annotations = {
+function nginxAnnotations(
+  ingress: ComponentOf<'ingress'>,
+  users: string | undefined,
+  isWebSocket: boolean,
+): Annotations {
+  const login = users === undefined ? {} : { 'auth-type': 'basic', 'auth-secret': users, 'auth-realm': ingress.host }
+  const timeout = isWebSocket ? String(webSocketSilenceSeconds) : undefined
+  return prefixed('nginx.ingress.kubernetes.io/', {
     'limit-rps': String(ingress.rateLimitPerSecond),
     'limit-connections': String(ingress.connectionsPerClient),
     ...originAnnotations(ingress),
-    ...(secret !== undefined && { 'auth-type': 'basic', 'auth-secret': secret, 'auth-realm': ingress.host }),
+    ...login,
     ...balancingAnnotations[ingress.balancing],
-    ...(isWebSocket && {
-      'proxy-read-timeout': String(webSocketSilenceSeconds),
-      'proxy-send-timeout': String(webSocketSilenceSeconds),
-    }),
-  }
-  return Object.fromEntries(
-    Object.entries(annotations).map(([name, value]) => [`nginx.ingress.kubernetes.io/${name}`, value]),
-  )
+    'proxy-read-timeout': timeout,
+    'proxy-send-timeout': timeout,
+  })
 }
 
 const balancingAnnotations: Readonly<Record<ComponentOf<'ingress'>['balancing'], Annotations>> = {

@@ -1,5 +1,4 @@
 import type { ComponentContext, ComponentObjects } from '../../object/context.ts'
-import type { KubernetesObject } from '../../object/object.ts'
 import { componentSecrets } from '../objects/secrets.ts'
 import { gatewayObjects } from './gateway-form.ts'
 import { ingressFormObjects } from './ingress-form.ts'
@@ -16,22 +15,8 @@ const usersKey = 'auth'
  * `controller.middlewares` is false.
  */
 export function ingressObjects(context: ComponentContext<'ingress'>): ComponentObjects {
-  const { objects, secret } = passwords(context)
-  const form = context.component.form === 'gateway' ? gatewayObjects : ingressFormObjects
-  return { objects: [...objects, ...form(context, secret)] }
-}
-
-/**
- * Basic authentication: the objects that contain or fetch the users and password hashes, and the name of their Secret.
- */
-function passwords(context: ComponentContext<'ingress'>): {
-  readonly objects: readonly KubernetesObject[]
-  /** Undefined if no password is required. */
-  readonly secret?: string
-} {
-  const { basicAuth } = context.component
-  if (basicAuth === undefined) return { objects: [] }
-  const { objects, keys } = componentSecrets(context, { [usersKey]: basicAuth }, { formats: { [usersKey]: 'users' } })
-  const name = keys[usersKey]?.name
-  return { objects, ...(name !== undefined && { secret: name }) }
+  const { basicAuth, form } = context.component
+  const users = basicAuth && componentSecrets(context, { [usersKey]: basicAuth }, { formats: { [usersKey]: 'users' } })
+  const formObjects = form === 'gateway' ? gatewayObjects : ingressFormObjects
+  return { objects: [...(users?.objects ?? []), ...formObjects(context, users?.keys[usersKey]?.name)] }
 }

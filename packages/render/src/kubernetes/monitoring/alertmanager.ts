@@ -1,4 +1,5 @@
 import type { IAlertmanagerConfig } from '@kubernetes-models/prometheus-operator/monitoring.coreos.com/v1alpha1/AlertmanagerConfig'
+import { omitEmpty } from '@windlass/contract/omit-empty'
 import type { ComponentOf } from '@windlass/stack/component'
 import type { ComponentContext } from '../../object/context.ts'
 import type { Manifest } from '../../object/object.ts'
@@ -32,37 +33,29 @@ export function alertmanagerConfig(context: ComponentContext<'monitoring'>): rea
   const { objectName, component } = context
   const { slack, pagerduty } = component.alerts
   return [
-    ...(slack ? [configOf(context, { name: objectName, receiver: slackReceiver(slack) })] : []),
-    ...(pagerduty
-      ? [
-          configOf(context, {
-            name: `${objectName}-pagerduty`,
-            receiver: pagerdutyReceiver(pagerduty),
-            matchers: [critical],
-          }),
-        ]
-      : []),
-  ]
+    slack && configOf(context, objectName, slackReceiver(slack)),
+    pagerduty && configOf(context, `${objectName}-pagerduty`, pagerdutyReceiver(pagerduty)),
+  ].filter((config) => config !== undefined)
 }
 
 function configOf(
   { namespace, labels, component }: ComponentContext<'monitoring'>,
-  options: { readonly name: string; readonly receiver: Receiver; readonly matchers?: (typeof critical)[] },
+  name: string,
+  receiver: Receiver,
 ): Manifest<IAlertmanagerConfig> {
-  const { name, receiver, matchers } = options
   return {
     apiVersion: 'monitoring.coreos.com/v1alpha1',
     kind: 'AlertmanagerConfig',
     metadata: { name, namespace, labels: { ...labels, ...component.labels } },
     spec: {
-      route: {
+      route: omitEmpty({
         receiver: receiver.name,
         groupBy: ['alertname', 'stack', 'component'],
         groupWait: '30s',
         groupInterval: '5m',
         repeatInterval: '4h',
-        ...(matchers && { matchers }),
-      },
+        matchers: receiver.pagerdutyConfigs && [critical],
+      }),
       receivers: [receiver],
       inhibitRules: explained.map(inhibitRule),
     },

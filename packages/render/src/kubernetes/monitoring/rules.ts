@@ -1,6 +1,7 @@
 import type { IPrometheusRule } from '@kubernetes-models/prometheus-operator/monitoring.coreos.com/v1/PrometheusRule'
 import { kubeletMetrics, kubeStateMetrics } from '@windlass/contract/foreign-metrics'
 import { nodeMetrics } from '@windlass/contract/node-metrics'
+import { omitEmpty } from '@windlass/contract/omit-empty'
 import type { Component } from '@windlass/stack/component'
 import { type ComponentContext, objectNameOf } from '../../object/context.ts'
 import type { Manifest } from '../../object/object.ts'
@@ -115,13 +116,13 @@ function alertingRule(context: MonitoringContext, alert: Alert, component?: stri
     alert: alert.name,
     expr: alert.expr,
     for: `${alert.forMinutes}m`,
-    labels: {
+    labels: omitEmpty({
       severity: alert.severity ?? 'warning',
       stack: stack.name,
-      ...(component !== undefined && { component }),
+      component,
       // The routes of a namespace only receive alerts with this label, which the result of `absent` may lack.
       namespace,
-    },
+    }),
     annotations: {
       summary: alert.summary,
       description: alert.description,

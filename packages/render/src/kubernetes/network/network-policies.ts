@@ -1,3 +1,4 @@
+import { omitEmpty } from '@windlass/contract/omit-empty'
 import type { Stack } from '@windlass/stack/stack'
 import type { INetworkPolicy, INetworkPolicyPeer } from 'kubernetes-models/networking.k8s.io/v1'
 import { labelsOf, namespaceComponent, ownPrefix } from '../../object/context.ts'
@@ -73,17 +74,16 @@ function policyOf(stack: Stack, namespace: string, share: Share): Manifest<INetw
   return {
     apiVersion: 'networking.k8s.io/v1',
     kind: 'NetworkPolicy',
-    metadata: {
+    metadata: omitEmpty({
       name: pods.policy,
       namespace,
       labels: labelsOf(stack, pods.component, kind),
-      ...(addresses.length > 0 && { annotations: { [addressesAnnotation]: addresses.join('\n') } }),
-    },
+      annotations: addresses.length > 0 ? { [addressesAnnotation]: addresses.join('\n') } : undefined,
+    }),
     spec: {
       podSelector: selectorOfLabels(pods.labels),
       policyTypes: ['Ingress', 'Egress'],
-      ...(callers.length > 0 && { ingress: rulesOf(callers, 'from') }),
-      ...(callees.length > 0 && { egress: rulesOf(callees, 'to') }),
+      ...omitEmpty({ ingress: rulesOf(callers, 'from'), egress: rulesOf(callees, 'to') }),
     },
   }
 }
@@ -114,7 +114,7 @@ function rulesOf(allowances: readonly Allowance[], side: 'from' | 'to') {
   return [...byPorts.values()].map((group) => {
     const peers = group.flatMap((rule) => rule.peers)
     const ports = [...(group[0]?.ports ?? [])]
-    return { ...(peers.length > 0 && { [side]: peers }), ...(ports.length > 0 && { ports }) }
+    return omitEmpty({ [side]: peers, ports })
   })
 }
 
@@ -153,10 +153,10 @@ function peerOf(party: Caller | Callee): INetworkPolicyPeer | undefined {
       return {
         namespaceSelector:
           party.namespace === undefined ? {} : { matchLabels: { 'kubernetes.io/metadata.name': party.namespace } },
-        ...(Object.keys(party.labels).length > 0 && { podSelector: selectorOfLabels(party.labels) }),
+        ...omitEmpty({ podSelector: selectorOfLabels(party.labels) }),
       }
     case 'addresses':
-      return { ipBlock: { cidr: party.cidr, ...(party.except.length > 0 && { except: [...party.except] }) } }
+      return { ipBlock: omitEmpty({ cidr: party.cidr, except: [...party.except] }) }
   }
 }
 

@@ -1,7 +1,8 @@
 import type { IExternalSecret } from '@kubernetes-models/external-secrets/external-secrets.io/v1'
+import { omitEmpty } from '@windlass/contract/omit-empty'
 import type { SecretSource } from '@windlass/stack/secret'
 import type { IEnvVar, ISecret, IVolumeProjection } from 'kubernetes-models/v1'
-import { type ObjectContext, ownPrefix } from '../../object/context.ts'
+import { metadataOf, type ObjectContext, ownPrefix } from '../../object/context.ts'
 import type { KubernetesObject, Manifest } from '../../object/object.ts'
 import { secretFileVariable } from '../../variable-names.ts'
 import type { PodVolumes } from '../pods/pod-volumes.ts'
@@ -89,7 +90,11 @@ function keyOf(objectName: string, name: string, source: SecretSource): SecretKe
 function projections(keys: Readonly<Record<string, SecretKey>>, { mayLack = false }: SecretRules): IVolumeProjection[] {
   const bySecret = Map.groupBy(Object.entries(keys), ([, { name }]) => name)
   return [...bySecret].map(([name, entries]) => ({
-    secret: { name, items: entries.map(([path, { key }]) => ({ key, path })), ...(mayLack && { optional: true }) },
+    secret: omitEmpty({
+      name,
+      items: entries.map(([path, { key }]) => ({ key, path })),
+      optional: mayLack || undefined,
+    }),
   }))
 }
 
@@ -105,15 +110,11 @@ function ownSecret(context: Owner, entries: readonly [string, SecretSource][]): 
     Object.entries(sources).map(([name, source]) => [name, `REPLACE_ME from ${source}`]),
   )
   if (Object.keys(values).length + Object.keys(templates).length === 0) return undefined
+  const annotations = Object.keys(sources).length > 0 ? { [secretSourcesAnnotation]: JSON.stringify(sources) } : {}
   return {
     apiVersion: 'v1',
     kind: 'Secret',
-    metadata: {
-      name: ownName(context.objectName),
-      namespace: context.namespace,
-      labels: context.labels,
-      ...(Object.keys(sources).length > 0 && { annotations: { [secretSourcesAnnotation]: JSON.stringify(sources) } }),
-    },
+    metadata: metadataOf({ ...context, objectName: ownName(context.objectName) }, annotations),
     type: 'Opaque',
     stringData: { ...values, ...templates },
   }
@@ -134,16 +135,16 @@ function externalSecret(
     metadata: { name, namespace: context.namespace, labels: context.labels },
     spec: {
       refreshInterval,
-      target: {
+      target: omitEmpty({
         name,
         creationPolicy: 'Owner',
         // With any other policy, no Secret is created while one of the entries is missing.
-        ...(rules.mayLack && { deletionPolicy: 'Merge' }),
+        deletionPolicy: rules.mayLack ? 'Merge' : undefined,
         ...formatTemplate(external, rules.formats),
-      },
+      }),
       data: external.map(({ name: secretKey, key, property, version, store }) => ({
         secretKey,
-        remoteRef: { key, ...(property !== undefined && { property }), ...(version !== undefined && { version }) },
+        remoteRef: omitEmpty({ key, property, version }),
         sourceRef: { storeRef: { name: store, kind: 'ClusterSecretStore' } },
       })),
     },

@@ -1,11 +1,11 @@
 import type { Component } from '@windlass/stack/component'
 import type { IService } from 'kubernetes-models/v1'
-import { type ObjectContext, ownPrefix } from '../../object/context.ts'
+import { metadataOf, type ObjectContext, ownPrefix } from '../../object/context.ts'
 import type { KubernetesObject, Manifest } from '../../object/object.ts'
 import { type ComponentPort, portsOf } from '../../object/ports.ts'
 import { headlessServiceOf, serviceOf } from '../../object/service-names.ts'
 
-type OfComponent = ObjectContext & { readonly component: Component }
+type ServiceContext = ObjectContext & { readonly component: Component }
 type ServiceSpec = Partial<NonNullable<IService['spec']>>
 
 /** How a Service keeps clients on the same replica. */
@@ -25,15 +25,13 @@ const affinitySeconds = 10_800
 
 /** One address for all ready replicas, at which callers reach the ports of these names. */
 export function clusterService(
-  context: OfComponent,
+  context: ServiceContext,
   ports: readonly string[],
   { sticky, annotations }: Stickiness = { sticky: false, annotations: {} },
 ): KubernetesObject {
-  const affinity: ServiceSpec = {
-    sessionAffinity: 'ClientIP',
-    sessionAffinityConfig: { clientIP: { timeoutSeconds: affinitySeconds } },
-  }
-  return front(context, ports, { type: 'ClusterIP', ...(sticky && affinity) }, annotations)
+  const sessionAffinityConfig = { clientIP: { timeoutSeconds: affinitySeconds } }
+  const affinity: ServiceSpec = sticky ? { sessionAffinity: 'ClientIP', sessionAffinityConfig } : {}
+  return front(context, ports, { type: 'ClusterIP', ...affinity }, annotations)
 }
 
 /**
@@ -41,17 +39,21 @@ export function clusterService(
  * on a node stops, load balancers cut the connections they route through that node. With `uninterrupted`, connections
  * last until the pod ends them.
  */
-export function loadBalancer(context: OfComponent, port: string, callers: 'known' | 'uninterrupted'): KubernetesObject {
+export function loadBalancer(
+  context: ServiceContext,
+  port: string,
+  callers: 'known' | 'uninterrupted',
+): KubernetesObject {
   const { stack, name } = context
   const externalTrafficPolicy = callers === 'known' ? 'Local' : 'Cluster'
   // An address needs no record.
   const isPublished = port === 'p2p' && stack.domain !== undefined && !/^[\d.]+$/.test(stack.domain)
-  const annotations = isPublished && { 'external-dns.alpha.kubernetes.io/hostname': `${name}.${stack.domain}` }
-  return front(context, [port], { type: 'LoadBalancer', externalTrafficPolicy }, annotations || undefined)
+  const annotations = isPublished ? { 'external-dns.alpha.kubernetes.io/hostname': `${name}.${stack.domain}` } : {}
+  return front(context, [port], { type: 'LoadBalancer', externalTrafficPolicy }, annotations)
 }
 
 /** A DNS name for each replica, ready or not: replicas that start together must find each other to become ready. */
-export function headlessService(context: OfComponent): KubernetesObject {
+export function headlessService(context: ServiceContext): KubernetesObject {
   const { stack, name, component } = context
   const spec = { type: 'ClusterIP', clusterIP: 'None', publishNotReadyAddresses: true } as const
   return service(context, { name: headlessServiceOf(stack, name), ports: portsOf(component), spec })
@@ -59,22 +61,18 @@ export function headlessService(context: OfComponent): KubernetesObject {
 
 /** A Service with the name and the port numbers that callers use. */
 function front(
-  context: OfComponent,
+  context: ServiceContext,
   names: readonly string[],
   spec: ServiceSpec,
-  annotations?: Stickiness['annotations'],
+  annotations: Stickiness['annotations'],
 ): KubernetesObject {
   const { stack, name, component, objectName } = context
   const [first] = names
   const ports = portsOf(component)
     .filter((port) => names.includes(port.name))
     .map((port) => ({ ...port, port: serviceOf(stack, name, port.name).port }))
-  return service(context, {
-    name: first === undefined ? objectName : serviceOf(stack, name, first).name,
-    ports,
-    spec,
-    ...(annotations && { annotations }),
-  })
+  const serviceName = first === undefined ? objectName : serviceOf(stack, name, first).name
+  return service(context, { name: serviceName, ports, spec, annotations })
 }
 
 function service(
@@ -90,12 +88,10 @@ function service(
   return {
     apiVersion: 'v1',
     kind: 'Service',
-    metadata: {
-      name,
-      namespace,
-      labels: { ...labels, [componentLabel]: component },
-      ...(Object.keys(annotations).length > 0 && { annotations }),
-    },
+    metadata: metadataOf(
+      { objectName: name, namespace, labels: { ...labels, [componentLabel]: component } },
+      annotations,
+    ),
     spec: {
       ...spec,
       selector: { ...selector },

@@ -1,9 +1,13 @@
+import { omitEmpty } from '@windlass/contract/omit-empty'
 import type { Storage } from '@windlass/stack/workload'
 import type { IStatefulSetSpec } from 'kubernetes-models/apps/v1'
 import type { IStorageClass } from 'kubernetes-models/storage.k8s.io/v1'
 import type { IPersistentVolume, IPersistentVolumeClaim, IVolumeMount } from 'kubernetes-models/v1'
 import { type ObjectContext, ownPrefix } from '../../object/context.ts'
 import type { KubernetesObject, Manifest } from '../../object/object.ts'
+
+/** Where a program finds the volume of its replica. */
+export const dataDirectory = '/data'
 
 /** Name of the volume with the data of a replica. */
 const volume = 'data'
@@ -29,11 +33,11 @@ export function componentStorage(
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
     metadata: { name: volume, labels: context.selector },
-    spec: {
+    spec: omitEmpty({
       accessModes: ['ReadWriteOnce'],
-      ...(storageClassName !== undefined && { storageClassName }),
+      storageClassName,
       resources: { requests: { storage: storage.size } },
-    },
+    }),
   }
   return {
     objects: ownClass && storageClassName !== undefined ? classAndDisks(context, storage, storageClassName) : [],

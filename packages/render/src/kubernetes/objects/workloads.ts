@@ -1,10 +1,11 @@
+import { omitEmpty } from '@windlass/contract/omit-empty'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { GateSpec } from '@windlass/target/gate-spec'
 import type { IDeployment, IStatefulSet } from 'kubernetes-models/apps/v1'
 import type { ICronJob, IJob } from 'kubernetes-models/batch/v1'
 import type { IPodDisruptionBudget } from 'kubernetes-models/policy/v1'
 import type { IPodTemplateSpec } from 'kubernetes-models/v1'
-import { type ComponentObjects, type ObjectContext, ownPrefix } from '../../object/context.ts'
+import { type ComponentObjects, metadataOf, type ObjectContext, ownPrefix } from '../../object/context.ts'
 import { type KubernetesObject, type Manifest, resourceId } from '../../object/object.ts'
 import { headlessServiceOf } from '../../object/service-names.ts'
 import type { ComponentStorage } from './storage.ts'
@@ -32,7 +33,7 @@ export function deployment(context: Replicated, template: IPodTemplateSpec): Man
     kind: 'Deployment',
     metadata: metadataOf(context, leastReplicas(context)),
     spec: {
-      ...(context.component.autoscaling === undefined && { replicas: context.component.replicas }),
+      ...fixedReplicas(context),
       revisionHistoryLimit,
       selector: { matchLabels: { ...context.selector } },
       minReadySeconds,
@@ -53,7 +54,7 @@ export function statefulSet(
     kind: 'StatefulSet',
     metadata: metadataOf(context, { ...storage.annotations, ...leastReplicas(context) }),
     spec: {
-      ...(context.component.autoscaling === undefined && { replicas: context.component.replicas }),
+      ...fixedReplicas(context),
       revisionHistoryLimit,
       serviceName: headlessServiceOf(context.stack, context.name),
       podManagementPolicy: 'Parallel',
@@ -86,7 +87,7 @@ export function job(context: Named, template: IPodTemplateSpec, attempts: Attemp
 }
 
 function jobSpec({ retries, deadlineSeconds }: Attempts) {
-  return { backoffLimit: retries, ...(deadlineSeconds !== undefined && { activeDeadlineSeconds: deadlineSeconds }) }
+  return omitEmpty({ backoffLimit: retries, activeDeadlineSeconds: deadlineSeconds })
 }
 
 /** A program that runs on a schedule, never twice at once. */
@@ -113,6 +114,10 @@ export function cronJob(options: {
   }
 }
 
+function fixedReplicas({ component: { replicas, autoscaling } }: Replicated) {
+  return autoscaling === undefined ? { replicas } : {}
+}
+
 /** The number of replicas to start with: the autoscaler is only created once there is a workload to scale. */
 function leastReplicas({ component }: Replicated): Readonly<Record<string, string>> {
   return component.autoscaling === undefined ? {} : { [`${ownPrefix}/least-replicas`]: String(component.replicas) }
@@ -127,18 +132,11 @@ export function replacedTogether(
   return {
     resource: resourceId(object),
     replicas,
-    ...(autoscaling && { maxReplicas: autoscaling.maxReplicas }),
+    maxReplicas: autoscaling?.maxReplicas,
     // A StatefulSet that updates all of its pods recreates a lost one in the new revision, which may not work.
     rolling: { kind: object.kind === 'StatefulSet' ? 'in-turn' : 'together' },
     gates: [{ kind: 'replicas-ready' }, ...gates],
   }
-}
-
-function metadataOf(
-  { namespace, labels, objectName: name }: Named,
-  annotations: Readonly<Record<string, string>> = {},
-) {
-  return { name, namespace, labels, ...(Object.keys(annotations).length > 0 && { annotations }) }
 }
 
 /**
@@ -149,14 +147,13 @@ function metadataOf(
  */
 export function disruptionBudget(context: Replicated, budget: 'one' | 'all-but-one'): Manifest<IPodDisruptionBudget> {
   const { selector, component } = context
+  const keepsAllButOne = budget === 'all-but-one' && component.replicas > 1
   return {
     apiVersion: 'policy/v1',
     kind: 'PodDisruptionBudget',
     metadata: metadataOf(context),
     spec: {
-      ...(budget === 'all-but-one' && component.replicas > 1
-        ? { minAvailable: component.replicas - 1 }
-        : { maxUnavailable: 1 }),
+      ...(keepsAllButOne ? { minAvailable: component.replicas - 1 } : { maxUnavailable: 1 }),
       selector: { matchLabels: { ...selector } },
       // A pod that does not serve anyway must not block the drain of a node.
       unhealthyPodEvictionPolicy: 'AlwaysAllow',

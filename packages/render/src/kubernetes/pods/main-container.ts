@@ -1,3 +1,4 @@
+import { omitEmpty } from '@windlass/contract/omit-empty'
 import { configFileVariable, variableOfKey } from '@windlass/contract/process-environment'
 import type { Pod } from '@windlass/stack/pod'
 import type { Resources } from '@windlass/stack/workload'
@@ -12,6 +13,9 @@ export const preStopSeconds = 5
 /** Scratch space and logs: limited, so that one pod cannot fill the disk of its node. */
 const ephemeralStorage = { request: '64Mi', limit: '1Gi' } as const
 
+/** For a container that only assists the main one. */
+export const smallResources = { requests: { cpu: '20m', memory: '32Mi' }, limits: { cpu: '200m', memory: '128Mi' } }
+
 export interface MainContainer {
   readonly name: string
   readonly image: string
@@ -24,22 +28,23 @@ export interface MainContainer {
 
 export function mainContainer(container: MainContainer, pod: Pod, mounts: PodVolumes['mounts']): IContainer {
   const { name, image, args = [], env = [], ports = [], probes } = container
-  return {
+  const preStop = { sleep: { seconds: pod.preStopSeconds ?? preStopSeconds } }
+  return omitEmpty({
     name,
     image,
     // A registry outage must not keep a pod from restarting.
     imagePullPolicy: 'IfNotPresent',
-    ...(pod.command !== undefined && { command: pod.command }),
-    ...(args.length > 0 && { args: [...args] }),
+    command: pod.command,
+    args: [...args],
     // The API server would drop one of several variables of the same name, and not always the same: the last one counts.
-    ...(env.length > 0 && { env: [...new Map(env.map((variable) => [variable.name, variable])).values()] }),
-    ...(ports.length > 0 && { ports: ports.map((port) => ({ name: port.name, containerPort: port.port })) }),
-    ...(probes !== undefined && containerProbes(probes, pod.startupSeconds)),
-    ...(ports.length > 0 && { lifecycle: { preStop: { sleep: { seconds: pod.preStopSeconds ?? preStopSeconds } } } }),
+    env: [...new Map(env.map((variable) => [variable.name, variable])).values()],
+    ports: ports.map((port) => ({ name: port.name, containerPort: port.port })),
+    ...containerProbes(probes, pod.startupSeconds),
+    lifecycle: ports.length > 0 ? { preStop } : undefined,
     resources: resourcesOf(container.resources),
     securityContext: containerSecurity,
-    ...(mounts.length > 0 && { volumeMounts: [...mounts] }),
-  }
+    volumeMounts: [...mounts],
+  })
 }
 
 /** Requests and limits of a container, including scratch space. */
@@ -55,20 +60,16 @@ export function plainVariables(values: Readonly<Record<string, string>>): readon
   return Object.entries(values).map(([name, value]) => ({ name, value }))
 }
 
-/**
- * Variables that a Windlass process needs in addition to its configuration file: the path of that file, its own name,
- * and its data directory.
- */
-export function processVariables(options: {
-  readonly configFile: string
-  readonly dataDirectory: string
-}): readonly IEnvVar[] {
+/** What a Windlass process needs besides its configuration file: the path of that file, its name, and its data directory. */
+export function processVariables(paths: Readonly<Record<'configFile' | 'dataDirectory', string>>): readonly IEnvVar[] {
   return [
-    { name: configFileVariable, value: options.configFile },
-    { name: variableOfKey('name'), valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } },
-    { name: variableOfKey('dataDir'), value: options.dataDirectory },
+    { name: configFileVariable, value: paths.configFile },
+    { ...podNameVariable, name: variableOfKey('name') },
+    { name: variableOfKey('dataDir'), value: paths.dataDirectory },
   ]
 }
+
+export const podNameVariable: IEnvVar = { name: 'POD_NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } }
 
 /** Restrictions for every container: those of the Pod Security level `restricted`, and a read-only root file system. */
 export const containerSecurity = {

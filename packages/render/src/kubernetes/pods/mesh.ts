@@ -61,12 +61,5 @@ export function meshJobAnnotations(mesh: Stack['mesh']): Metadata['annotations']
 
 /** Labels and annotations by which a service mesh injects its proxy into the pods of a namespace. */
 export function meshNamespaceMetadata(mesh: Stack['mesh']): Metadata {
-  switch (mesh) {
-    case 'istio':
-      return { labels: { 'istio-injection': 'enabled' }, annotations: {} }
-    case 'linkerd':
-      return { labels: {}, annotations: { 'linkerd.io/inject': 'enabled' } }
-    case 'none':
-      return none
-  }
+  return mesh === 'istio' ? { labels: { 'istio-injection': 'enabled' }, annotations: {} } : meshPodMetadata(mesh)
 }

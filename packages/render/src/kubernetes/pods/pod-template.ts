@@ -1,3 +1,4 @@
+import { omitEmpty } from '@windlass/contract/omit-empty'
 import type { Pod } from '@windlass/stack/pod'
 import type {
   IAffinity,
@@ -17,6 +18,7 @@ import {
   podSecurity,
   preStopSeconds,
   resourcesOf,
+  smallResources,
 } from './main-container.ts'
 import { meshJobAnnotations, meshPodMetadata } from './mesh.ts'
 import { type PodVolumes, scratchVolumes } from './pod-volumes.ts'
@@ -25,16 +27,7 @@ import { priorityClassName } from './priority-classes.ts'
 const host = 'kubernetes.io/hostname'
 const zone = 'topology.kubernetes.io/zone'
 
-const sidecarResources = {
-  requests: { cpu: '20m', memory: '32Mi' },
-  limits: { cpu: '200m', memory: '128Mi' },
-} as const
-
-/**
- * The pods of a component, with everything that all kinds have in common. Scratch directories of the description are
- * volumes here.
- */
-export function podTemplate(options: {
+export interface PodOptions {
   readonly context: ObjectContext
   readonly pod: Pod
   readonly container: MainContainer
@@ -44,15 +37,19 @@ export function podTemplate(options: {
   readonly storage?: { readonly mount: IVolumeMount } | undefined
   /** What only the main container mounts. */
   readonly volumes: readonly PodVolumes[]
-  readonly restartPolicy?: 'Never' | 'OnFailure'
-}): IPodTemplateSpec & { readonly spec: IPodSpec } {
+  readonly restartPolicy?: 'Never' | 'OnFailure' | undefined
+}
+
+/** The pods of a component, with everything that all kinds have in common. Scratch directories become volumes. */
+export function podTemplate(options: PodOptions): IPodTemplateSpec & { readonly spec: IPodSpec } {
   const { context, container, companions = [], storage, volumes, restartPolicy } = options
   const pod = { ...options.pod, preStopSeconds: options.pod.preStopSeconds ?? usualPreStopSeconds(context) }
   const mesh = meshPodMetadata(context.stack.mesh)
+  const jobAnnotations = restartPolicy && meshJobAnnotations(context.stack.mesh)
   const annotations = {
     'kubectl.kubernetes.io/default-container': container.name,
     ...mesh.annotations,
-    ...(restartPolicy !== undefined && meshJobAnnotations(context.stack.mesh)),
+    ...jobAnnotations,
     ...pod.annotations,
   }
   const scratch = scratchVolumes(pod)
@@ -60,24 +57,25 @@ export function podTemplate(options: {
     ...(storage === undefined ? [] : [storage.mount]),
     ...[scratch, ...volumes].flatMap((part) => part.mounts),
   ]
-  const sidecars = sidecarContainers(pod)
-  const priority = priorityClassName(context.namespace, pod.priority)
+
   const { affinity, ...apart } = restartPolicy === undefined ? spread(context.selector, pod.spread) : {}
   return {
     metadata: { labels: { ...pod.labels, ...context.labels, ...mesh.labels }, annotations },
     spec: {
-      serviceAccountName: context.objectName,
-      automountServiceAccountToken: pod.rights.length > 0,
-      enableServiceLinks: false,
-      ...(priority !== undefined && { priorityClassName: priority }),
-      ...(pod.pullSecrets.length > 0 && { imagePullSecrets: pod.pullSecrets.map((name) => ({ name })) }),
-      ...(restartPolicy !== undefined && { restartPolicy }),
-      ...nodeChoice(pod, affinity),
-      ...apart,
-      terminationGracePeriodSeconds: pod.preStopSeconds + pod.drainSeconds,
-      securityContext: podSecurity(pod.user),
-      ...(sidecars.length > 0 && { initContainers: [...sidecars] }),
-      containers: [mainContainer(container, pod, mounts), ...companions],
+      ...omitEmpty<IPodSpec>({
+        serviceAccountName: context.objectName,
+        automountServiceAccountToken: pod.rights.length > 0,
+        enableServiceLinks: false,
+        priorityClassName: priorityClassName(context.namespace, pod.priority),
+        imagePullSecrets: pod.pullSecrets.map((name) => ({ name })),
+        restartPolicy,
+        ...nodeChoice(pod, affinity),
+        ...apart,
+        terminationGracePeriodSeconds: pod.preStopSeconds + pod.drainSeconds,
+        securityContext: podSecurity(pod.user),
+        initContainers: sidecarContainers(pod),
+        containers: [mainContainer(container, pod, mounts), ...companions],
+      }),
       volumes: [scratch, ...volumes].flatMap((part) => part.volumes),
     },
   }
@@ -90,16 +88,16 @@ function usualPreStopSeconds({ stack: { components, tier }, name }: ObjectContex
 }
 
 /** Sidecars as init containers that keep running: they start before the main container and stop after it. */
-function sidecarContainers(pod: Pod): readonly IContainer[] {
+function sidecarContainers(pod: Pod): IContainer[] {
   return Object.entries(pod.sidecars).map(([name, sidecar]) => ({
     name,
     image: sidecar.image,
     imagePullPolicy: 'IfNotPresent',
     restartPolicy: 'Always',
-    ...(sidecar.args.length > 0 && { args: sidecar.args }),
+    ...omitEmpty<Pick<IContainer, 'args'>>({ args: sidecar.args }),
     env: [...plainVariables(sidecar.env)],
     ports: Object.entries(sidecar.ports).map(([port, containerPort]) => ({ name: port, containerPort })),
-    resources: resourcesOf(sidecarResources),
+    resources: resourcesOf(smallResources),
     securityContext: containerSecurity,
     volumeMounts: [...scratchVolumes(pod).mounts],
   }))
@@ -147,22 +145,14 @@ type NodeChoice = Pick<IPodSpec, 'nodeSelector' | 'tolerations' | 'affinity'>
 /** The nodes on which the description allows the pods. `affinity` keeps the replicas apart. */
 function nodeChoice(pod: Pod, affinity: IPodSpec['affinity']): NodeChoice {
   const tolerations = [...pod.tolerations.map(toleration), ...spotTolerations(pod.spot)]
-  const nodeAffinity = withSpot(pod)
   const podAntiAffinity = joined(
     affinity?.podAntiAffinity && { ...affinity.podAntiAffinity },
     pod.affinity?.podAntiAffinity,
   )
-  const all = {
-    ...affinity,
-    ...(nodeAffinity && { nodeAffinity }),
-    ...(pod.affinity?.podAffinity && { podAffinity: pod.affinity.podAffinity }),
-    ...(podAntiAffinity && { podAntiAffinity }),
-  }
-  return {
-    ...(Object.keys(pod.nodeSelector).length > 0 && { nodeSelector: pod.nodeSelector }),
-    ...(tolerations.length > 0 && { tolerations }),
-    ...(Object.keys(all).length > 0 && { affinity: all }),
-  }
+  const all = { ...affinity, nodeAffinity: withSpot(pod), podAffinity: pod.affinity?.podAffinity, podAntiAffinity }
+  // An affinity that the description leaves empty stays, because it is part of the revision of the pods.
+  const chosen = Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined))
+  return omitEmpty({ nodeSelector: pod.nodeSelector, tolerations, affinity: chosen })
 }
 
 function toleration({ operator, ...rest }: Pod['tolerations'][number]): IToleration {

@@ -19,7 +19,8 @@ const startupPeriodSeconds = 1
  * Readiness removes a pod from its Service after 15 s. Liveness restarts the container only after a minute, since a
  * restart costs more than it helps.
  */
-export function containerProbes(actions: ProbeActions, startupSeconds: number): ContainerProbes {
+export function containerProbes(actions: ProbeActions | undefined, startupSeconds: number): ContainerProbes {
+  if (actions === undefined) return {}
   return {
     startupProbe: {
       ...actions.startup,

@@ -1,4 +1,5 @@
 import type { KafkaSource } from '@windlass/contract/detector-config'
+import { omitEmpty } from '@windlass/contract/omit-empty'
 import type { ComponentOf } from '@windlass/stack/component'
 import type { Stack } from '@windlass/stack/stack'
 import { type ComponentContext, contextOf } from '../../../object/context.ts'
@@ -8,11 +9,7 @@ import { type ComponentSecrets, componentSecrets, type SecretKey, secretDirector
 /** The secrets for connections to external brokers. */
 export function accessSecrets(context: ComponentContext<'broker'>): ComponentSecrets {
   const { ca, password } = context.component
-  return componentSecrets(
-    context,
-    { ...(ca && { ca }), ...(password && { password }) },
-    { formats: { password: 'password' } },
-  )
+  return componentSecrets(context, omitEmpty({ ca, password }), { formats: { password: 'password' } })
 }
 
 /** Secrets of the external brokers that a detector reads from, by the name of the file in its pods. */
@@ -27,13 +24,14 @@ export function brokerKeys(context: ComponentContext<'detector'>): Readonly<Reco
 }
 
 /** How a detector connects to external brokers. */
-export function brokerAccess(name: string, broker: ComponentOf<'broker'>): Pick<KafkaSource, 'tls' | 'sasl'> {
-  const { form, tls, ca, username, password, mechanism } = broker
-  if (form !== 'external') return {}
+export function brokerAccess(stack: Stack, name: string): Pick<KafkaSource, 'tls' | 'sasl'> {
+  const broker = stack.components[name]
+  if (broker?.kind !== 'broker' || broker.form !== 'external') return {}
+  const { tls, ca, username, password, mechanism } = broker
   const fileOf = (key: string) => `${secretDirectory}/${fileName(name, key)}`
   return {
-    ...(tls && { tls: ca === undefined ? {} : { caFile: fileOf('ca') } }),
-    ...(username !== undefined && password && { sasl: { mechanism, username, passwordFile: fileOf('password') } }),
+    tls: tls ? omitEmpty({ caFile: ca && fileOf('ca') }) : undefined,
+    sasl: username === undefined ? undefined : password && { mechanism, username, passwordFile: fileOf('password') },
   }
 }
 

@@ -1,16 +1,16 @@
 import { type ComponentContext, type ComponentObjects, companionContext } from '../../../object/context.ts'
-import { portsOf } from '../../../object/ports.ts'
 import { serviceOf } from '../../../object/service-names.ts'
 import { componentConfig, lines } from '../../objects/config-map.ts'
 import { componentSecrets } from '../../objects/secrets.ts'
 import { serviceAccount } from '../../objects/service-account.ts'
-import { clusterService, headlessService } from '../../objects/services.ts'
+import { clusterService } from '../../objects/services.ts'
 import { componentStorage } from '../../objects/storage.ts'
-import { disruptionBudget, job, replacedTogether, statefulSet } from '../../objects/workloads.ts'
-import { plainVariables } from '../../pods/main-container.ts'
+import { job } from '../../objects/workloads.ts'
+import { podNameVariable } from '../../pods/main-container.ts'
 import { podTemplate } from '../../pods/pod-template.ts'
 import { probeActions } from '../../pods/probes.ts'
-import { backupObjects } from '../backup.ts'
+import { componentPods } from '../component-pods.ts'
+import { storingReplicas } from '../replicas.ts'
 import { accessSecrets } from './access.ts'
 import { kafkaClassPath, kafkaDirectory, kafkaFiles, replicationFactor } from './kafka-files.ts'
 import { strimziObjects } from './strimzi.ts'
@@ -31,44 +31,16 @@ const topicResources = { requests: { cpu: '100m', memory: '256Mi' }, limits: { c
 
 /** Brokers that are their own controllers, each with a volume, and a Job that creates the topics. */
 function kafkaObjects(context: ComponentContext<'broker'>): ComponentObjects {
-  const { component: broker, name } = context
-  const config = componentConfig(context, kafkaFiles(context), kafkaDirectory)
-  const secrets = componentSecrets(context, broker.secrets)
-  const storage = componentStorage(context, broker.storage, '/data')
-  const template = podTemplate({
-    context,
+  const { component: broker } = context
+  const pods = componentPods(context, {
+    config: componentConfig(context, kafkaFiles(context), kafkaDirectory),
+    secrets: componentSecrets(context, broker.secrets),
+    storage: componentStorage(context, broker.storage, '/data'),
     pod: { ...broker.pod, command: broker.pod.command ?? ['sh', `${kafkaDirectory}/start-broker`] },
-    container: {
-      name,
-      image: broker.image,
-      env: [
-        { name: 'POD_NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } },
-        ...secrets.env,
-        ...plainVariables(broker.env),
-      ],
-      ports: portsOf(broker),
-      probes: probeActions({ probes: broker.probes, ports: { kafka: broker.ports.kafka } }),
-      resources: broker.resources,
-    },
-    storage,
-    volumes: [config, secrets],
+    env: [podNameVariable],
+    probes: probeActions({ probes: broker.probes, ports: { kafka: broker.ports.kafka } }),
   })
-  const set = statefulSet(context, template, storage)
-  return {
-    objects: [
-      ...serviceAccount(context, broker.pod.rights),
-      ...config.objects,
-      ...secrets.objects,
-      ...storage.objects,
-      headlessService(context),
-      clusterService(context, ['kafka']),
-      set,
-      disruptionBudget(context, 'one'),
-      ...topicJob(context),
-      ...backupObjects(context),
-    ],
-    workload: replacedTogether(context, set),
-  }
+  return storingReplicas(context, pods, { services: [clusterService(context, ['kafka'])], jobs: topicJob(context) })
 }
 
 function topicJob(context: ComponentContext<'broker'>): ComponentObjects['objects'] {

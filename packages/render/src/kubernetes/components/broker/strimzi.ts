@@ -1,3 +1,4 @@
+import { omitEmpty } from '@windlass/contract/omit-empty'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { ComponentContext, ComponentObjects } from '../../../object/context.ts'
 import { copyProperties, replicationFactor } from './kafka-files.ts'
@@ -8,7 +9,7 @@ const apiVersion = 'kafka.strimzi.io/v1'
 /** The objects from which the Strimzi operator creates brokers and topics. */
 export function strimziObjects(context: ComponentContext<'broker'>): ComponentObjects {
   const { component: broker, namespace, labels, objectName: cluster } = context
-  const ofCluster = { ...labels, 'strimzi.io/cluster': cluster }
+  const clusterLabels = { ...labels, 'strimzi.io/cluster': cluster }
   const copies = replicationFactor(broker.replicas)
   const kafka = {
     apiVersion,
@@ -30,23 +31,23 @@ export function strimziObjects(context: ComponentContext<'broker'>): ComponentOb
   const pool = {
     apiVersion,
     kind: 'KafkaNodePool',
-    metadata: { name: `${cluster}-brokers`, namespace, labels: ofCluster },
+    metadata: { name: `${cluster}-brokers`, namespace, labels: clusterLabels },
     spec: {
       replicas: broker.replicas,
       roles: ['broker', 'controller'],
       resources: broker.resources,
-      storage: {
+      storage: omitEmpty({
         type: 'persistent-claim',
         size: broker.storage.size,
         deleteClaim: false,
-        ...(broker.storage.class !== undefined && { class: broker.storage.class }),
-      },
+        class: broker.storage.class,
+      }),
     },
   }
   const topics = Object.entries(broker.topics).map(([topic, { partitions, retentionHours }]) => ({
     apiVersion,
     kind: 'KafkaTopic',
-    metadata: { name: `${cluster}-${objectSafe(topic)}`, namespace, labels: ofCluster },
+    metadata: { name: `${cluster}-${objectSafe(topic)}`, namespace, labels: clusterLabels },
     spec: {
       topicName: topic,
       partitions,

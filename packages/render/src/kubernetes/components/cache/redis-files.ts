@@ -29,7 +29,7 @@ export function pingCommand(...ports: readonly number[]): string[] {
 export function cacheFiles(context: ComponentContext<'cache'>): Readonly<Record<string, string>> {
   const { component: cache } = context
   const master = sentinelMasterName(cache)
-  return {
+  const files = {
     'redis.conf': redisConf(cache),
     ping: lines(
       'set -eu',
@@ -37,12 +37,10 @@ export function cacheFiles(context: ComponentContext<'cache'>): Readonly<Record<
       'for port; do [ "$(redis-cli -h 127.0.0.1 -p "$port" ping)" = PONG ]; done',
     ),
     'start-redis': startRedis(context, master),
-    ...(master !== undefined && {
-      'start-sentinel': startSentinel(context, master),
-      'start-proxy': startProxy,
-      'haproxy.cfg': proxyConfig(context, master),
-    }),
   }
+  if (master === undefined) return files
+  const proxy = { 'start-proxy': startProxy, 'haproxy.cfg': proxyConfig(context, master) }
+  return { ...files, 'start-sentinel': startSentinel(context, master), ...proxy }
 }
 
 function redisConf({ config, ports }: ComponentOf<'cache'>): string {
