@@ -27,8 +27,16 @@ export const measure: Benchmark = async ({ signal }) => {
         component: 'node',
         replicas: Array.from({ length: nodes }, (_, ordinal) => ({ ordinal, name: `node-${ordinal}` })),
         spec: {
-          ...{ kind: 'chain', source: 'ethereum', rpcPort: 'rpc', metricsPort: 'metrics', upgradeHeights: [] },
-          ...{ minPeers: 1, maxLagBlocks: 5, quorum: 1, blockTimeSeconds: 12, observeBlocks: 1 },
+          kind: 'chain',
+          source: 'ethereum',
+          rpcPort: 'rpc',
+          metricsPort: 'metrics',
+          upgradeHeights: [],
+          minPeers: 1,
+          maxLagBlocks: 5,
+          quorum: 1,
+          blockTimeSeconds: 12,
+          observeBlocks: 1,
         },
       })
     // The first looks are slower, before their code is compiled.

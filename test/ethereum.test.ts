@@ -21,8 +21,13 @@ function writeStack(place: Place, node: object, validators: Readonly<Record<stri
   const signers = Object.entries(validators).map(([name, validator], index) => [
     name,
     {
-      ...{ kind: 'validator', client: 'lodestar', run, node: 'node', feeRecipient: `0x${'11'.repeat(20)}` },
-      ...{ keys: { from: 'file', path: 'keys' }, password: { from: 'file', path: 'password' } },
+      kind: 'validator',
+      client: 'lodestar',
+      run,
+      node: 'node',
+      feeRecipient: `0x${'11'.repeat(20)}`,
+      keys: { from: 'file', path: 'keys' },
+      password: { from: 'file', path: 'password' },
       ports: { metrics: port(8 + index) },
       ...validator,
     },

@@ -70,7 +70,14 @@ export type NodeStatus = z.infer<typeof nodeStatusSchema>
 
 /** The state of any node, for gates and diagnosis: what only Windlass's own node knows is optional. */
 export const anyNodeStatusSchema = nodeStatusSchema
-  .partial({ totalDifficulty: true, knownPeers: true, outvoted: true, rules: true, upgradeHeights: true })
+  .partial({
+    genesisHash: true,
+    totalDifficulty: true,
+    knownPeers: true,
+    outvoted: true,
+    rules: true,
+    upgradeHeights: true,
+  })
   .extend({
     peers: z.array(nodePeerSchema.partial({ height: true, headHash: true, totalDifficulty: true, chain: true })),
     /** What the consensus client of an Ethereum node says. */

@@ -23,30 +23,25 @@ export function chainWorkload(
   const quorum = Math.max(1, needed)
   const { minPeers, maxLagBlocks } = nodeSettingsSchema.parse(chain.config).readiness
   const { drainSeconds, startupSeconds } = chain.pod
-  return {
-    replicas: chain.replicas,
-    // A consensus client may read its state for minutes before it answers.
-    ...(isEthereum(chain) && { turnoverMs: (drainSeconds + startupSeconds) * 1_000 }),
-    rolling:
-      chain.replicas === 1 && !isEthereum(chain)
-        ? { kind: 'together' }
-        : { kind: 'one-at-a-time', quorum: Math.max(0, needed) },
-    gates: [
-      { kind: 'replicas-ready' },
-      {
-        kind: 'chain',
-        ...(isEthereum(chain) && { source: 'ethereum' as const, reference: chain.reference }),
-        rpcPort: 'rpc',
-        metricsPort: 'metrics',
-        minPeers,
-        maxLagBlocks,
-        quorum,
-        blockTimeSeconds: slowestBlockTimeSeconds(chain),
-        observeBlocks: chain.observeBlocks,
-        upgradeHeights: chain.consensus.upgrades.map((upgrade) => upgrade.height),
-      },
-    ],
-  }
+  const { replicas } = chain
+  const rolling = { kind: 'one-at-a-time', quorum: Math.max(0, needed) } as const
+  const ready = { kind: 'replicas-ready' } as const
+  const gate = {
+    kind: 'chain',
+    rpcPort: 'rpc',
+    metricsPort: 'metrics',
+    minPeers,
+    maxLagBlocks,
+    quorum,
+    blockTimeSeconds: slowestBlockTimeSeconds(chain),
+    observeBlocks: chain.observeBlocks,
+    upgradeHeights: chain.consensus.upgrades.map((upgrade) => upgrade.height),
+  } as const
+  if (!isEthereum(chain))
+    return { replicas, rolling: replicas === 1 ? { kind: 'together' } : rolling, gates: [ready, gate] }
+  // A consensus client may read its state for minutes before it answers.
+  const turnoverMs = (drainSeconds + startupSeconds) * 1_000
+  return { replicas, turnoverMs, rolling, gates: [ready, { ...gate, source: 'ethereum', reference: chain.reference }] }
 }
 
 /** The longest block time, scheduled upgrades included: a wait for blocks must allow for it. */

@@ -1,7 +1,15 @@
+import { execFileSync } from 'node:child_process'
+import { mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { loadEveryStack } from '@windlass/stack/load-stack'
 import { invalidStack } from '@windlass/stack/problem'
 import type { Stack } from '@windlass/stack/stack'
+import type { ProcessSet } from '@windlass/target/process-set'
+import type { IStatefulSet } from 'kubernetes-models/apps/v1'
 import { describe, expect, it } from 'vitest'
+import { parse } from 'yaml'
+import { askSync } from './kubernetes/components/ethereum-scripts.ts'
 import { renderKubernetes } from './kubernetes/render-kubernetes.ts'
 import { renderProcesses } from './processes/render-processes.ts'
 
@@ -10,7 +18,7 @@ async function stackOf(chain: string, rest = ''): Promise<Readonly<Record<'local
 components:
   node: { kind: chain, ${chain} }
 ${rest}environments:
-  local: { target: local }
+  local: { target: local${rest.includes('watch') ? ', overrides: { components: { watch: { enabled: false } } }' : ''} }
   cluster: { target: { kubernetes: { context: main, namespace: eth } } }
 `
   const loaded = await loadEveryStack({ path: '/srv/eth.yaml', readFile: async () => text })
@@ -32,6 +40,21 @@ async function wordsOf(chain: string): Promise<Readonly<Record<'local' | 'cluste
   }
 }
 
+/** The words that the containers of a pod start their clients with, after the scripts before them have run. */
+async function startedWith(chain: string, ordinal: number, path = ''): Promise<readonly (readonly string[])[]> {
+  const { resources } = renderKubernetes({ stack: (await stackOf(chain)).cluster })
+  const set = resources.find(({ id }) => id.includes('StatefulSet'))?.body as IStatefulSet | undefined
+  const env = { PATH: `${path}:${process.env['PATH']}`, WINDLASS_ORDINAL: String(ordinal) }
+  return (set?.spec?.template.spec?.containers ?? []).slice(0, 2).map(({ command, args = [] }) => {
+    if (command?.[0] !== 'sh') return args
+    const [flag = '', script = '', name = '', ...words] = args
+    return execFileSync('sh', [flag, script, name, 'echo', ...words], { env })
+      .toString()
+      .trim()
+      .split(' ')
+  })
+}
+
 const clients = ['geth', 'reth', 'besu', 'nethermind'].flatMap((client) =>
   ['lodestar', 'lighthouse', 'prysm', 'teku'].map((beacon) => [client, beacon] as const),
 )
@@ -44,6 +67,51 @@ describe('a node of Ethereum', () => {
       expect(said.filter((word) => /^--check.*=https:\/\/mainnet\./i.test(word))).toHaveLength(1)
       expect(said.filter((word) => /^--.*\{.*\}/.test(word))).toEqual([])
     }
+  })
+
+  it.each(clients)('of %s and %s announces the address of its replica', async (client, beacon) => {
+    const chain = `network: hoodi, client: ${client}, beacon: { client: ${beacon} }, replicas: 2, addresses: [192.0.2.1, 192.0.2.2]`
+    const announced = (words: readonly string[]) =>
+      words.flatMap((word) => /^--.*[=:](192\.0\.2\.\d)$/.exec(word)?.[1] ?? [])
+    expect((await startedWith(chain, 1)).map(announced)).toEqual([['192.0.2.2'], ['192.0.2.2']])
+    // An autoscaler may add it.
+    expect((await startedWith(chain, 2)).map(announced)).toEqual([[], []])
+    const set = renderProcesses({ stack: (await stackOf(chain)).local }).resources[0]?.body as ProcessSet
+    expect(set.arguments.filter((word) => word.endsWith('$(WINDLASS_ADDRESS)'))).toHaveLength(2)
+    expect(set.replicas.map(({ environment }) => environment['WINDLASS_ADDRESS'])).toEqual(['192.0.2.1', '192.0.2.2'])
+  })
+
+  it('of a private network starts without the peers whose names have no address yet', async () => {
+    using directory = mkdtempDisposableSync(join(tmpdir(), 'windlass-'))
+    writeFileSync(join(directory.path, 'getent'), '#!/bin/sh\ncase $2 in eth-node-1.*) exit 2; esac', { mode: 0o755 })
+    const chain = 'network: { chainId: 7, configMap: net }, client: geth, beacon: { client: lodestar }'
+    const [words = []] = await startedWith(chain, 0, directory.path)
+    expect(words[0]).toBe('geth')
+    expect(words.filter((word) => word.startsWith('--bootnodes'))).toEqual([
+      expect.stringMatching(/^--bootnodes=enode:\/\/\w+@eth-node-0\.[^,]+:30303,enode:\/\/\w+@eth-node-2\.[^,]+$/),
+    ])
+  })
+
+  it('has the metrics of both clients collected', async () => {
+    const { cluster } = await stackOf(
+      'network: hoodi, client: geth, beacon: { client: teku }',
+      '  watch: { kind: monitoring }\n',
+    )
+    expect(
+      renderKubernetes({ stack: cluster }).resources.find(({ id }) => id.includes('ServiceMonitor'))?.body,
+    ).toMatchObject({
+      spec: {
+        endpoints: [
+          { port: 'beacon-metrics', path: '/metrics' },
+          { port: 'metrics', path: '/debug/metrics/prometheus' },
+        ],
+      },
+    })
+  })
+
+  it('with a custom client needs its image', async () => {
+    const { cluster } = await stackOf('network: hoodi, client: geth, beacon: { client: custom }')
+    expect(() => renderKubernetes({ stack: cluster })).toThrow('a custom `beacon` needs an `image`')
   })
 
   it('has its own arguments instead of the usual ones', async () => {
@@ -72,9 +140,9 @@ describe('nodes of Ethereum with an autoscaler', () => {
     const { resources, workloads } = renderKubernetes({ stack: cluster })
     const bodyOf = (kind: string) => resources.find(({ id }) => id.includes(`/${kind}/`))?.body
     expect(bodyOf('HorizontalPodAutoscaler')).toMatchObject({ spec: { metrics: [{ resource: { name: 'cpu' } }] } })
-    const readinessProbe = { httpGet: { path: '/eth/v1/node/health?syncing_status=503' } }
+    const readinessProbe = askSync(5051)
     expect(bodyOf('StatefulSet')).toMatchObject({
-      spec: { template: { spec: { containers: [{ name: 'node' }, { name: 'beacon', readinessProbe }] } } },
+      spec: { template: { spec: { containers: [{ name: 'node', readinessProbe }, { name: 'beacon' }] } } },
     })
     expect(workloads).toMatchObject([{ replicas: 1, maxReplicas: 4 }])
   })
@@ -90,6 +158,33 @@ describe('a validator of Ethereum', () => {
     remoteSigner: http://signer:9000
     feeRecipient: '0x${'11'.repeat(20)}'
 `
+  it.each([
+    { keys: 'remoteSigner: http://signer:9000', defined: { type: 'web3signer', url: 'http://signer:9000' } },
+    {
+      keys: 'keys: { from: file, path: keys }\n    password: { from: file, path: password }',
+      defined: {
+        type: 'local_keystore',
+        voting_keystore_path: expect.stringContaining(`/keystores/${key}.json`),
+        voting_keystore_password_path: '/run/password',
+      },
+    },
+  ])('of Lighthouse finds its keys as $defined.type in its definitions', async ({ keys, defined }) => {
+    const described = validator.replace('lodestar', 'lighthouse').replace(/remoteSigner.*/, keys)
+    const { local } = await stackOf('network: hoodi, client: geth, beacon: { client: lighthouse }', described)
+    const set = renderProcesses({ stack: local }).resources.find(({ component }) => component === 'validator')
+      ?.body as ProcessSet
+    const [flag = '', script = '', name = '', ...words] = set.arguments
+    expect(words).toEqual(expect.arrayContaining(['lighthouse', 'vc', '--enable-doppelganger-protection']))
+    using data = mkdtempDisposableSync(join(tmpdir(), 'windlass-'))
+    const keystore = join(data.path, 'keystore')
+    writeFileSync(keystore, JSON.stringify({ pubkey: key.slice(2) }))
+    const files = { WINDLASS_DATA_DIR: data.path, KEYSTORE_0_FILE: keystore, PASSWORD_FILE: '/run/password' }
+    execFileSync('sh', [flag, script, name, 'true'], { env: { ...process.env, ...set.environment, ...files } })
+    expect(parse(readFileSync(join(data.path, 'validators/validator_definitions.yml'), 'utf8'))).toEqual([
+      { enabled: true, voting_public_key: key, ...defined },
+    ])
+  })
+
   it('is one process with a volume, which signs only after it has looked for another one', async () => {
     const { local, cluster } = await stackOf('network: hoodi, client: geth, beacon: { client: lodestar }', validator)
     const processes = renderProcesses({ stack: local }).resources.find(({ component }) => component === 'validator')

@@ -60,13 +60,13 @@ interface Surroundings {
   readonly values: Readonly<Record<'data' | 'files' | 'address' | 'listen' | 'hosts', string | undefined>>
 }
 
-interface ClientCommand {
-  /** Name of the program, if its image does not start it by itself. */
-  readonly program?: string | undefined
+export interface ClientCommand extends Pick<ClientArguments, 'entry' | 'needsEntry'> {
   readonly args: readonly string[]
+  /** Further arguments of a node with this public address. */
+  readonly announce: (address: string) => readonly string[]
   /** Arguments of a run of the execution client that prepares its data directory. */
-  readonly init?: readonly string[]
-  /** Program and arguments that prune it; empty if the client has none. */
+  readonly init: readonly string[] | undefined
+  /** Arguments that prune it; empty if the client has none. */
   readonly prune: readonly string[]
 }
 
@@ -87,13 +87,15 @@ export function ethereumCommands(
     peers: around.nodes.map((at, ordinal) => `enode://${keys.publicKey(ordinal)}@${at}`).join(',') || undefined,
     feeRecipient: beacon.feeRecipient,
     checkpointSync: checkpoint || undefined,
-    ...(isPublic ? { network } : { chainId: String(network.chainId) }),
+    network: isPublic ? network : undefined,
+    chainId: isPublic ? undefined : String(network.chainId),
   }
   const commandOf = (client: ClientArguments, own: readonly string[]): ClientCommand => ({
-    program: client.program,
+    ...client,
     args: clientArguments(client, values, own),
+    announce: (address) => notIn(own, filled(client.announce, { ...values, public: address })),
     prune: filled(client.prune, values),
-    ...(client.init && !isPublic && { init: filled(client.init, values) }),
+    init: client.init && !isPublic ? filled(client.init, values) : undefined,
   })
   return {
     execution: commandOf(executionArguments[chain.client], chain.args ?? []),
@@ -110,8 +112,12 @@ export function clientArguments(client: ClientArguments, values: Values, own: re
     ...filled(values['network'] ? client.publicNetwork : client.privateNetwork, values),
     ...(values['checkpointSync'] ? [] : filled(client.fromGenesis, values)),
   ]
+  return [...notIn(own, usual), ...own]
+}
+
+function notIn(own: readonly string[], usual: readonly string[]): readonly string[] {
   const replaced = new Set(own.filter((word) => word.startsWith('-')).map(flagOf))
-  return [...usual.filter((word) => !replaced.has(flagOf(word))), ...own]
+  return usual.filter((word) => !replaced.has(flagOf(word)))
 }
 
 export function filled(text = '', values: Values): readonly string[] {

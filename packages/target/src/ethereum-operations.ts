@@ -1,6 +1,12 @@
 /** Variable of a validator with the public keys that it signs with, separated by spaces. */
 export const validatorKeysVariable = 'WINDLASS_VALIDATOR_KEYS'
 
+/**
+ * Annotation of a pod whose readiness probe only decides whether it gets requests. A release does not wait for that
+ * probe, because a first sync takes a day: the gate of the chain judges the node.
+ */
+export const syncsAnnotation = 'windlass.dev/unready-while-syncing'
+
 /** A process or pod that signs with keys of validators. */
 export interface Signer {
   /** `validators-0 in /srv/staging/.windlass` */

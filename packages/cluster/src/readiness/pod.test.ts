@@ -1,3 +1,4 @@
+import { syncsAnnotation } from '@windlass/target/ethereum-operations'
 import { describe, expect, test } from 'vitest'
 import { type PodView, podReadiness } from './pod.ts'
 
@@ -7,14 +8,15 @@ const at = (seconds: number) => new Date(createdMs + seconds * 1_000).toISOStrin
 interface Given {
   /** Seconds since the creation of the pod. */
   readonly seconds: number
+  readonly annotations?: object
   readonly spec?: object
   readonly status: object
   readonly events?: readonly object[]
   readonly limits?: PodView['limits']
 }
 
-function judged({ seconds, spec, status, events = [], limits = {} }: Given) {
-  const metadata = { name: 'store-0', uid: 'u', creationTimestamp: at(0) }
+function judged({ seconds, annotations, spec, status, events = [], limits = {} }: Given) {
+  const metadata = { name: 'store-0', uid: 'u', creationTimestamp: at(0), annotations }
   return podReadiness({
     pod: { metadata, spec: { containers: [], ...spec }, status } as never,
     events: events.map((event) => ({ metadata, ...event })) as never,
@@ -69,6 +71,28 @@ describe('a container that has just started', () => {
   test('is ready if its probe passes, and if it runs only once', () => {
     expect(found(2, { readinessProbe: {} })).toMatchObject({ state: 'ready' })
     expect(found(2, {}, 'Never')).toMatchObject({ state: 'ready' })
+  })
+})
+
+describe('an Ethereum node that is not ready because it syncs', () => {
+  function found(annotations: object, beacon: object = {}) {
+    const conditions = [
+      { type: 'PodScheduled', status: 'True' },
+      { type: 'Ready', status: 'False' },
+    ]
+    const running = { started: true, restartCount: 0, state: { running: { startedAt: at(1) } } }
+    const containerStatuses = [
+      { name: 'node', ready: false, ...running },
+      { name: 'beacon', ready: true, ...running, ...beacon },
+    ]
+    return judged({ seconds: 60, annotations, status: { phase: 'Running', conditions, containerStatuses } })
+  }
+  const marked = { [syncsAnnotation]: 'true' }
+
+  test('does not hold up a release once both clients have started', () => {
+    expect(found(marked)).toMatchObject({ state: 'ready', detail: 'gets no requests until it is in sync' })
+    expect(found(marked, { started: false, ready: false })).toMatchObject({ state: 'progressing' })
+    expect(found({})).toMatchObject({ state: 'progressing' })
   })
 })
 

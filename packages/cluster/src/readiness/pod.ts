@@ -1,3 +1,4 @@
+import { syncsAnnotation } from '@windlass/target/ethereum-operations'
 import type { ObservedReplica, Readiness } from '@windlass/target/observation'
 import type { IContainer, IContainerStatus, IPod } from 'kubernetes-models/v1'
 import {
@@ -53,9 +54,20 @@ export function podReadiness(view: PodView): Readiness {
   if (condition?.status === 'True')
     return worst(eachContainer(view, judgeSteadiness)) ?? ready('', timeMs(condition.lastTransitionTime))
   if (view.lostNode !== undefined) return progressing('NodeLost', view.lostNode, timeMs(condition?.lastTransitionTime))
+  if (isSyncing(pod)) {
+    const sinceMs = timeMs(condition?.lastTransitionTime)
+    return worst(eachContainer(view, judgeSteadiness)) ?? ready('gets no requests until it is in sync', sinceMs)
+  }
   const scheduled = conditionOf(pod, 'PodScheduled')
   if (scheduled?.status !== 'True') return unscheduled(view)
   return worst(eachContainer(view, judgeUnready)) ?? starting(view)
+}
+
+/** Whether both clients of an Ethereum node answer, and only the probe for its sync fails. */
+function isSyncing({ metadata, status }: Live<IPod>): boolean {
+  const containers = status?.containerStatuses ?? []
+  const hasStarted = containers.every(({ started }) => started) && containers.some(({ ready }) => !ready)
+  return hasStarted && metadata.annotations?.[syncsAnnotation] !== undefined
 }
 
 /** Message about a claim without a class if the cluster has no default class. */

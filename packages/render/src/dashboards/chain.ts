@@ -1,5 +1,6 @@
 import { kubeStateMetrics, prometheusMetrics } from '@windlass/contract/foreign-metrics'
 import { nodeMetrics } from '@windlass/contract/node-metrics'
+import { executionMetrics } from '../ethereum-clients.ts'
 import { select } from '../promql/select.ts'
 import { blocksRow, peersRow, refusalsRow, rpcRow, transactionsRow } from './chain-rows.ts'
 import { named, query, type Row, stat, timeseries } from './panel.ts'
@@ -13,7 +14,7 @@ export function chainRows(subjects: Subjects): Row[] {
   const bounds = panelBounds(subjects)
   if (subjects.chains.every(({ component }) => component.beacon !== undefined))
     return [
-      ethereumRow(bounds),
+      ethereumRow(subjects, bounds),
       { title: 'Resources', panels: resourcePanels(bounds) },
       { title: 'Disk', panels: volumePanels(bounds, { matches: claimNamesOf(subjects.chains) }) },
     ]
@@ -94,9 +95,19 @@ function forkedHeights() {
   return `count (max by (height) (${hashes}) != min by (height) (${hashes}))`
 }
 
-/** What the consensus clients of Ethereum nodes say of their network. */
-function ethereumRow(bounds: PanelBounds): Row {
+/** What the clients of Ethereum nodes say of their network. */
+function ethereumRow({ chains }: Subjects, bounds: PanelBounds): Row {
   const byPod = (metric: string) => [query(`max by (pod) (${select({ name: metric }, inPods)})`, named)]
+  const clients = [...new Set(chains.flatMap(({ component }) => executionMetrics[component.client] ?? []))]
+  const ofExecution = [
+    timeseries('Height', 'Newest block of each execution client.', {
+      queries: clients.flatMap(({ height }) => byPod(height)),
+    }),
+    timeseries('Execution peers', 'Peers of each execution client.', {
+      bounds: bounds.peers,
+      queries: clients.flatMap(({ peers }) => byPod(peers)),
+    }),
+  ]
   return {
     title: 'Ethereum',
     panels: [
@@ -107,6 +118,7 @@ function ethereumRow(bounds: PanelBounds): Row {
         queries: byPod('beacon_finalized_epoch'),
       }),
       timeseries('Peers', 'Peers of each consensus client.', { bounds: bounds.peers, queries: byPod('libp2p_peers') }),
+      ...(clients.length > 0 ? ofExecution : []),
     ],
   }
 }

@@ -4,7 +4,7 @@ import { localPort } from '@windlass/stack/replicas'
 import { keyedSource } from '@windlass/stack/secret'
 import type { Stack } from '@windlass/stack/stack'
 import { validatorKeysVariable } from '@windlass/target/ethereum-operations'
-import { historyArguments, validatorArguments } from '../ethereum-clients.ts'
+import { consensusArguments, historyArguments, validatorArguments } from '../ethereum-clients.ts'
 import { clientArguments, filled, networkDirectory, networkFiles } from '../ethereum-commands.ts'
 import { unrenderable } from '../unrenderable.ts'
 import { objectNameOf } from './context.ts'
@@ -43,9 +43,10 @@ function programOf(stack: Stack, name: string, validator: Validator): ComponentO
     // The client itself prefers those that are in sync.
     nodes: Array.from({ length: replicas }, (_, ordinal) => addressOf(ordinal)).join(','),
     node: addressOf(0),
-    ...(keys
-      ? { keystores: `${data}/keystores`, password: '$(PASSWORD_FILE)' }
-      : { signer: remoteSigner, keys: publicKeys.join(',') }),
+    keystores: keys && `${data}/keystores`,
+    password: keys && '$(PASSWORD_FILE)',
+    signer: remoteSigner,
+    keys: remoteSigner && publicKeys.join(','),
     feeRecipient,
     listen: isLocal ? '127.0.0.1' : '0.0.0.0',
     hosts: isLocal ? undefined : '*',
@@ -74,23 +75,33 @@ function programOf(stack: Stack, name: string, validator: Validator): ComponentO
     talksTo: [...new Set([...shared.talksTo, node])],
     probes: {},
   }
-  if (keys === undefined || password === undefined || client === 'prysm') return database
+  if (client === 'prysm' || (keys === undefined && client !== 'lighthouse')) return database
 
   const history = historyArguments[client]
-  const entry = shared.run ?? shared.pod.command ?? history.entry
+  const entry = shared.run ?? shared.pod.command ?? consensusArguments[client].entry
   const move = (words: string, file: string) => quoted([...entry, ...filled(words, { ...values, history: file })])
   const script = signing
-    ? [placeKeystores, slashingHistory ? move(history.import, '$(SLASHING_HISTORY_FILE)') : '', 'exec "$@"']
+    ? [
+        keys ? placeKeystores : '',
+        client === 'lighthouse' ? defineKeys(remoteSigner) : '',
+        slashingHistory ? move(history.import, '$(SLASHING_HISTORY_FILE)') : '',
+        'exec "$@"',
+      ]
     : [move(history.export, `${data}/export.json`), publishHistory, isLocal ? '' : 'trap exit TERM; sleep 999d & wait']
-  const keystores = publicKeys.map((key, index) => [`keystore-${index}`, keyedSource(keys, `${key}.json`)])
+  const secrets = { ...shared.secrets }
+  if (slashingHistory) secrets['slashing-history'] = slashingHistory
+  if (signing && keys && password) {
+    for (const [index, key] of publicKeys.entries()) secrets[`keystore-${index}`] = keyedSource(keys, `${key}.json`)
+    secrets['password'] = password
+  }
   const scripted = {
     ...database,
     run: isLocal ? ['sh'] : undefined,
     pod: { ...shared.pod, command: ['sh'] },
     args: ['-ec', script.join('\n'), name, ...entry, ...database.args],
-    secrets: { ...shared.secrets, ...(slashingHistory && { 'slashing-history': slashingHistory }) },
+    secrets,
   }
-  if (signing) return { ...scripted, secrets: { ...scripted.secrets, ...Object.fromEntries(keystores), password } }
+  if (signing) return scripted
   // A release is done once the history is written.
   if (isLocal) return { ...scripted, kind: 'job', config: {}, before: [], after: [], retries: 0, deadlineSeconds: 600 }
   const readinessProbe = { tcpSocket: null, exec: { command: ['test', '-s', `/data/${exported}`] } }
@@ -116,6 +127,17 @@ for key in $${validatorKeysVariable}; do
   cp "$file" "$keystores/$key.json"
   ln -s "$PASSWORD_FILE" "$keystores/$key.txt"
 done`
+
+/** Lighthouse signs with the keys of this file. It is written at each start, so that it has no key that was removed. */
+function defineKeys(signer: string | undefined): string {
+  const source = signer
+    ? quoted([`type: web3signer, url: ${JSON.stringify(signer)}`])
+    : `"type: local_keystore, voting_keystore_path: '$keystores/$key.json', voting_keystore_password_path: '$PASSWORD_FILE'"`
+  return `mkdir -p "$${dataVariable}/validators"
+for key in $${validatorKeysVariable}; do
+  printf -- '- { enabled: true, voting_public_key: "%s", %s }\\n' "$key" ${source}
+done >"$${dataVariable}/validators/validator_definitions.yml"`
+}
 
 const publishHistory = `cd "$${dataVariable}"
 rm -rf keystores

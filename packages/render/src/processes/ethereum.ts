@@ -1,7 +1,13 @@
 import { variableOfKey } from '@windlass/contract/process-environment'
 import { localPort } from '@windlass/stack/replicas'
 import type { ProcessSet } from '@windlass/target/process-set'
-import { type EthereumChain, ethereumCommands, ethereumPorts, prepareNode } from '../ethereum-commands.ts'
+import {
+  type ClientCommand,
+  type EthereumChain,
+  ethereumCommands,
+  ethereumPorts,
+  prepareNode,
+} from '../ethereum-commands.ts'
 import { joinPeers } from '../join-peers.ts'
 import { unrenderable } from '../unrenderable.ts'
 import { portVariable } from '../variable-names.ts'
@@ -29,17 +35,18 @@ exit $code`
 const variable = (name: string) => `$(${name})`
 const data = variable('WINDLASS_DATA_DIR')
 const ordinalVariable = variableOfKey('ordinal')
+const addressVariable = variableOfKey('address')
 
 /** The nodes of an Ethereum chain. Both clients of a node are one process group, so that they are replaced together. */
 export function ethereumProcesses(name: string, chain: EthereumChain): ProcessSet {
-  const { network, beacon, replicas } = chain
+  const { network, beacon, replicas, addresses } = chain
   const ports = ethereumPorts(chain)
   const files = typeof network === 'string' ? undefined : network.files
   if (typeof network !== 'string' && files === undefined)
     throw unrenderable(name, 'its `network` does not name the directory of its `files`')
   const isPrivate = files !== undefined
-  const eachNode = <Told>(tell: (ordinal: number) => Told) =>
-    Array.from({ length: replicas }, (_, other) => tell(other))
+  const eachNode = (addressOf: (ordinal: number) => string) =>
+    Array.from({ length: replicas }, (_, at) => addressOf(at))
   const { execution, consensus } = ethereumCommands(name, chain, {
     port: (port) => variable(portVariable(port)),
     values: { data, files, address: loopback, listen: loopback, hosts: undefined },
@@ -50,22 +57,13 @@ export function ethereumProcesses(name: string, chain: EthereumChain): ProcessSe
     `${loopback}:${localPort(ports.beacon, ordinal)}/${localPort(ports['beacon-p2p'], ordinal)}`
   const run = chain.run ?? [chain.client]
   const runBeacon = beacon.run ?? [beacon.client]
+  const argsOf = ({ args, announce }: ClientCommand) =>
+    addresses ? [...args, ...announce(variable(addressVariable))] : args
   const programs = [
-    [
-      'first',
-      'sh',
-      '-c',
-      prepareNode,
-      name,
-      data,
-      `${data}/task`,
-      `${data}/task.result`,
-      ...run,
-      ...execution.prune.slice(1),
-    ],
+    ['first', 'sh', '-c', prepareNode, name, data, `${data}/task`, `${data}/task.result`, ...run, ...execution.prune],
     ...(execution.init ? [['first', ...run, ...execution.init]] : []),
-    [...run, ...execution.args],
-    [...runBeacon, ...consensus.args],
+    [...run, ...argsOf(execution)],
+    [...runBeacon, ...argsOf(consensus)],
     ...(isPrivate && beacon.client === 'lodestar' ? [['node', ...joinPeers(eachNode(beaconOf))]] : []),
   ]
   return {
@@ -76,7 +74,7 @@ export function ethereumProcesses(name: string, chain: EthereumChain): ProcessSe
       config: {},
       replicas,
       ports,
-      environment: (ordinal) => ({ [ordinalVariable]: String(ordinal) }),
+      environment: (ordinal) => ({ [ordinalVariable]: String(ordinal), [addressVariable]: addresses?.[ordinal] ?? '' }),
       directory: chain.directory,
     }),
     stopGraceMs: chain.pod.drainSeconds * 1_000,

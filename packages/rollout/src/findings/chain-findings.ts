@@ -48,11 +48,13 @@ export function nodeFindings(chain: ObservedChain, suspects: readonly number[] =
         facts: `${name} cannot peer: it runs, at height ${height}, ${counted}${explained}`,
       }
     }
-    if (lag > spec.maxLagBlocks) {
+    const comparison = compareChains(node, nodes)
+    // Ethereum has no deep forks: a node on a chain of its own is not just behind.
+    if (lag > spec.maxLagBlocks && !(spec.source && comparison === 'diverges')) {
       const where = `it is at height ${height} with ${peers.length} peers, ${lag} blocks behind the best head`
       return { cause: 'behind', facts: `${name} does not keep up: ${where}` }
     }
-    if (compareChains(node, nodes) !== 'agrees')
+    if (comparison !== 'agrees')
       return {
         cause: 'diverged',
         facts: `${name} has other blocks than ${node.reference ? 'the reference node' : 'the other nodes'}`,
@@ -149,7 +151,7 @@ export interface ObservedChain {
   readonly spec: ChainGateSpec
   readonly facts: ChainFacts
   /** Forks ahead that only one of the clients of a node knows, in words. */
-  readonly unknownForks?: readonly string[]
+  readonly unknownForks?: readonly string[] | undefined
   /** Whether its height has grown between two looks. */
   readonly isAdvancing?: boolean
 }
@@ -198,7 +200,7 @@ export async function observeChains(
       )
       const facts = await collectChainFacts({ ...look, component, spec, replicas })
       const unknownForks = (await Promise.all(forks)).filter((words) => words !== undefined)
-      return { component, resource, spec, facts, ...(unknownForks.length > 0 && { unknownForks }) }
+      return { component, resource, spec, facts, unknownForks: unknownForks.length > 0 ? unknownForks : undefined }
     }),
   )
 }

@@ -25,7 +25,7 @@ export interface NetworkStall {
  */
 export function findStall(progress: ChainProgress, spec: ChainGateSpec): NetworkStall | undefined {
   const forMs = progress.watchedMs - progress.bestAdvancedAtMs
-  if (forMs < chainSpanMs('stall', spec) || !onOneChain(progress.latest)) return undefined
+  if (forMs < chainSpanMs('stall', spec) || !onOneChain(progress.latest, spec)) return undefined
   return { height: progress.bestHeight ?? 0, forMs, nodes: answeringNodes(progress.latest).length }
 }
 
@@ -40,16 +40,18 @@ const futureMs = 15_000
 export function stallAtOneLook(facts: ChainFacts, spec: ChainGateSpec): NetworkStall | undefined {
   const nodes = answeringNodes(facts)
   const height = Math.max(0, ...nodes.map((node) => node.status.height))
-  if (height === 0 || !onOneChain(facts)) return undefined
+  if (height === 0 || !onOneChain(facts, spec)) return undefined
   const forMs = facts.atMs - Math.max(...nodes.map((node) => node.status.headTimestampSeconds * 1000))
   return forMs > -futureMs && forMs < chainSpanMs('stall', spec) ? undefined : { height, forMs, nodes: nodes.length }
 }
 
-function onOneChain(facts: ChainFacts): boolean {
+function onOneChain(facts: ChainFacts, { source, minPeers }: ChainGateSpec): boolean {
   const nodes = answeringNodes(facts)
   if (nodes.length === 0 || nodes.length < Math.min(2, facts.nodes.length)) return false
   // In its first sync an execution client keeps its old head for hours, while the network advances.
   if (nodes.every(({ status }) => status.beacon?.isUnverified)) return false
+  // Others make the blocks of Ethereum, and nodes without peers cannot see them.
+  if (source === 'ethereum' && nodes.every(({ status }) => status.peers.length < minPeers)) return false
   // Nodes that a reference node has left behind are stuck by themselves.
   if (nodes.every(({ reference }) => reference?.lagBlocks)) return false
   return nodes.every((node) => compareChains(node, nodes) === 'agrees')
@@ -74,39 +76,50 @@ export function seeksStrangers({ nodes }: ChainFacts, { source, minPeers }: Chai
 }
 
 /** A sync that takes longer is not waited for, and takes long enough to measure its rate. */
-const longSync = { leftMs: 600_000, measuredMs: 30_000 }
+const longSync = { leftMs: 600_000, measuredMs: 30_000, leastMissing: 64, unmeasuredMs: 120_000 }
 
 /**
  * The progress of an Ethereum node that needs long to reach its network, as in its first sync, in words; undefined if it
  * makes none, or is close.
  */
 export function longSyncOf(node: AnsweringNode, { watchedMs, nodes }: ChainProgress): string | undefined {
-  const { syncFrom } = nodes.get(node.ordinal) ?? {}
+  const { syncFrom, advancedAtMs = watchedMs } = nodes.get(node.ordinal) ?? {}
   const missing = missingOf(node)
+  // An execution client first fetches all headers, and reports no progress meanwhile.
+  const hasBegun = node.status.height === 0 && node.status.beacon?.isUnverified && node.notReady.length === 0
+  if (hasBegun && missing < longSync.leastMissing && watchedMs - advancedAtMs >= longSync.unmeasuredMs)
+    return `${node.name} syncs: its execution client has peers, but does not say yet how far it is`
   const forMs = watchedMs - (syncFrom?.atMs ?? watchedMs)
   const perMs = ((syncFrom?.missing ?? missing) - missing) / forMs
   if (syncFrom === undefined || forMs < longSync.measuredMs || perMs <= 0) return undefined
   const leftMs = missing / perMs
-  if (leftMs < longSync.leftMs) return undefined
+  if (leftMs < longSync.leftMs || missing < longSync.leastMissing) return undefined
   const rate = Math.max(1, Math.round(perMs * 1_000))
   const hours = leftMs / 3_600_000
   const left = hours < 2 ? `${Math.round(hours * 60)} minutes` : `${Math.round(hours)} hours`
   return `${node.name} syncs: ${missing.toLocaleString('en')} blocks are missing, it adds ${rate} a second, about ${left} remain`
 }
 
+/** Slots in a row that may stay empty on a healthy network. They count as distance, although no block is missing. */
+const emptySlots = 3
+
 /**
  * Why an Ethereum node does not follow its network yet, by the words of its consensus client and of the reference node:
  * if all nodes of a stack are behind, their heads do not show it.
  */
-export function behindNetwork({ name, status, reference }: AnsweringNode, spec: ChainGateSpec): string | undefined {
+export function behindNetwork(
+  { name, status, reference, notReady }: AnsweringNode,
+  spec: ChainGateSpec,
+): string | undefined {
   const { distanceSlots = 0, isUnverified = false, missingBlocks = 0 } = status.beacon ?? {}
   if (missingBlocks > spec.maxLagBlocks)
     return `${name} is at ${status.height} and has yet to fetch ${missingBlocks.toLocaleString('en')} blocks`
   if (reference && reference.lagBlocks > spec.maxLagBlocks)
     return `${name} is at ${status.height}, ${reference.lagBlocks} blocks behind the reference node`
-  if (distanceSlots > spec.maxLagBlocks)
+  if (distanceSlots > spec.maxLagBlocks + emptySlots)
     return `${name} is at ${status.height}, ${distanceSlots} slots behind its network`
-  return isUnverified ? `the execution client of ${name} has not verified the newest blocks` : undefined
+  if (!isUnverified) return undefined
+  return [`the execution client of ${name} has not verified the newest blocks`, ...notReady].join('; ')
 }
 
 /**
@@ -118,7 +131,10 @@ export function whyNotServing(node: NodeFacts, facts: ChainFacts, spec: ChainGat
   if (spec.source !== 'ethereum') return undefined
   if (node.status.peers.length < spec.minPeers)
     return `${node.name} has ${node.status.peers.length} of at least ${spec.minPeers} peers`
-  if (compareChains(node, answeringNodes(facts)) === 'diverges') return `${node.name} has other blocks than the others`
+  const nodes = answeringNodes(facts)
+  if (compareChains(node, nodes) === 'diverges') return `${node.name} has other blocks than the others`
+  const lag = Math.max(...nodes.map(({ status }) => status.height)) - node.status.height
+  if (lag > spec.maxLagBlocks) return `${node.name} is ${lag} blocks behind the best head`
   return behindNetwork(node, spec)
 }
 

@@ -126,7 +126,9 @@ function judgeNetwork(progress: ChainProgress, spec: ChainGateSpec): Verdict {
   if (nodes.length === 0) return { state: 'unknown', reason: 'no node answers' }
   if (nodes.every(({ reference }) => reference?.lagBlocks))
     return { state: 'pass', reason: 'the reference node has newer blocks' }
-  if (nodes.every(({ status }) => (status.beacon?.missingBlocks ?? 0) > spec.maxLagBlocks))
+  if (
+    nodes.every(({ status }) => status.beacon?.isUnverified || (status.beacon?.missingBlocks ?? 0) > spec.maxLagBlocks)
+  )
     return { state: 'pass', reason: 'no node has reached the network yet' }
   const height = progress.bestHeight ?? 0
   const moved = height > (progress.firstBestHeight ?? height)
@@ -146,9 +148,9 @@ function chainGateFacts(facts: ChainFacts, remarks: readonly string[]): GateFact
       const { height, peers } = node.status
       return { name: node.name, height, peers: peers.length, lagBlocks: best - height }
     }),
-    ...(facts.commonHeight !== undefined && { commonHeight: facts.commonHeight }),
-    ...(agreed && { commonHeight: agreed.height, commonHash: agreed.hash }),
-    ...(remarks.length > 0 && { remarks }),
+    commonHeight: agreed?.height ?? facts.commonHeight,
+    commonHash: agreed?.hash,
+    remarks: remarks.length > 0 ? remarks : undefined,
   }
 }
 

@@ -18,11 +18,11 @@ export type GateFacts =
   | {
       readonly kind: 'chain'
       readonly nodes: readonly ChainNodeFact[]
-      readonly commonHeight?: number
+      readonly commonHeight?: number | undefined
       /** Hash that all nodes have at the common height; omitted while they differ. */
-      readonly commonHash?: string
+      readonly commonHash?: string | undefined
       /** What a pass does not include, in words: a long sync, or a reference node that could not be asked. */
-      readonly remarks?: readonly string[]
+      readonly remarks?: readonly string[] | undefined
     }
   | { readonly kind: 'detector'; readonly scoredTransactions: number; readonly wanted: number }
 

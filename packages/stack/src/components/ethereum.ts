@@ -28,6 +28,7 @@ const consensusClients = {
 
 const validatorClients = {
   lodestar: { image: consensusClients.lodestar.image, program: 'lodestar' },
+  lighthouse: { image: consensusClients.lighthouse.image, program: 'lighthouse' },
   prysm: { image: 'gcr.io/offchainlabs/prysm/validator:v7.3.1', program: 'validator' },
   teku: { image: consensusClients.teku.image, program: 'teku' },
 } as const
@@ -79,6 +80,7 @@ const beaconSchema = z
     client: z.enum(namesOf(consensusClients)),
     image: z.string().min(1).optional().describe('Defaults to a recent version of the client'),
     run: z.array(z.string().min(1)).min(1).optional().describe('On a local target: its program, if not on the PATH'),
+    command: z.array(z.string()).min(1).optional().describe('In a cluster: its program, if the image has it elsewhere'),
     args: z.array(z.string()).default([]).describe('Further arguments; they take precedence'),
     env: variablesSchema.default({}),
     checkpointSync: z
@@ -118,13 +120,19 @@ export const ethereumFields = {
     .union([z.url({ protocol: /^https?$/ }), fromVariable, fromFile])
     .optional()
     .describe('JSON-RPC of another operator, to compare blocks with: a URL, or the variable or file with a secret one'),
+  addresses: z
+    .array(z.ipv4())
+    .optional()
+    .describe('Public IP address of each replica, which its clients announce to the peers of a public network'),
   args: z.array(z.string()).optional().describe('Further arguments of an execution client; they take precedence'),
 }
 
 /** Fields that only nodes of Windlass understand, each with the value that it has if the description omits it. */
 const ownFields = {
   consensus: consensusRulesSchema.parse({}),
-  ...{ genesis: undefined, signers: undefined, keys: undefined },
+  genesis: undefined,
+  signers: undefined,
+  keys: undefined,
 }
 
 /** Reports what the clients of a chain do not understand, or what they lack. */
@@ -132,17 +140,25 @@ export function checkClients(chain: Fields, context: z.RefinementCtx): void {
   const refuse = (key: string, message: string) => context.addIssue({ code: 'custom', path: [key], message })
   if (chain['build'] !== undefined) refuse('build', 'is not supported for the nodes of a chain')
   if (chain['client'] === 'windlass') {
-    for (const key of ['network', 'beacon', 'reference', 'args', 'run'])
+    for (const key of ['network', 'beacon', 'reference', 'addresses', 'args', 'run'])
       if (chain[key] !== undefined) refuse(key, 'needs an execution client of Ethereum, such as client: geth')
     return
   }
   for (const [key, usual] of Object.entries(ownFields))
     if (!isDeepStrictEqual(chain[key], usual)) refuse(key, 'is only understood by client: windlass')
-  const { network, replicas, config, backup, autoscaling } = chain as Readonly<Record<string, Fields>>
+  const { network, replicas, config, backup, autoscaling, addresses, loadBalancers } = chain as Readonly<
+    Record<string, Fields>
+  >
   if (Object.keys(config ?? {}).some((key) => key !== 'readiness'))
     refuse('config', 'expected only `readiness`: settings of the clients are `args`')
   if (backup?.['method'] === 'archive')
     refuse('backup', 'expected method: snapshot, because clients do not stream data')
+  if (addresses && typeof network === 'object')
+    refuse('addresses', 'is for public networks: nodes of a private one announce their own addresses')
+  else if (Number(addresses?.['length']) < Number(replicas))
+    refuse('addresses', `expected ${replicas}, one for each replica`)
+  if (loadBalancers?.['publicP2pPort'] !== 30303)
+    refuse('loadBalancers', 'expected no `publicP2pPort`: peers dial `ports.p2p` and `beacon.ports.p2p`')
   // The keys of the nodes end in one digit.
   if (typeof network === 'object' && Number(replicas) > 10)
     refuse('replicas', 'expected at most 10 in a private network')
@@ -157,25 +173,21 @@ export function checkClients(chain: Fields, context: z.RefinementCtx): void {
 export function ethereumDefaults(written: Fields, isLocal: boolean): Fields | undefined {
   const { kind, client: name } = written
   const ofValidator = kind === 'validator' && validatorClients[name as keyof typeof validatorClients]
-  if (ofValidator) return { image: ofValidator.image, ...(isLocal && { run: [ofValidator.program] }) }
+  if (ofValidator) return { image: ofValidator.image, run: isLocal ? [ofValidator.program] : undefined }
   const client = kind === 'chain' && executionClients[name as keyof typeof executionClients]
   if (!client) return undefined
   const beacon = (written['beacon'] ?? {}) as Fields
   const partner = consensusClients[beacon['client'] as keyof typeof consensusClients]
+  const program = beacon['client'] === 'prysm' ? 'beacon-chain' : beacon['client']
   const network = publicNetworks[written['network'] as keyof typeof publicNetworks]
   return {
-    ...(client.image && { image: client.image }),
-    ...(isLocal && { run: [name] }),
-    ...(network && { replicas: 1 }),
-    ...(partner && {
-      beacon: {
-        ...(partner.image && { image: partner.image }),
-        ...(isLocal && { run: [beacon['client']] }),
-        ports: partner.ports,
-      },
-    }),
+    image: client.image,
+    run: isLocal ? [name] : undefined,
+    replicas: network ? 1 : undefined,
+    beacon: partner && { image: partner.image, run: isLocal ? [program] : undefined, ports: partner.ports },
     ports: { p2p: 30303, rpc: 8545, ws: 8546, metrics: client.metrics },
-    config: { readiness: { minPeers: written['replicas'] === 1 && !network ? 0 : 1 } },
+    // A node that is cut off counts its peers for half a minute more: its lag shows the trouble first.
+    config: { readiness: { minPeers: written['replicas'] === 1 && !network ? 0 : 1, maxLagBlocks: 2 } },
     probes: {},
     resources: { requests: { cpu: '2', memory: '8Gi' }, limits: { cpu: '8', memory: '24Gi' } },
     storage: { size: network?.storage ?? '50Gi' },

@@ -12,7 +12,7 @@ export const validatorSchema = z
   .strictObject({
     kind: z.literal('validator').describe('Signs for validators of Ethereum: one process for each set of keys'),
     ...placementFields('core'),
-    client: z.enum(['lodestar', 'prysm', 'teku']),
+    client: z.enum(['lodestar', 'lighthouse', 'prysm', 'teku']),
     image: imageSchema.describe('Defaults to a recent version of the client'),
     replicas: z.literal(1, 'expected 1: keys that sign in two places are punished').default(1),
     ...localFields,
@@ -47,7 +47,7 @@ export const validatorSchema = z
     if (remoteSigner !== undefined) {
       for (const [key, isSet] of Object.entries({ keys, password, slashingHistory, signing: !signing }))
         if (isSet) refuse(key, 'is for keystores: a remote signer has the keys and their history')
-    } else if (client === 'prysm') refuse('remoteSigner', 'is missing: keystores need lodestar or teku')
+    } else if (client === 'prysm') refuse('remoteSigner', 'is missing: keystores need lodestar, lighthouse or teku')
     else if (keys === undefined) refuse('keys', 'is missing: a validator needs keystores or a `remoteSigner`')
     else if (keys.from === 'env' || keys.from === 'literal') refuse('keys', 'expected from: file, existing or external')
     else if (password === undefined) refuse('password', 'is missing')

@@ -1,5 +1,5 @@
 import { variableOfKey } from '@windlass/contract/process-environment'
-import type { Probes } from '@windlass/stack/workload'
+import { syncsAnnotation } from '@windlass/target/ethereum-operations'
 import type { INetworkPolicy } from 'kubernetes-models/networking.k8s.io/v1'
 import type { IContainer, IEnvVar, IService } from 'kubernetes-models/v1'
 import {
@@ -19,11 +19,11 @@ import { unrenderable } from '../../unrenderable.ts'
 import { componentSecrets } from '../objects/secrets.ts'
 import { clusterService } from '../objects/services.ts'
 import type { ComponentStorage } from '../objects/storage.ts'
-import { type MainContainer, mainContainer, plainVariables, preStopSeconds } from '../pods/main-container.ts'
+import { type MainContainer, mainContainer, plainVariables } from '../pods/main-container.ts'
 import { podTemplate } from '../pods/pod-template.ts'
 import { probeActions } from '../pods/probes.ts'
+import { askSync, startOf } from './ethereum-scripts.ts'
 
-const syncedPath = '/eth/v1/node/health?syncing_status=503'
 const taskDirectory = '/etc/windlass/tasks'
 
 /** For what only connects peers. */
@@ -33,10 +33,12 @@ const helperResources = { requests: { cpu: '50m', memory: '64Mi' }, limits: { cp
 export function ethereumPods(context: ComponentContext<'chain'>, chain: EthereumChain, storage: ComponentStorage) {
   const dataDirectory = storage.mount.mountPath
   const { name, objectName, namespace, stack } = context
-  const { network, beacon, pod } = chain
+  const { network, beacon, pod, addresses = [] } = chain
   const configMap = typeof network === 'string' ? undefined : network.configMap
   if (typeof network !== 'string' && configMap === undefined)
     throw unrenderable(name, 'its `network` does not name the `configMap` with its files')
+  const { image } = beacon
+  if (image === undefined) throw unrenderable(name, 'a custom `beacon` needs an `image`')
   const ports = ethereumPorts(chain)
   const isPrivate = configMap !== undefined
   const hosts = Array.from(
@@ -46,8 +48,11 @@ export function ethereumPods(context: ComponentContext<'chain'>, chain: Ethereum
   const { execution, consensus } = ethereumCommands(name, chain, {
     port: (port) => String(ports[port as keyof typeof ports]),
     values: {
-      ...{ data: dataDirectory, files: isPrivate ? networkDirectory : undefined },
-      ...{ address: '$(POD_IP)', listen: '0.0.0.0', hosts: '*' },
+      data: dataDirectory,
+      files: isPrivate ? networkDirectory : undefined,
+      address: '$(POD_IP)',
+      listen: '0.0.0.0',
+      hosts: '*',
     },
     ordinal: `$(${ordinalVariable})`,
     nodes: hosts.map((host) => `${host}:${ports.p2p}`),
@@ -60,56 +65,64 @@ export function ethereumPods(context: ComponentContext<'chain'>, chain: Ethereum
   }
   const env = [...placeVariables, ...secrets.env, ...plainVariables(chain.env)]
   const client = { image: chain.image, env, resources: chain.resources }
-  const connects = (port: string, ready?: Probes['ready']) => probeActions({ probes: { ready }, ports: { [port]: 1 } })
+  const { command, args } = startOf(execution, { command: pod.command, addresses, hosts })
+  const probes = probeActions({ probes: chain.probes, ports })
+  const asksSync = chain.probes.ready === undefined
   const template = podTemplate({
     context,
-    pod,
-    container: { ...client, name, args: execution.args, probes: connects('rpc') },
+    pod: {
+      ...pod,
+      command,
+      annotations: asksSync ? { ...pod.annotations, [syncsAnnotation]: 'true' } : pod.annotations,
+    },
+    container: {
+      ...client,
+      name,
+      args,
+      probes: probes && asksSync ? { ...probes, ready: askSync(ports.beacon) } : probes,
+    },
     storage,
     volumes: [secrets, networkFiles(configMap), tasks],
   })
   const { initContainers = [], containers } = template.spec
   const mounts = containers[0]?.volumeMounts ?? []
-  const beside = (container: Omit<MainContainer, 'resources'> & Partial<MainContainer>, command?: string) =>
-    mainContainer(
-      { resources: helperResources, ...container },
-      { ...pod, command: command ? [command] : undefined },
-      mounts,
-    )
-  const image = beacon.image ?? ''
+  const beside = (container: Omit<MainContainer, 'resources'> & Partial<MainContainer>, command?: string[]) =>
+    mainContainer({ resources: helperResources, ...container }, { ...pod, command }, mounts)
   const files = [dataDirectory, `${taskDirectory}/$(${ordinalVariable})`, '/dev/termination-log']
+  const prune = [...(pod.command ?? execution.entry ?? []), ...execution.prune]
   const prepare = [
-    beside({ ...client, name: 'prepare', args: ['-c', prepareNode, name, ...files, ...execution.prune] }, 'sh'),
-    ...(execution.init ? [beside({ ...client, name: 'genesis', args: execution.init })] : []),
+    beside({ ...client, name: 'prepare', args: ['-c', prepareNode, name, ...files, ...prune] }, ['sh']),
+    ...(execution.init ? [beside({ ...client, name: 'genesis', args: execution.init }, pod.command)] : []),
   ]
+  const ofBeacon = startOf(consensus, { command: beacon.command, addresses, hosts })
   const partner = beside(
     {
       name: 'beacon',
       image,
-      args: consensus.args,
+      args: ofBeacon.args,
       env: [...placeVariables, ...plainVariables(beacon.env)],
-      // A node that an autoscaler adds must get no requests during its first sync.
-      probes: connects('beacon', chain.autoscaling && { port: 'beacon', path: syncedPath }),
+      probes: probeActions({ probes: {}, ports: { beacon: ports.beacon } }),
       resources: beacon.resources,
     },
-    consensus.program,
+    ofBeacon.command,
   )
   const peers = hosts.map((host) => `${host}:${ports.beacon}/${ports['beacon-p2p']}`)
-  const introducer = beside({ name: 'peers', image, args: joinPeers(peers), env: placeVariables }, 'node')
+  const introducer = beside({ name: 'peers', image, args: joinPeers(peers), env: placeVariables }, ['node'])
   const { p2p, rpc, ws, metrics, beacon: api, 'beacon-p2p': beaconPeers, 'beacon-metrics': beaconMetrics } = ports
+  const preStopSeconds = (template.spec.terminationGracePeriodSeconds ?? 0) - pod.drainSeconds
   const spec = {
     ...template.spec,
     initContainers: [...prepare, ...initContainers],
     containers: [
-      ...containers.map((container) => listening(container, { rpc, ws, metrics, p2p })),
-      listening(partner, { beacon: api, 'beacon-metrics': beaconMetrics, 'beacon-p2p': beaconPeers }),
+      ...containers.map((container) => listening(container, preStopSeconds, { rpc, ws, metrics, p2p })),
+      listening(partner, preStopSeconds, { beacon: api, 'beacon-metrics': beaconMetrics, 'beacon-p2p': beaconPeers }),
       ...(isPrivate && beacon.client === 'lodestar' ? [introducer] : []),
     ],
   }
-  const addresses = Array.from({ length: chain.loadBalancers.p2p ? chain.replicas : 0 }, (_, ordinal) => ordinal)
+  const reachable = Array.from({ length: chain.loadBalancers.p2p ? chain.replicas : 0 }, (_, ordinal) => ordinal)
   const forPeers = [
     ...['beacon', 'beacon-metrics'].map((port) => clusterService(context, [port])),
-    ...addresses.map((ordinal) => peerAddress(context, ports, ordinal)),
+    ...reachable.map((ordinal) => peerAddress(context, ports, ordinal)),
     peerPolicy(context, ports, isPrivate),
   ]
   return { template: { ...template, spec }, supporting: secrets.objects, forPeers }
@@ -128,7 +141,7 @@ const placeVariables: readonly IEnvVar[] = [
 /** Peers call the ports of these names: over TCP for blocks, over UDP to find each other. */
 const isForPeers = (name: string) => name.endsWith('p2p')
 
-function listening(container: IContainer, ports: Readonly<Record<string, number>>): IContainer {
+function listening(container: IContainer, preStopSeconds: number, ports: Readonly<Record<string, number>>): IContainer {
   const entries = Object.entries(ports)
   return {
     ...container,

@@ -1,5 +1,6 @@
 import type { IServiceMonitor } from '@kubernetes-models/prometheus-operator/monitoring.coreos.com/v1/ServiceMonitor'
 import type { Component } from '@windlass/stack/component'
+import { executionMetrics } from '../../ethereum-clients.ts'
 import { type ComponentContext, objectNameOf } from '../../object/context.ts'
 import type { Manifest } from '../../object/object.ts'
 import { serviceOf } from '../../object/service-names.ts'
@@ -13,6 +14,8 @@ export function serviceMonitors(context: ComponentContext<'monitoring'>): readon
     .flatMap(([name, component]) => {
       const endpoint = metricsEndpoint(component)
       if (endpoint === undefined) return []
+      const execution = component.kind === 'chain' && executionMetrics[component.client]
+      const endpoints = execution ? [endpoint, { port: 'metrics', path: execution.path }] : [endpoint]
       const isCompared = 'rollout' in component && component.rollout?.queries !== undefined
       return {
         apiVersion: 'monitoring.coreos.com/v1',
@@ -21,21 +24,19 @@ export function serviceMonitors(context: ComponentContext<'monitoring'>): readon
         spec: {
           selector: { matchLabels: { [componentLabel]: name } },
           namespaceSelector: { matchNames: [namespace] },
-          endpoints: [
-            {
-              port: endpoint.port,
-              path: endpoint.path,
-              interval: `${monitoring.scrapeIntervalSeconds}s`,
-              relabelings: [
-                {
-                  // Several Services lead to the same pods. Only one of them is kept, so that each pod is scraped once.
-                  action: 'keep',
-                  sourceLabels: ['__meta_kubernetes_service_name'],
-                  regex: `${serviceOf(stack, name, endpoint.port).name}${isCompared ? '(-next)?' : ''}`,
-                },
-              ],
-            },
-          ],
+          endpoints: endpoints.map(({ port, path }) => ({
+            port,
+            path,
+            interval: `${monitoring.scrapeIntervalSeconds}s`,
+            relabelings: [
+              {
+                // Several Services lead to the same pods. Only one of them is kept, so that each pod is scraped once.
+                action: 'keep',
+                sourceLabels: ['__meta_kubernetes_service_name'],
+                regex: `${serviceOf(stack, name, port).name}${isCompared ? '(-next)?' : ''}`,
+              },
+            ],
+          })),
         },
       }
     })

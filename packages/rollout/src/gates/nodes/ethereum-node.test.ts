@@ -17,6 +17,8 @@ interface Moment {
   readonly beaconPeers?: number
   readonly distance?: number
   readonly isOptimistic?: boolean
+  readonly isOffline?: boolean
+  readonly isPruned?: boolean
   /** Blocks from this height on are its own. */
   readonly ownFrom?: number
   readonly finalHeight?: number
@@ -38,7 +40,9 @@ function answer(moment: Moment, path: string, body: string | undefined): CallRep
   if (moment.isBeaconDown && path !== '/') throw new Error('connection refused')
   if (path === '/eth/v1/node/syncing') {
     const head = { head_slot: String(height), sync_distance: String(distance) }
-    return json({ data: { ...head, is_syncing: distance > 8, is_optimistic: isOptimistic } })
+    return json({
+      data: { ...head, is_syncing: distance > 8, is_optimistic: isOptimistic, el_offline: moment.isOffline },
+    })
   }
   if (path === '/eth/v1/node/peers?state=connected') {
     const peers = Array.from({ length: beaconPeers }, (_, peer) => ({
@@ -68,6 +72,8 @@ function answer(moment: Moment, path: string, body: string | undefined): CallRep
       if (method === 'eth_getBlockTransactionCountByNumber') return { ...reply, result: '0x0' }
       if (tag === 'finalized' && finalHeight === undefined)
         return { ...reply, error: { code: -39001, message: 'finalized block not found' } }
+      if (tag === '0x0' && moment.isPruned)
+        return { ...reply, error: { code: 4444, message: 'pruned history unavailable' } }
       const at = tag === 'latest' ? height : tag === 'finalized' ? Number(finalHeight) : Number(tag)
       return { ...reply, result: at <= height ? block(at) : null }
     }),
@@ -123,6 +129,10 @@ describe('a node of go-ethereum and Lodestar', () => {
         beacon: { distanceSlots: 1, isUnverified: false },
       },
     })
+  })
+
+  it('answers although its first blocks are pruned', async () => {
+    expect((await look([{ height: 40, isPruned: true }])).nodes).toMatchObject([{ status: { height: 40 } }])
   })
 
   it('does not answer if one of the clients does not', async () => {
@@ -199,6 +209,19 @@ describe('a node of go-ethereum and Lodestar', () => {
     })
   })
 
+  it('is not taken for a stalled network while it has no peers', async () => {
+    const looks = Array.from({ length: 10 }, (_, at) => [10 * at, [{ height: 60, beaconPeers: 0 }]] as const)
+    expect(await judge(looks)).toMatchObject({ state: 'waiting', reason: expect.stringContaining('has no peers') })
+  })
+
+  it('does not pass as a long sync while it creeps a few slots behind', async () => {
+    const looks = [0, 15, 30, 45].map((at) => [at, [{ height: 60 + at / 3, distance: at < 45 ? 20 : 19 }]] as const)
+    expect(await judge(looks)).toMatchObject({
+      state: 'waiting',
+      reason: 'node-0 is at 75, 19 slots behind its network',
+    })
+  })
+
   it.each([
     { alone: { distance: 5000 }, reason: 'node-0 is at 90, 5000 slots behind its network' },
     { alone: { isOptimistic: true }, reason: 'the execution client of node-0 has not verified the newest blocks' },
@@ -229,6 +252,17 @@ describe('a node of go-ethereum and Lodestar', () => {
         'node-1 syncs: 19,984,000 blocks are missing, it adds 400 a second, about 14 hours remain',
       ),
     })
+  })
+
+  it.each([
+    { isOffline: false, state: 'pass', reason: 'does not say yet how far it is' },
+    { isOffline: true, state: 'waiting', reason: 'the consensus client cannot reach the execution client' },
+  ])('reports no progress at the beginning of its first sync: $reason', async ({ isOffline, state, reason }) => {
+    const looks = Array.from(
+      { length: 13 },
+      (_, at) => [10 * at, [{ height: 0, isOptimistic: true, isOffline }]] as const,
+    )
+    expect(await judge(looks)).toMatchObject({ state, reason: expect.stringContaining(reason) })
   })
 
   it('is reported with a network whose blocks do not become final', async () => {

@@ -32,8 +32,10 @@ const answersSchema = z.tuple([
   z.string(),
   quantitySchema,
   quantitySchema,
-  quantitySchema.nullable(),
-  blockSchema,
+  // An error while the client cannot build a block
+  quantitySchema.nullish(),
+  // An error once old blocks are pruned
+  blockSchema.nullish(),
   blockSchema,
   // An error before the first final block
   blockSchema.nullish(),
@@ -87,7 +89,7 @@ export const askEthereumNode: AskNode = async (options) => {
       name: options.name,
       version,
       chainId,
-      genesisHash: genesis.hash,
+      genesisHash: genesis?.hash,
       height: head.number,
       headHash: head.hash,
       headTimestampSeconds: head.timestamp,
@@ -107,6 +109,7 @@ export const askEthereumNode: AskNode = async (options) => {
     notReady: [
       ...(executionPeers === 0 ? ['the execution client has no peers'] : []),
       ...(beaconPeers.length === 0 ? ['the consensus client has no peers'] : []),
+      ...(el_offline ? ['the consensus client cannot reach the execution client'] : []),
     ],
   }
 }

@@ -9,10 +9,18 @@ const never = '18446744073709551615'
 const genesisSeconds = 1_798_000_000
 
 /** Asks a node whose consensus client has these forks, in the form of Lodestar, and whose execution client is go-ethereum. */
-async function ask(epochs: readonly string[], next: { activationTime: number } | null | undefined) {
+async function ask(
+  epochs: readonly string[],
+  next: { activationTime: number } | null | undefined,
+  blobs: readonly string[] = [],
+) {
   const pages: Readonly<Record<string, unknown>> = {
     '/eth/v1/config/fork_schedule': epochs.map((epoch) => ({ epoch, current_version: '0x04000000' })),
-    '/eth/v1/config/spec': { SLOTS_PER_EPOCH: '32', SECONDS_PER_SLOT: '12', CONFIG_NAME: 'mainnet' },
+    '/eth/v1/config/spec': {
+      SLOTS_PER_EPOCH: '32',
+      SECONDS_PER_SLOT: '12',
+      BLOB_SCHEDULE: blobs.map((EPOCH) => ({ EPOCH })),
+    },
     '/eth/v1/beacon/genesis': { genesis_time: String(genesisSeconds) },
   }
   const clock = new SimulatedClock()
@@ -33,11 +41,21 @@ it('tells the date of a fork that the execution client of a node does not know',
   )
 })
 
+it('reports an execution client that is older than `eth_config`', async () => {
+  expect(await ask(['0', '1000'], undefined)).toContain('is too old to say whether it knows the fork of 2026-12-27')
+})
+
+it('reports a consensus client that does not know a fork, even one that only changes blobs', async () => {
+  const next = { activationTime: genesisSeconds + 384_000 }
+  expect(await ask(['0'], next)).toContain('the consensus client of node-0 does not know the fork of 2026-12-27')
+  expect(await ask(['0'], next, ['1000'])).toBeUndefined()
+})
+
 it.each([
   { about: 'that both clients know', epochs: ['0', '1000'], next: { activationTime: genesisSeconds + 384_000 } },
   { about: 'that is over', epochs: ['0'], next: null },
   { about: 'that has no date', epochs: ['0', never], next: null },
-  { about: 'if the execution client does not tell', epochs: ['0', '1000'], next: undefined },
+  { about: 'if an old execution client has none ahead', epochs: ['0'], next: undefined },
 ])('says nothing of a fork $about', async ({ epochs, next }) => {
   expect(await ask(epochs, next)).toBeUndefined()
 })

@@ -3,15 +3,22 @@ import { callReplica, callRpc, jsonBody } from '../replica-call.ts'
 import type { AskNode } from './node-report.ts'
 
 /** The next change of rules that an execution client knows (EIP-7910); null if there is none. */
-const configSchema = z.object({ next: z.unknown() })
+const configSchema = z.object({ next: z.object({ activationTime: z.number() }).nullable() })
 const number = z.string().regex(/^\d+$/).transform(Number)
 const scheduleSchema = z.object({ data: z.array(z.object({ epoch: number })) })
-const specSchema = z.object({ data: z.object({ SLOTS_PER_EPOCH: number, SECONDS_PER_SLOT: number }) })
+const specSchema = z.object({
+  data: z.object({
+    SLOTS_PER_EPOCH: number,
+    SECONDS_PER_SLOT: number,
+    BLOB_SCHEDULE: z.array(z.object({ EPOCH: number })).catch([]),
+  }),
+})
+const never = Number.POSITIVE_INFINITY
 const genesisSchema = z.object({ data: z.object({ genesis_time: number }) })
 
 /**
- * Says if the execution client of a node has to be updated before the next fork, or the node leaves the chain. Undefined if
- * it knows the fork, or the clients do not tell. The reverse cannot be told: consensus clients do not list changes of blobs.
+ * Says if one client of a node has to be updated before the next fork that the other knows, or the node leaves the chain.
+ * Undefined if they agree, or do not answer.
  */
 export async function unknownFork(options: Parameters<AskNode>[0], nowMs: number): Promise<string | undefined> {
   const get = async (path: string) => {
@@ -24,18 +31,24 @@ export async function unknownFork(options: Parameters<AskNode>[0], nowMs: number
     get('/eth/v1/config/spec'),
     get('/eth/v1/beacon/genesis'),
   ])
-  const config = configSchema.safeParse(rules.state === 'answered' && rules.results[0]).data
   const [schedule, spec, genesis] = [
     scheduleSchema.safeParse(pages[0]).data,
     specSchema.safeParse(pages[1]).data,
     genesisSchema.safeParse(pages[2]).data,
   ]
-  if (config === undefined || schedule === undefined || spec === undefined || genesis === undefined) return undefined
-  const { SLOTS_PER_EPOCH, SECONDS_PER_SLOT } = spec.data
-  const times = schedule.data.map(({ epoch }) => genesis.data.genesis_time + epoch * SLOTS_PER_EPOCH * SECONDS_PER_SLOT)
+  if (rules.state === 'silent' || schedule === undefined || spec === undefined || genesis === undefined)
+    return undefined
+  const { SLOTS_PER_EPOCH, SECONDS_PER_SLOT, BLOB_SCHEDULE } = spec.data
+  const epochs = [...schedule.data.map(({ epoch }) => epoch), ...BLOB_SCHEDULE.map(({ EPOCH }) => EPOCH)]
+  const times = epochs.map((epoch) => genesis.data.genesis_time + epoch * SLOTS_PER_EPOCH * SECONDS_PER_SLOT)
   // A fork without a date has the largest epoch there is.
-  const ahead = times.filter((time) => time * 1000 > nowMs && time < 2 ** 40).toSorted((a, b) => a - b)[0]
-  if (ahead === undefined || config.next !== null) return undefined
-  const date = new Date(1000 * ahead).toISOString().slice(0, 16).replace('T', ' ')
-  return `the execution client of ${options.name} does not know the fork of ${date} UTC, which its consensus client knows`
+  const ahead = (time = never) => (time * 1000 > nowMs && time < 2 ** 40 ? time : never)
+  const ofConsensus = Math.min(...times.map(ahead))
+  const config = configSchema.safeParse(rules.results[0]).data
+  const ofExecution = ahead(config?.next?.activationTime)
+  if (ofConsensus === ofExecution) return undefined
+  const date = new Date(1000 * Math.min(ofConsensus, ofExecution)).toISOString().slice(0, 16).replace('T', ' ')
+  const [old, other] = ofConsensus < ofExecution ? ['execution', 'consensus'] : ['consensus', 'execution']
+  const lacks = config ? 'does not know' : 'is too old to say whether it knows'
+  return `the ${old} client of ${options.name} ${lacks} the fork of ${date} UTC, which its ${other} client knows`
 }

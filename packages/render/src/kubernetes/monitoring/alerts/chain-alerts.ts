@@ -4,6 +4,7 @@ import { nodeMetrics } from '@windlass/contract/node-metrics'
 import { publicNetworks } from '@windlass/stack/chain'
 import type { ComponentOf } from '@windlass/stack/component'
 import { slotSeconds, stalledSeconds } from '../../../chain-workload.ts'
+import { executionMetrics } from '../../../ethereum-clients.ts'
 import { recordedMetrics } from '../../../promql/recorded-metrics.ts'
 import { select } from '../../../promql/select.ts'
 import type { Pods } from '../../../promql/series-labels.ts'
@@ -13,7 +14,7 @@ type Thresholds = ComponentOf<'monitoring'>['thresholds']
 
 const { leastPeers } = alertBounds
 
-/** Metrics that all consensus clients of Ethereum have; execution clients have none in common. */
+/** Metrics that all consensus clients of Ethereum have. */
 const beaconMetrics = {
   headSlot: { name: 'beacon_head_slot' },
   finalizedEpoch: { name: 'beacon_finalized_epoch' },
@@ -30,7 +31,7 @@ export function chainAlerts(pods: Pods, chain: ComponentOf<'chain'>, thresholds:
 /** What differs in the alerts that nodes with other clients have, too. */
 function ethereumForms(
   pods: Pods,
-  { network }: ComponentOf<'chain'>,
+  { network, client }: ComponentOf<'chain'>,
   { syncLagBlocks }: Thresholds,
 ): Readonly<Record<string, Partial<Alert>>> {
   const head = select(beaconMetrics.headSlot, pods)
@@ -41,16 +42,29 @@ function ethereumForms(
       ? `floor((time() - ${publicNetworks[network].genesisSeconds}) / ${slotSeconds}) -`
       : `max by (namespace) (${head}) - on (namespace) group_right ()`
   const lag = `${newest} max by (namespace, pod) (${head})`
+  const behind = [`${lag} > ${syncLagBlocks}`]
+  const peers: string[] = [beaconMetrics.peers.name]
+  const execution = executionMetrics[client]
+  if (execution) {
+    peers.push(execution.peers)
+    // A consensus client follows the network even if its execution client is stuck. A first sync stays at height 0.
+    const height = select({ name: execution.height }, pods)
+    const isStuck = `changes(${height}[10m]) == 0 and ${height} > 0`
+    behind.push(
+      `max by (namespace, pod) (floor(delta(${head}[10m]))) > ${syncLagBlocks} and on (namespace, pod) (${isStuck})`,
+    )
+  }
+  const lonely = peers.map((name) => `max by (namespace, pod) (${select({ name }, pods)}) < ${leastPeers}`)
   return {
     ChainNodeDown: {},
-    ChainPeersLow: { expr: `max by (namespace, pod) (${select(beaconMetrics.peers, pods)}) < ${leastPeers}` },
+    ChainPeersLow: { expr: lonely.join(' or ') },
     ChainStalled: {
       expr: `max by (namespace) (changes(${head}[10m])) == 0 or max by (namespace) (changes(${final}[30m])) == 0`,
       summary: 'The nodes get no new blocks, or no final ones',
       description: 'They are cut off from their network, or a third of its validators is missing.',
     },
     ChainNodeBehind: {
-      expr: `${lag} > ${syncLagBlocks}`,
+      expr: behind.join(' or '),
       summary: 'Node {{ $labels.pod }} is {{ $value }} slots behind',
     },
   }
