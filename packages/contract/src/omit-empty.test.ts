@@ -11,3 +11,8 @@ test('leaves out undefined, empty lists and empty maps, and keeps the order of t
     ['a', { b: {} }],
   ])
 })
+
+test('keeps objects that are no maps, even without content', () => {
+  const fields = { authority: Buffer.alloc(0), at: new Date(0) }
+  expect(omitEmpty(fields)).toEqual(fields)
+})

@@ -8,7 +8,10 @@ type Fields<Result> = {
  * a field that is present counts: those of Kubernetes, headers, and settings that override others.
  */
 export function omitEmpty<Result extends object = Record<string, unknown>>(fields: Fields<NoInfer<Result>>): Result {
-  const isEmpty = (value: unknown) =>
-    value === undefined || (typeof value === 'object' && value !== null && Object.keys(value).length === 0)
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => !isEmpty(value))) as Result
+}
+
+function isEmpty(value: unknown): boolean {
+  if (Array.isArray(value)) return value.length === 0
+  return value === undefined || (value?.constructor === Object && Object.keys(value).length === 0)
 }

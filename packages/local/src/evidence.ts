@@ -16,12 +16,12 @@ export async function evidenceOf(options: {
 }): Promise<Readonly<Record<string, string>>> {
   const { home, component } = options
   const observation = await observeHome(home, options.nowMs, options.signal)
-  const ofComponent = <Item extends { readonly component: string }>(items: readonly Item[]) =>
+  const inComponent = <Item extends { readonly component: string }>(items: readonly Item[]) =>
     items.filter((item) => item.component === component)
-  const statuses = ofComponent(readSetStatuses(home))
+  const statuses = inComponent(readSetStatuses(home))
   const files: Record<string, string> = {
-    'observation.json': inJson({ ...observation, resources: ofComponent(observation.resources) }),
-    'desired.json': inJson(ofComponent(readDesiredSets(home)).map(({ inherited: _, ...set }) => set)),
+    'observation.json': inJson({ ...observation, resources: inComponent(observation.resources) }),
+    'desired.json': inJson(inComponent(readDesiredSets(home)).map(({ inherited: _, ...set }) => set)),
     'status.json': inJson(statuses),
     'supervisor.log': inLines(lastLines([supervisorLogOf(home)], logLines)),
   }

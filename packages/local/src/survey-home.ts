@@ -1,5 +1,6 @@
 import { statfsSync } from 'node:fs'
 import { availableParallelism, hostname, totalmem } from 'node:os'
+import { omitEmpty } from '@windlass/contract/omit-empty'
 import type { Amounts, Survey, SurveyPart, VolumeUse } from '@windlass/target/survey'
 import type { Home } from './files/home.ts'
 import { observeHome } from './observe.ts'
@@ -27,10 +28,7 @@ export async function surveyHome(options: {
     replicas.map(({ name, memoryBytes }) => {
       const pid = processes.get(name)
       const cpuMillis = pid === undefined ? undefined : cpu.read(measuredProcess(pid), nowMs)
-      const used: Amounts = {
-        ...(cpuMillis !== undefined && { cpuMillis }),
-        ...(memoryBytes !== undefined && { memoryBytes }),
-      }
+      const used = omitEmpty<Amounts>({ cpuMillis, memoryBytes })
       return { component, replica: name, container: component, used, requests: {}, limits: {} }
     }),
   )

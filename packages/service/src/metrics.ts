@@ -69,5 +69,5 @@ function createMetric({ type, name, help, labels, buckets }: Metric, registry: R
   const options = { name, help, labelNames: labels, registers: [registry] }
   if (type === 'counter') return new Counter(options)
   if (type === 'gauge') return new Gauge(options)
-  return new Histogram({ ...options, ...(buckets !== undefined && { buckets: [...buckets] }) })
+  return new Histogram(buckets === undefined ? options : { ...options, buckets: [...buckets] })
 }

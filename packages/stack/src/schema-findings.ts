@@ -54,15 +54,10 @@ function findingsOf(context: IssueContext): readonly Finding[] {
   const about = here === undefined ? undefined : descriptionOf(here)
   const message = issue.code === 'invalid_key' ? (issue.issues[0]?.message ?? issue.message) : issue.message
   const allowed = allowedBy(issue, here)
-  return [
-    {
-      path,
-      at: issue.code === 'invalid_key' || issue.input === undefined ? 'key' : 'value',
-      message,
-      hint: hintFor(issue, about, here && exampleOf(here, issue.input)),
-      ...(allowed.length > 0 && alternatives(typeof issue.input === 'string' ? issue.input : '', allowed.map(String))),
-    },
-  ]
+  const at = issue.code === 'invalid_key' || issue.input === undefined ? 'key' : 'value'
+  const finding = { path, at, message, hint: hintFor(issue, about, here && exampleOf(here, issue.input)) } as const
+  const written = typeof issue.input === 'string' ? issue.input : ''
+  return [allowed.length === 0 ? finding : { ...finding, ...alternatives(written, allowed.map(String)) }]
 }
 
 function allowedBy(issue: z.core.$ZodIssue, schema: z.core.$ZodType | undefined): readonly string[] {

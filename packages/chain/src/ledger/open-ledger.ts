@@ -85,7 +85,12 @@ export async function openLedger(options: OpenLedgerOptions): Promise<Ledger & A
   const database = new StateDatabase((hex) => store.stateNode(hex))
   const ancestors = new Ancestors((hash) => store.block(hash))
   const senders = new Senders()
-  const executor = new Executor({ forks, database, ancestors, senderOf: (transaction) => senders.of(transaction) })
+  const executor = new Executor({
+    forks,
+    database,
+    ancestors,
+    senderOf: (transaction) => senders.senderOf(transaction),
+  })
   if (!(await store.headHash())) await writeGenesis(storedChain, executor, database)
   const replaced = await reconcileGenesisFile(store, dataDir, storedChain.genesisText)
   const reconciled = (await reconcile(store, dataDir, rules)) ?? replaced

@@ -18,7 +18,7 @@ export class Senders {
   readonly #signers = new LRUCache<string, Signer>({ max: maxCachedSigners })
 
   /** Returns the sender. Throws if the signature is invalid. */
-  of(transaction: TypedTransaction): Address {
+  senderOf(transaction: TypedTransaction): Address {
     const address = this.#addresses.get(transaction)
     if (address) return address
     const signer = this.#signerOf(transaction)

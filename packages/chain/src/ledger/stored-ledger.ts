@@ -150,7 +150,7 @@ export function createStoredLedger(parts: StoredLedgerParts): Ledger & PrunableL
     get stateStart() {
       return states.start
     },
-    senderOf: (transaction) => senders.of(transaction),
+    senderOf: (transaction) => senders.senderOf(transaction),
     logHeights: ({ groups, from, to }) => parts.logIndex.heights(groups, from, to),
     logsAt: (heights) => store.logsAt(heights),
     totalDifficulty: (hash) => store.totalDifficulty(hash),
@@ -201,7 +201,7 @@ export function createStoredLedger(parts: StoredLedgerParts): Ledger & PrunableL
 function recoverSenders(block: Block, senders: Senders): BrokenRule | undefined {
   for (const [index, transaction] of block.transactions.entries()) {
     try {
-      senders.of(transaction)
+      senders.senderOf(transaction)
     } catch {
       return { reason: 'transaction', detail: `transaction ${index}: its signature is not valid` }
     }

@@ -1,5 +1,6 @@
 import type { Block, BlockHeader } from '@ethereumjs/block'
 import { equalsBytes } from '@ethereumjs/util'
+import type { Wakeup } from '@windlass/contract/wakeup'
 import { isCodedError } from '@windlass/errors/coded-error'
 import { type ChainWeight, type ConsensusEngine, weightOf } from '../consensus/engine.ts'
 import { checkBody } from '../ledger/execution-rules.ts'
@@ -12,7 +13,6 @@ import { pause } from './pause.ts'
 import type { PeerBans } from './peer-bans.ts'
 import type { Peer } from './peer-table.ts'
 import { verifiedHead } from './verified-head.ts'
-import type { Wakeup } from './wakeup.ts'
 
 type SyncOutcome =
   /** All blocks of the peer are imported. `imported` is 0 if there were no new ones. */

@@ -1,4 +1,5 @@
 import { setMaxListeners } from 'node:events'
+import { createWakeup, type Wakeup } from '@windlass/contract/wakeup'
 import { describeError } from '@windlass/errors/describe-error'
 import type { Logger } from '@windlass/service/logger'
 import { weightOf } from '../consensus/engine.ts'
@@ -18,7 +19,6 @@ import { createStatusExchange, type PeerRefusalReason, type StatusExchange } fro
 import { statusProtocol } from './status-message.ts'
 import { createTaskSet } from './task-set.ts'
 import type { PeerConnection, Transport } from './transport.ts'
-import { createWakeup, type Wakeup } from './wakeup.ts'
 
 export interface NetworkOptions {
   /** Disposed of with the network. */

@@ -1,4 +1,5 @@
 import type { Block } from '@ethereumjs/block'
+import { createWakeup } from '@windlass/contract/wakeup'
 import { createLogger } from '@windlass/service/logger'
 import { afterEach, describe, expect, test } from 'vitest'
 import { blocksOn, firstBlock } from '../../testing/block-chain.ts'
@@ -11,7 +12,6 @@ import type { NetworkLedger } from './network-ledger.ts'
 import { createPeerBans } from './peer-bans.ts'
 import { createPeerTable } from './peer-table.ts'
 import { createRefusedBlocks } from './refused-blocks.ts'
-import { createWakeup } from './wakeup.ts'
 
 const chain = blocksOn(firstBlock(), 5)
 let stop = new AbortController()

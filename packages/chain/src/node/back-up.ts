@@ -75,11 +75,11 @@ async function download(source: string, file: string, signal: AbortSignal): Prom
 /** Deletes all but the latest `keep` backups of the chain that `latest` contains. */
 async function deleteOld(directory: string, latest: string, keep: number): Promise<readonly string[]> {
   const chain = await firstBlockHash(latest)
-  const ofChain: string[] = []
+  const chainFiles: string[] = []
   for (const name of (await readdir(directory)).toSorted())
     if (chain !== undefined && name.endsWith(suffix) && (await firstBlockHash(join(directory, name))) === chain)
-      ofChain.push(name)
-  const old = ofChain.slice(0, -keep)
+      chainFiles.push(name)
+  const old = chainFiles.slice(0, -keep)
   for (const name of old) deleteOwn(join(directory, name))
   return old
 }

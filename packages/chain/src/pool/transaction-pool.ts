@@ -180,8 +180,8 @@ export class TransactionPool implements AsyncDisposable {
       .filter((last) => last.offer.maxPriorityFeePerGas < tipWei)
     if (stranded.length + cheaper.length === 0) this.#refusedTipWei = tipWei
     // Evicting a transaction of the same sender would leave a gap before the new one.
-    const ofOthers = (entries: readonly PoolEntry[]) => entries.filter(({ sender }) => sender !== entry.sender)
-    const evictable = [stranded, cheaper].map(ofOthers).find(({ length }) => length > 0) ?? []
+    const fromOtherSenders = (entries: readonly PoolEntry[]) => entries.filter(({ sender }) => sender !== entry.sender)
+    const evictable = [stranded, cheaper].map(fromOtherSenders).find(({ length }) => length > 0) ?? []
     const cheapestFirst = evictable.toSorted((a, b) =>
       Number(a.offer.maxPriorityFeePerGas - b.offer.maxPriorityFeePerGas),
     )

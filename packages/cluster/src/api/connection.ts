@@ -1,5 +1,6 @@
 import type { IncomingMessage } from 'node:http'
 import { isDeepStrictEqual } from 'node:util'
+import { omitEmpty } from '@windlass/contract/omit-empty'
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { agentsFor } from './connection/agents.ts'
 import { type Credentials, credentialSource } from './connection/credentials.ts'
@@ -122,7 +123,7 @@ export async function openConnection(options: ConnectionOptions): Promise<Connec
       const reply = await openPermitted(agent, {
         method,
         url: urlOf(kube.server, request),
-        headers: { accept, 'user-agent': userAgent, ...(body && { 'content-type': body.type }) },
+        headers: omitEmpty({ accept, 'user-agent': userAgent, 'content-type': body?.type }),
         body: body ? (typeof body.content === 'string' ? body.content : JSON.stringify(body.content)) : undefined,
         credentials: shown,
         permit,

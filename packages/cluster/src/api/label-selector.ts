@@ -32,3 +32,10 @@ export function meets(value: string | undefined, { operator, values = [] }: Requ
       return value !== undefined
   }
 }
+
+/** `name=node,instance=xai` */
+export function selectorText(labels: Readonly<Record<string, string>> = {}): string {
+  return Object.entries(labels)
+    .map((pair) => pair.join('='))
+    .join()
+}

@@ -39,8 +39,8 @@ export function stackSelector({ stack }: Place): string {
  * digest was left behind by the release, and a cluster-scoped object may belong to the same stack in another namespace.
  */
 export function isIn({ namespace }: Pick<Place, 'namespace'>, { metadata }: LiveObject): boolean {
-  const { [digestAnnotation]: digest, [namespaceAnnotation]: of } = metadata.annotations ?? {}
-  return digest !== undefined && (metadata.namespace ?? of) === namespace
+  const { [digestAnnotation]: digest, [namespaceAnnotation]: releaseNamespace } = metadata.annotations ?? {}
+  return digest !== undefined && (metadata.namespace ?? releaseNamespace) === namespace
 }
 
 const appliedAt = new WeakMap<LiveObject, number>()

@@ -129,8 +129,8 @@ export function detachedSets(place: Pick<Place, 'stack'>, index: ObjectIndex): r
     applied.filter(({ kind }) => kind.kind === 'StatefulSet').map(({ object }) => object.metadata.name),
   )
   const detached = stackPods(place, pods).filter((pod) => isDetached(pod) && !there.has(setNameOf(pod)))
-  return [...Map.groupBy(detached, setNameOf)].flatMap(([name, ofSet]): ObservedResource | [] => {
-    const made = ofSet.flatMap((pod) => {
+  return [...Map.groupBy(detached, setNameOf)].flatMap(([name, setPods]): ObservedResource | [] => {
+    const made = setPods.flatMap((pod) => {
       const revision = index.revisionNamed(revisionOf(pod) ?? '')
       return revision?.metadata.annotations?.[digestAnnotation] === undefined ? [] : [{ pod, revision }]
     })

@@ -77,8 +77,8 @@ interface Choice {
 
 /** Contains the chosen pods. Without common labels, it contains the whole namespace. */
 function podsCollection(place: Pick<Place, 'namespace' | 'stack'>, { component, workloads }: Choice): Collection {
-  const ofStack = `${stackLabel}=${place.stack},${componentLabel}`
-  const labelSelector = component === undefined ? ofStack : `${ofStack}=${component}`
+  const stackLabels = `${stackLabel}=${place.stack},${componentLabel}`
+  const labelSelector = component === undefined ? stackLabels : `${stackLabels}=${component}`
   return { path: podsPath(place), labelSelector: workloads.length === 0 ? labelSelector : undefined, detail: 'whole' }
 }
 

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { IStatefulSet, IStatefulSetSpec } from 'kubernetes-models/apps/v1'
 import type { IPod } from 'kubernetes-models/v1'
 import type { Connection } from '../api/connection.ts'
+import { selectorText } from '../api/label-selector.ts'
 import { listObjects } from '../api/live/collection.ts'
 import { untilObject } from '../api/live/informer.ts'
 import { isObserved, type Live, type LiveObject, ownerUid } from '../api/live/live-object.ts'
@@ -33,8 +34,8 @@ export type NamedRequest = NamespaceRequest & { readonly name: string }
 
 /** Selects the pods of a workload in its namespace. */
 export function podsCollectionOf({ namespace }: NamespaceRequest, workload: Pick<LiveStatefulSet, 'spec'>) {
-  const labelSelector = Object.entries(workload.spec?.selector.matchLabels ?? {}).map((pair) => pair.join('='))
-  return { path: `/api/v1/namespaces/${namespace}/pods`, labelSelector: labelSelector.join(), detail: 'whole' } as const
+  const labelSelector = selectorText(workload.spec?.selector.matchLabels)
+  return { path: `/api/v1/namespaces/${namespace}/pods`, labelSelector, detail: 'whole' } as const
 }
 
 /** The pods that a StatefulSet created, by ordinal. */

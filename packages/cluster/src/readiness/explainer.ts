@@ -61,8 +61,8 @@ export class Explainer {
     const unknown = pods.filter((pod) => this.#isAskedFor(pod)).slice(0, askedAtOnce)
     await Promise.all(
       unknown.map((pod) => {
-        const ofPod = events.filter(({ involvedObject }) => involvedObject.uid === pod.metadata.uid)
-        return this.#askOnce(pod, ofPod)
+        const podEvents = events.filter(({ involvedObject }) => involvedObject.uid === pod.metadata.uid)
+        return this.#askOnce(pod, podEvents)
       }),
     )
     return unknown.length > 0
@@ -96,7 +96,7 @@ export class Explainer {
     const signal = AbortSignal.any([this.#place.connection.closed, AbortSignal.timeout(answerMs)])
     const mask: Mask = async (text) => {
       if (text.trim() === '') return ''
-      const values = await this.#secrets.of(secretsOfPods([pod]), signal).catch(() => undefined)
+      const values = await this.#secrets.valuesOf(secretsOfPods([pod]), signal).catch(() => undefined)
       return values === undefined ? notShown : maskValues(text, values)
     }
     const probe = failingProbe(pod)

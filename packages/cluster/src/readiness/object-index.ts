@@ -98,8 +98,8 @@ export class ObjectIndex {
     this.#lostNodes = new Map(seen.nodes.map(lossOf).filter((loss) => loss !== undefined))
     this.#nodeConditions = new Map(seen.nodes.map((node) => [node.metadata.name, badConditions(node)]))
     this.#events = Map.groupBy(seen.events, ({ involvedObject }) => involvedObject.uid ?? '')
-    const ofClaims = seen.events.filter(({ involvedObject }) => involvedObject.kind === 'PersistentVolumeClaim')
-    this.#claimEvents = Map.groupBy(ofClaims, ({ involvedObject }) => involvedObject.name ?? '')
+    const claimEvents = seen.events.filter(({ involvedObject }) => involvedObject.kind === 'PersistentVolumeClaim')
+    this.#claimEvents = Map.groupBy(claimEvents, ({ involvedObject }) => involvedObject.name ?? '')
   }
 
   /** The ControllerRevisions or ReplicaSets that the controller of a workload created for it. */

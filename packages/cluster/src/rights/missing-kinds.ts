@@ -1,4 +1,5 @@
 import type { Resource } from '@windlass/target/resource'
+import type { ICustomResourceDefinition } from 'kubernetes-models/apiextensions.k8s.io/v1'
 import { parseResourceId } from '../api/live/live-object.ts'
 import type { ServedKinds } from '../api/live/served-kinds.ts'
 
@@ -43,16 +44,8 @@ export async function missingKinds(
   return [...missing.values()]
 }
 
-interface Definition {
-  readonly spec?: {
-    readonly group?: string
-    readonly names?: { readonly kind?: string }
-    readonly versions?: readonly { readonly name?: string }[]
-  }
-}
-
 function definedKinds(kind: string, body: unknown): readonly string[] {
   if (kind !== 'CustomResourceDefinition') return []
-  const { group, names, versions = [] } = (body as Definition).spec ?? {}
+  const { group, names, versions = [] } = (body as Partial<ICustomResourceDefinition>).spec ?? {}
   return versions.map(({ name }) => `${group}/${name}/${names?.kind}`)
 }

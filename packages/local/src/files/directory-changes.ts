@@ -1,5 +1,5 @@
 import { type FSWatcher, watch } from 'node:fs'
-import { Wakeup } from './wakeup.ts'
+import { createWakeup } from '@windlass/contract/wakeup'
 
 /**
  * Yields once at the start and then after every change in one of the directories, many changes as one; ends when
@@ -12,14 +12,13 @@ export async function* directoryChanges(
   atLeastEveryMs: number,
   signal: AbortSignal,
 ): AsyncGenerator<void> {
-  const wakeup = new Wakeup()
-  const wake = () => wakeup.wake()
+  const { wake, wait } = createWakeup()
   const watchers = directories.map((directory) => watchQuietly(directory, wake))
   signal.addEventListener('abort', wake)
   try {
     while (!signal.aborted) {
       yield
-      if (!signal.aborted) await wakeup.wait(atLeastEveryMs)
+      if (!signal.aborted) await wait(atLeastEveryMs)
     }
   } finally {
     signal.removeEventListener('abort', wake)

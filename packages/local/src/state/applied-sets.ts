@@ -17,7 +17,6 @@ export function appliedSets(home: Home): readonly AppliedResource[] {
 }
 
 function appliedSet({ id, component, digest, applied }: DesiredSet, { launch, care }: DesiredReplica): AppliedResource {
-  const { probes, restart, stopGraceMs } = care
   const body = processSetSchema.parse({
     kind: 'processes',
     program: launch.entry,
@@ -33,7 +32,9 @@ function appliedSet({ id, component, digest, applied }: DesiredSet, { launch, ca
     replicas: applied.map(({ ordinal, name, launch: own }) => {
       return { ordinal, name, ports: own.ports, environment: ownVariables(own) }
     }),
-    ...{ probes, restart, stopGraceMs },
+    probes: care.probes,
+    restart: care.restart,
+    stopGraceMs: care.stopGraceMs,
   })
   return { id, component, digest, body }
 }

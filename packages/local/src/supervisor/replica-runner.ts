@@ -1,7 +1,7 @@
 import { logText } from '@windlass/contract/log-text'
+import { createWakeup } from '@windlass/contract/wakeup'
 import { describeError } from '@windlass/errors/describe-error'
 import type { Home } from '../files/home.ts'
-import { Wakeup } from '../files/wakeup.ts'
 import { beginRun, logPathOf, rotateBySize } from '../logs/log-files.ts'
 import { filesOfRun, lastLines } from '../logs/tail-log.ts'
 import type { DesiredReplica } from '../state/desired-set.ts'
@@ -47,7 +47,7 @@ export class ReplicaRunner {
   readonly #context: RunnerContext
   readonly #onChange: () => void
   readonly #onGone: () => void
-  readonly #wakeup = new Wakeup()
+  readonly #wakeup = createWakeup()
   #working = false
   #status: ReplicaStatus
   #wanted: DesiredReplica | undefined

@@ -55,10 +55,10 @@ function usePanels({ namespace, detectors }: Subjects, bounds: PanelBounds): Pan
 
 /** Look-ups of the detectors, by kind of cached data. */
 function hitRatePanels(detectorPods: string, bounds: PanelBounds): Panel[] {
-  const ofDetectors = { ...inNamespace, pod: { matches: detectorPods } } as const
+  const detectorLabels = { ...inNamespace, pod: { matches: detectorPods } } as const
   const inHalfAnHour = (result: Matcher) =>
-    `sum by (cache) (rate(${select(detectorMetrics.cacheRequests, { ...ofDetectors, result })}[30m]))`
-  const lookups = rate(detectorMetrics.cacheRequests, ofDetectors)
+    `sum by (cache) (rate(${select(detectorMetrics.cacheRequests, { ...detectorLabels, result })}[30m]))`
+  const lookups = rate(detectorMetrics.cacheRequests, detectorLabels)
   return [
     timeseries(
       'Hit rate',

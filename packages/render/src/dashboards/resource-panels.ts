@@ -52,18 +52,18 @@ export function resourcePanels(bounds: PanelBounds): Panel[] {
 
 /** Usage, growth and days until full of the volumes of these claims. */
 export function volumePanels(bounds: PanelBounds, claims: Matcher): Panel[] {
-  const ofClaims = { ...inNamespace, persistentvolumeclaim: claims } as const
+  const claimLabels = { ...inNamespace, persistentvolumeclaim: claims } as const
   const claim = ['persistentvolumeclaim']
   return [
     timeseries('Disk used', 'Usage of each volume.', {
       unit: 'percentunit',
       max: 1,
       bounds: bounds.volumeUsed,
-      queries: [by(claim, select(recordedMetrics.volumeUsedRatio, ofClaims))],
+      queries: [by(claim, select(recordedMetrics.volumeUsedRatio, claimLabels))],
     }),
     timeseries('Disk growth per day', 'Growth of each volume per day, at the rate of the last 6 hours.', {
       unit: 'bytes',
-      queries: [by(claim, `${select(recordedMetrics.volumeGrowth, ofClaims)} * ${secondsPerDay}`)],
+      queries: [by(claim, `${select(recordedMetrics.volumeGrowth, claimLabels)} * ${secondsPerDay}`)],
     }),
     timeseries(
       'Days until the disk is full',
@@ -71,7 +71,7 @@ export function volumePanels(bounds: PanelBounds, claims: Matcher): Panel[] {
       {
         unit: 'd',
         bounds: bounds.volumeDaysUntilFull,
-        queries: [by(claim, select(recordedMetrics.volumeDaysUntilFull, ofClaims))],
+        queries: [by(claim, select(recordedMetrics.volumeDaysUntilFull, claimLabels))],
       },
     ),
   ]

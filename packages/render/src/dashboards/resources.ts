@@ -154,8 +154,8 @@ function usagePanel(autoscaler: string, resource: 'cpu' | 'memory', percent: num
 }
 
 function readings(autoscaler: string, metric: string, type: 'average' | 'utilization') {
-  const ofMetric = { metric_name: metric, metric_target_type: type }
-  const scope = { ...inNamespace, horizontalpodautoscaler: autoscaler, ...ofMetric }
+  const metricLabels = { metric_name: metric, metric_target_type: type }
+  const scope = { ...inNamespace, horizontalpodautoscaler: autoscaler, ...metricLabels }
   return [
     query(`max (${select(kubeStateMetrics.autoscalerReading, scope)})`, { name: 'read' }),
     query(`max (${select(kubeStateMetrics.autoscalerTarget, scope)})`, { name: 'target' }),

@@ -36,20 +36,20 @@ export type Autoscaled = Subject<'chain'> | Subject<'detector'> | Subject<'servi
 
 /** The subjects of a stack, sorted by name. */
 export function subjectsOf(stack: Stack, namespace: string, monitoring: ComponentOf<'monitoring'>): Subjects {
-  const detectors = ofKind(stack, 'detector')
-  const autoscaled = [...ofKind(stack, 'chain'), ...detectors, ...ofKind(stack, 'service')].filter(
+  const detectors = componentsOfKind(stack, 'detector')
+  const autoscaled = [...componentsOfKind(stack, 'chain'), ...detectors, ...componentsOfKind(stack, 'service')].filter(
     ({ component }) => component.autoscaling !== undefined,
   )
   return {
     stack,
     namespace,
     monitoring,
-    chains: ofKind(stack, 'chain'),
+    chains: componentsOfKind(stack, 'chain'),
     detectors,
     consumers: detectors.filter(
       ({ component }) => component.role !== 'api' && component.sources.some(({ kind }) => kind === 'kafka'),
     ),
-    caches: ofKind(stack, 'cache'),
+    caches: componentsOfKind(stack, 'cache'),
     autoscaled,
     backedUp: Object.entries(stack.components)
       .flatMap(([name, component]) => {
@@ -75,7 +75,7 @@ export function claimNamesOf(subjects: readonly Named[]): string {
   return `.+-${objectNamesOf(subjects)}-[0-9]+`
 }
 
-function ofKind<K extends ComponentKind>(stack: Stack, kind: K): Subject<K>[] {
+function componentsOfKind<K extends ComponentKind>(stack: Stack, kind: K): Subject<K>[] {
   return Object.entries(stack.components)
     .filter((entry): entry is [string, ComponentOf<K>] => entry[1].kind === kind)
     .map(([name, component]) => ({ name, objectName: objectNameOf(stack, name), component }))

@@ -32,12 +32,12 @@ export function capacityOf(samples: readonly Survey[], rendered: Pick<Rendered, 
 }
 
 /** Every existing replica, with its present or recommended requests. */
-function loads(containers: readonly ContainerAdvice[], of: 'present' | 'should'): readonly Load[] {
+function loads(containers: readonly ContainerAdvice[], which: 'present' | 'should'): readonly Load[] {
   return [...Map.groupBy(containers, ({ component }) => component)].flatMap(([component, own]) => {
     const requested = (amount: 'cpu' | 'memory') =>
       own.reduce((sum, { advice }) => {
         const request = advice.find((candidate) => candidate.amount === amount && candidate.of === 'request')
-        return sum + (request?.[of] ?? 0)
+        return sum + (request?.[which] ?? 0)
       }, 0)
     const load = { component, cpuMillis: requested('cpu'), memoryBytes: requested('memory') }
     return Array.from({ length: Math.max(...own.map(({ replicas }) => replicas)) }, () => load)

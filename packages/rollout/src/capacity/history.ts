@@ -1,5 +1,6 @@
+import { omitEmpty } from '@windlass/contract/omit-empty'
 import type { Rendered } from '@windlass/target/resource'
-import type { ContainerUse, Survey } from '@windlass/target/survey'
+import type { Amounts, ContainerUse, Survey } from '@windlass/target/survey'
 import type { Target } from '@windlass/target/target'
 import { askPrometheus, type Series } from './ask-prometheus.ts'
 
@@ -25,13 +26,13 @@ export async function pastSurveys(options: {
   const stepSeconds = Math.max(60, Math.round(sinceMs / 1000 / points))
   const range = { start: `${(now.atMs - sinceMs) / 1000}`, end: `${now.atMs / 1000}`, step: `${stepSeconds}` }
   const read = (query: string) => askPrometheus(target, { query, ...range }, signal)
-  const of = `{namespace="${namespace}",container!="",container!="POD"}`
+  const selector = `{namespace="${namespace}",container!="",container!="POD"}`
   const claims = `{namespace="${namespace}"}`
   const [cpu, memory, capacity, available] = await Promise.all([
     read(
-      `sum by (pod, container) (rate(container_cpu_usage_seconds_total${of}[${Math.max(300, stepSeconds)}s])) * 1000`,
+      `sum by (pod, container) (rate(container_cpu_usage_seconds_total${selector}[${Math.max(300, stepSeconds)}s])) * 1000`,
     ),
-    read(`sum by (pod, container) (container_memory_working_set_bytes${of})`),
+    read(`sum by (pod, container) (container_memory_working_set_bytes${selector})`),
     read(`max by (persistentvolumeclaim) (kubelet_volume_stats_capacity_bytes${claims})`),
     read(`max by (persistentvolumeclaim) (kubelet_volume_stats_available_bytes${claims})`),
   ])
@@ -49,7 +50,7 @@ export async function pastSurveys(options: {
         const used = at(series)
         if (like === undefined || used === undefined) return []
         const cpuMillis = at(cpu.find(({ metric }) => metric['pod'] === pod && metric['container'] === container))
-        return [{ ...like, used: { memoryBytes: used, ...(cpuMillis !== undefined && { cpuMillis }) } }]
+        return [{ ...like, used: omitEmpty<Amounts>({ memoryBytes: used, cpuMillis }) }]
       })
       const volumes = now.volumes.map((volume) => {
         const find = (all: readonly Series[]) =>

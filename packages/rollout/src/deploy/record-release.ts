@@ -22,11 +22,8 @@ export async function startRelease(
   for (const killed of releases.filter(({ status }) => status === 'running')) {
     const atMs = clock.nowMs()
     const paragraph = `The command of release ${killed.number} (${killed.by}) was killed; the next release took over.`
-    await writeRelease({
-      records,
-      signal,
-      release: { ...killed, status: 'interrupted', finishedAtMs: atMs, paragraph },
-    })
+    const release: Release = { ...killed, status: 'interrupted', finishedAtMs: atMs, paragraph }
+    await writeRelease({ records, signal, release })
     emit({ type: 'release-taken-over', release: killed.number, atMs })
   }
   if (recovered) await writeRelease({ records, signal, release: recovered })

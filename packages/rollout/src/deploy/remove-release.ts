@@ -115,14 +115,14 @@ async function prepareRemoval(options: RemoveOptions, signal: AbortSignal): Prom
   const { releases, damaged } =
     volumes === 'delete' ? await readHistory({ ...stored, known: history.releases }) : history
   const observation = await target.observe({ signal })
-  const ofReleases = (chosen: readonly (Release | undefined)[]) =>
+  const resourcesOf = (chosen: readonly (Release | undefined)[]) =>
     chosen.flatMap((release) => release?.rendered.resources ?? [])
   const deployed = lastDeployed(releases)
-  const ever = volumes === 'delete' ? ofReleases(releases.toReversed()) : []
+  const ever = volumes === 'delete' ? resourcesOf(releases.toReversed()) : []
   const unfinished = unfinishedReleases(releases)
-  const known = [...ofReleases([deployed, ...unfinished]), ...ever]
+  const known = [...resourcesOf([deployed, ...unfinished]), ...ever]
   const meant = new Map(
-    [...observation.resources, ...ofReleases(unfinished), ...ever].map(({ id, component }) => [id, { id, component }]),
+    [...observation.resources, ...resourcesOf(unfinished), ...ever].map(({ id, component }) => [id, { id, component }]),
   )
   const foreign = await options.findForeign?.([...meant.values()], signal)
   const { ids: left, warnings }: ForeignObjects = foreign ?? { ids: new Set(), warnings: [] }

@@ -69,19 +69,16 @@ async function tryRollBack(run: FailedRun): Promise<FailureEnd & { readonly isEr
     const restorable = fallback && (await restorableNow(run, fallback))
     for (const chain of restorable?.kept ?? [])
       emit({ type: 'chain-kept', component: chain.component, reason: keptReason(chain), atMs: clock.nowMs() })
-    const keptIds = existedBefore(run)
-    const plan = planRollBack(run, {
-      restorable,
-      keptIds,
-      observation: await target.observe({ wanted: restorable?.release.rendered.resources ?? [], signal: lost }),
-    })
+
+    const observation = await target.observe({ wanted: restorable?.release.rendered.resources ?? [], signal: lost })
+    const plan = planRollBack(run, restorable, observation)
     planned = { ...release, rollback: { to, operations: [...plan.operations] } }
     // A record that cannot be written, for example because of a quota, must not keep what served from being restored.
     await writeRelease({ records: target.records, signal: lost, release: planned }).catch(() => lost.throwIfAborted())
     const ran = await runPlan({ ...run, plan: withoutObstructed(plan), stage: 'rollback', onFailure: 'go-on' })
     lost.throwIfAborted()
     refuseObstacles(plan)
-    const result = await confirm(run, { ...plan, ran, left: keptIds, owned: 'yield' })
+    const result = await confirm(run, { ...plan, ran, left: existedBefore(run), owned: 'yield' })
     if (result.state === 'interrupted')
       return { status: 'interrupted', release: planned, aftermath: { kind: 'rollback-interrupted', to } }
     if (result.state === 'failed') return failed(result.failure.detail, result.failure.cause === 'target-error')
@@ -160,16 +157,8 @@ function withoutObstructed(plan: Plan): Plan {
   return { ...plan, operations }
 }
 
-function planRollBack(
-  run: FailedRun,
-  options: {
-    readonly restorable: RestorableRelease | undefined
-    readonly observation: Observation
-    /** Ids of resources that are never removed. */
-    readonly keptIds: ReadonlySet<string>
-  },
-): Plan {
-  const { restorable, observation, keptIds } = options
+function planRollBack(run: FailedRun, restorable: RestorableRelease | undefined, observation: Observation): Plan {
+  const keptIds = existedBefore(run)
   const { release, unfinished } = run
   const begun = [release, ...unfinished]
   const touched = new Set([...observation.resources.map(({ id }) => id), ...startedApplies(run)])
@@ -178,6 +167,7 @@ function planRollBack(
   const ids = known.map(({ id }) => id).filter((id) => !keptIds.has(id))
   if (!restorable) return planRemoval({ ids, observation, known, volumes: 'keep', adopted })
   const kept = restorable.kept.map(({ component }) => component)
+  const intent = { kind: 'rollback', to: restorable.release.number } as const
   return planRelease({
     rendered: restorable.release.rendered,
     observation,
@@ -185,11 +175,7 @@ function planRollBack(
     leftovers: known,
     adopted,
     keptIds,
-    intent: {
-      kind: 'rollback',
-      to: restorable.release.number,
-      ...((kept.length > 0 || run.fallback?.isMixed) && { kept }),
-    },
+    intent: kept.length > 0 || run.fallback?.isMixed ? { ...intent, kept } : intent,
     gates: 'all',
     accept: { quorumLoss: true, stalledNetwork: true },
     owned: 'yield',

@@ -30,7 +30,7 @@ export async function runRelease(run: ReleaseRun, timeoutMs: number | undefined)
     run.emit(event)
   }
   const journal = new Journal({ records: target.records, clock, signal: lost, release: run.release.number })
-  const timed = { ...run, emit, ...(timeoutMs !== undefined && { timeoutMs }), timedFromMs: clock.nowMs() }
+  const timed = { ...run, emit, timeoutMs, timedFromMs: clock.nowMs() }
   const part = { ...timed, stage: 'release', journal } as const
   const observed = new Map(before.resources.map((resource) => [resource.id, resource]))
   const isLast = ({ phase, resource }: Operation) =>
@@ -45,16 +45,12 @@ export async function runRelease(run: ReleaseRun, timeoutMs: number | undefined)
   const left = new Set(removals.map(({ resource }) => resource))
   const result = plan.ends === 'verified' ? await confirm(timed, { ...plan, ran, left }) : ran
   if (result.state === 'interrupted') return interrupted(run)
-  if (result.state === 'failed') return recover({ ...run, emit }, { failure: result.failure, events, journal })
+  if (result.state === 'failed') return recover({ ...run, emit, events, journal }, result.failure)
 
   const status = plan.ends === 'applied' ? 'applied' : 'deployed'
   const ended: Release = { ...run.release, status, ...remarksOn(result.left) }
-  if (removals.length > 0)
-    await writeRelease({
-      records: target.records,
-      signal: lost,
-      release: { ...ended, finishedAtMs: clock.nowMs() },
-    })
+  const stored = { records: target.records, signal: lost }
+  if (removals.length > 0) await writeRelease({ ...stored, release: { ...ended, finishedAtMs: clock.nowMs() } })
   const remarks = await removeLast({ ...part, plan: { ...plan, warnings: [], operations: removals } })
   lost.throwIfAborted()
   const release = await finishRelease(run, { ...ended, ...remarks })
@@ -91,32 +87,25 @@ async function interrupted(run: ReleaseRun): Promise<DeployResult> {
 }
 
 /** Saves evidence before anything changes, then rolls back. */
-async function recover(
-  run: ReleaseRun,
-  found: { readonly failure: Failure; readonly events: readonly RolloutEvent[]; readonly journal: Journal },
-): Promise<DeployResult> {
+async function recover(run: FailedRun, failure: Failure): Promise<DeployResult> {
   const { clock, lost, emit, plan, release } = run
-  const { failure, events, journal } = found
-  const { evidence, input } = await collectEvidence({ ...run, signal: lost, release: release.number, failure, events })
+  const { evidence, input } = await collectEvidence({ ...run, signal: lost, release: release.number, failure })
   const { diagnosis, paragraph } = evidence
   const name = recordName('evidence', release.number)
   const kept = await keepEvidence(run, name, evidence)
   if (kept) emit({ type: 'evidence-written', evidence: name, cause: diagnosis.cause, paragraph, atMs: clock.nowMs() })
 
   const failed = { ...release, failure, runbook: diagnosis.runbook, evidence: kept ? name : undefined }
-  const end = await endFailure({ ...run, release: failed, journal, events })
+  const end = await endFailure({ ...run, release: failed })
   const { status, aftermath } = end
-  const finished = await finishRelease(run, {
-    ...end.release,
-    status,
-    paragraph: failureParagraph({
-      release: release.number,
-      operations: plan.operations,
-      diagnosis,
-      input,
-      aftermath,
-    }),
+  const summary = failureParagraph({
+    release: release.number,
+    operations: plan.operations,
+    diagnosis,
+    input,
+    aftermath,
   })
+  const finished = await finishRelease(run, { ...end.release, status, paragraph: summary })
   return { state: status, plan, release: finished, evidence }
 }
 

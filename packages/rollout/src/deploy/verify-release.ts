@@ -43,7 +43,7 @@ interface VerifyOptions extends TargetContext {
   readonly holder: string
   readonly deadlines?: Partial<Deadlines>
   /** Time limit for all gates together. */
-  readonly timeoutMs?: number
+  readonly timeoutMs?: number | undefined
 }
 
 /**

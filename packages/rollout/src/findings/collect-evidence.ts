@@ -5,7 +5,7 @@ import { type TargetContext, withDeadline } from '../plan/clock.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { Failure, RolloutEvent } from '../run/rollout-event.ts'
 import { type ObservedChain, observeChains } from './chain-findings.ts'
-import { type Diagnosis, type DiagnosisInput, diagnose } from './diagnose-failure.ts'
+import { type Diagnosis, type DiagnosisInput, diagnoseFailure } from './diagnose-failure.ts'
 import { failureParagraph } from './paragraph.ts'
 
 const lookMs = 20_000
@@ -53,8 +53,8 @@ export async function collectEvidence(
   )
   const components = Object.fromEntries(collected.filter((entry) => entry !== undefined))
 
-  const input = { failure, rendered: plan.rendered, ...(observation && { observation }), chains: chains ?? [] }
-  const diagnosis = diagnose(input)
+  const input = { failure, rendered: plan.rendered, observation, chains: chains ?? [] }
+  const diagnosis = diagnoseFailure(input)
   const paragraph = failureParagraph({ release, operations: plan.operations, diagnosis, input })
   const evidence: Evidence = {
     release,

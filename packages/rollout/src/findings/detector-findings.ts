@@ -71,13 +71,13 @@ function lags(detectors: readonly DetectorReading[]): readonly Finding[] {
     for (const [partition, messages] of Object.entries(lag))
       partitions.set(partition, Math.max(messages, partitions.get(partition) ?? 0))
   const topics = Map.groupBy(partitions, ([partition]) => partition.slice(0, partition.lastIndexOf('/')))
-  return [...topics].flatMap(([topic, ofTopic]): readonly Finding[] => {
-    const behind = ofTopic.reduce((sum, [, messages]) => sum + messages, 0)
+  return [...topics].flatMap(([topic, topicReadings]): readonly Finding[] => {
+    const behind = topicReadings.reduce((sum, [, messages]) => sum + messages, 0)
     if (behind < bounds.lagMessages) return []
     const readers = detectors.filter(({ lag }) =>
       Object.keys(lag).some((partition) => partition.startsWith(`${topic}/`)),
     )
-    const [worst, most] = ofTopic.toSorted(([, a], [, b]) => b - a)[0] ?? ['', 0]
+    const [worst, most] = topicReadings.toSorted(([, a], [, b]) => b - a)[0] ?? ['', 0]
     const component = readers[0]?.component
     return [
       {
@@ -85,9 +85,9 @@ function lags(detectors: readonly DetectorReading[]): readonly Finding[] {
         state: 'healthy',
         subject: topic,
         component,
-        facts: `${readers.length} consumers are ${behind} messages behind in ${topic}, of ${ofTopic.length} partitions; ${most} of them in ${worst}`,
+        facts: `${readers.length} consumers are ${behind} messages behind in ${topic}, of ${topicReadings.length} partitions; ${most} of them in ${worst}`,
         likely:
-          most > behind / 2 && ofTopic.length > 1
+          most > behind / 2 && topicReadings.length > 1
             ? 'One partition has most of them: its keys are uneven, or its consumer is stuck.'
             : 'Messages arrive faster than they are scored, or the consumer was away and catches up. One consumer reads all partitions of a topic, so more replicas do not help.',
       },

@@ -5,7 +5,7 @@ import { answering, hashOf, recorded, silent } from '../../testing/recorded-fact
 import { chainGate, chainRelease } from '../../testing/simulated-release.ts'
 import type { NodeFacts } from '../gates/chain-facts.ts'
 import type { Failure } from '../run/rollout-event.ts'
-import { type DiagnosisInput, diagnose } from './diagnose-failure.ts'
+import { type DiagnosisInput, diagnoseFailure } from './diagnose-failure.ts'
 import { failureParagraph } from './paragraph.ts'
 
 const ready: Pick<Readiness, 'state' | 'reason' | 'detail'> = { state: 'ready', reason: 'Ready', detail: '' }
@@ -69,20 +69,20 @@ describe('a diagnosis', () => {
     const replicas = [first, { ...second, digest: wanted, readiness: starts }]
     const observation = { atMs: 0, resources: [{ ...resource, replicas }], warnings: [] }
     const failure = { ...seen.failure, ordinals: [] }
-    expect(diagnose({ ...seen, failure, observation })).toMatchObject({ replica: 'node-1' })
+    expect(diagnoseFailure({ ...seen, failure, observation })).toMatchObject({ replica: 'node-1' })
   })
 
   it('recognizes why a cluster cannot run a replica, even during its next attempt', () => {
     const detail = 'node-0 is failed (ImageNotFound): node: windlass/node:9: not found'
     const again = { state: 'progressing', reason: 'PullingImage', detail: 'node: ErrImagePull' } as const
-    expect(diagnose(input({ readiness: again, failure: { condition: 'ImageNotFound', detail } }))).toEqual({
+    expect(diagnoseFailure(input({ readiness: again, failure: { condition: 'ImageNotFound', detail } }))).toEqual({
       cause: 'image-not-found',
       replica: 'node-0',
       finding: `node-0 cannot run, since its image is not in the registry: ${detail}`,
       runbook: 'docs/runbooks/pod-not-ready.md',
     })
     const killed = { state: 'failed', reason: 'OOMKilled', detail: 'it exited with code 137' } as const
-    expect(diagnose(input({ readiness: killed }))).toMatchObject({
+    expect(diagnoseFailure(input({ readiness: killed }))).toMatchObject({
       cause: 'out-of-memory',
       finding: 'node-0 cannot run, since it needs more memory than its limit: it exited with code 137',
     })
@@ -90,7 +90,7 @@ describe('a diagnosis', () => {
 
   it('recognizes a port in use, with the process that uses it', () => {
     const detail = 'Port 8546 (rpc) is taken by process 4711: python3 -m http.server'
-    expect(diagnose(input({ readiness: { state: 'failed', reason: 'PortTaken', detail } }))).toEqual({
+    expect(diagnoseFailure(input({ readiness: { state: 'failed', reason: 'PortTaken', detail } }))).toEqual({
       cause: 'port-taken',
       replica: 'node-0',
       finding: `node-0 could not start because a port is taken: ${detail}`,
@@ -103,12 +103,12 @@ describe('a diagnosis', () => {
       reason: 'ProgramMissing',
       detail: 'The program node.js does not exist.',
     } as const
-    expect(diagnose(input({ readiness }))).toMatchObject({ cause: 'cannot-start', replica: 'node-0' })
+    expect(diagnoseFailure(input({ readiness }))).toMatchObject({ cause: 'cannot-start', replica: 'node-0' })
   })
 
   it('recognizes a crash, which also explains a node without peers', () => {
     const readiness = { state: 'failed', reason: 'CrashLoop', detail: 'exited with code 1; ended 4 times' } as const
-    expect(diagnose(input({ readiness, nodes: [silent(0), ...well] }))).toMatchObject({
+    expect(diagnoseFailure(input({ readiness, nodes: [silent(0), ...well] }))).toMatchObject({
       cause: 'crash',
       finding: 'node-0 crashes: it exited with code 1; ended 4 times',
     })
@@ -123,7 +123,7 @@ describe('a diagnosis', () => {
       compared: [105],
       status: { lastRefusal: refusal },
     })
-    const { cause, finding } = diagnose(input({ nodes: [forked, ...well], upgradeHeights: [105] }))
+    const { cause, finding } = diagnoseFailure(input({ nodes: [forked, ...well], upgradeHeights: [105] }))
     expect(cause).toBe('forked')
     expect(finding).toContain('node-0 has different rules than node-1 and node-2')
     expect(finding).toContain('left the chain at height 105, where rules change')
@@ -133,12 +133,12 @@ describe('a diagnosis', () => {
   it('accepts the report of a node that it is in the minority', () => {
     const refusal = { height: 105, hash: hashOf(105), reason: 'difficulty', detail: 'too low', atMs: 0 }
     const outvoted = answering(0, { height: 104, status: { outvoted: true, lastRefusal: refusal } })
-    expect(diagnose(input({ nodes: [outvoted, ...well] }))).toMatchObject({ cause: 'forked', replica: 'node-0' })
+    expect(diagnoseFailure(input({ nodes: [outvoted, ...well] }))).toMatchObject({ cause: 'forked', replica: 'node-0' })
   })
 
   it('recognizes a node that cannot peer', () => {
     const lonely = answering(0, { height: 100, peers: 0, notReady: ['0 of 1 peers'] })
-    expect(diagnose(input({ nodes: [lonely, ...well] }))).toMatchObject({
+    expect(diagnoseFailure(input({ nodes: [lonely, ...well] }))).toMatchObject({
       cause: 'cannot-peer',
       finding: 'node-0 cannot peer: it runs, at height 100, with 0 of at least 1 peers. It says: 0 of 1 peers',
     })
@@ -156,7 +156,8 @@ describe('a diagnosis', () => {
     }
     const findingWhere = (digest: string) => {
       const resources = [{ ...resource, id: wanted.id, digest }]
-      return diagnose({ ...seen, observation: { atMs: 0, resources, warnings: [], differences: [difference] } }).finding
+      return diagnoseFailure({ ...seen, observation: { atMs: 0, resources, warnings: [], differences: [difference] } })
+        .finding
     }
     expect(findingWhere(wanted.digest)).toMatch(/^node-0 cannot peer: .* sim\/node was changed by kubectl-edit$/)
     expect(findingWhere('of another release')).not.toContain('changed by')
@@ -164,13 +165,15 @@ describe('a diagnosis', () => {
 
   it('blames no node if the network is stalled', () => {
     const failure = { excuse: 'stalled-network', detail: 'the network is stalled at height 110' } as const
-    const { cause, replica } = diagnose(input({ nodes: [answering(0, { height: 110 }), ...well], failure }))
+    const { cause, replica } = diagnoseFailure(input({ nodes: [answering(0, { height: 110 }), ...well], failure }))
     expect({ cause, replica }).toEqual({ cause: 'stalled-network', replica: undefined })
   })
 
   it('recognizes a node that falls behind, and one that does not answer', () => {
-    expect(diagnose(input({ nodes: [answering(0, { height: 50 }), ...well] }))).toMatchObject({ cause: 'behind' })
-    expect(diagnose(input({ nodes: [silent(0), ...well] }))).toMatchObject({
+    expect(diagnoseFailure(input({ nodes: [answering(0, { height: 50 }), ...well] }))).toMatchObject({
+      cause: 'behind',
+    })
+    expect(diagnoseFailure(input({ nodes: [silent(0), ...well] }))).toMatchObject({
       cause: 'not-answering',
       finding: 'node-0 does not answer: connection refused',
     })
@@ -179,7 +182,7 @@ describe('a diagnosis', () => {
   it('repeats the error of the operation if a replica is only starting', () => {
     const readiness = { state: 'progressing', reason: 'Starting', detail: 'its containers are being created' } as const
     const detail = 'after all gates had passed, sim/node was changed by other (.spec.replicas)'
-    expect(diagnose(input({ readiness, failure: { detail } })).finding).toBe(`node: ${detail}.`)
+    expect(diagnoseFailure(input({ readiness, failure: { detail } })).finding).toBe(`node: ${detail}.`)
   })
 
   it('repeats the error of the operation if it knows no cause', () => {
@@ -189,7 +192,7 @@ describe('a diagnosis', () => {
       cause: 'target-error',
       detail: 'no space left',
     } as const
-    expect(diagnose(input({ failure }))).toEqual({ cause: 'target-error', finding: 'detector: no space left.' })
+    expect(diagnoseFailure(input({ failure }))).toEqual({ cause: 'target-error', finding: 'detector: no space left.' })
   })
 })
 
@@ -198,7 +201,7 @@ describe('the paragraph', () => {
     const crashed = input({
       readiness: { state: 'failed', reason: 'CrashLoop', detail: 'exited with code 1.\n  last line' },
     })
-    const diagnosis = diagnose(crashed)
+    const diagnosis = diagnoseFailure(crashed)
     const operations = [{ id: 'gate:sim/node:chain:0', reason: 'node 0 must be in sync with the chain' }]
     const write = (aftermath?: Parameters<typeof failureParagraph>[0]['aftermath']) =>
       failureParagraph({ release: 7, operations, diagnosis, input: crashed, aftermath })
@@ -236,7 +239,12 @@ describe('the paragraph', () => {
     const crashed = input({
       readiness: { state: 'failed', reason: 'CrashLoop', detail: `exited with code 1. Its last lines:\n${lines}` },
     })
-    const paragraph = failureParagraph({ release: 7, operations: [], diagnosis: diagnose(crashed), input: crashed })
+    const paragraph = failureParagraph({
+      release: 7,
+      operations: [],
+      diagnosis: diagnoseFailure(crashed),
+      input: crashed,
+    })
     expect(paragraph.split('. Release 7')[0]).toBe(`node-0 crashes: it exited with code 1: ${decisive}`)
   })
 
@@ -247,7 +255,7 @@ describe('the paragraph', () => {
       rolling: { kind: 'once', withinMs: 1 } as const,
     }))
     const job = { ...failed, rendered: { ...failed.rendered, workloads } }
-    const paragraph = failureParagraph({ release: 7, operations: [], diagnosis: diagnose(job), input: job })
+    const paragraph = failureParagraph({ release: 7, operations: [], diagnosis: diagnoseFailure(job), input: job })
     expect(paragraph).toBe('node-0 crashes: it exited with code 1. Release 7 stopped.')
   })
 })

@@ -15,7 +15,7 @@ export interface DiagnosisInput {
   readonly failure: Failure
   readonly rendered: Rendered
   /** Omitted if the target could not be observed. */
-  readonly observation?: Observation
+  readonly observation?: Observation | undefined
   /** The chains of the release, as they were when it failed. */
   readonly chains: readonly ObservedChain[]
 }
@@ -36,7 +36,7 @@ type Explanation = Pick<Finding, 'cause' | 'facts' | 'replica'>
 /**
  * Names the finding that explains a failure best; if there is none, returns the detail of the failed operation.
  */
-export function diagnose(input: DiagnosisInput): Diagnosis {
+export function diagnoseFailure(input: DiagnosisInput): Diagnosis {
   const { failure } = input
   const found = refusal(failure) ?? stall(input) ?? explanationIn(input)
   if (found === undefined)

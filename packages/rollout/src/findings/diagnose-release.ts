@@ -4,7 +4,7 @@ import type { Release } from '../releases/release.ts'
 import { type Advice, type AdvisedStep, adviceOn, type CommandWords } from './advice.ts'
 import { isCause } from './causes.ts'
 import { type DetectorPlace, detectorFindings, readDetectors } from './detector-findings.ts'
-import { diagnose } from './diagnose-failure.ts'
+import { diagnoseFailure } from './diagnose-failure.ts'
 import { essentialFindings } from './essential-findings.ts'
 import { findProblems, unseenParts } from './find-problems.ts'
 import { type Finding, worstState } from './finding.ts'
@@ -43,15 +43,15 @@ export async function diagnoseRelease(options: DiagnoseOptions): Promise<Release
   const snapshot = await takeSnapshot({ ...options, depth: 'everything' })
   const { observation, releases = [] } = snapshot
   const detectors = observation ? await readDetectors({ target, clock, signal, observation, detectors: places }) : []
-  const ofDetectors = observation ? detectorFindings({ detectors, observation }) : []
+  const detectorProblems = observation ? detectorFindings({ detectors, observation }) : []
   // A detector that cannot reach its cache or source reports that too.
   const isExplained = ({ cause, replica, component: own }: Finding) =>
     cause === 'detector-impaired' &&
-    ofDetectors.some((one) => (one.replica ?? replica) === replica && one.component === own)
+    detectorProblems.some((one) => (one.replica ?? replica) === replica && one.component === own)
   const problems = findProblems(snapshot).filter((finding) => !isExplained(finding))
   const findings = essentialFindings([
     ...problems.map((finding) => withCauseOfFailure(finding, releases)),
-    ...(observation ? [...edgeFindings(edges, observation), ...ofDetectors] : []),
+    ...(observation ? [...edgeFindings(edges, observation), ...detectorProblems] : []),
   ]).filter(
     (finding) =>
       component === undefined || finding.component === component || finding.cause === 'namespace-terminating',
@@ -85,7 +85,7 @@ function withCauseOfFailure(finding: Finding, releases: readonly Release[]): Fin
   const newest = brokenOffRelease(releases)
   if (finding.cause !== 'release-failed' || newest?.failure === undefined) return finding
   const { failure, rendered, paragraph = finding.facts } = newest
-  const { cause } = diagnose({ failure, rendered, chains: [] })
+  const { cause } = diagnoseFailure({ failure, rendered, chains: [] })
   const { component = finding.component } = failure
   return { ...finding, cause: isCause(cause) ? cause : finding.cause, component, facts: paragraph }
 }

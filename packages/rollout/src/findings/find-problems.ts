@@ -56,7 +56,7 @@ function releaseFindings({ releases, holder, observation }: ReleaseSnapshot): re
   if (status !== 'running') add('release-failed', `${what} is ${status}${paragraph ? `: ${briefly(paragraph)}` : ''}`)
   else if (holder === undefined)
     add('not-seen', `${what} is under way or was cut off: unknown while the lock cannot be read`, 'unknown')
-  else if (holder === 'nobody') add('cut-off', `${what} was cut off: its command (${by}) is gone; deploy or roll back`)
+  else if (holder === 'free') add('cut-off', `${what} was cut off: its command (${by}) is gone; deploy or roll back`)
   else add('under-way', `${what} is under way, by ${holder.holder}`)
   return findings
 }

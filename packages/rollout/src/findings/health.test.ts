@@ -52,7 +52,7 @@ describe('health', () => {
     const resource = { id: 'sim/place', component: 'place', digest: '1', readiness, replicas: [] }
     const observation = { atMs: 0, resources: [resource], warnings: [] }
     const { state, reasons } = judgeHealth({
-      ...{ atMs: 0, releases: [], observation, holder: 'nobody', gaps: [] },
+      ...{ atMs: 0, releases: [], observation, holder: 'free', gaps: [] },
       ...{ chains: undefined, endpoints: undefined, survey: undefined },
     })
     expect(state).toBe('unhealthy')

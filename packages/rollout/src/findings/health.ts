@@ -1,3 +1,4 @@
+import { omitEmpty } from '@windlass/contract/omit-empty'
 import type { Survey } from '@windlass/target/survey'
 import { expectedRelease } from '../releases/history.ts'
 import type { ReleaseStatus } from '../releases/release.ts'
@@ -31,6 +32,7 @@ export interface ReleaseHealth {
   readonly release?:
     | { readonly number: number; readonly status: ReleaseStatus; readonly environment: string }
     | 'unseen'
+    | undefined
   /** Empty if healthy. */
   readonly reasons: readonly HealthReason[]
   /**
@@ -41,8 +43,8 @@ export interface ReleaseHealth {
   readonly areas: readonly AreaHealth[]
   readonly chains: readonly ObservedChain[]
   /** Omitted if the endpoints were not queried. */
-  readonly endpoints?: EndpointsSeen
-  readonly survey?: Survey
+  readonly endpoints?: EndpointsSeen | undefined
+  readonly survey?: Survey | undefined
 }
 
 /**
@@ -70,15 +72,19 @@ export function judgeHealth(snapshot: ReleaseSnapshot): ReleaseHealth {
   return {
     state: worstState(findings),
     atMs,
-    ...(releases === undefined && { release: 'unseen' }),
-    ...(expected && {
-      release: { number: expected.number, status: expected.status, environment: expected.environment },
-    }),
+    release:
+      releases === undefined
+        ? 'unseen'
+        : expected && { number: expected.number, status: expected.status, environment: expected.environment },
     reasons: findings.flatMap((finding) => {
       const { state, component, facts } = finding
       if (state === 'healthy') return []
-      const isEffect = isEffectOf(findings, finding)
-      return { state, ...(component !== undefined && { component }), reason: facts, ...(isEffect && { isEffect }) }
+      return omitEmpty<HealthReason>({
+        state,
+        component,
+        reason: facts,
+        isEffect: isEffectOf(findings, finding) || undefined,
+      })
     }),
     notes: [
       ...findings
@@ -88,7 +94,7 @@ export function judgeHealth(snapshot: ReleaseSnapshot): ReleaseHealth {
     ],
     areas: areasOf(snapshot),
     chains,
-    ...(endpoints && { endpoints }),
-    ...(survey && { survey }),
+    endpoints,
+    survey,
   }
 }

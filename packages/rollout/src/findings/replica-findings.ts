@@ -53,27 +53,27 @@ const secretMissing: KnownReason = {
 }
 
 /** More specific causes: the reason alone is ambiguous, but the message of the cluster tells them apart. */
-const closer: readonly { readonly reason: string; readonly says: RegExp; readonly known: KnownReason }[] = [
+const closer: readonly { readonly reason: string; readonly pattern: RegExp; readonly known: KnownReason }[] = [
   {
     reason: 'FailedCreate',
-    says: /(maximum|minimum) \S+ usage per|must be less than or equal to \S+ limit|maxLimitRequestRatio/i,
+    pattern: /(maximum|minimum) \S+ usage per|must be less than or equal to \S+ limit|maxLimitRequestRatio/i,
     known: { cause: 'limit-range', since: 'the limit range of the namespace forbids its size' },
   },
   {
     reason: 'FailedCreate',
-    says: /exceeded quota|failed quota/i,
+    pattern: /exceeded quota|failed quota/i,
     known: { cause: 'quota-exceeded', since: 'the quota of the namespace leaves no room for it' },
   },
   {
     reason: 'FailedCreate',
-    says: /admission webhook|violates PodSecurity|denied the request|ValidatingAdmissionPolicy/i,
+    pattern: /admission webhook|violates PodSecurity|denied the request|ValidatingAdmissionPolicy/i,
     known: { cause: 'admission-refused', since: 'a policy of the cluster refuses it' },
   },
-  { reason: 'ContainerConfig', says: /secret|couldn't find key/i, known: secretMissing },
-  { reason: 'VolumeMissing', says: /secret/i, known: secretMissing },
+  { reason: 'ContainerConfig', pattern: /secret|couldn't find key/i, known: secretMissing },
+  { reason: 'VolumeMissing', pattern: /secret/i, known: secretMissing },
   {
     reason: 'PullingImage',
-    says: /: not found|manifest unknown|name unknown/,
+    pattern: /: not found|manifest unknown|name unknown/,
     known: reasons['ImageNotFound'] ?? crashes,
   },
 ]
@@ -81,7 +81,7 @@ const closer: readonly { readonly reason: string; readonly says: RegExp; readonl
 /** The known cause of a readiness; `undefined` if its reason explains nothing. */
 export function knownReason(readiness: Pick<Readiness, 'reason' | 'detail'>): KnownReason | undefined {
   const { reason, detail } = readiness
-  const known = closer.find((one) => one.reason === reason && one.says.test(detail))?.known
+  const known = closer.find((one) => one.reason === reason && one.pattern.test(detail))?.known
   return known ?? (Object.hasOwn(reasons, reason) ? reasons[reason] : undefined)
 }
 

@@ -89,11 +89,11 @@ function countFindings(workload: Workload, observed: ObservedResource): readonly
 function unready(rendered: Rendered, observed: ObservedResource): readonly Finding[] {
   const { id, component, area, digest, readiness, replicas } = observed
   const { state, reason, detail } = readiness
-  const ofReplicas = replicaFindings(rendered, observed)
+  const replicaProblems = replicaFindings(rendered, observed)
   // Nothing else counts the replicas of an object without a `Workload`, such as one of a Helm chart.
-  const isCounted = rendered.workloads.some(({ resource }) => resource === id) || ofReplicas.length > 0
+  const isCounted = rendered.workloads.some(({ resource }) => resource === id) || replicaProblems.length > 0
   const isOwn = replicas.length === 0 || digest === '' || reason === 'FailedCreate' || !isCounted
-  if (state === 'ready' || !isOwn) return ofReplicas
+  if (state === 'ready' || !isOwn) return replicaProblems
   const isNamespaceEnding = area === 'namespace' && reason === 'Terminating'
   const own: Finding = {
     cause: isNamespaceEnding ? 'namespace-terminating' : problemOf(id, readiness).cause,
@@ -101,7 +101,7 @@ function unready(rendered: Rendered, observed: ObservedResource): readonly Findi
     component,
     facts: `${id} is ${state} (${reason}): ${detail}`,
   }
-  return [own, ...ofReplicas]
+  return [own, ...replicaProblems]
 }
 
 const maxFields = 3

@@ -21,8 +21,8 @@ export interface ReleaseSnapshot {
   /** Problems that ready detectors report. */
   readonly detectors?: readonly Finding[] | undefined
   readonly survey: Survey | undefined
-  /** Holder of the lock; `'nobody'` if it is free. */
-  readonly holder: LeaseHolder | 'nobody' | undefined
+  /** Holder of the lock; `'free'` if it has none. */
+  readonly holder: LeaseHolder | 'free' | undefined
   /** Parts that could not be read, and why. */
   readonly gaps: readonly Finding[]
 }
@@ -95,7 +95,7 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
   const [releases, observation, holder, survey, chains, endpoints, detectors] = await Promise.all([
     history,
     observed,
-    attempt('the lock', async (limited) => (await target.lock.inspect({ signal: limited })) ?? ('nobody' as const)),
+    attempt('the lock', async (limited) => (await target.lock.inspect({ signal: limited })) ?? ('free' as const)),
     isWhole ? measure(target, { clock, ms: withinMs, signal }) : undefined,
     ask('the chain', observeRunningChains),
     isWhole ? ask('endpoints', askEndpoints) : undefined,

@@ -48,7 +48,7 @@ export function describePlan(plan: Plan): PlanDescription {
     'grow-volumes': count('grow-volumes'),
   }
   const workloads = new Set(plan.rendered.workloads.map((workload) => workload.resource))
-  const components = inPhases(operations).map((ofComponent) => describeComponent(ofComponent, workloads))
+  const components = inPhases(operations).map((group) => describeComponent(group, workloads))
   return {
     empty: operations.length === 0,
     headline: headline(counts, components),
@@ -71,20 +71,17 @@ function inPhases(operations: readonly Operation[]): (readonly Operation[])[] {
   return parts.flatMap((part) => [...Map.groupBy(part, ({ phase, component }) => `${phase} ${component}`).values()])
 }
 
+/** What a component undergoes, by the first of these kinds of operations that it has. */
+const changeKinds = Object.entries({ apply: 'apply', 'replace-replica': 'repair', remove: 'remove' } as const)
+
 function describeComponent(operations: readonly Operation[], workloads: ReadonlySet<string>): ComponentDescription {
   const [first] = operations
   const changes = operations.filter((operation) => operation.kind !== 'gate')
-  const kinds = new Set(changes.map((operation) => operation.kind))
+  const kinds = new Set<string>(changes.map((operation) => operation.kind))
   return {
     component: first?.component ?? '',
     phase: first?.phase ?? '',
-    change: kinds.has('apply')
-      ? 'apply'
-      : kinds.has('replace-replica')
-        ? 'repair'
-        : kinds.has('remove')
-          ? 'remove'
-          : 'check',
+    change: changeKinds.find(([kind]) => kinds.has(kind))?.[1] ?? 'check',
     changes: changes.map((change) => ({
       operation: change.kind,
       resource: change.resource,
@@ -112,20 +109,21 @@ function headline(counts: PlanDescription['counts'], components: readonly Compon
   const changed = new Set(components.filter(({ change }) => change !== 'check').map(({ component }) => component)).size
   const changes = counts.apply + counts['replace-replica'] + counts.remove + counts['grow-volumes']
   if (changes === 0 && counts.gate === 0) return 'Nothing to do: everything runs as described.'
-  if (changes === 0) return `Nothing changes; ${plural(counts.gate, 'gate')} to pass.`
+  if (changes === 0) return `Nothing changes; ${counted(counts.gate, 'gate')} to pass.`
   const verb = changed === 1 ? 'changes' : 'change'
   const restarting = components
     .filter((component) => component.changes.some(restarts))
     .map(({ component }) => component)
   // Among hundreds of changed texts, this is what matters.
   const restart = restarting.length === 0 ? '' : ` Replicas restart: ${[...new Set(restarting)].join(', ')}.`
-  return `${plural(changed, 'component')} ${verb}: ${plural(changes, 'operation')} and ${plural(counts.gate, 'gate')}.${restart}`
+  return `${counted(changed, 'component')} ${verb}: ${counted(changes, 'operation')} and ${counted(counts.gate, 'gate')}.${restart}`
 }
 
 function restarts({ operation, reason }: ComponentDescription['changes'][number]): boolean {
   return operation === 'replace-replica' || reason.endsWith('and its replicas restart')
 }
 
-function plural(count: number, noun: string): string {
+/** `1 replica`, `2 replicas` */
+export function counted(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`
 }

@@ -1,6 +1,7 @@
+import { isRecord } from '@windlass/contract/json-text'
 import { looksSecret, namesSecret } from '@windlass/contract/secret-names'
 import type { FieldChange } from './plan.ts'
-import { holdsSecrets, isFields, jsonDocument, masked, maskedLines, maskedValue } from './secrets.ts'
+import { holdsSecrets, jsonDocument, masked, maskedLines, maskedValue } from './secrets.ts'
 
 /** One value in two bodies; `undefined` in a body that has no such field. */
 interface Sides<Value = unknown> {
@@ -28,7 +29,7 @@ function compare({ from, to }: Sides, path: string, masking: Masking): FieldChan
     if (masking === 'all' || holdsSecrets(from, name) || holdsSecrets(to, name)) return 'all'
     return (masking === 'named' && !namesSecret(name)) || looksSecret(name) ? 'named' : 'shown'
   }
-  if (isFields(from) && isFields(to))
+  if (isRecord(from) && isRecord(to))
     return [...new Set([...Object.keys(from), ...Object.keys(to)])].toSorted().flatMap((name) => {
       const below = path === '' ? name : `${path}.${name}`
       return compare({ from: fieldOf(from, name), to: fieldOf(to, name) }, below, maskingOf(name))
@@ -56,7 +57,7 @@ function fieldOf(fields: Readonly<Record<string, unknown>>, name: string): unkno
  * Elements by `name` if all have a unique one, so that an inserted element does not shift the others; else by index.
  */
 function elementsByName(list: readonly unknown[]): ReadonlyMap<string, unknown> {
-  const names = list.map((element) => (isFields(element) && typeof element['name'] === 'string' ? element['name'] : ''))
+  const names = list.map((element) => (isRecord(element) && typeof element['name'] === 'string' ? element['name'] : ''))
   const named = names.every((name) => name !== '') && new Set(names).size === names.length
   return new Map(list.map((element, index) => [named ? (names[index] ?? '') : String(index), element]))
 }

@@ -1,8 +1,13 @@
 import type { GateSpec } from '@windlass/target/gate-spec'
-import type { Resource, Workload } from '@windlass/target/resource'
-import { fieldDifference } from './field-difference.ts'
 import type { GateScope, Operation } from './plan.ts'
-import { operationOn, type PlanContext, subjectOf } from './plan-context.ts'
+import {
+  changesProgram,
+  changesSinceApplied,
+  operationOn,
+  type PlanContext,
+  type ResourceStep,
+  subjectOf,
+} from './plan-context.ts'
 
 /**
  * The gates of one resource: readiness, and the gates that its workload declares. They run in parallel.
@@ -10,14 +15,8 @@ import { operationOn, type PlanContext, subjectOf } from './plan-context.ts'
  * Before the first node of a network is replaced only the chain gate runs: no other gate tells whether the network
  * produces blocks.
  */
-export function gateOperations(options: {
-  readonly context: PlanContext
-  readonly resource: Resource
-  readonly workload: Workload | undefined
-  readonly after: readonly string[]
-  readonly scope: GateScope
-}): Operation[] {
-  const { context, resource, workload, after, scope } = options
+export function gateOperations(options: ResourceStep, scope: GateScope): Operation[] {
+  const { context, resource, workload, after } = options
   // Jobs are always gated: their result cannot be checked later, and other components depend on it.
   if (context.gates === 'none' && workload?.rolling.kind !== 'once') return []
   const declared = workload?.gates ?? []
@@ -39,42 +38,30 @@ export function gateOperations(options: {
       stalledNetwork: context.accept.stalledNetwork ? 'accept' : 'fail',
     }
   })
-  return [...gates, ...comparison({ ...options, step })]
+  return [...gates, ...comparison(options, scope, step)]
 }
 
 /** A chain node with another program must answer like one that still has the old one before the next is replaced. */
-function comparison(options: Parameters<typeof gateOperations>[0] & { readonly step: string }): Operation[] {
-  const { context, resource, workload, after, scope, step } = options
+function comparison({ context, resource, workload, after }: ResourceStep, scope: GateScope, step: string): Operation[] {
   const chain = workload?.gates.find((spec) => spec.kind === 'chain')
   // A rollback may have to leave a version that answers wrongly.
   if (context.intent.kind === 'rollback') return []
   if (scope.kind !== 'replicas' || workload === undefined || chain === undefined) return []
   const observed = context.observed.get(resource.id)
-  const applied = context.earlier.get(resource.id)?.find(({ digest }) => digest === observed?.digest)
-  const changes = applied ? fieldDifference({ from: applied.body, to: resource.body }) : []
   const ordinal = observed?.replicas.find(
     (replica) => !scope.ordinals.includes(replica.ordinal) && replica.readiness.state === 'ready',
   )?.ordinal
   const [moved] = scope.moved
-  if (
-    ordinal === undefined ||
-    moved === undefined ||
-    !changes.some(({ path }) => /(^|[.\]])(image|program)$/.test(path))
-  )
-    return []
+  if (ordinal === undefined || moved === undefined || !changesProgram(changesSinceApplied(context, resource))) return []
   const { component } = workload
+  const pair = { old: { component, ordinal }, next: { component, ordinal: moved } }
   return [
     {
       id: `gate:${resource.id}:same-answers${step}`,
       kind: 'gate',
       ...operationOn(resource, after),
       reason: `${component} ${moved} must answer like ${component} ${ordinal}`,
-      gate: {
-        kind: 'same-answers',
-        port: chain.rpcPort,
-        old: { component, ordinal },
-        next: { component, ordinal: moved },
-      },
+      gate: { kind: 'same-answers', port: chain.rpcPort, ...pair },
       scope,
       stalledNetwork: 'fail',
     },

@@ -2,7 +2,14 @@ import type { Resource } from '@windlass/target/resource'
 import { fieldDifference } from './field-difference.ts'
 import { gateOperations } from './gate-operations.ts'
 import type { FieldChange, GateScope, Operation, OperationOf, Safety } from './plan.ts'
-import { operationOn, type PlanContext, type ResourceStep, subjectOf } from './plan-context.ts'
+import {
+  changesProgram,
+  changesSinceApplied,
+  operationOn,
+  type PlanContext,
+  type ResourceStep,
+  subjectOf,
+} from './plan-context.ts'
 import type { ResourceChange } from './resource-change.ts'
 
 /** Operations of one resource. Once those in `exits` have finished, the resource is in its wanted state. */
@@ -23,61 +30,57 @@ export function operationSequence(options: ChangeStep) {
   let { after } = options
   let known: FieldChange[] | undefined
 
-  function add(step: readonly Operation[]): void {
+  function add(...step: readonly Operation[]): void {
     operations.push(...step)
     if (step.length > 0) after = step.map((operation) => operation.id)
   }
 
   function remove(reason: string, replicas?: OperationOf<'remove'>['replicas']): void {
     const fields = { ...operationOn(resource, after), reason: `${subject} ${reason}`, volumes: 'keep' } as const
-    add([{ id: `remove:${resource.id}`, kind: 'remove', ...fields, ...(replicas && { replicas }) }])
+    add({ id: `remove:${resource.id}`, kind: 'remove', ...fields, replicas })
   }
 
+  /** The fields that change: as the target reports them, else compared with the body that was applied last. */
   function difference(): FieldChange[] {
-    known ??= differenceFromObserved(context, resource)
+    const reported = context.differences.get(resource.id)
+    known ??= reported ? fieldDifference(reported) : changesSinceApplied(context, resource)
     return known
   }
 
   /** An old program may be unable to read data that a new one wrote, so a change of program needs a snapshot. */
   function programSafety(): Safety {
     const keepsData = workload?.rolling.kind === 'one-at-a-time'
-    return keepsData && difference().some(({ path }) => /(^|[.\]])(image|program)$/.test(path))
-      ? 'needs-snapshot'
-      : 'reversible'
+    return keepsData && changesProgram(difference()) ? 'needs-snapshot' : 'reversible'
   }
 
   return {
     /** Applies the resource, after what has to happen first: its volumes grow, or it is removed around its replicas. */
     apply(reason: string, replicas: 'all' | 'hold'): void {
       if (change.growsVolumes)
-        add([
-          {
-            id: `grow-volumes:${resource.id}`,
-            kind: 'grow-volumes',
-            ...operationOn(resource, after),
-            reason: `the volumes of ${subject} grow, and stay larger after a rollback`,
-            safety: 'irreversible',
-          },
-        ])
+        add({
+          id: `grow-volumes:${resource.id}`,
+          kind: 'grow-volumes',
+          ...operationOn(resource, after),
+          reason: `the volumes of ${subject} grow, and stay larger after a rollback`,
+          safety: 'irreversible',
+        })
       const { way, holder } = context.differences.get(resource.id) ?? {}
       if (way?.kind === 'around-replicas' && change.way === way.kind) {
         const fields = way.fields.join(', ')
         remove(`is removed with its replicas and volumes kept, because ${fields} cannot be changed in place`, 'keep')
       }
       const adopts = holder?.kind === 'others' || context.adopted.has(resource.id)
-      add([
-        {
-          id: `apply:${resource.id}`,
-          kind: 'apply',
-          ...operationOn(resource, after),
-          reason: `${subject} ${reason}`,
-          difference: difference(),
-          safety: programSafety(),
-          replicas,
-          ...(change.takes.length > 0 && { takes: [...change.takes] }),
-          ...(adopts && { joins: true }),
-        },
-      ])
+      add({
+        id: `apply:${resource.id}`,
+        kind: 'apply',
+        ...operationOn(resource, after),
+        reason: `${subject} ${reason}`,
+        difference: difference(),
+        safety: programSafety(),
+        replicas,
+        takes: change.takes.length > 0 ? [...change.takes] : undefined,
+        joins: adopts || undefined,
+      })
     },
 
     /** Removes the resource, which the same plan recreates. */
@@ -86,19 +89,21 @@ export function operationSequence(options: ChangeStep) {
     /** `quorum` is the number of other replicas that must be ready during a replacement. */
     replace({ ordinals, quorum }: { readonly ordinals: readonly number[]; readonly quorum: number }): void {
       add(
-        ordinals.map((ordinal) => ({
-          id: `replace:${resource.id}:${ordinal}`,
-          kind: 'replace-replica',
-          ...operationOn(resource, after),
-          reason: replaceReason(context, resource, ordinal),
-          safety: programSafety(),
-          ordinal,
-          quorum,
-        })),
+        ...ordinals.map(
+          (ordinal): Operation => ({
+            id: `replace:${resource.id}:${ordinal}`,
+            kind: 'replace-replica',
+            ...operationOn(resource, after),
+            reason: replaceReason(context, resource, ordinal),
+            safety: programSafety(),
+            ordinal,
+            quorum,
+          }),
+        ),
       )
     },
 
-    gate: (scope: GateScope): void => add(gateOperations({ context, resource, workload, after, scope })),
+    gate: (scope: GateScope): void => add(...gateOperations({ ...options, after }, scope)),
     changes: (): boolean => operations.length > 0,
     end: (): ResourcePlan => ({ operations, exits: after }),
   }
@@ -113,17 +118,4 @@ function replaceReason(context: PlanContext, resource: Resource, ordinal: number
     ...(replica.digest === resource.digest ? [] : ['runs another revision']),
   ]
   return `${replica.name} ${findings.join(' and ')}`
-}
-
-/**
- * Fields that change in a resource: as the target reports them, else compared with the body that was applied last.
- * Empty if neither is known.
- */
-function differenceFromObserved(context: PlanContext, resource: Resource): FieldChange[] {
-  const observed = context.observed.get(resource.id)
-  const found = context.differences.get(resource.id)
-  if (found) return fieldDifference(found)
-  if (!observed || observed.digest === resource.digest) return []
-  const applied = context.earlier.get(resource.id)?.find(({ digest }) => digest === observed.digest)
-  return applied ? fieldDifference({ from: applied.body, to: resource.body }) : []
 }

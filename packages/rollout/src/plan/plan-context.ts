@@ -1,7 +1,8 @@
 import type { ResourceDifference } from '@windlass/target/difference'
 import type { Observation, ObservedResource } from '@windlass/target/observation'
 import type { Rendered, Resource, Workload } from '@windlass/target/resource'
-import type { Intent, Obstacle, Operation } from './plan.ts'
+import { fieldDifference } from './field-difference.ts'
+import type { FieldChange, Intent, Obstacle, Operation } from './plan.ts'
 import type { FailedBefore } from './replica-state.ts'
 
 /** Risks that a release may take. */
@@ -87,12 +88,12 @@ export function planContext(options: PlanReleaseOptions): PlanContext {
  * kind and name.
  */
 function subjectsOf({ resources, workloads }: Rendered): ReadonlyMap<string, string> {
-  const ofWorkloads = new Set(workloads.map((workload) => workload.resource))
+  const workloadIds = new Set(workloads.map((workload) => workload.resource))
   const byComponent = Map.groupBy(resources, ({ component }) => component)
   return new Map(
     resources.map(({ id, component }) => {
       const isAlone = byComponent.get(component)?.length === 1
-      return [id, ofWorkloads.has(id) || isAlone ? component : id.split('/').slice(-2).join(' ')]
+      return [id, workloadIds.has(id) || isAlone ? component : id.split('/').slice(-2).join(' ')]
     }),
   )
 }
@@ -112,8 +113,18 @@ export interface ResourceStep {
 
 /** The fields that all operations on a resource share; most change no field, and can be undone. */
 export function operationOn(
-  { id, component, phase }: Resource,
+  { id, component, phase }: Pick<Operation, 'id' | 'component' | 'phase'>,
   after: readonly string[],
 ): Pick<Operation, 'component' | 'resource' | 'phase' | 'after' | 'difference' | 'safety'> {
   return { component, resource: id, phase, after: [...after], difference: [], safety: 'reversible' }
+}
+
+/** Fields in which a resource differs from the body that was applied last; empty if that is unknown. */
+export function changesSinceApplied({ observed, earlier }: PlanContext, { id, body }: Resource): FieldChange[] {
+  const applied = earlier.get(id)?.find(({ digest }) => digest === observed.get(id)?.digest)
+  return applied ? fieldDifference({ from: applied.body, to: body }) : []
+}
+
+export function changesProgram(changes: readonly FieldChange[]): boolean {
+  return changes.some(({ path }) => /(^|[.\]])(image|program)$/.test(path))
 }

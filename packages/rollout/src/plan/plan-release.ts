@@ -102,11 +102,7 @@ export function planRelease(options: PlanReleaseOptions): Plan {
   } as const
   const removals = [
     ...planRemovals({ ...removal, ids: broken, after: [] }),
-    ...planRemovals({
-      ...removal,
-      ids: removed.filter((id) => !broken.includes(id)),
-      after: last,
-    }),
+    ...planRemovals({ ...removal, ids: removed.filter((id) => !broken.includes(id)), after: last }),
   ]
   return {
     intent: context.intent,

@@ -63,8 +63,8 @@ export function planRemovals(options: {
   const operations: Operation[] = []
   let barrier = options.after
   for (let level = phases.length; level >= 0; level--) {
-    const ofLevel = ids.filter((id) => rank(id) === level)
-    const removals = dependentsFirst(ofLevel, resourceOf).map(({ id, dependents }): Operation => {
+    const levelIds = ids.filter((id) => rank(id) === level)
+    const removals = dependentsFirst(levelIds, resourceOf).map(({ id, dependents }): Operation => {
       const restores = adopted?.has(id) ?? false
       const end = resourceOf(id)?.stays ? 'is kept, outside of any release' : reason
       return {
@@ -78,8 +78,8 @@ export function planRemovals(options: {
         difference: [],
         safety: volumes === 'delete' && !restores ? 'irreversible' : 'reversible',
         volumes,
-        ...(restores && { givesBack: true }),
-        ...(replicas && { replicas }),
+        givesBack: restores || undefined,
+        replicas,
       }
     })
     if (removals.length > 0) barrier = removals.map((removal) => removal.id)

@@ -1,4 +1,5 @@
 import type { Workload } from '@windlass/target/resource'
+import { counted } from './describe-plan.ts'
 import { type ChangeStep, operationSequence, type ResourcePlan } from './operation-sequence.ts'
 import { type ResourceStep, subjectOf } from './plan-context.ts'
 import { compareReplicas, failedExtras, type ReplicaComparison, replicaCount } from './replica-state.ts'
@@ -68,7 +69,8 @@ function planTogether(options: ChangeStep): ResourcePlan {
   const comparison = workload && compareReplicas({ resource, workload, observed, restarts: change.restarts })
   const stale = comparison?.stale.length ?? 0
   const sequence = operationSequence(options)
-  const reason = applyReason(options, comparison) ?? (stale > 0 ? `has ${count(stale)} on another revision` : undefined)
+  const reason =
+    applyReason(options, comparison) ?? (stale > 0 ? `has ${counted(stale, 'replica')} on another revision` : undefined)
 
   if (reason) sequence.apply(reason, 'all')
   sequence.replace({ ordinals: comparison?.failed ?? [], quorum: 0 })
@@ -139,8 +141,8 @@ function applyReason({ context, resource, change }: ChangeStep, comparison: Repl
   if (change.drift !== undefined) return change.drift
   if (observed.digest !== resource.digest) return comparison ? changeInWords(change) : 'changes'
   if (!comparison) return observed.readiness.state === 'failed' ? `failed: ${observed.readiness.detail}` : undefined
-  if (comparison.missing.length > 0) return `lacks ${count(comparison.missing.length)}`
-  if (comparison.extra.length > 0) return `has ${count(comparison.extra.length)} too many`
+  if (comparison.missing.length > 0) return `lacks ${counted(comparison.missing.length, 'replica')}`
+  if (comparison.extra.length > 0) return `has ${counted(comparison.extra.length, 'replica')} too many`
   return undefined
 }
 
@@ -153,8 +155,4 @@ function changeInWords({ restarts }: ResourceChange): string {
 function isSettled({ context, resource }: ChangeStep, comparison: ReplicaComparison | undefined): boolean {
   if (context.gates === 'all') return false
   return comparison ? comparison.starting.length === 0 : context.observed.get(resource.id)?.readiness.state === 'ready'
-}
-
-function count(replicas: number): string {
-  return replicas === 1 ? '1 replica' : `${replicas} replicas`
 }

@@ -62,20 +62,17 @@ export function planTrial(
     const shared = { ...operationOn(version, after), component, phase: 'traffic', reason }
     return { ...shared, id, kind: 'apply', replicas: 'all', version }
   }
-  const gate = (spec: TrialGate, reason: string) => add(trialGate({ workload, trial, spec, reason, after }))
+  const gate = (spec: TrialGate, reason: string) => add(trialGate({ workload, trial, after }, spec, reason))
 
   if (reached < 0 && !isAt(route)) add(apply(route, 'before', `all requests go to ${workload.component}`))
   if (reached < 0 && (trial.reverts || trial.detector))
     gate({ kind: 'baseline', trial: { ...rest, component } }, `the chain must be known before ${component} starts`)
-  add(
-    ...next.map((one) =>
-      apply(one, 'trial', `${one.id.split('/').slice(-2).join(' ')} is created for the new version`),
-    ),
-  )
+  const nameOf = ({ id }: Resource) => id.split('/').slice(-2).join(' ')
+  add(...next.map((one) => apply(one, 'trial', `${nameOf(one)} is created for the new version`)))
   gate({ kind: 'trial-ready', digest: pods.digest, replicas: trial.replicas }, `${component} must be ready`)
   if (port !== undefined) {
-    const [old, tried] = [workload.component, component].map((of) => ({ component: of, ordinal: 0 })) as [Node, Node]
-    gate({ kind: 'same-answers', port, old, next: tried }, `${component} must answer like ${workload.component}`)
+    const pair = { old: { component: workload.component, ordinal: 0 }, next: { component, ordinal: 0 } }
+    gate({ kind: 'same-answers', port, ...pair }, `${component} must answer like ${workload.component}`)
   }
   for (const { percent, route: divided } of steps.slice(Math.max(0, reached))) {
     add(apply(divided, `${percent}`, `${percent} % of requests go to ${component}`))
@@ -95,37 +92,31 @@ export function planTrial(
   return operations
 }
 
-type Node = Extract<TrialGate, { kind: 'same-answers' }>['old']
-
 interface TrialStep {
   readonly workload: Workload
   readonly trial: Trial
   readonly after: readonly string[]
 }
 
-function trialGate({ workload, trial, after, ...gate }: TrialStep & { spec: TrialGate; reason: string }): Operation {
-  const { spec, reason } = gate
+function trialGate({ workload, trial, after }: TrialStep, spec: TrialGate, reason: string): Operation {
   const detail = 'percent' in spec ? spec.percent : 'version' in spec ? spec.version : ''
+  // What serves while a share is judged is the old version.
+  const id = spec.kind === 'trial-ready' ? trial.resource : workload.resource
   return {
     id: `gate:${trial.resource}:${spec.kind}:${detail}`,
     kind: 'gate',
-    component: trial.component,
-    // What serves while a share is judged is the old version.
-    resource: spec.kind === 'trial-ready' ? trial.resource : workload.resource,
-    phase: 'traffic',
-    ...{ after: [...after], reason, difference: [], safety: 'reversible' },
-    ...{ gate: spec, scope: { kind: 'component' }, stalledNetwork: 'fail' },
+    ...operationOn({ id, component: trial.component, phase: 'traffic' }, after),
+    reason,
+    gate: spec,
+    scope: { kind: 'component' },
+    stalledNetwork: 'fail',
   }
 }
 
 /** Waits until the ingress controller sends a version no more requests, so that its replicas can stop. */
 export function unused({ version, ...step }: TrialStep & { readonly version: 'old' | 'next' }): Operation {
   const spec = { kind: 'unused', version, trial: { counters: step.trial.counters } } as const
-  return trialGate({
-    ...step,
-    spec,
-    reason: `the ${version === 'old' ? 'old' : 'new'} version must get no more requests`,
-  })
+  return trialGate(step, spec, `the ${version === 'old' ? 'old' : 'new'} version must get no more requests`)
 }
 
 /** The trials that a rollback ends. The release that it restores may not have had a strategy yet. */

@@ -93,12 +93,12 @@ export const operationSchema = z.discriminatedUnion('kind', [
     /** The resource as this step needs it, if it differs from the wanted state after the run or is no part of that. */
     version: z.custom<Resource>().exactOptional(),
     /** Fields taken over from other owners. */
-    takes: z.array(fieldOwnerSchema).exactOptional(),
+    takes: z.array(fieldOwnerSchema).optional(),
     /**
      * Others created the resource and no release that contains it has succeeded yet: this release adopts it, and
      * restores it on failure.
      */
-    joins: z.literal(true).exactOptional(),
+    joins: z.literal(true).optional(),
   }),
   z.strictObject({
     kind: z.literal('replace-replica'),
@@ -123,9 +123,9 @@ export const operationSchema = z.discriminatedUnion('kind', [
      * `keep`: the replicas keep running until the resource is recreated around them. `give-up-lost`: replicas that can
      * no longer terminate are not waited for.
      */
-    replicas: z.enum(['keep', 'give-up-lost']).exactOptional(),
+    replicas: z.enum(['keep', 'give-up-lost']).optional(),
     /** The resource was adopted: it is not deleted but restored to its former state. */
-    givesBack: z.literal(true).exactOptional(),
+    givesBack: z.literal(true).optional(),
   }),
   /** Grows the volumes to the described size; applies nothing. */
   z.strictObject({ kind: z.literal('grow-volumes'), ...operationFields }),

@@ -144,24 +144,24 @@ function mayAdopt(
     })
     return false
   }
-  const there = `${subject} already exists, created by ${holder.who}`
+  const exists = `${subject} already exists, created by ${holder.who}`
   if (way.kind !== 'in-place' || refused !== undefined) {
     const reason = way.kind === 'none' ? way.why : refused
     const why = reason === undefined ? '' : `: ${reason}`
     const hint = 'Remove it, or choose another name.'
-    obstruct({ code, why: `${there}, and cannot be changed in place as described${why}`, hint })
+    obstruct({ code, why: `${exists}, and cannot be changed in place as described${why}`, hint })
     return false
   }
   if (context.owned === 'refuse') {
     obstruct({
       code,
-      why: there,
+      why: exists,
       hint: 'Remove it, choose another name, or adopt it with `--force-conflicts`; it is then deleted with the release.',
     })
     return false
   }
   context.warnings.push(
-    `${there}, and is adopted by this release; its other fields are kept. If the release fails, it is restored.`,
+    `${exists}, and is adopted by this release; its other fields are kept. If the release fails, it is restored.`,
   )
   return true
 }

@@ -1,39 +1,28 @@
+import { isRecord, jsonIn } from '@windlass/contract/json-text'
 import { looksSecret, passwordOfAddress } from '@windlass/contract/secret-names'
 import type { Rendered } from '@windlass/target/resource'
 
 /** Parses a text that is a JSON object or array; returns `undefined` for any other text. */
 export function jsonDocument(text: string): object | undefined {
-  if (!/^\s*[[{]/.test(text)) return undefined
-  try {
-    return JSON.parse(text)
-  } catch {
-    // Not every text that starts with a bracket is JSON.
-    return undefined
-  }
+  return /^\s*[[{]/.test(text) ? (jsonIn(text) as object | undefined) : undefined
 }
 
 /** Shown in place of a secret. */
 export const masked = '(hidden)'
-
-type Fields = Readonly<Record<string, unknown>>
 
 /** Fields of a Kubernetes Secret that hold its values, whatever these are called. */
 const secretFields: ReadonlySet<string> = new Set(['data', 'stringData'])
 
 /** Whether a field of an object holds the values of a Secret. */
 export function holdsSecrets(object: unknown, field: string): boolean {
-  return isFields(object) && object['kind'] === 'Secret' && secretFields.has(field)
-}
-
-export function isFields(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
+  return isRecord(object) && object['kind'] === 'Secret' && secretFields.has(field)
 }
 
 /** Masks the secrets in a value, wherever their names are: in fields, in named list elements, in texts. */
 export function maskedValue(value: unknown): unknown {
   if (typeof value === 'string') return maskedText(value)
   if (Array.isArray(value)) return value.map(maskedValue)
-  if (!isFields(value)) return value
+  if (!isRecord(value)) return value
   const { name } = value
   const isSecret = typeof name === 'string' && looksSecret(name)
   const entries = Object.entries(value).map(([key, field]) => {
@@ -91,7 +80,7 @@ export function returningSecretWarnings(
   const present = new Map(previous?.resources.map(({ id }) => [withoutContentHash(id), id]))
   return rendered.resources.flatMap(({ id, component, body }) => {
     const now = present.get(withoutContentHash(id))
-    if (!isFields(body) || body['kind'] !== 'Secret' || now === undefined || now === id) return []
+    if (!isRecord(body) || body['kind'] !== 'Secret' || now === undefined || now === id) return []
     return `${component} gets the secrets of release ${release} again: ${secretNames(body).join(', ')}. Values that were revoked since do not work.`
   })
 }
@@ -102,7 +91,7 @@ export function withoutContentHash(id: string): string {
 }
 
 function secretNames({ metadata }: Readonly<Record<string, unknown>>): readonly string[] {
-  const annotations = isFields(metadata) && isFields(metadata['annotations']) ? metadata['annotations'] : {}
+  const annotations = isRecord(metadata) && isRecord(metadata['annotations']) ? metadata['annotations'] : {}
   const sources = annotations['windlass.dev/secret-sources']
   return typeof sources === 'string' ? Object.keys(JSON.parse(sources)) : ['all of them']
 }

@@ -1,3 +1,4 @@
+import { omitEmpty } from '@windlass/contract/omit-empty'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { Observation } from '@windlass/target/observation'
 import type { RecordStore } from '@windlass/target/target'
@@ -296,14 +297,9 @@ export function adoptedResources(
 /** A release as a list of releases shows it; `releases` is the whole history. */
 export function releaseSummary(release: Release, releases: readonly Release[]) {
   const { number, by, createdAtMs, finishedAtMs } = release
-  return {
-    number,
-    status: shownStatus(release, releases),
-    what: intentText(release),
-    by,
-    createdAtMs,
-    ...(finishedAtMs !== undefined && { tookMs: finishedAtMs - createdAtMs }),
-  }
+  const summary = { number, status: shownStatus(release, releases), what: intentText(release), by, createdAtMs }
+  const tookMs = finishedAtMs === undefined ? undefined : finishedAtMs - createdAtMs
+  return omitEmpty<typeof summary & { tookMs?: number }>({ ...summary, tookMs })
 }
 
 /** The purpose of a release, in words. */

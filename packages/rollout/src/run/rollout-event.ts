@@ -9,7 +9,7 @@ interface Timed {
   readonly atMs: number
 }
 
-interface OfOperation extends Timed {
+interface OperationEvent extends Timed {
   readonly stage: Stage
   readonly operation: string
   readonly kind: Operation['kind']
@@ -36,23 +36,27 @@ export type RolloutEvent =
       readonly phase: string
       readonly tookMs: number
     })
-  | (OfOperation & { readonly type: 'operation-started'; readonly reason: string })
+  | (OperationEvent & { readonly type: 'operation-started'; readonly reason: string })
   /** The current finding of a gate, or the condition that a change waits for. */
-  | (OfOperation & { readonly type: 'operation-progress'; readonly verdict: Verdict; readonly facts?: GateFacts })
-  | (OfOperation & {
+  | (OperationEvent & {
+      readonly type: 'operation-progress'
+      readonly verdict: Verdict
+      readonly facts?: GateFacts | undefined
+    })
+  | (OperationEvent & {
       readonly type: 'operation-finished'
       readonly tookMs: number
       /** The final verdict of a gate. */
       readonly verdict?: Verdict
-      readonly facts?: GateFacts
+      readonly facts?: GateFacts | undefined
       /** Why the operation turned out to be unnecessary. */
       readonly skipped?: string
       /** Deleted objects that still exist, in words: a warning. */
       readonly left?: readonly string[]
     })
-  | (OfOperation & { readonly type: 'operation-failed'; readonly tookMs: number; readonly failure: Failure })
+  | (OperationEvent & { readonly type: 'operation-failed'; readonly tookMs: number; readonly failure: Failure })
   /** Stopped because something else failed or the user interrupted. */
-  | (OfOperation & { readonly type: 'operation-stopped'; readonly tookMs: number; readonly detail: string })
+  | (OperationEvent & { readonly type: 'operation-stopped'; readonly tookMs: number; readonly detail: string })
   | (Timed & {
       readonly type: 'evidence-written'
       readonly evidence: string

@@ -41,13 +41,8 @@ export async function runOperation(operation: Operation, context: OperationConte
     case 'replace-replica':
       return runReplacement(operation, context)
     case 'remove': {
-      const removal = context.target.remove({
-        id: operation.resource,
-        volumes: operation.volumes,
-        replicas: operation.replicas || undefined,
-        restores: operation.givesBack,
-        signal: context.abandonSignal,
-      })
+      const { resource: id, volumes, replicas, givesBack: restores } = operation
+      const removal = context.target.remove({ id, volumes, replicas, restores, signal: context.abandonSignal })
       const left = await reporting(operation, context, removal)
       return left.length === 0 ? { state: 'done' } : { state: 'done', left }
     }
@@ -101,6 +96,7 @@ async function runReplacement(
   context: OperationContext,
 ): Promise<OperationResult> {
   const { target, stopSignal, abandonSignal: signal } = context
+  const { resource: id, ordinal } = operation
   for await (const decision of replacementDecisions(operation, { ...context, signal: stopSignal })) {
     if (decision.state === 'waiting') {
       context.report(decision)
@@ -108,15 +104,11 @@ async function runReplacement(
     }
     if (decision.state === 'fail') return { state: 'failed', detail: decision.reason }
     if (decision.state === 'unneeded') return { state: 'skipped', reason: decision.reason }
-    await reporting(operation, context, target.replaceReplica({ ...placeOf(operation), signal }))
+    await reporting(operation, context, target.replaceReplica({ id, ordinal, signal }))
     return { state: 'done' }
   }
   stopSignal.throwIfAborted()
   return { state: 'failed', detail: 'the target stopped reporting changes' }
-}
-
-function placeOf({ resource: id, ordinal }: OperationOf<'replace-replica'>) {
-  return { id, ordinal }
 }
 
 /** A change that takes longer than this is reported with what it waits for. */
@@ -153,8 +145,7 @@ async function passGate(operation: OperationOf<'gate'>, context: OperationContex
     if (report.state === 'pass') return { state: 'done', report }
     context.report(report)
     const { state, reason: detail, excuse, condition } = report
-    if (state === 'fail')
-      return { state: 'failed', detail, excuse: excuse || undefined, condition: condition || undefined }
+    if (state === 'fail') return { state: 'failed', detail, excuse, condition: condition || undefined }
   }
   signal.throwIfAborted()
   return { state: 'failed', detail: 'the target stopped reporting changes' }

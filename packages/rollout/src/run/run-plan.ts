@@ -32,7 +32,7 @@ export interface RunPlanOptions {
   readonly onFailure?: 'stop' | 'go-on'
   readonly deadlines?: Partial<Deadlines>
   /** Time limit for the whole plan. */
-  readonly timeoutMs?: number
+  readonly timeoutMs?: number | undefined
   /** Start of that time limit; by default now. */
   readonly timedFromMs?: number
   readonly journal?: OperationJournal
@@ -57,15 +57,14 @@ export async function runPlan(options: RunPlanOptions): Promise<RunResult> {
   const { plan, stage, clock, emit } = options
   const { operations, warnings } = plan
   emit({ type: 'plan-started', stage, operations: operations.length, warnings, atMs: clock.nowMs() })
-  const walk = new Walk(options)
-  return walk.run()
+  return new PlanRun(options).run()
 }
 
 type Found = Pick<Failure, 'cause' | 'detail' | 'hint' | 'code' | 'excuse' | 'condition'>
 type Outcome = Exclude<OperationResult, { state: 'failed' }> | (Found & { readonly state: 'failed' })
 
 /** State of a run in progress. */
-class Walk {
+class PlanRun {
   readonly #options: RunPlanOptions
   readonly #phases: PhaseTracker
   readonly #finished = new Set<string>()
@@ -162,8 +161,7 @@ class Walk {
 
   /** The first failure counts; others are only reported. */
   #fail(operation: Operation, tookMs: number, found: Found): void {
-    const ordinals = ordinalsOf(operation)
-    const failure = { ...whereOf(operation), ordinals, ...found, atMs: this.#options.clock.nowMs() }
+    const failure = { ...subjectOf(operation), ...found, atMs: this.#options.clock.nowMs() }
     this.#failure ??= failure
     if (this.#options.onFailure === 'go-on') this.#giveUp(operation)
     else this.#stop.abort()
@@ -180,7 +178,7 @@ class Walk {
   }
 
   async #doWithinTime(operation: Operation, halted: AbortSignal): Promise<Outcome> {
-    const { plan, numbers, target, clock, emit, deadlines, lost = this.#never } = this.#options
+    const { plan, clock, emit, deadlines, lost = this.#never } = this.#options
     const covered = this.#coveredLater(operation)
     if (covered) return { state: 'skipped', reason: covered }
 
@@ -205,7 +203,7 @@ class Walk {
       last = `: ${reason}`
       this.#waits.set(operation, reason)
       const verdict = { state, reason }
-      emit({ type: 'operation-progress', ...this.#event(operation), verdict, ...(facts && { facts }) })
+      emit({ type: 'operation-progress', ...this.#event(operation), verdict, facts })
     }
     await this.#record(operation, 'started')
     const result = await withDeadline({
@@ -215,14 +213,7 @@ class Walk {
       isAdvancing: () => operation.kind === 'gate' && this.#provisioning.has(operation.resource),
       task: (abandonSignal, renew) => {
         const signals = { stopSignal: AbortSignal.any([halted, abandonSignal]), abandonSignal }
-        return runOperation(operation, {
-          plan,
-          numbers,
-          target,
-          clock,
-          ...signals,
-          report: (now) => report(now, renew),
-        })
+        return runOperation(operation, { ...this.#options, ...signals, report: (now) => report(now, renew) })
       },
     })
     if (result.state === 'expired' && this.#mayGoLater(operation)) {
@@ -312,10 +303,10 @@ class Walk {
     const isRunning = ({ id }: Operation) => this.#running.has(id)
     const [waiting] = [...this.#waits].filter(([operation]) => isRunning(operation))
     const operation = waiting?.[0] ?? this.#options.plan.operations.find(isRunning)
+    const blamed = operation ? subjectOf(operation) : { ordinals: [] }
     this.#failure ??= {
-      ...(operation && whereOf(operation)),
+      ...blamed,
       cause: 'deadline',
-      ordinals: operation ? ordinalsOf(operation) : [],
       detail: `not done within ${timeoutMs / 1000} s${waiting ? `: ${waiting[1]}` : ''}`,
       atMs: this.#options.clock.nowMs(),
     }
@@ -329,7 +320,7 @@ function finding(outcome: Exclude<Outcome, { state: 'failed' }>) {
   if (outcome.left) return { left: outcome.left }
   if (!outcome.report) return {}
   const { state, reason, facts } = outcome.report
-  return { verdict: { state, reason }, ...(facts && { facts }) }
+  return { verdict: { state, reason }, facts }
 }
 
 /** Number of ready replicas of the wanted revision. */
@@ -339,23 +330,25 @@ function readyNow(facts: OperationProgress['facts']): number {
   return facts.replicas.filter(({ current, state }) => current && state === 'ready').length
 }
 
-function whereOf({ id, component, resource }: Operation) {
-  return { operation: id, component, resource }
-}
-
-function ordinalsOf(operation: Operation): number[] {
-  if (operation.kind === 'replace-replica') return [operation.ordinal]
-  if (operation.kind === 'gate' && operation.scope.kind === 'replicas') return [...operation.scope.moved]
-  return []
+/** What an operation changes or judges, as a failure names it. */
+function subjectOf(operation: Operation): Pick<Failure, 'operation' | 'component' | 'resource' | 'ordinals'> {
+  const { id, component, resource } = operation
+  const moved = operation.kind === 'gate' && operation.scope.kind === 'replicas' ? [...operation.scope.moved] : []
+  return {
+    operation: id,
+    component,
+    resource,
+    ordinals: operation.kind === 'replace-replica' ? [operation.ordinal] : moved,
+  }
 }
 
 /** Reports when the first operation of a phase starts and when the last one has finished. */
 export class PhaseTracker {
-  readonly #options: { readonly plan: Plan; readonly stage: Stage; readonly clock: Clock; readonly emit: Emit }
+  readonly #options: Pick<RunPlanOptions, 'plan' | 'stage' | 'clock' | 'emit'>
   readonly #left: Map<string, number>
   readonly #startedAtMs = new Map<string, number>()
 
-  constructor(options: { readonly plan: Plan; readonly stage: Stage; readonly clock: Clock; readonly emit: Emit }) {
+  constructor(options: Pick<RunPlanOptions, 'plan' | 'stage' | 'clock' | 'emit'>) {
     this.#options = options
     const byPhase = Map.groupBy(options.plan.operations, (operation) => operation.phase)
     this.#left = new Map([...byPhase].map(([phase, operations]) => [phase, operations.length]))

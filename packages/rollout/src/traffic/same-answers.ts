@@ -1,3 +1,4 @@
+import { isRecord } from '@windlass/contract/json-text'
 import { canonicalJson } from '@windlass/target/canonical-json'
 import { z } from 'zod'
 import { callRpc } from '../gates/replica-call.ts'
@@ -125,12 +126,8 @@ function callsAt(options: {
 function agree(one: unknown, other: unknown): boolean {
   if (Array.isArray(one) && Array.isArray(other))
     return one.length === other.length && one.every((item, index) => agree(item, other[index]))
-  if (!isObject(one) || !isObject(other)) return canonicalJson(one ?? null) === canonicalJson(other ?? null)
+  if (!isRecord(one) || !isRecord(other)) return canonicalJson(one ?? null) === canonicalJson(other ?? null)
   return Object.keys(one).every((key) => !(key in other) || agree(one[key], other[key]))
-}
-
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 /** Both answers, from shortly before the first character that differs. */

@@ -54,6 +54,6 @@ const onKubernetes: readonly Check[] = [
 
 /** Runs every check that applies to the target, on single components and on how they fit together. */
 export function checkSystem(system: System): readonly Finding[] {
-  const ofTarget = system.target === 'local' ? onThisMachine : onKubernetes
-  return [...everywhere, ...(system.target ? ofTarget : [])].flatMap((check) => check(system))
+  const targetFindings = system.target === 'local' ? onThisMachine : onKubernetes
+  return [...everywhere, ...(system.target ? targetFindings : [])].flatMap((check) => check(system))
 }

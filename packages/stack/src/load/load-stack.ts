@@ -72,7 +72,7 @@ export async function loadEveryStack(options: LoadOptions): Promise<LoadedStacks
 
 /** Checks a description for all of its environments, or only for the given one. Throws like {@link loadStack}. */
 export async function checkStack(
-  options: LoadOptions & { readonly environment?: string },
+  options: LoadOptions & { readonly environment?: string | undefined },
 ): Promise<{ readonly environments: readonly string[]; readonly problems: readonly Problem[] }> {
   const source = await readSource(options)
   if (!source.readable) return { environments: [], problems: inFileOrder(source.problems) }
@@ -187,7 +187,7 @@ function assemble(options: Surroundings & { readonly source: Source; readonly en
   let stack: Stack | undefined
   if (settings !== undefined && target !== undefined) {
     const { mesh, quota, preflight, timeouts } = settings
-    stack = { name, environment, target, tier, mesh, quota, preflight, ...(timeouts && { timeouts }), components }
+    stack = { name, environment, target, tier, mesh, quota, preflight, timeouts, components }
     if (cluster !== undefined) stack = inCluster({ ...stack, cluster, elsewhere }, settings)
   }
   const problems = inFileOrder([

@@ -64,7 +64,12 @@ export function resolveComponents(unresolved: UnresolvedSystem): Resolution {
   }
   const names = new Set(Object.keys(unresolved.components))
   const system: System = {
-    ...{ stack, environment, elsewhere, target, tier, mayLackDigest },
+    stack,
+    environment,
+    elsewhere,
+    target,
+    tier,
+    mayLackDigest,
     exists,
     names,
     disabled,
@@ -101,10 +106,12 @@ function settle(name: string, draft: Draft, { disabled, exists, target }: System
   const settled = structuredClone(draft)
   for (const { source } of secretsOf(settled))
     if (source.from === 'file') Object.assign(source, { path: resolve(directory, source.path) })
+  const isEnabled = (other: string) => !disabled.has(other)
+  const callees = 'talksTo' in draft ? { talksTo: (draft.talksTo ?? []).filter(isEnabled) } : {}
   const component: Component = componentSchemas[draft.kind].parse({
     ...settled,
-    needs: [...new Set(needs)].filter((need) => !disabled.has(need)),
-    ...('talksTo' in draft && { talksTo: (draft.talksTo ?? []).filter((other) => !disabled.has(other)) }),
+    needs: [...new Set(needs)].filter(isEnabled),
+    ...callees,
   })
   if (component.kind === 'chart') {
     const { chart, repository } = component
@@ -113,10 +120,8 @@ function settle(name: string, draft: Draft, { disabled, exists, target }: System
     return isFile ? { ...component, chart: resolve(directory, chart) } : component
   }
   if (!('image' in component)) return component
-  const program = {
-    ...(isProgramFile(component.image) && { image: resolve(directory, component.image) }),
-    ...('run' in component && localForm(component, target, directory)),
-  }
+  const image = isProgramFile(component.image) ? resolve(directory, component.image) : component.image
+  const program = 'run' in component ? { image, ...localForm(component, target, directory) } : { image }
   if (component.kind !== 'detector') return { ...component, ...program }
   const sources = component.sources.map((source) =>
     source.kind === 'blocks' && source.path !== 'mainnet-sample'
@@ -148,8 +153,8 @@ type Fields = Readonly<Record<string, unknown>>
 
 function defaultsOf(value: Fields, target: StackTarget | undefined): Fields {
   const { kind, image } = value
-  const ofClients = ethereumDefaults(value, target === 'local')
-  if (ofClients !== undefined) return ofClients
+  const clientDefaults = ethereumDefaults(value, target === 'local')
+  if (clientDefaults !== undefined) return clientDefaults
   if (kind === 'chain' && target === 'local') {
     const readiness = value['replicas'] === 1 ? { readiness: { minPeers: 0 } } : {}
     return { config: { rateLimitPerSecond: localRateLimitPerSecond, ...readiness } }

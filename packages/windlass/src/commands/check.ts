@@ -1,3 +1,4 @@
+import { counted } from '@windlass/rollout/describe-plan'
 import { checkStack } from '@windlass/stack/load-stack'
 import { describeProblem, isError } from '@windlass/stack/problem'
 import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
@@ -10,12 +11,8 @@ export async function check(
 ): Promise<CommandResult> {
   const { env, strict } = options
   const file = options.file === standardInput ? 'standard input' : options.file
-  const { environments, problems } = await checkStack({
-    path: options.file,
-    ...stackFiles,
-    signal: context.interruption.drain,
-    ...(env !== undefined && { environment: env }),
-  })
+  const signal = context.interruption.drain
+  const { environments, problems } = await checkStack({ path: options.file, ...stackFiles, signal, environment: env })
   const errors = problems.filter(isError).length
   const warnings = problems.length - errors
   const valid = errors === 0 && !(strict && warnings > 0)
@@ -31,8 +28,4 @@ export async function check(
     data: { file, environments, problems },
     lines: problems.length === 0 ? [verdict] : [...problems.map(describeProblem), '', verdict],
   }
-}
-
-function counted(count: number, noun: string): string {
-  return count === 1 ? `1 ${noun}` : `${count} ${noun}s`
 }

@@ -19,16 +19,16 @@ interface DescriptionFlags {
 
 /** Deploys a description, or keeps the previous release if that fails. With `dryRun` it only shows the plan. */
 export async function deploy(
-  options: DeployFlags & DescriptionFlags & { readonly file: string | undefined; readonly env?: string | undefined },
+  options: DeployFlags & DescriptionFlags & { readonly file: string | undefined },
   context: CommandContext,
 ): Promise<CommandResult> {
-  const wanted = await loadWanted(options, context)
-  await using target = await openTarget(wanted.stack, context)
+  const loaded = await loadWanted(options, context)
+  await using target = await openTarget(loaded.stack, context)
   const command = options.dryRun === true ? 'plan' : 'deploy'
-  sayTarget(target, context, command, options.file ?? wanted.stack.name)
-  sayWarnings(wanted.warnings, context)
-  const described = await describedBy({ stack: wanted.stack, flags: options, target, context })
-  const stack = await withRole({ stack: described, target }, options, context)
+  sayTarget(target, context, command, options.file ?? loaded.stack.name)
+  sayWarnings(loaded.warnings, context)
+  const chosen = await withFlags(loaded.stack, options, target, context)
+  const stack = await withRole({ stack: chosen, target }, options, context)
   const result = await deployStack({ stack, target, command, intent: { kind: 'deploy' }, flags: options, context })
   return deployResult(result, target)
 }
@@ -36,21 +36,15 @@ export async function deploy(
 /** Shows what a deploy would change. */
 export const plan: typeof deploy = (options, context) => deploy({ ...options, dryRun: true }, context)
 
-async function describedBy(options: {
-  readonly stack: Stack
-  readonly flags: DescriptionFlags
-  readonly target: OpenedTarget
-  readonly context: CommandContext
-}): Promise<Stack> {
-  const { flags, target, context } = options
+/** The stack with the images of `--image`, and with the running state of all components that `--component` omits. */
+async function withFlags(
+  stack: Stack,
+  flags: DescriptionFlags,
+  target: OpenedTarget,
+  context: CommandContext,
+): Promise<Stack> {
   const { image: references = [], component: names = [] } = flags
-  const wanted = pinImages({
-    stack: options.stack,
-    references,
-    directory: context.directory,
-    exists: stackFiles.exists,
-  })
-  if (names.length === 0) return wanted
-  const running = await runningStack(target.records, context.interruption.drain)
-  return takeComponents(running, wanted, names)
+  const pinned = pinImages({ stack, references, directory: context.directory, exists: stackFiles.exists })
+  if (names.length === 0) return pinned
+  return takeComponents(await runningStack(target.records, context.interruption.drain), pinned, names)
 }

@@ -72,8 +72,8 @@ function areaLines({ areas }: ReleaseHealth): readonly string[] {
 function useLines({ survey, endpoints }: ReleaseHealth): readonly string[] {
   if (survey === undefined || survey.containers.length === 0) return []
   const rows = [...Map.groupBy(survey.containers, ({ component }) => component)].map(([component, containers]) => {
-    const sum = (of: 'used' | 'requests' | 'limits', amount: 'cpuMillis' | 'memoryBytes') => {
-      const amounts = containers.map((container) => container[of][amount])
+    const sum = (column: 'used' | 'requests' | 'limits', amount: 'cpuMillis' | 'memoryBytes') => {
+      const amounts = containers.map((container) => container[column][amount])
       const isSet = amounts.some((value) => value !== undefined)
       return isSet ? amounts.reduce<number>((total, value) => total + (value ?? 0), 0) : undefined
     }
@@ -83,8 +83,8 @@ function useLines({ survey, endpoints }: ReleaseHealth): readonly string[] {
       component,
       String(replicas),
       asked.length === 0 ? '-' : `${asked.filter(({ answers }) => answers).length} of ${asked.length}`,
-      ...(['used', 'requests', 'limits'] as const).map((of) => cell(sum(of, 'cpuMillis'), cpuText)),
-      ...(['used', 'requests', 'limits'] as const).map((of) => cell(sum(of, 'memoryBytes'), bytesText)),
+      ...(['used', 'requests', 'limits'] as const).map((column) => cell(sum(column, 'cpuMillis'), cpuText)),
+      ...(['used', 'requests', 'limits'] as const).map((column) => cell(sum(column, 'memoryBytes'), bytesText)),
     ]
   })
   const header = ['COMPONENT', 'REPLICAS', 'ANSWER', 'CPU', 'REQUESTED', 'LIMIT', 'MEMORY', 'REQUESTED', 'LIMIT']

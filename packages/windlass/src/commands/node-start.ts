@@ -46,13 +46,11 @@ export async function nodeStart(flags: NodeStartFlags, context: CommandContext):
 /** The variables that the node reads its settings from: those of this process, and the flags. */
 function variablesOf(flags: NodeStartFlags, { directory, environment }: CommandContext) {
   const { dataDir, config, genesis, peer } = flags
-  return {
-    ...environment,
-    WINDLASS_DATA_DIR: resolve(directory, dataDir),
-    ...(config !== undefined && { WINDLASS_CONFIG_FILE: resolve(directory, config) }),
-    ...(genesis !== undefined && { WINDLASS_GENESIS_FILE: resolve(directory, genesis) }),
-    ...(peer !== undefined && { WINDLASS_BOOTSTRAP_PEERS: JSON.stringify(peer) }),
-  }
+  const variables: NodeJS.ProcessEnv = { ...environment, WINDLASS_DATA_DIR: resolve(directory, dataDir) }
+  if (config !== undefined) variables['WINDLASS_CONFIG_FILE'] = resolve(directory, config)
+  if (genesis !== undefined) variables['WINDLASS_GENESIS_FILE'] = resolve(directory, genesis)
+  if (peer !== undefined) variables['WINDLASS_BOOTSTRAP_PEERS'] = JSON.stringify(peer)
+  return variables
 }
 
 async function showProgress(options: {

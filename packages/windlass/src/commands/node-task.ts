@@ -59,8 +59,8 @@ export function nodeTask(kind: keyof typeof tasks): Execute<TaskFlags> {
       context.terminal.stderr.write(`${options.replica}: stopping it to ${effect}\n`)
       const result = await target.runTask({ id: workload.resource, ordinal, name: options.replica, text, signal })
       if (result.startsWith(`${id} 0\n`)) return true
-      const said = result.split('\n').slice(1).join('\n').trim()
-      throw new CodedError('WINDLASS_TASK_FAILED', `Cannot ${kind} ${options.replica}, which starts again: ${said}`, {
+      const output = result.split('\n').slice(1).join('\n').trim()
+      throw new CodedError('WINDLASS_TASK_FAILED', `Cannot ${kind} ${options.replica}, which starts again: ${output}`, {
         hint: 'The whole output is task.log in its data directory. Arguments for the client follow `--`.',
       })
     }

@@ -56,7 +56,8 @@ export async function nodeExport(flags: NodeExportFlags, context: CommandContext
   const exported = await exportChain({
     dataDir: resolve(context.directory, flags.dataDir),
     file: resolve(context.directory, flags.file),
-    ...{ from: flags.from, to: flags.to },
+    from: flags.from,
+    to: flags.to,
     signal: context.interruption.drain,
   })
   return done({ file: flags.file, ...exported }, [

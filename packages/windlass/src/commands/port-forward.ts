@@ -36,7 +36,7 @@ function say(event: ForwardEvent, { component, port }: ForwardedPort, context: C
 async function ownAddress(wanted: ForwardedPort, target: OpenedTarget, signal: AbortSignal): Promise<CommandResult> {
   const { component, replica, port, localPort } = wanted
   const { resources } = await target.observe({ signal })
-  const replicas = resources.filter((resource) => resource.component === component).flatMap((of) => of.replicas)
+  const replicas = resources.filter((resource) => resource.component === component).flatMap(({ replicas }) => replicas)
   const found = replicas.find(
     ({ name, ordinal, readiness }) =>
       replica === name || replica === String(ordinal) || (replica === undefined && readiness.state === 'ready'),

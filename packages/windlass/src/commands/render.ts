@@ -25,15 +25,11 @@ interface RenderOptions {
 /** Renders a description for one of its environments, one document per object. Does not affect the running release. */
 export async function render(options: RenderOptions, context: CommandContext): Promise<CommandResult> {
   if (options.kustomize !== undefined) return renderKustomize(options, options.kustomize, context)
-  const loaded = await loadStack({
-    path: options.file,
-    ...stackFiles,
-    signal: context.interruption.drain,
-    unnamed: 'first',
-    ...(options.env !== undefined && { environment: options.env }),
-  })
+  const { file: path, env: environment } = options
+  const signal = context.interruption.drain
+  const loaded = await loadStack({ path, ...stackFiles, signal, unnamed: 'first', environment })
   if (!loaded.ok) throw invalidStack(loaded.problems)
-  const stack = await renderCharts(loaded.stack, { signal: context.interruption.drain })
+  const stack = await renderCharts(loaded.stack, { signal })
   if (options.component !== undefined) checkComponent(stack, options.component)
   const says = `${stack.name}, environment ${stack.environment}`
   context.terminal.stderr.write(`${[...loaded.warnings.map(describeProblem), says].join('\n')}\n`)

@@ -25,7 +25,6 @@ import { verifyRunning } from './verify.ts'
 export async function up(
   options: DeployFlags & {
     readonly file: string | undefined
-    readonly env?: string | undefined
     readonly detach: boolean
     readonly allowChanges: boolean
     readonly watch?: boolean
@@ -60,23 +59,28 @@ export async function up(
     context,
     meanwhile: hasPage ? (say) => void page().then(({ url }) => say(`dashboard: ${url}`), failsLater) : undefined,
   })
-  let risen = deployResult(result, target)
+  let outcome = deployResult(result, target)
   if (result.state === 'unchanged') {
     const { exitCode: code, data, lines } = await verifyRunning(target, context)
-    risen = { exitCode: code, data: code === exitCode.done ? risen.data : data, lines: [...risen.lines, ...lines] }
+    outcome = {
+      exitCode: code,
+      data: code === exitCode.done ? outcome.data : data,
+      lines: [...outcome.lines, ...lines],
+    }
   }
-  if (risen.exitCode === exitCode.done) {
+  if (outcome.exitCode === exitCode.done) {
     const signal = interruption.drain
     const next = await nextSteps(stack, (await target.observe({ signal })).resources, signal)
-    const lines = [...risen.lines, '', ...nextStepLines(next), '']
-    risen = { ...risen, data: { ...Object(risen.data), next }, lines }
-    if (options.detach) return { ...risen, lines: [...lines, '`windlass status` shows it, `windlass down` stops it'] }
+    const lines = [...outcome.lines, '', ...nextStepLines(next), '']
+    outcome = { ...outcome, data: { ...Object(outcome.data), next }, lines }
+    if (options.detach) return { ...outcome, lines: [...lines, '`windlass status` shows it, `windlass down` stops it'] }
   }
-  if (options.detach || (risen.exitCode !== exitCode.done && risen.exitCode !== exitCode.interrupted)) return risen
+  if (options.detach || (outcome.exitCode !== exitCode.done && outcome.exitCode !== exitCode.interrupted))
+    return outcome
 
   interruption.force.addEventListener('abort', () => target.kill(), { once: true })
-  if (risen.exitCode === exitCode.done) {
-    if (hasPage) terminal.stdout.write(`${[...risen.lines, `dashboard: ${(await page()).url}`].join('\n')}\n`)
+  if (outcome.exitCode === exitCode.done) {
+    if (hasPage) terminal.stdout.write(`${[...outcome.lines, `dashboard: ${(await page()).url}`].join('\n')}\n`)
     const file = options.file ?? stackFileHere(context)
     const hasChanged = () =>
       options.watch === true &&
@@ -97,7 +101,7 @@ export async function up(
         isOver: hasChanged,
       })
     } while (!interruption.drain.aborted && hasChanged())
-    if (!interruption.drain.aborted) return { ...risen, lines: ['another command has stopped the release'] }
+    if (!interruption.drain.aborted) return { ...outcome, lines: ['another command has stopped the release'] }
   }
   if (format === 'text') terminal.stderr.write('\nstopping; press Ctrl-C again to stop at once\n')
   const drained = await removeStack({
@@ -108,7 +112,7 @@ export async function up(
     signal: interruption.force,
     context,
   })
-  return drained.exitCode === exitCode.done ? { ...risen, lines: drained.lines } : drained
+  return drained.exitCode === exitCode.done ? { ...outcome, lines: drained.lines } : drained
 }
 
 /** Deploys what has changed on disk. A file that is being edited may be wrong for a moment. */
@@ -135,9 +139,8 @@ async function openPage(
   target: OpenedTarget,
   context: CommandContext,
 ): Promise<ServedPage> {
-  const described = { ...(file !== undefined && { file }), ...(env !== undefined && { env }) }
   const { servePage } = await import('./dashboard/serve-page.ts')
-  const flags = { running: {}, described, allowChanges }
+  const flags = { running: {}, described: { file, env }, allowChanges }
   return servePage({ target, flags, authorization: {}, port: 0, context })
 }
 

@@ -26,10 +26,7 @@ export async function verifyRunning(
 ): Promise<CommandResult> {
   using reporter = await chooseReporter(context)
   const startedMs = systemClock.nowMs()
-  const { release, result } = await verifyRelease({
-    ...procedureOf('verify', target, context, reporter),
-    ...(timeoutMs !== undefined && { timeoutMs }),
-  })
+  const { release, result } = await verifyRelease({ ...procedureOf('verify', target, context, reporter), timeoutMs })
   const { number } = release
   const data = { target: target.description, release: number, ...result }
   const took = durationText(systemClock.nowMs() - startedMs)
@@ -40,12 +37,9 @@ export async function verifyRunning(
       return { exitCode: exitCode.interrupted, data, lines: [`the verification of release ${number} was interrupted`] }
     case 'failed': {
       const { component, detail } = result.failure
-      const of = component === undefined ? '' : `${component}: `
-      return {
-        exitCode: exitCode.failed,
-        data,
-        lines: [`release ${number} does not pass its gates; nothing was changed: ${of}${detail}`],
-      }
+      const reason = component === undefined ? detail : `${component}: ${detail}`
+      const lines = [`release ${number} does not pass its gates; nothing was changed: ${reason}`]
+      return { exitCode: exitCode.failed, data, lines }
     }
   }
 }

@@ -18,7 +18,7 @@ function addModelCommands(models: Command, run: Run): void {
     .action(run(async () => (await load()).listModels))
 
   asking(models.command('train'))
-    .addOption(ofKind())
+    .addOption(kindOption())
     .option('--timeout <seconds>', 'time limit for the training', positiveNumber, 60)
     .description('train a model on the latest transactions, and activate it unless it scores worse')
     .action(run(async () => (await load()).trainModel))
@@ -29,7 +29,7 @@ function addModelCommands(models: Command, run: Run): void {
     .action(run(async () => (await load()).activateModel))
 
   asking(models.command('rollback'))
-    .addOption(ofKind())
+    .addOption(kindOption())
     .description('switch back to the previous model')
     .action(run(async () => (await load()).rollBackModel))
 
@@ -72,7 +72,7 @@ function asking(command: Command): Command {
     .option('--key-file <file>', 'file with an API key, if the detector requires one')
 }
 
-function ofKind(): Option {
+function kindOption(): Option {
   return new Option('--kind <kind>', 'isolation-forest needs no labels, boosted-trees learns from them')
     .choices(['isolation-forest', 'boosted-trees'])
     .default('isolation-forest')

@@ -42,13 +42,9 @@ export async function withDetector<Result>(
   const component = detectorOf(await stackOfRunning(flags, target, context), flags.component)
   const authorization = await authorizationOf(flags, context)
   return await task(async ({ method, path, body, answer }) => {
-    const request: CallRequest =
-      body === undefined
-        ? { method, path, headers: authorization }
-        : {
-            ...{ method, path, body: JSON.stringify(body) },
-            headers: { ...authorization, 'content-type': 'application/json' },
-          }
+    const headers = body === undefined ? authorization : { ...authorization, 'content-type': 'application/json' }
+    const request =
+      body === undefined ? { method, path, headers } : { method, path, headers, body: JSON.stringify(body) }
     return answer.parse(await callDetector({ target, component, signal: context.interruption.drain, request }))
   })
 }

@@ -52,7 +52,7 @@ export async function recordConfirmations(
 }
 
 /** Kinds of checks whose result a later release may change. */
-const ofOneRelease = /^(load-tested|restore-drilled)\//
+const releaseBoundChecks = /^(load-tested|restore-drilled)\//
 
 /** A check that is confirmed, or that says why its confirmation no longer counts. It never overrides a failure. */
 export function withConfirmation(
@@ -62,11 +62,11 @@ export function withConfirmation(
 ): CheckResult {
   if (result.state !== 'confirm' || confirmation === undefined) return result
   const { by, atMs, expiresAtMs, note, release } = confirmation
-  const said = `confirmed by ${by} on ${dateOf(atMs)}${note === undefined ? '' : `: ${note}`}`
-  if (expiresAtMs <= now.atMs) return { ...result, detail: `${said}, which expired on ${dateOf(expiresAtMs)}` }
-  if (ofOneRelease.test(result.id) && release !== now.release)
-    return { ...result, detail: `${said}, but for release ${release}; now release ${now.release} runs` }
-  return { ...result, remedy: undefined, state: 'confirmed', detail: `${said} (until ${dateOf(expiresAtMs)})` }
+  const summary = `confirmed by ${by} on ${dateOf(atMs)}${note === undefined ? '' : `: ${note}`}`
+  if (expiresAtMs <= now.atMs) return { ...result, detail: `${summary}, which expired on ${dateOf(expiresAtMs)}` }
+  if (releaseBoundChecks.test(result.id) && release !== now.release)
+    return { ...result, detail: `${summary}, but for release ${release}; now release ${now.release} runs` }
+  return { ...result, remedy: undefined, state: 'confirmed', detail: `${summary} (until ${dateOf(expiresAtMs)})` }
 }
 
 function dateOf(atMs: number): string {

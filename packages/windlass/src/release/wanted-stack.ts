@@ -39,7 +39,7 @@ export async function loadDescribed(
   const path = file ?? stackFileHere(context)
   if (path === undefined) return undefined
   const signal = context.interruption.drain
-  const loaded = await loadStack({ path, ...stackFiles, signal, ...(env !== undefined && { environment: env }) })
+  const loaded = await loadStack({ path, ...stackFiles, signal, environment: env })
   if (!loaded.ok) throw invalidStack(loaded.problems)
   return loaded
 }

@@ -6,6 +6,7 @@ import {
   containerRules,
   volumeRules,
 } from '@windlass/rollout/container-advice'
+import { counted } from '@windlass/rollout/describe-plan'
 import { durationText } from './duration-text.ts'
 import { tableLines } from './text-layout.ts'
 
@@ -20,8 +21,8 @@ export function capacityLines(capacity: Capacity): readonly string[] {
     '',
     ...replicas.map(({ component, present, should, reason }) =>
       present === should
-        ? `${component}: keep ${replicasText(present)}: ${reason}`
-        : `${component}: ${replicasText(should)} instead of ${present}: ${reason}`,
+        ? `${component}: keep ${counted(present, 'replica')}: ${reason}`
+        : `${component}: ${counted(should, 'replica')} instead of ${present}: ${reason}`,
     ),
     ...(volumes.length === 0 ? [] : ['']),
     ...volumes.map(({ claim, requestedBytes, shouldBytes, reason }) =>
@@ -36,10 +37,6 @@ export function capacityLines(capacity: Capacity): readonly string[] {
     '',
     ...ruleLines,
   ]
-}
-
-function replicasText(count: number): string {
-  return count === 1 ? '1 replica' : `${count} replicas`
 }
 
 function windowLine({ window }: Capacity): string {

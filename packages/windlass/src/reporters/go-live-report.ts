@@ -15,7 +15,7 @@ export function goLiveReport(options: {
 }): string {
   const { title, atMs, checks, results, objects } = options
   const found = new Map(results.map((result) => [result.id, result]))
-  const of = <Kind extends GoLiveCheck['kind']>(kind: Kind) =>
+  const checksOf = <Kind extends GoLiveCheck['kind']>(kind: Kind) =>
     checks.flatMap((check) => {
       const { state = 'confirm', detail = '' } = found.get(check.id) ?? {}
       return check.kind === kind ? [{ ...(check as Extract<GoLiveCheck, { kind: Kind }>), state, detail }] : []
@@ -32,19 +32,23 @@ export function goLiveReport(options: {
     section(
       'Rights in the Kubernetes API',
       'service account, rights, checked',
-      of('rights-exact').map((one) => [one.serviceAccount, one.rights.map(rightsText).join('; ') || 'none', one.state]),
+      checksOf('rights-exact').map((one) => [
+        one.serviceAccount,
+        one.rights.map(rightsText).join('; ') || 'none',
+        one.state,
+      ]),
     ),
     section(
       'Connections between components',
       'from, to, port, checked',
-      of('connection-allowed').map((one) => [one.from, one.to, `${one.port}`, one.state]),
+      checksOf('connection-allowed').map((one) => [one.from, one.to, `${one.port}`, one.state]),
     ),
     section('Connections with the outside', 'network policy, direction, peers, ports', objects.flatMap(outsideRows)),
     section('Images', 'component, image, digest', objects.flatMap(imageRows)),
     section(
       'Certificates',
       'host, state, finding',
-      of('certificate-valid').map((one) => [one.host, one.state, one.detail]),
+      checksOf('certificate-valid').map((one) => [one.host, one.state, one.detail]),
     ),
     section(
       'Confirmed by people',

@@ -9,7 +9,7 @@ import { isPlaceholder } from '@windlass/stack/placeholder'
 import type { Stack } from '@windlass/stack/stack'
 import { type CommandContext, usageError } from '../command.ts'
 import { referenceCaller } from './call-reference.ts'
-import { deadlinesOf, type OpenedTarget, type Timeouts } from './opened-target.ts'
+import { deadlinesOf, inMs, type OpenedTarget, type Timeouts } from './opened-target.ts'
 
 /**
  * Includes the time to pull images, add nodes and provision volumes; a resource that cannot become ready fails long
@@ -28,11 +28,11 @@ export async function openKubernetes(
   const { namespace, stack, timeouts } = place
   const { schedulingSeconds, provisioningSeconds, refusalSeconds, requestSeconds } = timeouts
   const connection = await connectTo(place.context, context, requestSeconds)
-  const limits = {
-    ...(schedulingSeconds !== undefined && { schedulingMs: schedulingSeconds * 1_000 }),
-    ...(provisioningSeconds !== undefined && { provisioningMs: provisioningSeconds * 1_000 }),
-    ...(refusalSeconds !== undefined && { refusalMs: refusalSeconds * 1_000 }),
-  }
+  const limits = inMs({
+    schedulingMs: schedulingSeconds,
+    provisioningMs: provisioningSeconds,
+    refusalMs: refusalSeconds,
+  })
   const target = createClusterTarget({ connection, namespace, stack, limits })
   return {
     ...target,
@@ -52,7 +52,7 @@ export async function openKubernetes(
 
 /** Opens a connection to the API server of a context, without sending a request yet. */
 export function connectTo(name: string, { environment }: CommandContext, requestSeconds?: number): Promise<Connection> {
-  const attempt = requestSeconds === undefined ? {} : { attemptMs: requestSeconds * 1_000 }
+  const attempt = inMs({ attemptMs: requestSeconds })
   return openConnection({ kubeconfigs: kubeconfigPaths(environment), context: name, environment, ...attempt })
 }
 

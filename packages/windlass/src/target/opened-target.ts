@@ -53,10 +53,12 @@ export type Timeouts = NonNullable<Stack['timeouts']>
 /** The time limits for single operations; for the others the target's defaults apply. */
 export function deadlinesOf(timeouts: Timeouts): Partial<Deadlines> {
   const { applySeconds, replaceSeconds, removalSeconds, readySeconds } = timeouts
-  return {
-    ...(applySeconds !== undefined && { applyMs: applySeconds * 1_000 }),
-    ...(replaceSeconds !== undefined && { replaceMs: replaceSeconds * 1_000 }),
-    ...(removalSeconds !== undefined && { removeMs: removalSeconds * 1_000 }),
-    ...(readySeconds !== undefined && { gateMs: readySeconds * 1_000 }),
-  }
+  return inMs({ applyMs: applySeconds, replaceMs: replaceSeconds, removeMs: removalSeconds, gateMs: readySeconds })
+}
+
+/** Converts time limits from seconds, and leaves out those that are not set. */
+export function inMs<Name extends string>(seconds: Record<Name, number | undefined>): Partial<Record<Name, number>> {
+  const limits = Object.entries<number | undefined>(seconds)
+  const set = limits.flatMap(([name, limit]) => (limit === undefined ? [] : [[name, limit * 1_000]]))
+  return Object.fromEntries(set)
 }

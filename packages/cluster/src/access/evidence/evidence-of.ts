@@ -1,3 +1,4 @@
+import { omitEmpty } from '@windlass/contract/omit-empty'
 import { looksSecret, maskValues, passwordOfAddress } from '@windlass/contract/secret-names'
 import { describeError } from '@windlass/errors/describe-error'
 import type { INode } from 'kubernetes-models/v1'
@@ -68,21 +69,21 @@ export async function evidenceOf(
     attempt(
       'logs, events and termination messages, because the secrets that they may contain are unknown',
       undefined,
-      ({ signal }) => context.secrets.of(secretsOfPods(live), signal),
+      ({ signal }) => context.secrets.valuesOf(secretsOfPods(live), signal),
     ),
   ])
   const events = await attempt('events', [], (look) => eventsOf(look, [...objects, ...live, ...claims]))
-  const files: Files = {
+  // Events contain the output of probe commands.
+  const output = secrets === undefined ? {} : { 'events.txt': events.map(eventLine).join('') || undefined, ...logs }
+  const files = omitEmpty<Files>({
     ...observed,
-    ...inYaml('objects.yaml', secrets ? objects : objects.map(withoutLastWords)),
-    ...inYaml('pods.yaml', secrets ? live : live.map(withoutLastWords)),
+    ...inYaml('objects.yaml', secrets ? objects : objects.map(withoutTerminationMessages)),
+    ...inYaml('pods.yaml', secrets ? live : live.map(withoutTerminationMessages)),
     ...inYaml('claims.yaml', claims),
     ...inYaml('machines.yaml', nodes),
-    // Events contain the output of probe commands.
-    ...(secrets && events.length > 0 && { 'events.txt': events.map(eventLine).join('') }),
-    ...(secrets && logs),
-    ...(gaps.length > 0 && { 'gaps.txt': gaps.join('') }),
-  }
+    ...output,
+    'gaps.txt': gaps.join('') || undefined,
+  })
   return Object.fromEntries(Object.entries(files).map(([name, text]) => [name, maskValues(text, secrets ?? [])]))
 }
 
@@ -113,12 +114,8 @@ async function logsOf(attempt: Attempt, pods: readonly ReplicaPod[]): Promise<Fi
 }
 
 function inYaml(name: string, objects: readonly object[]): Files {
-  if (objects.length === 0) return {}
-  return {
-    [name]: objects
-      .map((object) => `---\n${stringify(shownObject(object), { aliasDuplicateObjects: false })}`)
-      .join(''),
-  }
+  const documents = objects.map((object) => `---\n${stringify(shownObject(object), { aliasDuplicateObjects: false })}`)
+  return objects.length === 0 ? {} : { [name]: documents.join('') }
 }
 
 /** Formats an event as a line: time, count, type, reason, object and message. */
@@ -230,7 +227,7 @@ export function shownObject(value: unknown, path: readonly string[] = []): unkno
 }
 
 /** An object without the termination messages of its containers: a program may write anything there. */
-function withoutLastWords(object: object): object {
+function withoutTerminationMessages(object: object): object {
   const withoutMessage = (key: string, value: unknown) =>
     key === 'terminated' && typeof value === 'object' ? { ...value, message: undefined } : value
   return JSON.parse(JSON.stringify(object, withoutMessage))

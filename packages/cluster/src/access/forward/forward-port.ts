@@ -125,14 +125,9 @@ async function probeHttp(port: number, path: string, signal: AbortSignal): Promi
 }
 
 function unanswered(port: number, what: string, cause?: unknown): CodedError {
-  return new CodedError(
-    'CLUSTER_FORWARD_UNANSWERED',
-    `The forwarded port ${port} of this machine does not answer. ${what}`,
-    {
-      hint: 'Check the logs of the replica, and whether you forwarded the right port.',
-      cause,
-    },
-  )
+  const message = `The forwarded port ${port} of this machine does not answer. ${what}`
+  const hint = 'Check the logs of the replica, and whether you forwarded the right port.'
+  return new CodedError('CLUSTER_FORWARD_UNANSWERED', message, { hint, cause })
 }
 
 /** The pod to use, or the reason why there is none. */

@@ -105,19 +105,10 @@ async function followRun(followed: FollowedRun): Promise<void> {
     const { since: sinceTime } = recent
     const repeated = recent.repeated()
     try {
-      const chunks = await place.connection.stream({
-        method: 'GET',
-        path: `${podsPath(place)}/${pod.metadata.name}/log`,
-        query: {
-          container: run.container,
-          follow: true,
-          timestamps: true,
-          tailLines: sinceTime === undefined ? tailLines : undefined,
-          sinceTime,
-        },
-        accept: '*/*',
-        signal,
-      })
+      const start = sinceTime === undefined ? { tailLines } : { sinceTime }
+      const query = { container: run.container, follow: true, timestamps: true, ...start }
+      const path = `${podsPath(place)}/${pod.metadata.name}/log`
+      const chunks = await place.connection.stream({ method: 'GET', path, query, accept: '*/*', signal })
       for await (const line of linesOf(chunks)) {
         const { stamp, text } = parseStamped(line)
         // A line without a timestamp is a message of the node about a missing log, not program output.

@@ -1,3 +1,5 @@
+import { omitEmpty } from '@windlass/contract/omit-empty'
+import { quantityOf } from '@windlass/contract/quantities'
 import { describeError } from '@windlass/errors/describe-error'
 import type { Amounts, ContainerUse, Machine, Survey, SurveyGap, SurveyPart, VolumeUse } from '@windlass/target/survey'
 import type { IStorageClass } from 'kubernetes-models/storage.k8s.io/v1'
@@ -5,7 +7,6 @@ import type { IContainer, INode, IPod } from 'kubernetes-models/v1'
 import type { ApiReply, ApiRequest } from '../../api/connection.ts'
 import { hasEnded, type Live } from '../../api/live/live-object.ts'
 import { claimOwnerLabel, componentAnnotation, type Place } from '../../api/ownership.ts'
-import { quantityOf } from '../../api/quantity.ts'
 import { claimsPath, type LiveClaim } from '../../change/apply/claim-sizes.ts'
 import { takesPods } from '../../checks/preflight/checks/nodes.ts'
 import { demandOf, podDemand, sumDemand } from '../../checks/preflight/quota-usage.ts'
@@ -75,24 +76,17 @@ export function containerUses(pods: readonly ReplicaPod[], metrics: readonly Pod
     })
 }
 
-function amountsOf(quantities: Readonly<Record<string, string | number | undefined>>): Amounts {
-  const { cpu, memory } = quantities
-  return {
-    ...(cpu !== undefined && { cpuMillis: Math.round(quantityOf(String(cpu)) * 1_000) }),
-    ...(memory !== undefined && { memoryBytes: quantityOf(String(memory)) }),
-  }
+function amountsOf({ cpu, memory }: Readonly<Record<string, string | number | undefined>>): Amounts {
+  const cpuMillis = cpu === undefined ? undefined : Math.round(quantityOf(cpu) * 1_000)
+  return omitEmpty({ cpuMillis, memoryBytes: memory === undefined ? undefined : quantityOf(memory) })
 }
 
 /** The nodes with the resources that pods outside the release request on them. */
 async function readMachines(look: PartLook): Promise<readonly Machine[]> {
+  const list = (what: string, path: string, right: string) => lookAt(look, { part: 'machines', what, path, right })
   const [nodes, pods] = await Promise.all([
-    lookAt(look, { part: 'machines', what: 'machines', path: '/api/v1/nodes', right: '`list` of nodes' }),
-    lookAt(look, {
-      part: 'machines',
-      what: 'other pods on the machines',
-      path: '/api/v1/pods',
-      right: '`list` of all pods',
-    }),
+    list('machines', '/api/v1/nodes', '`list` of nodes'),
+    list('other pods on the machines', '/api/v1/pods', '`list` of all pods'),
   ])
   return machinesOf(look.place, itemsOf<Live<INode>>(nodes), itemsOf<Live<IPod>>(pods))
 }
@@ -106,12 +100,12 @@ export function machinesOf(
   const others = pods.filter((pod) => !hasEnded(pod) && !isOfRelease(place, pod))
   return nodes.map((node) => {
     const { name } = node.metadata
-    const there = others.filter((pod) => pod.spec?.nodeName === name)
+    const onNode = others.filter((pod) => pod.spec?.nodeName === name)
     return {
       name,
       usable: takesPods(node),
       allocatable: demandOf(node.status?.allocatable ?? {}),
-      takenByOthers: sumDemand(there.flatMap(({ spec }) => spec ?? []).map(podDemand)),
+      takenByOthers: sumDemand(onNode.flatMap(({ spec }) => spec ?? []).map(podDemand)),
     }
   })
 }
@@ -180,7 +174,7 @@ export function volumeUse(options: {
     name: claim.metadata.name,
     component: ownerOf(claim, pods) ?? '',
     ...stateOf(claim),
-    requestedBytes: quantityOf(String(resources?.requests?.['storage'] ?? 0)),
+    requestedBytes: quantityOf(resources?.requests?.['storage'] ?? 0),
     ...stats,
     class: storageClassName,
     expandable: found && found.allowVolumeExpansion === true,

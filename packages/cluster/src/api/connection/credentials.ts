@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import type { RequestOptions } from 'node:https'
 import { type ConnectionOptions, getCACertificates } from 'node:tls'
+import { omitEmpty } from '@windlass/contract/omit-empty'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { KubeCluster, KubeContext, KubeUser } from './kubeconfig.ts'
 import { type PluginRun, runLoginPlugin } from './login-plugin.ts'
@@ -30,11 +31,11 @@ export async function credentialSource(
 ): Promise<CredentialSource> {
   const { cluster, user } = context
   const authority = await readAuthority(cluster)
-  const tls = {
-    ...(context.server.protocol === 'https:' && { ca: authority ?? publicAuthorities() }),
+  const tls = omitEmpty<Credentials['tls']>({
+    ca: context.server.protocol === 'https:' ? (authority ?? publicAuthorities()) : undefined,
     servername: cluster['tls-server-name'],
-    ...(cluster['insecure-skip-tls-verify'] === true && { rejectUnauthorized: false }),
-  }
+    rejectUnauthorized: cluster['insecure-skip-tls-verify'] === true ? false : undefined,
+  })
   const login = await loginOf(context, { environment, signal, authority })
   const impersonation = impersonationOf(user)
   return async (refused) => {
@@ -183,12 +184,9 @@ function impersonationOf(user: KubeUser): Credentials['headers'] {
     )
     return [`impersonate-extra-${escaped}`, values]
   })
-  return {
-    ...(user.as !== undefined && { 'impersonate-user': user.as }),
-    ...(user['as-uid'] !== undefined && { 'impersonate-uid': user['as-uid'] }),
-    ...(user['as-groups'] && { 'impersonate-group': user['as-groups'] }),
-    ...Object.fromEntries(extra),
-  }
+  const { as: name, 'as-uid': uid, 'as-groups': groups } = user
+  const identity = { 'impersonate-user': name, 'impersonate-uid': uid, 'impersonate-group': groups }
+  return omitEmpty({ ...identity, ...Object.fromEntries(extra) })
 }
 
 /** Certificate authorities that this host trusts. By default, Node uses only its own list. */

@@ -64,14 +64,14 @@ export async function listCollection({ connection, collection, signal }: Collect
 
 /** The objects of a collection, whole unless `detail` says otherwise. */
 export async function listObjects<Kind extends LiveObject = LiveObject>(
-  request: ObjectRequest & Partial<Collection>,
+  request: PathRequest & Partial<Collection>,
 ): Promise<readonly Kind[]> {
   const { connection, signal, detail = 'whole', ...selected } = request
   // The API server returns the kind that the path names.
   return (await listCollection({ connection, collection: { ...selected, detail }, signal })).objects as readonly Kind[]
 }
 
-interface ObjectRequest {
+export interface PathRequest {
   readonly connection: Connection
   readonly path: string
   readonly signal: AbortSignal
@@ -79,7 +79,7 @@ interface ObjectRequest {
 
 /** An object by its path; `undefined` if it does not exist. */
 export async function readObject<Kind extends LiveObject = LiveObject>(
-  options: ObjectRequest & { readonly accept?: string },
+  options: PathRequest & { readonly accept?: string },
 ): Promise<Kind | undefined> {
   const { connection, ...request } = options
   const { status, body } = await connection.request({ method: 'GET', ...request, answers: [404] })
@@ -88,7 +88,7 @@ export async function readObject<Kind extends LiveObject = LiveObject>(
 
 /** Reads an object that the user may not be allowed to read. */
 export async function readIfAllowed<Kind extends LiveObject = LiveObject>(
-  options: ObjectRequest,
+  options: PathRequest,
 ): Promise<Kind | 'missing' | 'forbidden'> {
   const { connection, ...request } = options
   const { status, body } = await connection.request({ method: 'GET', ...request, answers: [403, 404] })
@@ -100,23 +100,13 @@ export async function readIfAllowed<Kind extends LiveObject = LiveObject>(
 type RequestRest = Pick<ApiRequest, 'signal'> & Partial<ApiRequest>
 
 /** Creates an object. With `answers: [409]`, one of this name may exist. */
-export function createObject(
-  connection: Connection,
-  path: string,
-  content: unknown,
-  rest: RequestRest,
-): Promise<ApiReply> {
+export function createObject(connection: Connection, path: string, content: unknown, rest: RequestRest) {
   const body = { type: 'application/json', content }
   return connection.request({ method: 'POST', path, body, repeatable: true, ...rest })
 }
 
 /** Changes these fields of an object. */
-export function patchObject(
-  connection: Connection,
-  path: string,
-  content: unknown,
-  rest: RequestRest,
-): Promise<ApiReply> {
+export function patchObject(connection: Connection, path: string, content: unknown, rest: RequestRest) {
   const body = { type: 'application/merge-patch+json', content }
   return connection.request({ method: 'PATCH', path, query: { fieldManager }, body, ...rest })
 }
@@ -153,7 +143,7 @@ interface ListBody {
 }
 
 /** The server closes a watch after this time and sends a bookmark every minute: longer silence is a dead connection. */
-const watchSeconds = 290
+const timeoutSeconds = 290
 const silenceMs = 100_000
 
 /** Watches the changes of a collection since a version, until the server ends the watch. */
@@ -165,13 +155,7 @@ export async function watchCollection(
   const chunks = await connection.stream({
     method: 'GET',
     path,
-    query: {
-      ...selectors(collection),
-      watch: true,
-      allowWatchBookmarks: true,
-      timeoutSeconds: watchSeconds,
-      resourceVersion,
-    },
+    query: { ...selectors(collection), watch: true, allowWatchBookmarks: true, timeoutSeconds, resourceVersion },
     accept: acceptOf(collection, 'PartialObjectMetadata'),
     silenceMs,
     signal,
@@ -188,8 +172,8 @@ async function* watchEvents(chunks: AsyncIterable<Uint8Array>, path: string): As
       yield event
       continue
     }
-    const { message, ...said } = apiStatus(event.object)
-    const code = Number(said['code'])
+    const { message, ...fields } = apiStatus(event.object)
+    const code = Number(fields['code'])
     if (code !== 410) throw refusal({ status: code, body: event.object, what: `the watch of ${path}` })
     throw new CodedError('CLUSTER_WATCH_EXPIRED', `The watch of ${path} has missed changes: ${message}.`, {
       hint: 'It restarts automatically.',

@@ -1,4 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises'
+import { quantityOf } from '@windlass/contract/quantities'
 import { isCodedError } from '@windlass/errors/coded-error'
 import type { Resource } from '@windlass/target/resource'
 import type { IPersistentVolumeClaim } from 'kubernetes-models/v1'
@@ -7,7 +8,6 @@ import { untilObject } from '../../api/live/informer.ts'
 import { conditionOf, type Live, parseResourceId } from '../../api/live/live-object.ts'
 import type { ServedKinds } from '../../api/live/served-kinds.ts'
 import { claimOwnerLabel, type Place } from '../../api/ownership.ts'
-import { quantityOf } from '../../api/quantity.ts'
 import { type WantedObject, wantedObject } from './wanted-object.ts'
 
 export type LiveClaim = Live<IPersistentVolumeClaim>
@@ -121,5 +121,5 @@ async function withinQuota(change: () => Promise<unknown>, signal: AbortSignal):
 
 function hasGrown(claim: LiveClaim, wantedBytes: number): boolean {
   const waitsForPod = conditionOf(claim, 'FileSystemResizePending')?.status === 'True'
-  return waitsForPod || quantityOf(String(claim.status?.capacity?.['storage'] ?? '0')) >= wantedBytes
+  return waitsForPod || quantityOf(claim.status?.capacity?.['storage'] ?? '0') >= wantedBytes
 }

@@ -1,7 +1,8 @@
 import { isDeepStrictEqual } from 'node:util'
+import { isRecord } from '@windlass/contract/json-text'
+import { quantityOf } from '@windlass/contract/quantities'
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import type { LiveObject } from '../../api/live/live-object.ts'
-import { quantityOf } from '../../api/quantity.ts'
 import type { WantedObject } from './wanted-object.ts'
 
 /** How a change of immutable fields can be made. */
@@ -101,12 +102,8 @@ function differences(live: unknown, wanted: unknown, path: string): readonly Fix
     return Object.entries(wanted).flatMap(([field, value]) =>
       differences(live[field], value, path === '' ? field : `${path}.${field}`),
     )
-  const sameSize = path.endsWith('.storage') && quantityOf(String(live)) === quantityOf(String(wanted))
+  const sameSize = path.endsWith('.storage') && quantityOf(live) === quantityOf(wanted)
   return sameSize ? [] : [{ path, live, wanted }]
-}
-
-export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 function written(value: unknown): string {

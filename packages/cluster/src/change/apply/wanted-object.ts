@@ -43,20 +43,14 @@ export function wantedObject(
     })
   }
   const { metadata, ...object } = parsed.data
-  return {
-    ...(object.kind === 'StatefulSet' ? withOwnedClaims(object, metadata.name) : object),
-    metadata: {
-      ...metadata,
-      ...(namespaced && { namespace: place.namespace }),
-      labels: { ...metadata.labels, [stackLabel]: place.stack },
-      annotations: {
-        ...metadata.annotations,
-        [componentAnnotation]: resource.component,
-        [digestAnnotation]: resource.digest,
-        ...(!namespaced && { [namespaceAnnotation]: place.namespace }),
-      },
-    },
-  } as WantedObject
+  const labels = { ...metadata.labels, [stackLabel]: place.stack }
+  const marks = { [componentAnnotation]: resource.component, [digestAnnotation]: resource.digest }
+  const annotations = { ...metadata.annotations, ...marks }
+  const placed = namespaced
+    ? { ...metadata, namespace: place.namespace, labels, annotations }
+    : { ...metadata, labels, annotations: { ...annotations, [namespaceAnnotation]: place.namespace } }
+  const content = object.kind === 'StatefulSet' ? withOwnedClaims(object, metadata.name) : object
+  return { ...content, metadata: placed } as WantedObject
 }
 
 /** Labels the claims with the name of their StatefulSet: they outlive it and must still be found. */

@@ -1,5 +1,4 @@
-import type { Connection } from '../../api/connection.ts'
-import { listObjects, readObject, requestDeletion } from '../../api/live/collection.ts'
+import { listObjects, type PathRequest, readObject, requestDeletion } from '../../api/live/collection.ts'
 import { untilGone } from '../../api/live/informer.ts'
 import type { LiveObject } from '../../api/live/live-object.ts'
 import { collectionPath, objectPath, type ServedKind } from '../../api/live/served-kinds.ts'
@@ -9,11 +8,7 @@ import { isDetached, type NamespaceRequest, podNameLabel, setNameOf } from '../.
 
 /** Deletes exactly this object, never a namesake, and waits until it is gone from the collection `path`. */
 export async function deleteAndWait(
-  {
-    connection,
-    path,
-    signal,
-  }: { readonly connection: Connection; readonly path: string; readonly signal: AbortSignal },
+  { connection, path, signal }: PathRequest,
   { metadata: { name, uid } }: LiveObject,
   propagationPolicy?: 'Foreground' | 'Orphan',
 ): Promise<void> {

@@ -1,11 +1,12 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import type { Target } from '@windlass/target/target'
 import type { IJob } from 'kubernetes-models/batch/v1'
 import { listObjects, patchObject } from '../../api/live/collection.ts'
 import { informer, untilObject } from '../../api/live/informer.ts'
 import { isGoing, isReady, type Live, type LiveObject, parseResourceId } from '../../api/live/live-object.ts'
 import { objectPath, type ServedKinds } from '../../api/live/served-kinds.ts'
 import type { Place } from '../../api/ownership.ts'
-import { presentPods } from '../../pods/component-pods.ts'
+import { podsPath, presentPods } from '../../pods/component-pods.ts'
 import {
   holdingStrategy,
   type LivePod,
@@ -33,9 +34,8 @@ interface ReplaceContext {
 /** Moves one replica of a workload to the current revision; returns once it has started. */
 export async function replaceReplica(
   { place, kinds, turns, now }: ReplaceContext,
-  options: { readonly id: string; readonly ordinal: number; readonly signal: AbortSignal },
+  { id, ordinal, signal }: Parameters<Target['replaceReplica']>[0],
 ): Promise<void> {
-  const { id, ordinal, signal } = options
   signal.throwIfAborted()
   const { apiVersion, kind, name } = parseResourceId(id)
   const served = await kinds.require({ apiVersion, kind, signal })
@@ -172,16 +172,11 @@ async function untilReplaced(
   updateRevision: string,
 ): Promise<void> {
   const { connection, namespace, name, ordinal, signal } = request
-  await untilObject<LivePod>({
-    connection,
-    path: `/api/v1/namespaces/${namespace}/pods`,
-    name: `${name}-${ordinal}`,
-    is: (pod) =>
-      pod !== undefined &&
-      pod.metadata.uid !== before?.metadata.uid &&
-      (revisionOf(pod) !== updateRevision || isStarted(pod, request)),
-    signal,
-  })
+  const is = (pod: LivePod | undefined) =>
+    pod !== undefined &&
+    pod.metadata.uid !== before?.metadata.uid &&
+    (revisionOf(pod) !== updateRevision || isStarted(pod, request))
+  await untilObject({ connection, path: podsPath({ namespace }), name: `${name}-${ordinal}`, is, signal })
 }
 
 /** Whether the program of a pod has started. Throws `CLUSTER_REPLICA_NOT_STARTED` if it never will. */

@@ -1,7 +1,7 @@
+import { quantityOf } from '@windlass/contract/quantities'
 import type { Rendered } from '@windlass/target/resource'
 import type { IContainer, IPodSpec, IResourceQuotaSpec, IService, IServiceSpec } from 'kubernetes-models/v1'
 import { meets } from '../../api/label-selector.ts'
-import { quantityOf } from '../../api/quantity.ts'
 import { bodiesOf, type Claim, type PodGroup, podGroups, standaloneClaims } from './rendered-pods.ts'
 
 /** The resources that a pod requests from its node. */
@@ -51,8 +51,8 @@ function containerDemand({ resources = {} }: IContainer): Demand {
 /** Reads quantities by resource, as written in objects. */
 export function demandOf(quantities: Readonly<Record<string, string | number | undefined>>): Demand {
   return {
-    cpuMillis: Math.round(quantityOf(String(quantities['cpu'] ?? 0)) * 1_000),
-    memoryBytes: quantityOf(String(quantities['memory'] ?? 0)),
+    cpuMillis: Math.round(quantityOf(quantities['cpu'] ?? 0) * 1_000),
+    memoryBytes: quantityOf(quantities['memory'] ?? 0),
   }
 }
 
@@ -106,7 +106,7 @@ function podUsage(pods: readonly IPodSpec[]): Usage {
 function claimUsage(claims: Counted['claims']): Usage {
   const storage = (some: Counted['claims']) => some.reduce((sum, { size }) => sum + quantityOf(size), 0)
   const byClass = Map.groupBy(claims, ({ storageClassName }) => storageClassName)
-  const ofClasses = [...byClass].flatMap(([name, some]) => [
+  const classUsage = [...byClass].flatMap(([name, some]) => [
     [`${name}.storageclass.storage.k8s.io/requests.storage`, storage(some)] as const,
     [`${name}.storageclass.storage.k8s.io/persistentvolumeclaims`, some.length] as const,
   ])
@@ -114,7 +114,7 @@ function claimUsage(claims: Counted['claims']): Usage {
     'requests.storage': storage(claims),
     persistentvolumeclaims: claims.length,
     'count/persistentvolumeclaims': claims.length,
-    ...Object.fromEntries(ofClasses),
+    ...Object.fromEntries(classUsage),
   }
 }
 

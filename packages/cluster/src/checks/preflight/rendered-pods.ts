@@ -93,7 +93,7 @@ export function standaloneClaims(release: Release): readonly Claim[] {
 export function claimOf({
   metadata,
   spec,
-}: Pick<IPersistentVolumeClaim, 'spec'> & { readonly metadata?: { readonly name?: string } }): Claim {
+}: Pick<IPersistentVolumeClaim, 'spec'> & { metadata?: { name?: string } }): Claim {
   const size = String(spec?.resources?.requests?.['storage'] ?? 0)
   return { name: metadata?.name ?? '', storageClassName: spec?.storageClassName, size }
 }

@@ -60,8 +60,8 @@ export async function runPreflight(options: PreflightOptions): Promise<readonly 
   ]
   const checks: readonly (readonly [PreflightId, Look])[] = [
     ['namespace', () => checkNamespace(facts)],
-    ['rights', async () => checkRights(facts, { ...(await leaveForeignBounds(facts, rendered)), kinds })],
-    ['kinds', () => checkKinds(facts, { rendered, kinds })],
+    ['rights', async () => checkRights(facts, (await leaveForeignBounds(facts, rendered)).rendered, kinds)],
+    ['kinds', () => checkKinds(facts, rendered, kinds)],
     ['controllers', () => checkControllers(facts, rendered)],
     ['nodes', () => checkNodes(facts, rendered, thresholds)],
     ['room', () => checkRoom(facts, rendered)],

@@ -1,4 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
+import { isRecord } from '@windlass/contract/json-text'
+import { quantityOf } from '@windlass/contract/quantities'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { ChangeWay, FieldOwner, Holder, ResourceDifference } from '@windlass/target/difference'
 import type { IStorageClass } from 'kubernetes-models/storage.k8s.io/v1'
@@ -6,16 +8,8 @@ import { addedFields, ownerOfField, withoutFields } from '../../api/live/added-f
 import { readIfAllowed } from '../../api/live/collection.ts'
 import type { Live, LiveObject } from '../../api/live/live-object.ts'
 import { digestAnnotation, formerStateAnnotation, type Place } from '../../api/ownership.ts'
-import { quantityOf } from '../../api/quantity.ts'
 import { lackingBytes, type SizedClaim, sizedClaims, withKeptSize } from '../../change/apply/claim-sizes.ts'
-import {
-  type FixedField,
-  fixedFields,
-  fixedInWords,
-  isImmutable,
-  isRecord,
-  recipeOf,
-} from '../../change/apply/immutable.ts'
+import { type FixedField, fixedFields, fixedInWords, isImmutable, recipeOf } from '../../change/apply/immutable.ts'
 import { type FieldConflict, isAutoscaled, tryApply } from '../../change/apply/server-side-apply.ts'
 import type { WantedObject } from '../../change/apply/wanted-object.ts'
 
@@ -143,7 +137,7 @@ function restarts(live: object, applied: object): boolean {
 }
 
 function isSmaller({ path, live, wanted }: FixedField): boolean {
-  return path.endsWith('.requests.storage') && quantityOf(String(wanted)) < quantityOf(String(live))
+  return path.endsWith('.requests.storage') && quantityOf(wanted) < quantityOf(live)
 }
 
 /**

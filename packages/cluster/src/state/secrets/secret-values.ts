@@ -22,7 +22,7 @@ export class SecretValues {
   }
 
   /** All values in the Secrets of these names, as text. */
-  async of(names: readonly string[], signal: AbortSignal): Promise<readonly string[]> {
+  async valuesOf(names: readonly string[], signal: AbortSignal): Promise<readonly string[]> {
     const values = names.map((name) => {
       const written = this.#written(name)
       return written === undefined ? orAborted(this.#valuesOf(name), signal) : Object.values(written).map(textOf)

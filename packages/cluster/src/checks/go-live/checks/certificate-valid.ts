@@ -31,10 +31,10 @@ export async function checkCertificate(look: GoLiveLook, check: CheckOf<'certifi
   )
 }
 
-function judgeDays(said: string, until: string, { minDays, nowMs }: { minDays: number; nowMs: number }): Outcome {
+function judgeDays(summary: string, until: string, { minDays, nowMs }: { minDays: number; nowMs: number }): Outcome {
   const days = Math.floor((Date.parse(until) - nowMs) / dayMs)
   if (days < 0) return fails(`it expired on ${until}`)
-  const detail = `${said}, for another ${days} days`
+  const detail = `${summary}, for another ${days} days`
   return days >= minDays ? passes(detail) : fails(detail, 'Find out why it is not renewed.')
 }
 

@@ -22,7 +22,7 @@ export async function checkConnections(
   const results: CheckResult[] = []
   for (let index = 0; index < callers.length; index += atOnce) {
     const some = callers.slice(index, index + atOnce)
-    const found = await Promise.all(some.map(([from, of]) => checkCaller(look, { from, checks: of, image })))
+    const found = await Promise.all(some.map(([from, own]) => checkCaller(look, { from, checks: own, image })))
     results.push(...found.flat())
   }
   return results
@@ -59,8 +59,8 @@ async function checkCaller(
   }
 }
 
-function servingPod(pods: readonly ReplicaPod[], of: string): ReplicaPod | undefined {
-  return pods.find(({ component, pod }) => component === of && isReady(pod))
+function servingPod(pods: readonly ReplicaPod[], name: string): ReplicaPod | undefined {
+  return pods.find(({ component, pod }) => component === name && isReady(pod))
 }
 
 /** A failed connection shows that a policy refuses it only if the target port is open. */

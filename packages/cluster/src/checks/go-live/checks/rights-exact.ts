@@ -89,8 +89,8 @@ async function boundRoles({ facts }: GoLiveLook, serviceAccount: string): Promis
   if (inNamespace === undefined || inCluster === undefined) return undefined
   const isOwn = ({ subjects = [] }: Binding) =>
     subjects.some(
-      ({ kind, name, namespace: of = namespace }) =>
-        kind === 'ServiceAccount' && name === serviceAccount && of === namespace,
+      ({ kind, name, namespace: subjectNamespace = namespace }) =>
+        kind === 'ServiceAccount' && name === serviceAccount && subjectNamespace === namespace,
     )
   return [...inNamespace, ...inCluster].filter(isOwn).map(({ roleRef }) => `${roleRef?.kind} ${roleRef?.name}`)
 }

@@ -38,17 +38,13 @@ export async function checkNamespace(facts: ClusterFacts): Promise<CheckResult> 
   return checkOf('namespace', [fails(detail, remedy)], '')
 }
 
-interface Wanted {
-  readonly rendered: Rendered
-  readonly kinds: ServedKinds
-}
-
 /** Checks that the cluster serves every kind of object in the release. */
 export async function checkKinds(
   { signal }: ClusterFacts,
-  { rendered: { resources }, kinds }: Wanted,
+  rendered: Rendered,
+  kinds: ServedKinds,
 ): Promise<CheckResult> {
-  const missing = await missingKinds(resources, kinds, signal)
+  const missing = await missingKinds(rendered.resources, kinds, signal)
   const findings = missing.map(({ apiVersion, kind, provider }) => {
     const software = provider ?? `the CustomResourceDefinitions of ${apiVersion.split('/', 1)[0]}`
     return fails(
@@ -60,7 +56,7 @@ export async function checkKinds(
 }
 
 /** Checks that the user has all rights that the release needs. */
-export async function checkRights(facts: ClusterFacts, { rendered, kinds }: Wanted): Promise<CheckResult> {
+export async function checkRights(facts: ClusterFacts, rendered: Rendered, kinds: ServedKinds): Promise<CheckResult> {
   const { signal } = facts
   // A user who may not read the namespace cannot create it either; the missing rights are reported.
   const hasNamespace = (await facts.getIfAllowed(`/api/v1/namespaces/${facts.place.namespace}`)) !== 'missing'

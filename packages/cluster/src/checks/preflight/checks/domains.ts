@@ -17,8 +17,13 @@ export async function checkDomains(
     ...listeners.map(({ hostname }) => hostname),
   ])
   const hosts = [...new Set(named.filter((host) => host !== undefined))]
+  const remedy = 'Set `host` of the ingress to your own domain.'
   const findings = await Promise.all(
-    hosts.map(async (host) => (isExample(host) ? [exampleFinding(host)] : findingOf(host, await find(host)))),
+    hosts.map(async (host) =>
+      isExample(host)
+        ? [warns(`${host} is an example, not your own domain.`, remedy)]
+        : findingOf(host, await find(host)),
+    ),
   )
   const passed = hosts.length === 0 ? 'The release has no ingress.' : `${hosts.join(', ')}: found in DNS.`
   return checkOf('domains', findings.flat(), passed)
@@ -34,11 +39,6 @@ interface Entry {
 /** Names that are reserved for documentation and tests, and have no address (RFC 2606, RFC 6761). */
 function isExample(host: string): boolean {
   return /(^|\.)(example(\.(com|net|org))?|invalid|localhost|test)$/.test(host)
-}
-
-function exampleFinding(host: string): Problem {
-  const remedy = 'Set `host` of the ingress to your own domain.'
-  return warns(`${host} is an example, not your own domain.`, remedy)
 }
 
 function findingOf(host: string, found: FoundHost): readonly Problem[] {

@@ -52,13 +52,13 @@ function missedBy(
   object: Monitor,
   namespace: { readonly name: string; readonly labels: Readonly<Record<string, string>> },
 ): Selector | undefined {
-  const [ofObject, ofNamespace] = selectors[object.kind]
+  const [objectSelector, namespaceSelector] = selectors[object.kind]
   // Without an object selector, a Prometheus reads no objects; without a namespace selector, only its own namespace.
-  const chosen = spec[ofObject]
-  if (!chosen || !selects(chosen, object.metadata.labels ?? {})) return ofObject
-  const namespaces = spec[ofNamespace]
+  const chosen = spec[objectSelector]
+  if (!chosen || !selects(chosen, object.metadata.labels ?? {})) return objectSelector
+  const namespaces = spec[namespaceSelector]
   const reads = namespaces ? selects(namespaces, namespace.labels) : metadata.namespace === namespace.name
-  return reads ? undefined : ofNamespace
+  return reads ? undefined : namespaceSelector
 }
 
 const id = 'monitoring'

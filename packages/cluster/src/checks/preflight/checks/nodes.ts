@@ -1,8 +1,8 @@
+import { quantityOf } from '@windlass/contract/quantities'
 import type { Rendered } from '@windlass/target/resource'
 import type { INode, IPodSpec } from 'kubernetes-models/v1'
 import { z } from 'zod'
 import { isReady, type Live } from '../../../api/live/live-object.ts'
-import { quantityOf } from '../../../api/quantity.ts'
 import { type CheckResult, fails, type Problem, warns } from '../../check-result.ts'
 import { type ClusterFacts, checkOf } from '../preflight-check.ts'
 import { podGroups } from '../rendered-pods.ts'
@@ -125,5 +125,5 @@ export function mayRunOn({ nodeSelector = {}, tolerations = [] }: IPodSpec, node
 
 /** The capacity of the whole node, including what its system processes use: the description does not consider them. */
 function sizeOf({ status }: Live<INode>, resource: string): number {
-  return quantityOf(String(status?.capacity?.[resource] ?? 0))
+  return quantityOf(status?.capacity?.[resource] ?? 0)
 }

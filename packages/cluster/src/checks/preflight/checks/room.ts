@@ -1,8 +1,8 @@
+import { quantityOf } from '@windlass/contract/quantities'
 import type { Rendered } from '@windlass/target/resource'
 import type { IStorageClass } from 'kubernetes-models/storage.k8s.io/v1'
 import type { ILimitRange, INode, IPersistentVolumeClaim, IPod, IResourceQuota, IService } from 'kubernetes-models/v1'
 import { hasEnded, isReady, type Live } from '../../../api/live/live-object.ts'
-import { quantityOf } from '../../../api/quantity.ts'
 import { isOfRelease } from '../../../pods/component-pods.ts'
 import { type CheckResult, fails, type Problem, warns } from '../../check-result.ts'
 import { type ClusterFacts, checkOf } from '../preflight-check.ts'
@@ -54,7 +54,7 @@ export function judgeRoom(
   const pods = repeated(counted, 'replicas')
   const missing = place(machines, pods)
   const free = sumDemand(machines.map((machine) => machine.free))
-  const total = sumDemand(pods.map(demandOfGroup))
+  const total = sumDemand(pods.map(({ template }) => podDemand(template.spec)))
   const findings: Problem[] = []
   if (missing.length > 0) {
     const places = machines.reduce((sum, { freePods }) => sum + Math.max(freePods, 0), 0)
@@ -89,15 +89,15 @@ interface Machine {
 }
 
 function machineOf(node: Live<INode>, others: readonly Live<IPod>[]): Machine {
-  const there = others.filter(({ spec }) => spec?.nodeName === node.metadata.name)
-  const taken = sumDemand(there.flatMap(({ spec }) => spec ?? []).map(podDemand))
+  const existing = others.filter(({ spec }) => spec?.nodeName === node.metadata.name)
+  const taken = sumDemand(existing.flatMap(({ spec }) => spec ?? []).map(podDemand))
   const machine: Machine = {
     node,
     free: lessDemand(demandOf(node.status?.allocatable ?? {}), taken),
-    freePods: quantityOf(String(node.status?.allocatable?.['pods'] ?? kubeletPods)) - there.length,
+    freePods: quantityOf(node.status?.allocatable?.['pods'] ?? kubeletPods) - existing.length,
     holds: new Set(),
     take(group) {
-      machine.free = lessDemand(machine.free, demandOfGroup(group))
+      machine.free = lessDemand(machine.free, podDemand(group.template.spec))
       machine.freePods--
       machine.holds.add(group.resource)
     },
@@ -107,9 +107,11 @@ function machineOf(node: Live<INode>, others: readonly Live<IPod>[]): Machine {
 
 /** Assigns pods to nodes, largest first, each to the node with the most free memory. Returns pods that fit nowhere. */
 function place(machines: readonly Machine[], pods: readonly PodGroup[]): readonly PodGroup[] {
-  const largestFirst = pods.toSorted((a, b) => demandOfGroup(b).memoryBytes - demandOfGroup(a).memoryBytes)
+  const largestFirst = pods.toSorted(
+    (a, b) => podDemand(b.template.spec).memoryBytes - podDemand(a.template.spec).memoryBytes,
+  )
   return largestFirst.filter((pod) => {
-    const { cpuMillis, memoryBytes } = demandOfGroup(pod)
+    const { cpuMillis, memoryBytes } = podDemand(pod.template.spec)
     const [roomiest] = machines
       .filter(({ free, freePods }) => freePods > 0 && free.cpuMillis >= cpuMillis && free.memoryBytes >= memoryBytes)
       .filter(
@@ -129,10 +131,6 @@ function isApart({ template }: PodGroup): boolean {
 
 function repeated(groups: readonly PodGroup[], times: 'replicas' | 'surge' | 'growth'): readonly PodGroup[] {
   return groups.flatMap((group) => Array.from({ length: Number(group[times]) }, () => group))
-}
-
-function demandOfGroup({ template }: PodGroup): Demand {
-  return podDemand(template.spec)
 }
 
 function lessDemand(a: Demand, b: Demand): Demand {
@@ -196,11 +194,11 @@ function overQuota(
   wanted: CountedRelease,
   present: Counted,
 ): readonly Problem[] {
-  const [least, most, there] = [wanted.least, wanted.most, present].map((counted) => usageOf(spec, counted))
+  const [least, most, existing] = [wanted.least, wanted.most, present].map((counted) => usageOf(spec, counted))
   return Object.entries(spec.hard ?? {}).flatMap(([resource, limit]): Problem[] => {
     const used = status?.used?.[resource] ?? 0
-    const left = quantityOf(String(limit)) - quantityOf(String(used))
-    const moreOf = (usage: Usage | undefined) => (usage?.[resource] ?? 0) - (there?.[resource] ?? 0)
+    const left = quantityOf(limit) - quantityOf(used)
+    const moreOf = (usage: Usage | undefined) => (usage?.[resource] ?? 0) - (existing?.[resource] ?? 0)
     // Others may already exceed the quota. That does not matter to a release that needs nothing more.
     const exceeds = (more: number) => more > 0 && more > left
     const quota = `The quota ${metadata.name} allows ${limit} of ${resource}, of which ${used} are used`
@@ -224,7 +222,7 @@ const boundedResources = ['cpu', 'memory'] as const
 /** The containers of a group that a limit range would refuse. */
 function outOfRange(range: Live<ILimitRange>, { name, template }: PodGroup): Problem[] {
   // A quantity that is not set is NaN, which exceeds nothing.
-  const exceeds = (one: unknown, other: unknown) => quantityOf(String(one)) > quantityOf(String(other))
+  const exceeds = (one: unknown, other: unknown) => quantityOf(one) > quantityOf(other)
   const bounds = (range.spec?.limits ?? []).filter(({ type }) => type === 'Container')
   return bounds.flatMap(({ max = {}, min = {} }) =>
     template.spec.containers.flatMap(({ name: container, resources = {} }) =>

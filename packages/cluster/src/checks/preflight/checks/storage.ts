@@ -1,32 +1,30 @@
 import type { Rendered } from '@windlass/target/resource'
 import type { IStorageClass } from 'kubernetes-models/storage.k8s.io/v1'
-import type { Live } from '../../../api/live/live-object.ts'
+import type { Live, LiveObject } from '../../../api/live/live-object.ts'
 import { type CheckResult, fails, type Problem, warns } from '../../check-result.ts'
 import { type ClusterFacts, checkOf } from '../preflight-check.ts'
-import { type PodGroup, podGroups, standaloneClaims } from '../rendered-pods.ts'
+import { type Claim, type PodGroup, podGroups, standaloneClaims } from '../rendered-pods.ts'
 
-/** A claim of the release that needs a storage class of the cluster. */
-interface WantedClaim {
-  readonly name: string
-  /** `undefined` for the default class. */
-  readonly storageClassName: string | undefined
-  /** Whether the volume must outlive the claim. */
-  readonly isRetained: boolean
-}
+/** `isRetained`: the volume must outlive the claim. */
+type WantedClaim = Claim & { readonly isRetained: boolean }
 
 const id = 'storage'
+/** Annotation of a StatefulSet: whether its volumes may be deleted with their claims. */
+const reclaimAnnotation = 'windlass.dev/reclaim'
+
 /** Checks that every claim has a storage class, and that its volumes can grow and are created where their pods run. */
 export async function checkStorage(facts: ClusterFacts, rendered: Rendered): Promise<CheckResult> {
+  const bodies = new Map(rendered.resources.map(({ id, body }) => [id, body as Partial<LiveObject>]))
   const deletes = ({ resource }: PodGroup) =>
-    rendered.resources.some(({ id, body }) => id === resource && reclaimOf(body as Annotated) === 'Delete')
+    bodies.get(resource)?.metadata?.annotations?.[reclaimAnnotation] === 'Delete'
   const claims = [
     ...podGroups(rendered).flatMap((group) => group.claims.map((claim) => ({ ...claim, isRetained: !deletes(group) }))),
     ...standaloneClaims(rendered).map((claim) => ({ ...claim, isRetained: true })),
   ]
-  const made = new Set(rendered.resources.map(({ id }) => id))
+
   // An empty name asks for a volume that an administrator has created.
   const wanted = claims.filter(
-    ({ storageClassName: name }) => name !== '' && !made.has(`storage.k8s.io/v1/StorageClass/${name}`),
+    ({ storageClassName: name }) => name !== '' && !bodies.has(`storage.k8s.io/v1/StorageClass/${name}`),
   )
   if (wanted.length === 0) return checkOf(id, [], 'No claim needs a storage class of the cluster.')
   const [classes, nodes] = await Promise.all([
@@ -35,15 +33,6 @@ export async function checkStorage(facts: ClusterFacts, rendered: Rendered): Pro
   ])
   const zones = new Set(nodes?.map(({ metadata }) => metadata.labels?.['topology.kubernetes.io/zone']))
   return judgeStorage(wanted, classes, zones.size)
-}
-
-interface Annotated {
-  readonly metadata?: { readonly annotations?: Readonly<Record<string, string>> }
-}
-
-/** Whether the volumes of a StatefulSet may be deleted with their claims. */
-function reclaimOf({ metadata }: Annotated): string | undefined {
-  return metadata?.annotations?.['windlass.dev/reclaim']
 }
 
 function judgeStorage(
@@ -63,8 +52,8 @@ function judgeStorage(
         name === undefined
           ? `The cluster has no default storage class, which ${count} need.`
           : `The cluster has no storage class ${name}, which ${count} use.`
-      const there = classes.map(({ metadata }) => metadata.name).join(', ') || 'none'
-      return [fails(detail, `Use an existing storage class (${there}), or create one.`)]
+      const available = classes.map(({ metadata }) => metadata.name).join(', ') || 'none'
+      return [fails(detail, `Use an existing storage class (${available}), or create one.`)]
     }
     const isRetained = byClass.get(name)?.some((claim) => claim.isRetained) ?? false
     return [...growth(found), ...binding(found, zones), ...(isRetained ? retention(found) : [])]

@@ -56,7 +56,7 @@ export async function findImage(options: {
         authorized.state === 'granted' ? judge(await ask({ authorization: authorized.authorization })) : authorized
       if (found.state === 'found') break
     }
-    return found.state === 'denied' && isOfCloud(host) ? { state: 'unknown', reason: ofCloud } : found
+    return found.state === 'denied' && isOfCloud(host) ? { state: 'unknown', reason: cloudDenial } : found
   } catch (error) {
     signal.throwIfAborted()
     const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error
@@ -64,7 +64,7 @@ export async function findImage(options: {
   }
 }
 
-const ofCloud = 'it denies the credentials of this machine; machines of its cloud have their own'
+const cloudDenial = 'it denies the credentials of this machine; machines of its cloud have their own'
 
 /** Registries that nodes of the same cloud log in to by themselves. */
 function isOfCloud(host: string): boolean {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { quantityOf } from './quantity.ts'
+import { quantityOf } from './quantities.ts'
 
 test.each([
   ['512Mi', 512 * 2 ** 20],
