@@ -127,7 +127,10 @@ export async function startNode(options: {
 
   const rpc = opened.use(
     await serveJsonRpc({
-      ...{ config, metrics, logger, signal },
+      config,
+      metrics,
+      logger,
+      signal,
       context: {
         ledger,
         pool,
@@ -143,28 +146,22 @@ export async function startNode(options: {
   )
 
   const mining = opened.use(await startMining({ config, ledger, pool, network, logger, clock }))
-  readAtScrape({
-    ...{ metrics, ledger, pool, network, checkpoints, dataDir, clock },
-    maxLagBlocks: config.readiness.maxLagBlocks,
-    hashes: () => mining.hashes,
-  })
+  const { maxLagBlocks } = config.readiness
+  const hashes = () => mining.hashes
+  readAtScrape({ metrics, ledger, pool, network, checkpoints, dataDir, clock, maxLagBlocks, hashes })
   const status = () => describeNode({ name, ledger, pool, network, mining: mining.active })
   describe = status
   opened.use(health.watch({ ledger, network, listeners: rpc.checks }))
-  logger.info(
-    {
-      ...{ rpc: rpc.http.url, webSocket: rpc.webSocket.url, metrics: metricsAddress.url },
-      height: Number(ledger.head.header.number),
-    },
-    'started',
-  )
+  const urls = { rpc: rpc.http.url, webSocket: rpc.webSocket.url, metrics: metricsAddress.url }
+  logger.info({ ...urls, height: Number(ledger.head.header.number) }, 'started')
 
   const running = opened.move()
   return {
     rpc: rpc.http,
     webSocket: rpc.webSocket,
     metrics: metricsAddress,
-    ...{ network, status },
+    network,
+    status,
     [Symbol.asyncDispose]: () => running.disposeAsync(),
   }
 }

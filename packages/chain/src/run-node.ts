@@ -27,7 +27,8 @@ export async function runNode(options: {
 }): Promise<EmbeddedNode> {
   const { environment, onLog, signal } = options
   const config = await readConfiguration({
-    ...{ schema: settingsSchema, environment },
+    schema: settingsSchema,
+    environment,
     readFile: (path) => readFile(path, 'utf8'),
   })
   const logger = createLogger({ name: config.name, level: config.logLevel, stream: { write: onLog } })

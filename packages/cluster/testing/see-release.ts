@@ -28,7 +28,7 @@ export function observeContext(place: Place, now: () => number): ObserveContext 
     kinds: new ServedKinds(place.connection),
     silentKinds: new SilentKinds(place.connection),
     inventory: new KindInventory(place),
-    explainer: new Explainer(place, { of: async () => [] }, () => Promise.reject(new Error('no pod is asked'))),
+    explainer: new Explainer(place, { valuesOf: async () => [] }, () => Promise.reject(new Error('no pod is asked'))),
     now,
   }
 }

@@ -50,8 +50,6 @@ const baseFeePosition = 15
 
 function commonOf(headerFields: BlockHeaderBytes, forks: ForkSchedule): Common {
   const field = (index: number): bigint => bytesToBigInt(headerFields[index] ?? new Uint8Array())
-  return forks.at({
-    ...{ difficulty: field(7), number: field(8), timestamp: field(11) },
-    baseFeePerGas: headerFields.length > baseFeePosition ? field(baseFeePosition) : undefined,
-  })
+  const baseFeePerGas = headerFields.length > baseFeePosition ? field(baseFeePosition) : undefined
+  return forks.at({ difficulty: field(7), number: field(8), timestamp: field(11), baseFeePerGas })
 }

@@ -135,13 +135,9 @@ export class Executor {
     const { requestsHash, accessListHash } = await afterTransactions(vm, block, { rewards, receipts, depositContract })
     const { root: stateRoot, accounts } = this.#state.write()
     this.#root = stateRoot
-    const execution = {
-      ...{ transactions, receipts, requestsHash, accessListHash, stateRoot, accounts },
-      gasUsed: gas.used,
-      logsBloom: bloomOf(receipts),
-      receiptsRoot: listRoot(encodeReceiptsForRoot(receipts, transactions)),
-      stateNodes: this.#database.take(),
-    }
+    const receiptsRoot = listRoot(encodeReceiptsForRoot(receipts, transactions))
+    const forHeader = { gasUsed: gas.used, logsBloom: bloomOf(receipts), receiptsRoot, requestsHash, accessListHash }
+    const execution = { transactions, receipts, ...forHeader, stateRoot, accounts, stateNodes: this.#database.take() }
     return { state: 'executed', execution, skipped }
   }
 
@@ -205,10 +201,15 @@ export class Executor {
   #transfer(vm: VM, { transaction, block, applied }: Step): boolean {
     const { header } = block
     if (applied.gas.shortage(transaction.gasLimit, header) !== undefined) return false
+    const from = this.#senderOf(transaction)
+    const { precompiles } = vm.evm
     const receipt = applyTransfer({
-      ...{ state: this.#state, transaction, header, gasUsed: applied.gas.paid },
-      from: this.#senderOf(transaction),
-      precompiles: vm.evm.precompiles,
+      state: this.#state,
+      transaction,
+      header,
+      gasUsed: applied.gas.paid,
+      from,
+      precompiles,
     })
     if (receipt === undefined) return false
     applied.transactions.push(transaction)

@@ -49,7 +49,9 @@ export async function openStoredChain(options: Omit<OpenLedgerOptions, 'clock'>)
   const file = genesisText === undefined ? undefined : parseGenesisFile(genesisText, genesisFile)
   const rules = file ? rulesOfFile(file) : (options.rules ?? stored.rules ?? consensusRulesSchema.parse({}))
   const chain = await defineChain({
-    ...{ rules, file, votes: options.votes },
+    rules,
+    file,
+    votes: options.votes,
     notes: {
       read: async (hash) => {
         const note = await store.record(recordKeys.engineNote(hash))
@@ -104,11 +106,10 @@ export async function openLedger(options: OpenLedgerOptions): Promise<Ledger & A
   const logIndex = opened.use(await LogIndex.open(store))
   const states = await openKeptStates(store, database, head)
   const resources = opened.move()
-  const ledger = createStoredLedger({
-    ...{ chain, rules, clock, store, database, states, executor, senders, logIndex, reportedHead, resources },
-    observer: options.observer,
-    ...{ genesis, head, headTotalDifficulty, rewind },
-  })
+  const storage = { store, database, states, logIndex, reportedHead, resources }
+  const start = { genesis, head, headTotalDifficulty, rewind }
+  const { observer } = options
+  const ledger = createStoredLedger({ chain, rules, clock, executor, senders, observer, ...storage, ...start })
   const windowBlocks = BigInt(options.stateWindowBlocks ?? 0)
   if (windowBlocks > 0n) resources.use(startStatePruner({ ledger, store, database, states, windowBlocks }))
   return ledger

@@ -34,7 +34,9 @@ const timeoutCpuMs = new WeakMap<object, number>()
 
 /** Every loop contains a JUMPDEST, so this is where long execution yields to other work, and where its timeout applies. */
 const pausingJumpDestination: NonNullable<EVMOpts['customOpcodes']>[number] = {
-  ...{ opcode: jumpDestination, opcodeName: 'JUMPDEST', baseFee: 1 },
+  opcode: jumpDestination,
+  opcodeName: 'JUMPDEST',
+  baseFee: 1,
   logicFunction({ stateManager, interpreter }) {
     keepCodeAnalyses(interpreter)
     if (evmTurn.isOver) return pause(stateManager)

@@ -81,7 +81,7 @@ test('executes transfers with the same receipts, gas and state root as the EVM l
       const database = new StateDatabase(() => undefined)
       const senderCache = new Senders()
       const executor = new Executor({
-        ...{ forks: singleFork(common), database, senderOf: (transaction) => senderCache.of(transaction) },
+        ...{ forks: singleFork(common), database, senderOf: (transaction) => senderCache.senderOf(transaction) },
         ancestors: new Ancestors(async () => undefined),
       })
       database.stored((await executor.createGenesisState(accounts)).stateNodes)

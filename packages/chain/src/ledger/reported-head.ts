@@ -35,10 +35,8 @@ export async function openReportedHead(directory: string): Promise<ReportedHead>
       if (await store.block(hash)) return undefined
       const from = buffer.readBigUInt64BE()
       const { number } = head.header
-      return {
-        ...{ from, to: number, reason: 'blocks-missing' },
-        detail: `block ${from} (${bytesToHex(hash)}) was the head; the database ends at block ${number}`,
-      }
+      const detail = `block ${from} (${bytesToHex(hash)}) was the head; the database ends at block ${number}`
+      return { from, to: number, reason: 'blocks-missing', detail }
     },
     [Symbol.asyncDispose]: () => file.close(),
   }

@@ -132,7 +132,12 @@ export function createStoredLedger(parts: StoredLedgerParts): Ledger & PrunableL
   }
 
   return {
-    ...{ rules, rewind, forks, engine, genesis, blockByHash },
+    rules,
+    rewind,
+    forks,
+    engine,
+    genesis,
+    blockByHash,
     get common() {
       const { number, timestamp, difficulty } = head.header
       const nowSeconds = BigInt(Math.floor(clock() / 1000))

@@ -30,10 +30,7 @@ const ownAddressRetryMs = 60_000
 /** Failures in a row after which a learned address is removed. Bootstrap addresses are never removed. */
 const maxFailures = 8
 
-const unreached = {
-  ...{ isOwn: false, reached: false, failures: 0, shortConnections: 0 },
-  reachedAtMs: Number.NEGATIVE_INFINITY,
-}
+const unreached = { isOwn: false, reached: false, failures: 0, shortConnections: 0, reachedAtMs: -Infinity }
 
 /** Schedules dialing with back-off: bootstrap addresses indefinitely, learned addresses as long as they answer. */
 export function createAddressBook(options: {

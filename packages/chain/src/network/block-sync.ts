@@ -200,10 +200,8 @@ function fetcherFor(peer: Peer, { ledger, peers, exchange }: SyncLoopOptions) {
   const helpers = peers
     .list()
     .filter(({ id, chain, undelivered }) => id !== peer.id && chain !== 'refused' && !undelivered)
-  return readAhead({
-    ...{ exchange, peerId: peer.id, checkSeal: ledger.engine.checkSeal },
-    helpers: helpers.map(({ id }) => id),
-  })
+  const { checkSeal } = ledger.engine
+  return readAhead({ exchange, peerId: peer.id, checkSeal, helpers: helpers.map(({ id }) => id) })
 }
 
 async function ownWeight(ledger: SyncLoopOptions['ledger']): Promise<ChainWeight> {

@@ -46,10 +46,17 @@ export async function startMining(options: MiningOptions) {
   const { signal } = stop
   let miner: BlockProducer | undefined
   const { signerKeyFile, signerPasswordFile, mining } = config
+  const sealing = { signerKeyFile, signerPasswordFile, maxHashesPerSecond: mining.maxHashesPerSecond }
+  const onBlock = network.announceBlock
   const producer = mining.enabled
     ? await ledger.engine.producer({
-        ...{ ledger, pool, onBlock: network.announceBlock, clock, signal, logger },
-        ...{ signerKeyFile, signerPasswordFile, maxHashesPerSecond: mining.maxHashesPerSecond },
+        ledger,
+        pool,
+        onBlock,
+        clock,
+        signal,
+        logger,
+        ...sealing,
         coinbase: coinbaseOf(config),
       })
     : undefined

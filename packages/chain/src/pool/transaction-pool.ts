@@ -132,7 +132,10 @@ export class TransactionPool implements AsyncDisposable {
     const address = this.#signer(transaction)
     if (!address) return { state: 'refused', reason: 'invalid sender: invalid transaction v, r, s values' }
     const entry: PoolEntry = {
-      ...{ id, transaction, offer, sizeBytes },
+      id,
+      transaction,
+      offer,
+      sizeBytes,
       sender: address.toString(),
       costWei: maxCostWei(transaction),
       arrival: this.#arrivals++,
@@ -146,11 +149,9 @@ export class TransactionPool implements AsyncDisposable {
     const state = this.#state()
     const account = state.account(address.bytes)
     const queue = this.#queues.get(entry.sender)
-    const broken = checkSender(transaction, entry.costWei, {
-      ...{ address, account },
-      isContract: account.isContract() && !bytesToHex(state.code(address.bytes)).startsWith(delegationPrefix),
-      pendingCostWei: queue?.costWithoutWei(transaction.nonce) ?? 0n,
-    })
+    const isContract = account.isContract() && !bytesToHex(state.code(address.bytes)).startsWith(delegationPrefix)
+    const pendingCostWei = queue?.costWithoutWei(transaction.nonce) ?? 0n
+    const broken = checkSender(transaction, entry.costWei, { address, account, isContract, pendingCostWei })
     if (broken !== undefined) return { state: 'refused', reason: broken }
     const replaced = queue?.at(transaction.nonce)
     if (replaced && !outbids(entry.offer, replaced.offer))

@@ -20,7 +20,7 @@ const unready = {
 } as unknown as Live<IPod>
 
 const password = 'correct horse'
-const secrets = { of: async () => [password] }
+const secrets = { valuesOf: async () => [password] }
 
 /** The explanation of a pod that sent this reply. */
 async function explanationOf(pod: Live<IPod>, more: Partial<Asked> = {}) {
@@ -85,7 +85,7 @@ test('values of its secrets are masked in all output of a pod', async () => {
 })
 
 test('output of a pod is omitted if its secrets are unknown', async () => {
-  const secrets = { of: () => Promise.reject(new Error('forbidden')) }
+  const secrets = { valuesOf: () => Promise.reject(new Error('forbidden')) }
   expect((await explanationOf(endedWith(said), { secrets }))?.lastLines).toEqual({
     node: '(not shown, because the secrets that it may contain cannot be read)',
   })

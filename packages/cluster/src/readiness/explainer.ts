@@ -39,11 +39,11 @@ type Mask = (text: string) => Promise<string>
 export class Explainer {
   readonly #place: Place
   readonly #ask: AskPod
-  readonly #secrets: Pick<SecretValues, 'of'>
+  readonly #secrets: Pick<SecretValues, 'valuesOf'>
   readonly #explanations = new Map<string, { readonly key: string; readonly atMs: number } & PodExplanation>()
   readonly #asked = new Map<string, Promise<void>>()
 
-  constructor(place: Place, secrets: Pick<SecretValues, 'of'>, ask: AskPod) {
+  constructor(place: Place, secrets: Pick<SecretValues, 'valuesOf'>, ask: AskPod) {
     this.#place = place
     this.#secrets = secrets
     this.#ask = ask

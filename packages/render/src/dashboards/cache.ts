@@ -3,7 +3,7 @@ import { redisExporterMetrics as redis } from '@windlass/contract/foreign-metric
 import { type Matcher, select } from '../promql/select.ts'
 import { type Panel, query, type Row, stat, timeseries } from './panel.ts'
 import { type PanelBounds, panelBounds } from './panel-bounds.ts'
-import { by, ofEachPod, rate, ratio, sumBy } from './queries.ts'
+import { by, perPod, rate, ratio, sumBy } from './queries.ts'
 import { resourcePanels, volumePanels } from './resource-panels.ts'
 import { claimNamesOf, podNamesOf, type Subjects } from './subject.ts'
 import { inNamespace, inPods } from './variables.ts'
@@ -29,9 +29,9 @@ function serverPanels(bounds: PanelBounds): Panel[] {
       words: { 0: 'down', 1: 'up' },
       bounds: bounds.cacheUp,
       width: 8,
-      queries: [ofEachPod(redis.up)],
+      queries: [perPod(redis.up)],
     }),
-    stat('Connections', 'Open connections of each Redis.', { width: 8, queries: [ofEachPod(redis.connectedClients)] }),
+    stat('Connections', 'Open connections of each Redis.', { width: 8, queries: [perPod(redis.connectedClients)] }),
     stat('Connections rejected', 'Connections per second rejected because of the connection limit.', {
       unit: 'cps',
       width: 8,
@@ -108,7 +108,7 @@ function memoryPanels(): Panel[] {
     timeseries(
       'Fragmentation',
       'Resident memory per byte used. If Redis is large, a ratio far above 1.5 is memory lost to fragmentation.',
-      { queries: [ofEachPod(redis.memoryFragmentation)] },
+      { queries: [perPod(redis.memoryFragmentation)] },
     ),
     timeseries('Keys', 'Keys in each database.', {
       width: 12,
@@ -126,12 +126,12 @@ function persistencePanels(): Panel[] {
   return [
     timeseries('Writes to disk', '1 if the last snapshot and the last append-only file write succeeded, otherwise 0.', {
       max: 1,
-      queries: [ofEachPod(redis.snapshotSucceeded, 'snapshot'), ofEachPod(redis.logWriteSucceeded, 'log')],
+      queries: [perPod(redis.snapshotSucceeded, 'snapshot'), perPod(redis.logWriteSucceeded, 'log')],
     }),
     timeseries('Since the last snapshot', 'Age of the last snapshot of each Redis.', {
       unit: 's',
       queries: [by(['pod'], `time() - ${select(redis.lastSnapshotTime, inPods)}`)],
     }),
-    timeseries('Replicas', 'Connected replicas of each Redis.', { queries: [ofEachPod(redis.connectedReplicas)] }),
+    timeseries('Replicas', 'Connected replicas of each Redis.', { queries: [perPod(redis.connectedReplicas)] }),
   ]
 }

@@ -2,7 +2,7 @@ import { nodeMetrics } from '@windlass/contract/node-metrics'
 import { bucketsOf, select } from '../promql/select.ts'
 import { noneSoFar, query, type Row, timeseries } from './panel.ts'
 import type { PanelBounds } from './panel-bounds.ts'
-import { by, ofEachPod, percentile, percentiles, perMinute, perSecond, rate, share, sumBy } from './queries.ts'
+import { by, percentile, percentiles, perMinute, perPod, perSecond, rate, share, sumBy } from './queries.ts'
 import { inPods } from './variables.ts'
 
 export function blocksRow(bounds: PanelBounds): Row {
@@ -13,7 +13,7 @@ export function blocksRow(bounds: PanelBounds): Row {
       timeseries('Height', "Height of each node's head. If one line diverges, that node hangs or has forked.", {
         unit: 'none',
         fromZero: false,
-        queries: [ofEachPod(nodeMetrics.chainHeight)],
+        queries: [perPod(nodeMetrics.chainHeight)],
       }),
       timeseries(
         'Block production',
@@ -62,18 +62,18 @@ export function peersRow(bounds: PanelBounds): Row {
     panels: [
       timeseries('Connected peers', 'Peers connected to each node.', {
         bounds: bounds.peers,
-        queries: [ofEachPod(nodeMetrics.connectedPeers)],
+        queries: [perPod(nodeMetrics.connectedPeers)],
       }),
       timeseries('Known peers', 'Peers that each node knows to be reachable.', {
-        queries: [ofEachPod(nodeMetrics.knownPeers)],
+        queries: [perPod(nodeMetrics.knownPeers)],
       }),
       timeseries('Sync lag', 'Blocks between the head of each node and the best head that a peer announced.', {
         bounds: bounds.syncLag,
-        queries: [ofEachPod(nodeMetrics.syncLag)],
+        queries: [perPod(nodeMetrics.syncLag)],
       }),
       timeseries('Incompatible peers', "Peers whose chain contains a block that is invalid under the node's rules.", {
         width: 12,
-        queries: [ofEachPod(nodeMetrics.peersOnRefusedChain)],
+        queries: [perPod(nodeMetrics.peersOnRefusedChain)],
       }),
       timeseries('Peers disconnected', 'Peers per minute that each node disconnected, by reason.', {
         whenEmpty: noneSoFar,
@@ -96,7 +96,7 @@ export function transactionsRow(bounds: PanelBounds): Row {
       timeseries(
         'Transaction pool',
         'Pending transactions. If the pool stays full while no transaction is included, block production is stuck.',
-        { width: 12, bounds: bounds.pool, queries: [ofEachPod(nodeMetrics.txPoolSize)] },
+        { width: 12, bounds: bounds.pool, queries: [perPod(nodeMetrics.txPoolSize)] },
       ),
     ],
   }
@@ -125,7 +125,7 @@ export function rpcRow(): Row {
       }),
       timeseries('WebSocket connections', 'Open connections, by node.', {
         width: 12,
-        queries: [ofEachPod(nodeMetrics.webSocketConnections)],
+        queries: [perPod(nodeMetrics.webSocketConnections)],
       }),
       timeseries('Errors', 'Percentage of calls answered with an error.', {
         whenEmpty: noneSoFar,

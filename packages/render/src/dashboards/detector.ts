@@ -5,7 +5,7 @@ import { select } from '../promql/select.ts'
 import { apiRoutes } from '../promql/series-labels.ts'
 import { noneSoFar, type Panel, query, type Row, stat, timeseries } from './panel.ts'
 import { type PanelBounds, panelBounds } from './panel-bounds.ts'
-import { by, ofEachPod, percentile, percentiles, perMinute, perSecond, rate, share, sumBy } from './queries.ts'
+import { by, percentile, percentiles, perMinute, perPod, perSecond, rate, share, sumBy } from './queries.ts'
 import { processPanels, resourcePanels } from './resource-panels.ts'
 import { podNamesOf, type Subjects } from './subject.ts'
 import { inNamespace, inPods } from './variables.ts'
@@ -108,7 +108,7 @@ function bufferPanels(bounds: PanelBounds): Panel[] {
     timeseries('Buffered anomalies', 'Anomalies in the buffer. When it is full, the oldest are dropped.', {
       width: 12,
       bounds: bounds.buffer,
-      queries: [ofEachPod(detectorMetrics.anomalyBufferSize)],
+      queries: [perPod(detectorMetrics.anomalyBufferSize)],
     }),
     timeseries('Anomalies dropped in an hour', 'By reason: expired, or the buffer was full.', {
       whenEmpty: noneSoFar,

@@ -15,7 +15,7 @@ export function by(labels: readonly string[], expression: string, name?: string)
 }
 
 /** The value of a metric in each selected pod. */
-export function ofEachPod(metric: Named, name?: string): Query {
+export function perPod(metric: Named, name?: string): Query {
   return by(['pod'], select(metric, inPods), name)
 }
 

@@ -4,7 +4,7 @@ import { recordedMetrics } from '../promql/recorded-metrics.ts'
 import { type Matcher, select } from '../promql/select.ts'
 import { type Panel, timeseries } from './panel.ts'
 import type { PanelBounds } from './panel-bounds.ts'
-import { by, ofEachPod, rate, ratio, sumBy } from './queries.ts'
+import { by, perPod, rate, ratio, sumBy } from './queries.ts'
 import { inNamespace, inPods } from './variables.ts'
 
 /** Excludes the totals per pod that cAdvisor exports beside the series of containers. */
@@ -82,11 +82,11 @@ export function processPanels(): Panel[] {
   return [
     timeseries('Event loop delay', '99th percentile of the event loop delay. Above 0.1 s, responses are slow.', {
       unit: 's',
-      queries: [ofEachPod(processMetrics.eventLoopLagP99)],
+      queries: [perPod(processMetrics.eventLoopLagP99)],
     }),
     timeseries('Heap', 'Memory used by JavaScript objects. A minimum that rises for days is a leak.', {
       unit: 'bytes',
-      queries: [ofEachPod(processMetrics.heapUsed)],
+      queries: [perPod(processMetrics.heapUsed)],
     }),
     timeseries('Uptime', 'Time since each process started.', {
       unit: 's',

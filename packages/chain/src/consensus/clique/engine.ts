@@ -95,7 +95,8 @@ export function createCliqueEngine(settings: CliqueSettings, forks: ForkSchedule
 
   const engine: CliqueEngine = {
     name: 'clique',
-    ...{ periodSeconds, votes },
+    periodSeconds,
+    votes,
     snapshotAfter,
     producer: (options) => startSigning(engine, options),
     sealHash: cliqueSealHash,

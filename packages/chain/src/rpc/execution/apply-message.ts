@@ -114,11 +114,9 @@ async function applyWithStateGas(vm: VM, message: Message, environment: Environm
   }
   const sender = await vm.stateManager.getAccount(message.from)
   try {
-    const result = await runTx(sender?.isContract() ? withContractSender(vm, message.from) : vm, {
-      tx: transaction,
-      block: { header, common } as unknown as Block,
-      ...{ skipNonce: true, skipHardForkValidation: true, skipBlockGasLimitValidation: true },
-    })
+    const skipped = { skipNonce: true, skipHardForkValidation: true, skipBlockGasLimitValidation: true }
+    const run = { tx: transaction, block: { header, common } as unknown as Block, ...skipped }
+    const result = await runTx(sender?.isContract() ? withContractSender(vm, message.from) : vm, run)
     const { execResult } = result
     return {
       returnValue: execResult.returnValue,
@@ -141,9 +139,11 @@ function transactionOf(message: Message, { common }: VM, environment: Environmen
   const { accessList = [], authorizationList, blobVersionedHashes } = message
   // A simulated transaction pays for its blobs even if it names no price.
   const blobPrice = bigIntMax(maxFeePerBlobGas, environment.getBlobGasPrice() ?? 0n)
+  const call = { chainId: common.chainId(), nonce, gasLimit, to, value, data, accessList, authorizationList }
   const fields = {
-    ...{ chainId: common.chainId(), nonce, gasLimit, value, data, maxFeePerGas, maxPriorityFeePerGas },
-    ...{ to, accessList, authorizationList },
+    ...call,
+    maxFeePerGas,
+    maxPriorityFeePerGas,
     maxFeePerBlobGas: blobPrice,
     blobVersionedHashes: blobVersionedHashes?.map(bytesToHex),
     type: authorizationList
@@ -241,7 +241,8 @@ export async function applyMessage(vm: VM, message: Message, options: ApplyOptio
     lastStep: result.runState,
     logs: result.logs ?? [],
     maxGasUsed: bigIntMax(spent, fixed.floor),
-    ...{ gasUsed, blobGasUsed },
+    gasUsed,
+    blobGasUsed,
   }
 }
 

@@ -41,7 +41,12 @@ export function callTransaction(
       : concatBytes(Uint8Array.of(type), RLP.encode([...fields, ...extras, ...signature] as never))
   const hash = keccak256(encoded)
   return {
-    ...{ type, nonce, gasLimit, to, value, data },
+    type,
+    nonce,
+    gasLimit,
+    to,
+    value,
+    data,
     ...(hasPrice ? { gasPrice: maxFeePerGas } : { maxFeePerGas, maxPriorityFeePerGas }),
     accessList: type === 0 ? undefined : accessList,
     maxFeePerBlobGas: type === 3 ? maxFeePerBlobGas : undefined,

@@ -89,7 +89,10 @@ export function messageOf(
   return {
     from: senderOf(call),
     to: call.to == null ? undefined : new Address(call.to),
-    ...{ nonce, gasLimit, maxFeePerGas, maxPriorityFeePerGas },
+    nonce,
+    gasLimit,
+    maxFeePerGas,
+    maxPriorityFeePerGas,
     gasPrice: isFree ? 0n : bigIntMin(maxFeePerGas, maxPriorityFeePerGas + (baseFeePerGas ?? 0n)),
     value: call.value ?? 0n,
     data: call.data,
@@ -131,7 +134,13 @@ export function messageOfTransaction(transaction: TypedTransaction, from: Addres
   const { nonce, gasLimit, value, data, to } = transaction
   const isBlob = 'blobVersionedHashes' in transaction
   return {
-    ...{ from, to, nonce, gasLimit, value, data, ...feeOffer(transaction) },
+    from,
+    to,
+    nonce,
+    gasLimit,
+    value,
+    data,
+    ...feeOffer(transaction),
     gasPrice: baseFeePerGas + transaction.getEffectivePriorityFee(baseFeePerGas),
     accessList: 'accessList' in transaction ? transaction.accessList : undefined,
     maxFeePerBlobGas: isBlob ? transaction.maxFeePerBlobGas : 0n,

@@ -186,7 +186,9 @@ async function simulateCall(
       throw serverError(`RPC gas cap exhausted: need ${outcome.gasUsed}, remaining ${context.gasLeft}`)
     context.gasLeft -= outcome.gasUsed
     return {
-      ...{ call, outcome, isCapped: gasLimit < requested },
+      call,
+      outcome,
+      isCapped: gasLimit < requested,
       transaction: callTransaction(call, message, { chainId, hasBaseFee: baseFeePerGas !== undefined }),
       stateRoot: vm.common.gteHardfork(Hardfork.Byzantium) ? undefined : await state.getStateRoot(),
     }

@@ -69,7 +69,9 @@ export function headerOf(
   const baseFeePerGas = overrides?.baseFeePerGas ?? (validate ? baseFeeAfter(parent, common) : undefined) ?? 0n
   // The library gives the other fields of the fork the values of an empty block.
   const header: HeaderFields = {
-    ...{ number, timestamp, parentHash: parent.hash() },
+    number,
+    timestamp,
+    parentHash: parent.hash(),
     coinbase: overrides?.feeRecipient != null ? new Address(overrides.feeRecipient) : parent.coinbase,
     difficulty: common.isActivatedEIP(3675) ? 0n : (overrides?.difficulty ?? parent.difficulty),
     gasLimit: overrides?.gasLimit ?? parent.gasLimit,

@@ -63,7 +63,10 @@ async function buildPendingBlock(ledger: Ledger, pool: TransactionPool): Promise
   const baseFeePerGas = typeof header.baseFeePerGas === 'bigint' ? header.baseFeePerGas : 0n
   const endsMs = performance.now() + maxBuildMs
   const executed = await executeBlock(ledger, {
-    ...{ parent, header, common, withdrawals },
+    parent,
+    header,
+    common,
+    withdrawals,
     transactions: pool.select({ gasLimit, baseFeePerGas }),
     onInvalid: 'skip',
     shouldStop: () => performance.now() > endsMs,

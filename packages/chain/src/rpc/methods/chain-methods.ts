@@ -116,11 +116,8 @@ export function chainMethods(context: MethodContext): RpcMethod[] {
       const complete = { disabled: false, oldestBlock: '0x0' }
       const state = { disabled: false, oldestBlock: bigIntToHex(ledger.stateStart) }
       const { header } = ledger.head
-      return {
-        head: { number: bigIntToHex(header.number), hash: bytesToHex(header.hash()) },
-        ...{ state, tx: complete, logs: complete },
-        ...{ receipts: complete, blocks: complete, stateproofs: state },
-      }
+      const head = { number: bigIntToHex(header.number), hash: bytesToHex(header.hash()) }
+      return { head, state, tx: complete, logs: complete, receipts: complete, blocks: complete, stateproofs: state }
     }),
     plainRpcMethod('net_version', 'The network ID, which is the decimal chain ID.', () => String(chainId())),
     plainRpcMethod('net_listening', 'Whether the node accepts peers.', () => true),

@@ -142,7 +142,10 @@ function snapshotJson({ signers, recents, votes }: Snapshot, block: Block) {
     signers: Object.fromEntries(signers.map((signer) => [signer, {}])),
     recents: Object.fromEntries(recents),
     votes: votes.map(({ signer, height, candidate, authorize }) => ({
-      ...{ signer, block: height, address: candidate, authorize },
+      signer,
+      block: height,
+      address: candidate,
+      authorize,
     })),
     tally,
   }

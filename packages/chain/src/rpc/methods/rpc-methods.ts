@@ -22,7 +22,9 @@ function openRpcDocument(methods: readonly RpcMethod[], version: string) {
     methods: methods
       .toSorted((a, b) => (a.name < b.name ? -1 : 1))
       .map(({ name, summary, shape }) => ({
-        ...{ name, summary, paramStructure: 'by-position' },
+        name,
+        summary,
+        paramStructure: 'by-position',
         params: Object.entries(shape).map(([parameter, schema]) => ({
           name: parameter,
           required: !schema.safeParse(undefined).success,

@@ -141,10 +141,8 @@ export function subscriptionMethods(context: MethodContext): RpcMethod[] {
           throw new RpcError(rpcErrorCodes.limitExceeded, `at most ${maxSubscriptionsPerConnection} subscriptions`)
         const id = randomId()
         const end = followOf(kind, options)(context, (result) => {
-          const message = JSON.stringify({
-            ...{ jsonrpc: '2.0', method: 'eth_subscription' },
-            params: { subscription: id, result },
-          })
+          const params = { subscription: id, result }
+          const message = JSON.stringify({ jsonrpc: '2.0', method: 'eth_subscription', params })
           // Sent after the response, which tells the client the subscription ID.
           setImmediate(() => {
             if (subscriptions.has(id)) notify(message)

@@ -103,9 +103,13 @@ function withoutLogs(frame: CallFrame): CallFrame {
 
 function frameOf({ type, from, to, value, gas, input }: FrameStart): CallFrame {
   return {
-    ...{ type, from: from.toString(), to: to.toString() },
+    type,
+    from: from.toString(),
+    to: to.toString(),
     value: type === 'STATICCALL' ? undefined : bigIntToHex(value),
-    ...{ gas: bigIntToHex(gas), gasUsed: '0x0', input: bytesToHex(input) },
+    gas: bigIntToHex(gas),
+    gasUsed: '0x0',
+    input: bytesToHex(input),
   }
 }
 

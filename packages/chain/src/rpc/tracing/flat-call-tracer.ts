@@ -61,7 +61,9 @@ export function flatCallTracer(options: Options): Tracer<readonly FlatCall[]> {
         const error = frame.error && options.convertParityErrors ? parityError(frame.error) : frame.error
         const entry = {
           ...described(frame),
-          ...{ error, subtraces: calls.length, traceAddress },
+          error,
+          subtraces: calls.length,
+          traceAddress,
           blockHash: transaction?.blockHash ? bytesToHex(transaction.blockHash) : null,
           blockNumber: Number(transaction?.blockNumber ?? 0n),
           transactionHash: transaction?.hash ? bytesToHex(transaction.hash) : null,

@@ -105,12 +105,10 @@ function refusedCall(step: InterpreterStep, common: Common): RefusedCall | undef
         ? generateAddress2(from.bytes, wordBytes(fourth), input)
         : addressOfWord(second).bytes
   const gas = isCreation ? maxGas : bigIntMin(first, maxGas) + (value > 0n ? callStipend : 0n)
+  const exception = { error: isTooDeep ? 'max call depth exceeded' : 'insufficient balance' }
   return {
-    start: { ...{ type, from, input, gas, value }, depth: step.depth + 1, to: new Address(to) },
-    end: {
-      ...{ output: new Uint8Array(), gasUsed: 0n, lastStep: undefined },
-      exception: { error: isTooDeep ? 'max call depth exceeded' : 'insufficient balance' },
-    },
+    start: { type, from, input, gas, value, depth: step.depth + 1, to: new Address(to) },
+    end: { output: new Uint8Array(), gasUsed: 0n, lastStep: undefined, exception },
   }
 }
 
@@ -216,8 +214,13 @@ function impliedStop({ exceptionError, runState, gasRefund = 0n }: ExecResult): 
   const { programCounter: pc, code, opCode, stack, memory, memoryWordCount, env } = runState
   if (code.length === 0 || pc < code.length || endings.has(opCode)) return undefined
   return {
-    ...{ pc, gasLeft: runState.gasLeft, gasRefund, stateManager: runState.stateManager },
-    ...{ depth: env.depth, address: env.address, stack: stack.getStack() },
+    pc,
+    gasLeft: runState.gasLeft,
+    gasRefund,
+    stateManager: runState.stateManager,
+    depth: env.depth,
+    address: env.address,
+    stack: stack.getStack(),
     memory: memory._store.slice(0, Number(memoryWordCount) * 32),
     opcode: { name: 'STOP', code: opcodes.STOP, fee: 0, isAsync: false },
   }

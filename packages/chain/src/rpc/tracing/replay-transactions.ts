@@ -15,9 +15,7 @@ import { type TracedTransaction, TraceLength } from './tracer.ts'
 const defaultTimeoutMs = 5_000
 const maxTimeoutMs = 10_000
 
-const unitsMs: Readonly<Record<string, number>> = {
-  ...{ ns: 1e-6, us: 1e-3, µs: 1e-3, ms: 1, s: 1_000, m: 60_000, h: 3_600_000 },
-}
+const unitsMs: Record<string, number> = { ns: 1e-6, us: 1e-3, µs: 1e-3, ms: 1, s: 1_000, m: 60_000, h: 3_600_000 }
 const maxTextLength = 100
 const part = /(\d+\.?\d*|\.\d+)(ns|us|µs|ms|s|m|h)/g
 
@@ -103,10 +101,9 @@ export function replayTransactions(ledger: Ledger) {
   ) => {
     const { vm, logsBefore, trace, length } = options
     const hash = block.transactions[index]?.hash()
-    return traceMessage(vm, messageAt(block, index), {
-      ...{ environment: environmentOf(block.header), validate: true, trace, length },
-      transaction: { blockNumber: block.header.number, blockHash: block.hash(), hash, index, logsBefore },
-    })
+    const transaction = { blockNumber: block.header.number, blockHash: block.hash(), hash, index, logsBefore }
+    const environment = environmentOf(block.header)
+    return traceMessage(vm, messageAt(block, index), { environment, validate: true, trace, length, transaction })
   }
   const traceBlock = async (block: Block, trace: TraceOptions, length = new TraceLength()) => {
     const vm = await stateBefore(block)

@@ -16,8 +16,17 @@ export const userOperationTracerOptionsSchema = tracerOptionsSchema('erc7562Trac
 })
 
 const opcodes = {
-  ...{ iszero: 0x15, extcodesize: 0x3b, sload: 0x54, sstore: 0x55, gas: 0x5a, tload: 0x5c, tstore: 0x5d },
-  ...{ push0: 0x5f, swap16: 0x9f, return: 0xf3, revert: 0xfd },
+  iszero: 0x15,
+  extcodesize: 0x3b,
+  sload: 0x54,
+  sstore: 0x55,
+  gas: 0x5a,
+  tload: 0x5c,
+  tstore: 0x5d,
+  push0: 0x5f,
+  swap16: 0x9f,
+  return: 0xf3,
+  revert: 0xfd,
 }
 /** POP, arithmetic, comparisons and bits. */
 const computing: ReadonlySet<number> = new Set([
@@ -81,7 +90,10 @@ export function userOperationTracer(options: z.output<typeof userOperationTracer
     async enter(frame) {
       const behaviour: Behaviour = {
         accessedSlots: { reads: {}, writes: {}, transientReads: {}, transientWrites: {} },
-        ...{ extCodeAccessInfo: [], usedOpcodes: {}, contractSize: {}, outOfGas: false },
+        extCodeAccessInfo: [],
+        usedOpcodes: {},
+        contractSize: {},
+        outOfGas: false,
       }
       started.push(behaviour)
       open.push(behaviour)

@@ -16,7 +16,7 @@ test('a Secret is read once for all pods that use it, and not if this command wr
   const place = { connection, namespace: 'tested', stack: 'tested' }
   const written = (name: string) => (name === 'ours' ? { password: Buffer.from('of ours') } : undefined)
   const secrets = new SecretValues(place, { written })
-  const read = () => secrets.of(['ours', 'theirs', 'gone'], signal)
+  const read = () => secrets.valuesOf(['ours', 'theirs', 'gone'], signal)
   expect(await Promise.all([read(), read()])).toEqual([
     ['of ours', 'of theirs'],
     ['of ours', 'of theirs'],
