@@ -277,8 +277,8 @@ function damagedRecord(record: string, cause: Error): CodedError {
  * to others: they are restored, not removed.
  */
 export function adoptedIn(releases: readonly Release[]): ReadonlySet<string> {
-  const applied = releases.flatMap(({ operations }) => operations.filter(({ kind }) => kind === 'apply'))
-  return new Set(applied.flatMap((operation) => ('joins' in operation ? [operation.resource] : [])))
+  const operations = releases.flatMap((release) => release.operations)
+  return new Set(operations.flatMap((one) => (one.kind === 'apply' && one.joins ? [one.resource] : [])))
 }
 
 /**
