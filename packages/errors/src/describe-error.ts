@@ -12,23 +12,12 @@ export interface ErrorDescription {
 
 /** Converts any thrown value into data, including its chain of causes. */
 export function describeError(error: unknown): ErrorDescription {
-  if (error instanceof CodedError) {
-    return {
-      code: error.code,
-      message: error.message,
-      hint: error.hint,
-      details: Object.keys(error.details).length > 0 ? error.details : undefined,
-      cause: error.cause !== undefined ? describeError(error.cause) : undefined,
-    }
-  }
-  if (error instanceof Error) {
-    return {
-      code: systemCode(error) ?? 'UNEXPECTED',
-      message: error.message,
-      cause: error.cause !== undefined ? describeError(error.cause) : undefined,
-    }
-  }
-  return { code: 'UNEXPECTED', message: String(error) }
+  if (!(error instanceof Error)) return { code: 'UNEXPECTED', message: String(error) }
+  const { message } = error
+  const cause = error.cause === undefined ? undefined : describeError(error.cause)
+  if (!(error instanceof CodedError)) return { code: systemCode(error) ?? 'UNEXPECTED', message, cause }
+  const details = Object.keys(error.details).length > 0 ? error.details : undefined
+  return { code: error.code, message, hint: error.hint, details, cause }
 }
 
 /** The code of an error of the operating system or of Node.js, such as `ENOENT`. */

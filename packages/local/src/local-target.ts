@@ -1,13 +1,14 @@
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
+import { omitEmpty } from '@windlass/contract/omit-empty'
 import { deleteOwn } from '@windlass/contract/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { NodeTask } from '@windlass/target/ethereum-operations'
 import type { Collision } from '@windlass/target/observation'
 import type { Rendered, Resource } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
-import { callReplica } from './call-replica.ts'
+import { callProcess } from './call-process.ts'
 import { evidenceOf } from './evidence.ts'
 import { createFileRecords } from './file-records.ts'
 import { readFileIfPresent, writeFileAtomic } from './files/atomic-file.ts'
@@ -65,11 +66,7 @@ export interface LocalTarget extends Target, AsyncDisposable {
   /** Whether code of the programs that run has changed since a time. */
   hasChangedSince(atMs: number): boolean
   /** Stops a replica and starts it again, as it is. */
-  restartReplica(options: {
-    readonly id: string
-    readonly ordinal: number
-    readonly signal: AbortSignal
-  }): Promise<void>
+  readonly restartReplica: Target['replaceReplica']
   /** Restarts an Ethereum node with a task, and returns its result: the task's first word, exit code and last lines. */
   runTask(task: NodeTask): Promise<string>
   /** Kills every process at once, the supervisor included; data and records stay. */
@@ -185,7 +182,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
       }
     },
 
-    call: (request) => callReplica(home, request),
+    call: (request) => callProcess(home, request),
 
     logs: (request) => readLogs(home, { ...request, signal: orClosed(request.signal) }),
 
@@ -238,11 +235,8 @@ const inheritedVariables = [
 
 /** The part of a command's environment that processes inherit. */
 function inheritedFrom(environment: Readonly<Record<string, string | undefined>>): Record<string, string> {
-  const inherited: Record<string, string> = {}
-  for (const [name, value] of Object.entries(environment)) {
-    if (value !== undefined && (inheritedVariables.includes(name) || name.startsWith('LC_'))) inherited[name] = value
-  }
-  return inherited
+  const isInherited = (name: string) => inheritedVariables.includes(name) || name.startsWith('LC_')
+  return omitEmpty(Object.fromEntries(Object.entries(environment).filter(([name]) => isInherited(name))))
 }
 
 /** Kills every process of a home at once, without draining, and deletes the wanted state; data and records stay. */

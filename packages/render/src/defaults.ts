@@ -39,7 +39,7 @@ const commonDetectorDefaults = {
 
 /**
  * Earlier versions of Windlass stored every setting of a node and a detector, with these defaults, the latest first.
- * Whether a description has changed since can only be told without them.
+ * Whether a description has changed since can only be decided without them.
  */
 const storedDefaults: { readonly [K in 'chain' | 'detector']: readonly Fields[] } = {
   chain: [

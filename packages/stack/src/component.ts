@@ -27,20 +27,12 @@ export const componentSchemas = {
   validator: validatorSchema,
 } as const
 
-export const componentSchema = z.discriminatedUnion('kind', [
-  chainSchema,
-  detectorSchema,
-  cacheSchema,
-  brokerSchema,
-  databaseSchema,
-  serviceSchema,
-  jobSchema,
-  monitoringSchema,
-  ingressSchema,
-  manifestsSchema,
-  chartSchema,
-  validatorSchema,
-])
+type KindSchema = (typeof componentSchemas)[keyof typeof componentSchemas]
+
+export const componentSchema = z.discriminatedUnion(
+  'kind',
+  Object.values(componentSchemas) as [KindSchema, ...KindSchema[]],
+)
 
 export type Component = z.infer<typeof componentSchema>
 export type ComponentKind = Component['kind']

@@ -14,10 +14,11 @@ export interface Finding {
   /** Defaults to `error`. */
   readonly severity?: Severity
   readonly allowed?: readonly string[] | undefined
+  /** The allowed value or known name that was most likely intended. */
   readonly nearest?: string | undefined
 }
 
-/** A list of more names helps nobody, and a file may have a mistake in each of thousands of components. */
+/** A longer list of names is of no use, and a file may have a mistake in each of thousands of components. */
 const maxAllowed = 40
 
 /** The allowed values, unless they are many, and the one nearest to `name`, for a {@link Finding}. */

@@ -1,8 +1,8 @@
 import { CodedError } from '@windlass/errors/coded-error'
-import { alternatives, type Severity } from './finding.ts'
+import { alternatives, type Finding, type Severity } from './finding.ts'
 
 /** One problem in a description, with its location. */
-export interface Problem {
+export interface Problem extends Pick<Finding, 'message' | 'hint' | 'allowed' | 'nearest'> {
   readonly severity: Severity
   readonly file: string
   /** From 1. Omitted if the location is unknown, as in a TypeScript file. */
@@ -11,11 +11,6 @@ export interface Problem {
   readonly column?: number | undefined
   /** `components.node.replicas`; empty for the whole file. */
   readonly path: string
-  readonly message: string
-  readonly allowed?: readonly string[] | undefined
-  /** The allowed value or known name that was most likely intended. */
-  readonly nearest?: string | undefined
-  readonly hint: string
 }
 
 /** One line of text that starts with the location, which editors and terminals turn into a link. */

@@ -2,7 +2,7 @@ import { RLP } from '@ethereumjs/rlp'
 import { malformed, readHash, readInteger, readList, readMessage } from './rlp-fields.ts'
 
 export const blocksProtocol = '/windlass/blocks/1'
-/** Takes the same request and returns only the headers. Nodes of the first release do not support it. */
+/** Takes the same request and returns only the headers. Older nodes do not support it. */
 export const headersProtocol = '/windlass/headers/1'
 
 export const maxBlocksRequestBytes = 8_192

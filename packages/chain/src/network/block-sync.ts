@@ -231,7 +231,7 @@ const batchesAhead = 4
  * Returns a function that fetches consecutive blocks of one peer with prefetching. It requests the headers first, then
  * the next blocks from several peers in parallel, while the sync imports the previous ones.
  *
- * Each block is checked against its header, so any peer can send it. Nodes of the first release do not send headers, so
+ * Each block is checked against its header, so any peer can send it. Older nodes do not send headers, so
  * their blocks are fetched one request at a time.
  */
 export function readAhead(options: ReadAheadOptions): (request: BlocksRequest) => Promise<readonly Block[]> {

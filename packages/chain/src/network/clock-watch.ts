@@ -3,7 +3,7 @@ import type { NetworkParts } from './network-parts.ts'
 import { pause } from './pause.ts'
 import { readInteger, readMessage } from './rlp-fields.ts'
 
-/** Nodes of the first release do not support it and are left out of the comparison. */
+/** Older nodes do not support it and are left out of the comparison. */
 const timeProtocol = '/windlass/time/1'
 const maxTimeBytes = 64
 /** A slower answer is too inaccurate to compare clocks with. */

@@ -94,9 +94,9 @@ test('output of a pod is omitted if its secrets are unknown', async () => {
 test('the last output of a pod is shown as soon as its secrets can be read', async () => {
   vi.useFakeTimers({ toFake: ['performance'] })
   onTestFinished(() => void vi.useRealTimers())
-  const of = vi.fn(secrets.of).mockRejectedValueOnce(new Error('too slow'))
+  const valuesOf = vi.fn(secrets.valuesOf).mockRejectedValueOnce(new Error('too slow'))
   const place = { connection: new MemoryApi().connect(), namespace: 'tested', stack: 'tested' }
-  const explainer = new Explainer(place, { of }, () => Promise.reject(new Error('it has ended')))
+  const explainer = new Explainer(place, { valuesOf }, () => Promise.reject(new Error('it has ended')))
   const seen = { pods: [endedWith(said)], events: [] }
   await explainer.ask(seen)
   expect(await explainer.ask(seen)).toBe(false)
@@ -108,8 +108,8 @@ test('the last output of a pod is shown as soon as its secrets can be read', asy
 })
 
 test('secrets are not read for a pod without output', async () => {
-  const of = vi.fn(secrets.of)
-  await explanationOf(unready, { secrets: { of }, reply: { status: 503, body: '' } })
-  await explanationOf(unready, { secrets: { of }, reply: { status: 200, body: 'well' } })
-  expect(of).not.toHaveBeenCalled()
+  const valuesOf = vi.fn(secrets.valuesOf)
+  await explanationOf(unready, { secrets: { valuesOf }, reply: { status: 503, body: '' } })
+  await explanationOf(unready, { secrets: { valuesOf }, reply: { status: 200, body: 'well' } })
+  expect(valuesOf).not.toHaveBeenCalled()
 })

@@ -52,7 +52,7 @@ export function ensureHome(home: Home): void {
   restrictToOwner(home.secrets)
 }
 
-/** Start of the ids of process sets, by which their documents are told from other files. */
+/** Start of the ids of process sets, which distinguishes their documents from other files. */
 export const setPrefix = 'processes/'
 
 /** File name of the document about a resource or record; {@link nameOfFile} is the inverse. */

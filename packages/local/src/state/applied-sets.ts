@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { configFileVariable } from '@windlass/contract/process-environment'
-import { type ProcessSet, processSetSchema } from '@windlass/target/process-set'
+import { processSetSchema } from '@windlass/target/process-set'
 import type { AppliedResource } from '@windlass/target/resource'
 import { z } from 'zod'
 import { dataDirectoryVariable } from '../files/data-directory.ts'
@@ -17,6 +17,7 @@ export function appliedSets(home: Home): readonly AppliedResource[] {
 }
 
 function appliedSet({ id, component, digest, applied }: DesiredSet, { launch, care }: DesiredReplica): AppliedResource {
+  const { container } = launch
   const body = processSetSchema.parse({
     kind: 'processes',
     program: launch.entry,
@@ -24,7 +25,7 @@ function appliedSet({ id, component, digest, applied }: DesiredSet, { launch, ca
     config: configOf(launch),
     directory: launch.directory,
     content: launch.content,
-    container: launch.container && formOf(launch.container),
+    container: container && { ports: container.ports, dataPath: container.dataPath, calls: container.calls },
     secrets: Object.entries(launch.secretFiles).map(([name, path]) => {
       const fileVariable = Object.entries(launch.environment).find(([, value]) => value === path)?.[0]
       return { name, fileVariable, source: { from: 'file', path } }
@@ -39,10 +40,6 @@ function appliedSet({ id, component, digest, applied }: DesiredSet, { launch, ca
   return { id, component, digest, body }
 }
 
-function formOf({ ports, dataPath, calls }: NonNullable<Launch['container']>): ProcessSet['container'] {
-  return { ports, dataPath, calls }
-}
-
 function configOf({ environment }: Launch): Readonly<Record<string, unknown>> {
   const path = environment[configFileVariable] ?? ''
   return parseDocument(readFileSync(path, 'utf8'), z.record(z.string(), z.unknown()), path)
@@ -50,10 +47,10 @@ function configOf({ environment }: Launch): Readonly<Record<string, unknown>> {
 
 /** Variables other than those that every process gets. */
 function ownVariables({ environment, secretFiles }: Launch): Readonly<Record<string, string>> {
-  const given: ReadonlySet<string> = new Set(Object.values(secretFiles))
+  const secretPaths: ReadonlySet<string> = new Set(Object.values(secretFiles))
   return Object.fromEntries(
     Object.entries(environment).filter(
-      ([name, value]) => name !== configFileVariable && name !== dataDirectoryVariable && !given.has(value),
+      ([name, value]) => name !== configFileVariable && name !== dataDirectoryVariable && !secretPaths.has(value),
     ),
   )
 }

@@ -31,10 +31,7 @@ export function resolveSecrets(options: {
   })
 }
 
-function readValue(
-  secret: ProcessSecret,
-  options: { readonly component: string; readonly environment: Readonly<Record<string, string | undefined>> },
-): string {
+function readValue(secret: ProcessSecret, options: Parameters<typeof resolveSecrets>[0]): string {
   const { source } = secret
   if (source.from === 'literal') return source.value
   if (source.from === 'env') {

@@ -80,7 +80,7 @@ function containerCommand(launch: Launch, container: NonNullable<Launch['contain
   const { options, gateway } = networkOf(runtime)
   if (gateway !== undefined) forwardToLoopback(gateway, calls)
   const files = [environment[configFileVariable], ...Object.values(secretFiles)].filter((path) => path !== undefined)
-  // The program may run as any user. Nobody else can enter the directories of these files.
+  // The program may run as any user. No other user can enter the directories of these files.
   for (const file of files) chmodSync(file, 0o644)
   removeContainer({ runtime, name })
   const variables = { ...environment, [dataDirectoryVariable]: dataPath }

@@ -93,8 +93,8 @@ async function rollOutLocked(
   const { signal, lost } = context
   const { description, file, intent } = wanted
   const { rollbackOnFailure = true, keepRules, timeoutMs, keepReleases: keep = 20 } = options
-  const spare = intent.kind === 'rollback' ? intent.to : undefined
-  await pruneReleases({ records: context.target.records, signal: lost, keep, spare })
+  const rollbackTarget = intent.kind === 'rollback' ? intent.to : undefined
+  await pruneReleases({ records: context.target.records, signal: lost, keep, rollbackTarget })
   const prepared = await prepare({ ...context, signal: AbortSignal.any([signal, lost]) }, wanted, options)
   const { plan, history, observation, recovered } = prepared
   const { releases, nextNumber } = history

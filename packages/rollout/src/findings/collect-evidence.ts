@@ -40,11 +40,10 @@ export async function collectEvidence(
   }
 
   const observation = await attempt('observation', (look) => target.observe({ signal: look }))
-  const chains = observation
-    ? await attempt('chains', (look) =>
-        observeChains({ target, clock, signal: look, rendered: plan.rendered, observation }),
-      )
-    : undefined
+  const { rendered } = plan
+  const chains =
+    observation &&
+    (await attempt('chains', (look) => observeChains({ target, clock, signal: look, rendered, observation })))
   const collected = await Promise.all(
     concerned(failure, plan.rendered).map(async (component) => {
       const files = await attempt(`evidence of ${component}`, (look) => target.evidence({ component, signal: look }))

@@ -74,7 +74,7 @@ export function briefly(paragraph: string): string {
  */
 function servingSentence(diagnosis: Diagnosis, { failure, rendered, observation }: DiagnosisInput): string {
   const workload = rendered.workloads.find(({ resource }) => resource === failure.resource)
-  // A job serves nobody.
+  // A job has no clients.
   if (workload?.rolling.kind === 'once') return ''
   const observed = observation?.resources.find((resource) => resource.id === failure.resource)
   if (!observed || observed.replicas.length === 0 || failure.excuse === 'stalled-network') return ''

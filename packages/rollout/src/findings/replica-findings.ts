@@ -53,7 +53,7 @@ const secretMissing: KnownReason = {
 }
 
 /** More specific causes: the reason alone is ambiguous, but the message of the cluster tells them apart. */
-const closer: readonly { readonly reason: string; readonly pattern: RegExp; readonly known: KnownReason }[] = [
+const specificCauses: readonly { readonly reason: string; readonly pattern: RegExp; readonly known: KnownReason }[] = [
   {
     reason: 'FailedCreate',
     pattern: /(maximum|minimum) \S+ usage per|must be less than or equal to \S+ limit|maxLimitRequestRatio/i,
@@ -81,7 +81,7 @@ const closer: readonly { readonly reason: string; readonly pattern: RegExp; read
 /** The known cause of a readiness; `undefined` if its reason explains nothing. */
 export function knownReason(readiness: Pick<Readiness, 'reason' | 'detail'>): KnownReason | undefined {
   const { reason, detail } = readiness
-  const known = closer.find((one) => one.reason === reason && one.pattern.test(detail))?.known
+  const known = specificCauses.find((one) => one.reason === reason && one.pattern.test(detail))?.known
   return known ?? (Object.hasOwn(reasons, reason) ? reasons[reason] : undefined)
 }
 
@@ -114,15 +114,11 @@ export function replicaFindings(
     .map(({ name, digest, readiness }): Finding => {
       const { state, reason, detail } = readiness
       const found = { state: 'degraded', component, replica: name } as const
-      if (isApplied && digest !== wanted && (state === 'failed' || reason === 'Restarting'))
-        return {
-          ...found,
-          cause: 'stuck-rollout',
-          facts: `the update is stuck: ${name} still runs an older revision, which is broken (${reason}: ${detail}), and the update waits for it`,
-        }
-      return {
-        ...found,
-        ...problemOf(name, isOnLostMachine(readiness) ? { ...readiness, reason: 'NodeLost' } : readiness),
+      if (isApplied && digest !== wanted && (state === 'failed' || reason === 'Restarting')) {
+        const facts = `the update is stuck: ${name} still runs an older revision, which is broken (${reason}: ${detail}), and the update waits for it`
+        return { ...found, cause: 'stuck-rollout', facts }
       }
+      const known = isOnLostMachine(readiness) ? { ...readiness, reason: 'NodeLost' } : readiness
+      return { ...found, ...problemOf(name, known) }
     })
 }

@@ -1,14 +1,14 @@
 import { describeError } from '@windlass/errors/describe-error'
 import type { Observation } from '@windlass/target/observation'
 import type { Survey, SurveyPart } from '@windlass/target/survey'
-import type { LeaseHolder, Target } from '@windlass/target/target'
-import { type Clock, type TargetContext, withDeadline } from '../plan/clock.ts'
+import type { LeaseHolder } from '@windlass/target/target'
+import { type TargetContext, withDeadline } from '../plan/clock.ts'
 import { expectedRelease, readRecentReleases } from '../releases/history.ts'
 import type { Release } from '../releases/release.ts'
 import { type ObservedChain, observeRunningChains } from './chain-findings.ts'
 import { askDetectors } from './detector-findings.ts'
 import type { Finding } from './finding.ts'
-import { askEndpoints, type EndpointsSeen } from './network-findings.ts'
+import { type AskedRelease, askEndpoints, type EndpointsSeen } from './network-findings.ts'
 
 /** A snapshot of a release. A part is `undefined` if it could not be read, or was not requested. */
 export interface ReleaseSnapshot {
@@ -49,8 +49,6 @@ export interface SnapshotOptions extends TargetContext {
   readonly withinMs?: number | undefined
 }
 
-type Asked = Parameters<typeof observeRunningChains>[0] & Parameters<typeof askEndpoints>[0]
-
 /**
  * Takes a snapshot of a release. Each part is read separately, so that one that cannot be read hides no other. Throws
  * only the reason of `signal`.
@@ -86,7 +84,7 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
     target.observe({ wanted: (await rendered)?.resources ?? [], compare: 'present', signal: limited }),
   )
   /** Queries replicas as soon as they are known, without waiting for the other parts. */
-  const ask = async <T>(what: string, task: (asked: Asked) => Promise<T>): Promise<T | undefined> => {
+  const ask = async <T>(what: string, task: (asked: Required<AskedRelease>) => Promise<T>): Promise<T | undefined> => {
     const [release, observation] = await Promise.all([rendered, observed])
     if (release === undefined || observation === undefined) return undefined
     const callMs = withinMs * callShare
@@ -96,7 +94,7 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
     history,
     observed,
     attempt('the lock', async (limited) => (await target.lock.inspect({ signal: limited })) ?? ('free' as const)),
-    isWhole ? measure(target, { clock, ms: withinMs, signal }) : undefined,
+    isWhole ? measure(options, withinMs) : undefined,
     ask('the chain', observeRunningChains),
     isWhole ? ask('endpoints', askEndpoints) : undefined,
     isWhole ? ask('detectors', askDetectors) : undefined,
@@ -105,15 +103,11 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
 }
 
 /** A measurement that takes too long is missing from the survey, like one that fails. */
-async function measure(
-  target: Target,
-  options: { readonly clock: Clock; readonly ms: number; readonly signal: AbortSignal },
-): Promise<Survey> {
+async function measure({ target, clock, signal }: TargetContext, ms: number): Promise<Survey> {
   const parts: readonly SurveyPart[] = ['use', 'volumes']
-  const task = (signal: AbortSignal) => target.survey({ parts, signal })
-  const result = await withDeadline({ ...options, task })
+  const result = await withDeadline({ clock, ms, signal, task: (limited) => target.survey({ parts, signal: limited }) })
   if (result.state === 'done') return result.value
-  const reason = `use and volumes did not answer within ${Math.ceil(options.ms / 1_000)} s`
+  const reason = `use and volumes did not answer within ${Math.ceil(ms / 1_000)} s`
   const gaps = parts.map((part) => ({ part, reason }))
-  return { atMs: options.clock.nowMs(), containers: [], volumes: [], machines: [], gaps }
+  return { atMs: clock.nowMs(), containers: [], volumes: [], machines: [], gaps }
 }

@@ -43,14 +43,9 @@ export async function statusOf(
   const { health, replicas } = statusIn(seen)
   if (replicas.every(({ release }) => release !== undefined)) return { health, replicas }
   // If old releases cannot be read, report the status without their numbers.
-  const all = await readHistory({ records: options.target.records, signal: options.signal, known: recent }).then(
-    ({ releases }) => releases,
-    () => {
-      options.signal.throwIfAborted()
-      return recent
-    },
-  )
-  return { health, replicas: replicaRows(seen, all) }
+  const { target, signal } = options
+  const all = await readHistory({ records: target.records, signal, known: recent }).catch(() => signal.throwIfAborted())
+  return { health, replicas: replicaRows(seen, all?.releases ?? recent) }
 }
 
 /** The status as far as one snapshot shows it. */

@@ -11,8 +11,8 @@ export function planResource(options: ResourceStep): ResourcePlan {
   const observed = context.observed.get(resource.id)
   const workload = options.workload && { ...options.workload, replicas: replicaCount(options.workload, observed) }
   const change = resourceChange(context, resource, workload)
-  const spared = options.workload && failedExtras(options.workload, observed)
-  const known = { ...options, workload, change, spared }
+  const unrepaired = options.workload && failedExtras(options.workload, observed)
+  const known = { ...options, workload, change, unrepaired }
   if (change.way === 'leave') return { operations: [], exits: options.after }
   // Objects without a `Workload`, such as those of a Helm chart, may be workloads too.
   const runs = observed && (workload || observed.area === 'workloads')
@@ -84,12 +84,12 @@ function planRolling(
     readonly workload: Workload
     readonly quorum: number
     /** Ordinals of failed replicas that are not repaired. */
-    readonly spared: ReadonlySet<number> | undefined
+    readonly unrepaired: ReadonlySet<number> | undefined
   },
 ): ResourcePlan {
-  const { context, resource, workload, quorum, change, spared = new Set() } = options
+  const { context, resource, workload, quorum, change, unrepaired = new Set() } = options
   const observed = context.observed.get(resource.id)
-  const comparison = compareReplicas({ resource, workload, observed, restarts: change.restarts, spared })
+  const comparison = compareReplicas({ resource, workload, observed, restarts: change.restarts, unrepaired })
   const rolling = planRollingUpdate({
     workload,
     quorum,

@@ -25,9 +25,9 @@ export function compareReplicas(options: {
   /** Whether replicas of the revision applied last must restart; `undefined` if unknown. */
   readonly restarts?: boolean | undefined
   /** Ordinals of replicas that are not repaired. */
-  readonly spared?: ReadonlySet<number>
+  readonly unrepaired?: ReadonlySet<number>
 }): ReplicaComparison {
-  const { resource, workload, observed, restarts, spared } = options
+  const { resource, workload, observed, restarts, unrepaired } = options
   const wanted = Array.from({ length: workload.replicas }, (_, ordinal) => ordinal)
   const replicas = observed?.replicas ?? []
   const byOrdinal = new Map(replicas.map((replica) => [replica.ordinal, replica]))
@@ -46,7 +46,7 @@ export function compareReplicas(options: {
     extra: extra.map((replica) => replica.ordinal),
     extraServing: extra.filter((replica) => state(replica) === 'ready').map((replica) => replica.ordinal),
     stale: where((replica) => !current(replica)),
-    failed: where((replica) => current(replica) && state(replica) === 'failed' && !spared?.has(replica.ordinal)),
+    failed: where((replica) => current(replica) && state(replica) === 'failed' && !unrepaired?.has(replica.ordinal)),
     starting: where((replica) => current(replica) && state(replica) !== 'failed' && state(replica) !== 'ready'),
   }
 }

@@ -3,6 +3,7 @@ import { SimulatedClock } from '../../testing/simulated-clock.ts'
 import { SimulatedTarget } from '../../testing/simulated-target.ts'
 import { SimulatedWorld } from '../../testing/simulated-world.ts'
 import {
+  adoptedIn,
   currentRelease,
   expectedRelease,
   latestRelease,
@@ -223,4 +224,10 @@ describe('the lock', () => {
     await expect(withLock({ target, clock, holder: 'me', signal, task })).rejects.toThrow('broken')
     expect(world.lease).toBeUndefined()
   })
+})
+
+it('only operations that adopt a resource count as adoptions, also before they are stored', () => {
+  const apply = (resource: string, joins: true | undefined) => ({ kind: 'apply', resource, joins })
+  const operations = [apply('adopted', true), apply('created', undefined)]
+  expect([...adoptedIn([{ operations } as Parameters<typeof adoptedIn>[0][number]])]).toEqual(['adopted'])
 })

@@ -55,7 +55,7 @@ export async function readHistory(
   )
   const names = (await records.list({ prefix: recordPrefixes.release, signal })).toSorted()
   const read: readonly ReadRecord[] = await Promise.all(
-    names.map((name) => settled.get(name) ?? readRecord({ records, signal, name })),
+    names.map((name) => settled.get(name) ?? readRecord(options, name)),
   )
   return {
     // A release may have been pruned since it was listed.
@@ -87,7 +87,7 @@ export async function readUsableReleases(options: HistoryOptions & { readonly go
   const damaged: DamagedRecord[] = []
   let found = 0
   for (const name of names.toReversed()) {
-    const read = await readRecord({ records, signal, name })
+    const read = await readRecord(options, name)
     if (read.damaged && !releases.some(({ status }) => status === 'removed')) damaged.push(read.damaged)
     const { release } = read
     if (release) releases.unshift(release)
@@ -112,8 +112,7 @@ interface ReadRecord {
   readonly damaged?: DamagedRecord
 }
 
-async function readRecord(options: HistoryOptions & { readonly name: string }): Promise<ReadRecord> {
-  const { records, signal, name } = options
+async function readRecord({ records, signal }: HistoryOptions, name: string): Promise<ReadRecord> {
   try {
     return { release: parseRecord(name, releaseSchema, await records.read({ name, signal })) }
   } catch (error) {
@@ -159,13 +158,13 @@ export async function writeRelease(options: HistoryOptions & { readonly release:
 
 /** Deletes old releases with their journals and evidence; returns their numbers. See {@link prunable}. */
 export async function pruneReleases(
-  options: HistoryOptions & { readonly keep: number; readonly spare?: number | undefined },
+  options: HistoryOptions & { readonly keep: number; readonly rollbackTarget?: number | undefined },
 ): Promise<number[]> {
-  const { records, signal, keep, spare } = options
+  const { records, signal, keep, rollbackTarget } = options
   const kept = await records.list({ prefix: recordPrefixes.release, signal })
   if (kept.length <= keep) return []
   const { releases: recent } = await readUsableReleases(options)
-  const numbers = prunable({ numbers: kept.map(releaseNumber), recent, keep, spare })
+  const numbers = prunable({ numbers: kept.map(releaseNumber), recent, keep, rollbackTarget })
   for (const number of numbers) {
     // Delete the release record last: while it exists, the next prune finds and finishes an interrupted one.
     for (const kind of ['journal', 'evidence', 'release'] as const)
@@ -184,9 +183,9 @@ export function prunable(options: {
   readonly recent: readonly Release[]
   readonly keep: number
   /** The rollback target. Never prune it: Secrets that only it references would be deleted. */
-  readonly spare?: number | undefined
+  readonly rollbackTarget?: number | undefined
 }): number[] {
-  const { numbers, recent, keep, spare } = options
+  const { numbers, recent, keep, rollbackTarget } = options
   const unfinished = unfinishedReleases(recent).filter(
     (release) => release.status !== 'applied' || release === appliedRelease(recent) || adoptedIn([release]).size > 0,
   )
@@ -194,7 +193,7 @@ export function prunable(options: {
   return numbers
     .toSorted((a, b) => a - b)
     .slice(0, Math.max(0, numbers.length - Math.max(1, keep)))
-    .filter((number) => number !== spare && !needed.includes(number))
+    .filter((number) => number !== rollbackTarget && !needed.includes(number))
 }
 
 /** The last good release, even if everything has been removed since. */

@@ -54,6 +54,6 @@ const onKubernetes: readonly Check[] = [
 
 /** Runs every check that applies to the target, on single components and on how they fit together. */
 export function checkSystem(system: System): readonly Finding[] {
-  const targetFindings = system.target === 'local' ? onThisMachine : onKubernetes
-  return [...everywhere, ...(system.target ? targetFindings : [])].flatMap((check) => check(system))
+  const targetChecks = system.target === 'local' ? onThisMachine : onKubernetes
+  return [...everywhere, ...(system.target ? targetChecks : [])].flatMap((check) => check(system))
 }

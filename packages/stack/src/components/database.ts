@@ -1,13 +1,13 @@
 import { tcpPortSchema } from '@windlass/contract/quantities'
 import { z } from 'zod'
 import { backupSchema } from './backup.ts'
-import { containerPathSchema, portNameSchema, urlPathSchema } from './name.ts'
+import { containerPathSchema, portNameSchema } from './name.ts'
 import { placementFields } from './placement.ts'
 import {
-  imageSchema,
-  localFields,
+  healthPathSchema,
   metricsSchema,
   probesSchema,
+  programFields,
   replicasSchema,
   resourcesDefault,
   storageSchema,
@@ -19,13 +19,9 @@ export const databaseSchema = z
     kind: z.literal('database').describe('A database with its own volume'),
     ...placementFields('infrastructure'),
     replicas: replicasSchema.default(1),
-    image: imageSchema,
-    ...localFields,
-    args: z.array(z.string()).default([]).describe('Arguments of the program'),
+    ...programFields,
     ports: z.record(portNameSchema, tcpPortSchema).describe('Ports by name'),
-    healthPath: urlPathSchema
-      .optional()
-      .describe('Request to the first port, for the startup and ready probes that are not set'),
+    healthPath: healthPathSchema,
     dataPath: containerPathSchema.default('/data').describe('Mount path of the volume'),
     metrics: metricsSchema.optional(),
     backup: backupSchema.optional(),

@@ -1,14 +1,12 @@
 import { z } from 'zod'
 import { placementFields } from './placement.ts'
-import { imageSchema, localFields, resourcesDefault, workloadFields } from './workload.ts'
+import { programFields, resourcesDefault, workloadFields } from './workload.ts'
 
 export const jobSchema = z
   .strictObject({
     kind: z.literal('job').describe('A program that runs once per release and succeeds with exit code 0'),
     ...placementFields('application'),
-    image: imageSchema,
-    ...localFields,
-    args: z.array(z.string()).default([]).describe('Arguments of the program'),
+    ...programFields,
     config: z.record(z.string(), z.unknown()).default({}).describe('Passed to the program as a JSON file'),
     schedule: z
       .string()

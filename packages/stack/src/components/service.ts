@@ -2,15 +2,15 @@ import { tcpPortSchema } from '@windlass/contract/quantities'
 import { z } from 'zod'
 import { autoscalingSchema } from './autoscaling.ts'
 import { backupSchema } from './backup.ts'
-import { portNameSchema, urlPathSchema } from './name.ts'
+import { portNameSchema } from './name.ts'
 import { placementFields } from './placement.ts'
 import { strategySchema } from './strategy.ts'
 import {
   frontSchema,
-  imageSchema,
-  localFields,
+  healthPathSchema,
   metricsSchema,
   probesSchema,
+  programFields,
   replicasSchema,
   resourcesDefault,
   storageSchema,
@@ -22,14 +22,10 @@ export const serviceSchema = z
     kind: z.literal('service').describe('A program that runs continuously'),
     ...placementFields('application'),
     replicas: replicasSchema.default(1),
-    image: imageSchema,
-    ...localFields,
-    args: z.array(z.string()).default([]).describe('Arguments of the program'),
+    ...programFields,
     config: z.record(z.string(), z.unknown()).default({}).describe('Passed to the program as a JSON file'),
     ports: z.record(portNameSchema, tcpPortSchema).default({}).describe('Ports by name'),
-    healthPath: urlPathSchema
-      .optional()
-      .describe('Request to the first port, for the startup and ready probes that are not set'),
+    healthPath: healthPathSchema,
     metrics: metricsSchema.optional(),
     front: frontSchema.prefault({}),
     autoscaling: autoscalingSchema.optional(),

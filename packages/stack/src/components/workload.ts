@@ -127,6 +127,17 @@ export const localFields = {
     .describe('On a local target: directory with the Containerfile or Dockerfile that the image is built from'),
 }
 
+/** Fields of a component that runs a program of the user. */
+export const programFields = {
+  image: imageSchema,
+  ...localFields,
+  args: z.array(z.string()).default([]).describe('Arguments of the program'),
+}
+
+export const healthPathSchema = urlPathSchema
+  .optional()
+  .describe('Request to the first port, for the startup and ready probes that are not set')
+
 /** Default resources in Kubernetes notation: requests, then limits. */
 export function resourcesDefault(requests: Amounts, limits: Amounts) {
   return resourcesSchema.default({ requests, limits })

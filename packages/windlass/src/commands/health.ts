@@ -58,15 +58,12 @@ function judgement(report: ReleaseHealth & { readonly target?: string }, { verbo
 
 /** The health of the release with every reason and note; `verbose` adds each part and the usage per component. */
 function reportLines(report: ReleaseHealth, verbose: boolean): readonly string[] {
+  const areas = report.areas.map(({ area, state, detail }) => [area, state, detail])
   return [
     ...healthLines(report),
     ...report.notes.map((note) => `  note: ${note}`),
-    ...(verbose ? ['', ...areaLines(report), ...useLines(report)] : []),
+    ...(verbose ? ['', ...tableLines([['PART', 'STATE', 'FOUND'], ...areas]), ...useLines(report)] : []),
   ]
-}
-
-function areaLines({ areas }: ReleaseHealth): readonly string[] {
-  return tableLines([['PART', 'STATE', 'FOUND'], ...areas.map(({ area, state, detail }) => [area, state, detail])])
 }
 
 function useLines({ survey, endpoints }: ReleaseHealth): readonly string[] {

@@ -1,4 +1,5 @@
-import { access, mkdir, writeFile } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname, join, relative, resolve } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
 import { stackJsonSchema } from '@windlass/stack/json-schema'
@@ -13,7 +14,7 @@ export async function init(
   const template = { name: options.from, file: options.file }
   const path = resolve(context.directory, options.file)
   const schemaPath = join(dirname(path), 'windlass.schema.json')
-  if (!options.force && (await exists(path))) {
+  if (!options.force && existsSync(path)) {
     throw new CodedError('WINDLASS_FILE_EXISTS', `${options.file} already exists and was not changed.`, {
       hint: 'Choose another file, or overwrite this one with --force.',
     })
@@ -23,13 +24,4 @@ export async function init(
   await writeFile(path, await readTemplate(template))
   const written = [path, schemaPath].map((file) => relative(context.directory, file))
   return done({ written }, [`Wrote ${written.join(' and ')}.`, nextStep(template)])
-}
-
-async function exists(path: string): Promise<boolean> {
-  try {
-    await access(path)
-    return true
-  } catch {
-    return false
-  }
 }

@@ -33,13 +33,9 @@ export async function nodeStart(flags: NodeStartFlags, context: CommandContext):
     log.push(logText(line.trimEnd()))
     log.splice(0, log.length - shownLogLines)
   }
-  const node = await runNode({ environment: variablesOf(flags, context), onLog, signal })
-  try {
-    if (isLive) await showProgress({ node, log, output: terminal.stdout, signal })
-    else await untilAborted(signal)
-  } finally {
-    await node[Symbol.asyncDispose]()
-  }
+  await using node = await runNode({ environment: variablesOf(flags, context), onLog, signal })
+  if (isLive) await showProgress({ node, log, output: terminal.stdout, signal })
+  else await untilAborted(signal)
   return done(undefined)
 }
 

@@ -1,4 +1,4 @@
-import type { ForwardEvent } from '@windlass/cluster/forward-port'
+import type { ForwardEvent, ForwardOptions } from '@windlass/cluster/forward-port'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
@@ -13,7 +13,7 @@ export async function portForward(
   const unwanted = AbortSignal.any([context.interruption.drain, context.terminal.stdout.abandoned])
   if (target.forward === undefined) return await ownAddress(wanted, target, unwanted)
   try {
-    for await (const event of target.forward({ ...wanted, signal: unwanted })) say(event, wanted, context)
+    for await (const event of target.forward({ ...wanted, signal: unwanted })) printEvent(event, wanted, context)
   } catch (error) {
     // Ctrl-C is the normal way to stop.
     if (!unwanted.aborted) throw error
@@ -21,7 +21,7 @@ export async function portForward(
   return done(undefined)
 }
 
-function say(event: ForwardEvent, { component, port }: ForwardedPort, context: CommandContext): void {
+function printEvent(event: ForwardEvent, { component, port }: ForwardedPort, context: CommandContext): void {
   const { stdout } = context.terminal
   if (context.format === 'json') stdout.write(`${JSON.stringify({ component, ...event })}\n`)
   else if (event.kind === 'ready') {
@@ -65,15 +65,7 @@ async function ownAddress(wanted: ForwardedPort, target: OpenedTarget, signal: A
 }
 
 /** The parsed arguments of `port-forward`. */
-interface ForwardedPort {
-  readonly component: string
-  /** Number or name. */
-  readonly replica?: string | undefined
-  /** Port of the replica: name or number. */
-  readonly port: string
-  /** 0 for any free port; if omitted, the port of the replica. */
-  readonly localPort?: number | undefined
-}
+type ForwardedPort = Omit<ForwardOptions, 'signal'>
 
 const highestPort = 65_535
 

@@ -31,13 +31,11 @@ export async function render(options: RenderOptions, context: CommandContext): P
   if (!loaded.ok) throw invalidStack(loaded.problems)
   const stack = await renderCharts(loaded.stack, { signal })
   if (options.component !== undefined) checkComponent(stack, options.component)
-  const says = `${stack.name}, environment ${stack.environment}`
-  context.terminal.stderr.write(`${[...loaded.warnings.map(describeProblem), says].join('\n')}\n`)
+  const heading = `${stack.name}, environment ${stack.environment}`
+  context.terminal.stderr.write(`${[...loaded.warnings.map(describeProblem), heading].join('\n')}\n`)
   if (stack.target === 'local') return renderProcessSets(stack, options)
-  if (options.goLive === true) return renderGoLive(stack, options.component)
-  const objects = renderObjects({ stack }).filter(
-    ({ component }) => options.component === undefined || component === options.component,
-  )
+  if (options.goLive === true) return renderGoLive(stack, options)
+  const objects = selected(renderObjects({ stack }), options)
   if (options.split !== undefined) {
     const { splitFiles } = await import('@windlass/render/object/split')
     return writeFiles(options.split, splitFiles(objects), context)
@@ -63,39 +61,36 @@ async function renderKustomize(
   if (!loaded.ok) throw invalidStack(loaded.problems)
   for (const warning of loaded.warnings) context.terminal.stderr.write(`${describeProblem(warning)}\n`)
   const stacks = await Promise.all(loaded.stacks.map((stack) => renderCharts(stack, { signal })))
-  const environments = stacks.flatMap((stack) =>
-    stack.target === 'local'
-      ? []
-      : [
-          {
-            environment: [stack.environment, ...(stack.cluster === undefined ? [] : [stack.cluster])].join('-'),
-            namespace: stack.target.kubernetes.namespace,
-            objects: renderObjects({ stack }),
-          },
-        ],
-  )
+  const environments = stacks
+    .filter(({ target }) => target !== 'local')
+    .map((stack) => ({
+      environment: [stack.environment, ...(stack.cluster === undefined ? [] : [stack.cluster])].join('-'),
+      namespace: namespaceOf(stack),
+      objects: renderObjects({ stack }),
+    }))
   // Throws the error that a local environment has no Kubernetes objects.
   if (environments.length === 0) loaded.stacks.forEach(namespaceOf)
   const { kustomizeTree } = await import('@windlass/render/kubernetes/kustomize/kustomize-tree')
   return writeFiles(directory, kustomizeTree(environments), context)
 }
 
-async function renderGoLive(stack: Stack, component: string | undefined): Promise<CommandResult> {
+async function renderGoLive(stack: Stack, options: RenderOptions): Promise<CommandResult> {
   const { goLiveChecks } = await import('@windlass/render/kubernetes/go-live')
-  const checks = goLiveChecks(stack).filter((check) => component === undefined || check.component === component)
-  return done(
-    checks,
-    checks.map(({ id, title }) => `${title}  (${id})`),
-  )
+  const checks = selected(goLiveChecks(stack), options)
+  const lines = checks.map(({ id, title }) => `${title}  (${id})`)
+  return done(checks, lines)
 }
 
 async function renderProcessSets(stack: Stack, options: RenderOptions): Promise<CommandResult> {
   if (options.split !== undefined) namespaceOf(stack)
   const { renderProcesses } = await import('@windlass/render/processes/render-processes')
-  const resources = renderProcesses({ stack }).resources.filter(
-    ({ component }) => options.component === undefined || component === options.component,
-  )
+  const resources = selected(renderProcesses({ stack }).resources, options)
   return done(resources, [toYaml(resources).trimEnd()])
+}
+
+/** The items of the component that `--component` names, or all of them. */
+function selected<Item extends { readonly component?: string }>(items: readonly Item[], { component }: RenderOptions) {
+  return items.filter((item) => component === undefined || item.component === component)
 }
 
 function checkComponent(stack: Stack, component: string): void {

@@ -4,7 +4,7 @@ import type { CheckResult } from '@windlass/cluster/check-result'
 export function checkLines(results: readonly CheckResult[]): readonly string[] {
   const width = Math.max(0, ...results.map(({ state }) => state.length))
   const below = ' '.repeat(width + 2)
-  const counts = [...Map.groupBy(results, ({ state }) => state)].map(([state, subject]) => `${subject.length} ${state}`)
+  const counts = [...Map.groupBy(results, ({ state }) => state)].map(([state, group]) => `${group.length} ${state}`)
   return [
     ...results.flatMap(({ state, title, detail, remedy }) => {
       const [first = '', ...more] = detail.split('\n')

@@ -46,7 +46,7 @@ export async function runGoLive(options: GoLiveOptions): Promise<readonly CheckR
   for (let index = 0; index < single.length; index += atOnce)
     await Promise.all(
       single.slice(index, index + atOnce).map(async (check) => {
-        results.set(check.id, resultOf(check, await reported(signal, () => run(look, check))))
+        results.set(check.id, resultOf(check, await run(look, check).catch((error) => unchecked(error, signal))))
       }),
     )
   for (const result of await checkConnections(look, checks.filter(isConnection))) results.set(result.id, result)
@@ -85,12 +85,8 @@ async function run(look: GoLiveLook, check: SingleCheck): Promise<Outcome> {
   }
 }
 
-async function reported(signal: AbortSignal, task: () => Promise<Outcome>): Promise<Outcome> {
-  try {
-    return await task()
-  } catch (error) {
-    signal.throwIfAborted()
-    const { message, hint = 'Check it yourself.' } = describeError(error)
-    return confirms(`not checked: ${message}`, hint)
-  }
+function unchecked(error: unknown, signal: AbortSignal): Outcome {
+  signal.throwIfAborted()
+  const { message, hint = 'Check it yourself.' } = describeError(error)
+  return confirms(`not checked: ${message}`, hint)
 }

@@ -51,19 +51,19 @@ export async function differencesOf(
     if (served === undefined) return undefined
     const object = wantedObject(place, resource, served.namespaced)
     const path = objectPath(served, place.namespace, name)
-    const there = applied.get(id)
-    if (there === undefined) {
+    const present = applied.get(id)
+    if (present === undefined) {
       const isOutside = !served.namespaced && !(kind === 'Namespace' && name === place.namespace)
       if (!isOutside && !namespaceTakes) return undefined
       const former = kind === 'ConfigMap' ? own.find((one) => precedes(one, name, wanted)) : undefined
       return newDifference(place, { id, path, object, signal }, former?.object.metadata.name)
     }
-    const isSame = there.object.metadata.annotations?.[digestAnnotation] === resource.digest
-    if (isSame && ownsAll(there.object, object) && addedFields(there.object, object).length === 0) return undefined
+    const isSame = present.object.metadata.annotations?.[digestAnnotation] === resource.digest
+    if (isSame && ownsAll(present.object, object) && addedFields(present.object, object).length === 0) return undefined
     const holder = { kind: 'this-release' } as const
-    const isConverted = there.kind.storedAs !== undefined
-    if (isJudgedByContent(there.kind) && !isConverted)
-      return objectDifference(place, { id, holder, path, live: there.object, object, signal })
+    const isConverted = present.kind.storedAs !== undefined
+    if (isJudgedByContent(present.kind) && !isConverted)
+      return objectDifference(place, { id, holder, path, live: present.object, object, signal })
     // The plan may be what repairs a conversion webhook, and must not wait for it.
     const answers = isConverted ? [404, 500] : [404]
     const { status, body } = await place.connection.request({ method: 'GET', path, answers, signal })

@@ -72,13 +72,13 @@ export function parseHead(body: unknown): Head {
 export class RecordNames {
   readonly head: string
   readonly id: string
-  readonly #stack: string
-  readonly #record: string
+  readonly labels: Readonly<Record<string, string>>
+  readonly annotations: Readonly<Record<string, string>>
 
   constructor(stack: string, record: string) {
     this.id = createHash('sha256').update(record).digest('hex').slice(0, 16)
-    this.#stack = stack
-    this.#record = record
+    this.labels = { 'app.kubernetes.io/managed-by': 'windlass', [recordOfLabel]: stack, [recordIdLabel]: this.id }
+    this.annotations = { [nameAnnotation]: record }
     // The parts of a name are separated by dots, which no stack name contains.
     const plain = record.length <= 100 && /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/.test(record)
     this.head = `windlass.${stack}.${plain ? record : `record.${this.id}`}`
@@ -86,14 +86,6 @@ export class RecordNames {
 
   chunk(write: string, index: number): string {
     return `${this.head}.${write}.${index}`
-  }
-
-  get labels() {
-    return { 'app.kubernetes.io/managed-by': 'windlass', [recordOfLabel]: this.#stack, [recordIdLabel]: this.id }
-  }
-
-  get annotations() {
-    return { [nameAnnotation]: this.#record }
   }
 }
 

@@ -1,9 +1,8 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { RecordStore } from '@windlass/target/target'
-import type { ApiReply } from '../../api/connection.ts'
-import { createObject, listObjects, metadataOnly, readObject } from '../../api/live/collection.ts'
-import type { LiveObject } from '../../api/live/live-object.ts'
+import { metadataOnly } from '../../api/live/collection.ts'
 import type { Place } from '../../api/ownership.ts'
+import { type SecretsApi, secretsApi } from '../secrets-api.ts'
 import {
   chunkContent,
   chunkSecret,
@@ -24,6 +23,8 @@ const maxAttempts = 10
 
 /** The data of a Secret may be 1 MiB; the rest is reserved for an API server that encrypts what it stores. */
 const defaultChunkBytes = 900 * 1024
+
+const withData = 'application/json'
 
 export interface SecretRecordsOptions {
   readonly randomId: () => string
@@ -50,6 +51,7 @@ interface Found {
  */
 export class SecretRecords implements RecordStore {
   readonly #place: Place
+  readonly #secrets: SecretsApi
   readonly #randomId: () => string
   readonly #chunkBytes: number
   /** State after the last writes of this store, so that the next write need not request it. */
@@ -57,12 +59,13 @@ export class SecretRecords implements RecordStore {
 
   constructor(place: Place, options: SecretRecordsOptions) {
     this.#place = place
+    this.#secrets = secretsApi(place)
     this.#randomId = options.randomId
     this.#chunkBytes = options.chunkBytes ?? defaultChunkBytes
   }
 
   async list({ prefix, signal }: { readonly prefix: string; readonly signal: AbortSignal }): Promise<string[]> {
-    const heads = await this.#list(headsSelector(this.#place.stack), signal)
+    const heads = await this.#secrets.list(headsSelector(this.#place.stack), signal)
     return heads
       .map(parseHead)
       .filter(({ record, write }) => write !== '' && record.startsWith(prefix))
@@ -73,7 +76,7 @@ export class SecretRecords implements RecordStore {
   async read({ name, signal }: { readonly name: string; readonly signal: AbortSignal }): Promise<unknown> {
     const names = this.#names(name)
     for (let before: string | undefined; ; ) {
-      const secret = await this.#get(names.head, signal)
+      const secret = await this.#secrets.get(names.head, signal, withData)
       if (secret === undefined) return undefined
       const head = parseHead(secret)
       if (head.write === '') return undefined
@@ -102,7 +105,7 @@ export class SecretRecords implements RecordStore {
           ? await this.#replaceHead({ names, found, write, bytes, signal })
           : await this.#writeLarge({ names, found, write, bytes, signal })
       if (written === undefined) continue
-      await this.#discard(found.chunks, signal).then(
+      await this.#secrets.remove(found.chunks, signal).then(
         () => this.#known.set(name, written),
         // The record is written. The next write finds no cached state, so it lists the leftover chunks and deletes
         // them.
@@ -119,13 +122,13 @@ export class SecretRecords implements RecordStore {
   async remove({ name, signal }: { readonly name: string; readonly signal: AbortSignal }): Promise<void> {
     this.#known.delete(name)
     // The head owns its chunks, so the cluster deletes them too.
-    await this.#discard([this.#names(name).head], signal)
+    await this.#secrets.remove([this.#names(name).head], signal)
   }
 
   async #look(names: RecordNames, signal: AbortSignal): Promise<Found> {
-    const head = await this.#get(names.head, signal, metadataOnly)
+    const head = await this.#secrets.get(names.head, signal)
     if (head === undefined) return { head, chunks: [] }
-    const chunks = await this.#list(chunksSelector(this.#place.stack, names), signal)
+    const chunks = await this.#secrets.list(chunksSelector(this.#place.stack, names), signal)
     return { head: parseHead(head), chunks: chunks.map(({ metadata }) => metadata.name) }
   }
 
@@ -141,7 +144,7 @@ export class SecretRecords implements RecordStore {
     const chunks = Array.from({ length: count }, (_, index) =>
       chunkSecret({ names, write, index, bytes: bytes.subarray(index * size, (index + 1) * size), head }),
     )
-    await Promise.all(chunks.map((chunk) => this.#create(chunk, signal)))
+    await Promise.all(chunks.map((chunk) => this.#secrets.create(chunk, signal)))
     const written = await this.#replaceHead({ ...options, found, chunks: count })
     return written && { ...written, chunks: chunks.map(({ metadata }) => metadata.name) }
   }
@@ -154,55 +157,27 @@ export class SecretRecords implements RecordStore {
     const { status, body } = replaces
       ? await this.#place.connection.request({
           method: 'PUT',
-          path: this.#path(names.head),
+          path: this.#secrets.pathOf(names.head),
           body: { type: 'application/json', content: secret },
           accept: metadataOnly,
           answers: [404, 409],
           signal,
         })
-      : await this.#create(secret, signal)
+      : await this.#secrets.create(secret, signal)
     return status < 300 ? { head: parseHead(body), chunks: [] } : undefined
-  }
-
-  /** Creates a Secret. The status is 409 if it already exists. */
-  #create(content: unknown, signal: AbortSignal): Promise<ApiReply> {
-    const options = { accept: metadataOnly, answers: [409], signal }
-    return createObject(this.#place.connection, this.#path(), content, options)
   }
 
   /** The content of the chunks; `undefined` if one of them is gone. */
   async #gather(names: RecordNames, { write, chunks }: Head, signal: AbortSignal): Promise<Buffer | undefined> {
     const secrets = await Promise.all(
-      Array.from({ length: chunks }, (_, index) => this.#get(names.chunk(write, index), signal)),
+      Array.from({ length: chunks }, (_, index) => this.#secrets.get(names.chunk(write, index), signal, withData)),
     )
     const found = secrets.filter((secret) => secret !== undefined)
     return found.length < chunks ? undefined : Buffer.concat(found.map(chunkContent))
   }
 
-  async #discard(secrets: readonly string[], signal: AbortSignal): Promise<void> {
-    const { connection } = this.#place
-    await Promise.all(
-      secrets.map((name) => connection.request({ method: 'DELETE', path: this.#path(name), answers: [404], signal })),
-    )
-  }
-
-  #list(labelSelector: string, signal: AbortSignal): Promise<readonly LiveObject[]> {
-    const { connection } = this.#place
-    return listObjects({ connection, path: this.#path(), labelSelector, detail: 'metadata', signal })
-  }
-
-  #get(secret: string, signal: AbortSignal, accept = 'application/json'): Promise<LiveObject | undefined> {
-    const { connection } = this.#place
-    return readObject({ connection, path: this.#path(secret), accept, signal })
-  }
-
   #names(record: string): RecordNames {
     return new RecordNames(this.#place.stack, record)
-  }
-
-  #path(secret?: string): string {
-    const collection = `/api/v1/namespaces/${this.#place.namespace}/secrets`
-    return secret === undefined ? collection : `${collection}/${secret}`
   }
 }
 

@@ -4,9 +4,10 @@ import { CodedError } from '@windlass/errors/coded-error'
 import type { Rendered, Resource } from '@windlass/target/resource'
 import type { RecordStore } from '@windlass/target/target'
 import { z } from 'zod'
-import { createObject, listObjects, metadataOnly, patchObject, readObject } from '../../api/live/collection.ts'
-import { type LiveObject, parseResourceId, resourceIdOf } from '../../api/live/live-object.ts'
+import { metadataOnly, patchObject } from '../../api/live/collection.ts'
+import { parseResourceId, resourceIdOf } from '../../api/live/live-object.ts'
 import { type Place, stackLabel, stackSelector } from '../../api/ownership.ts'
+import { type SecretsApi, secretsApi } from '../secrets-api.ts'
 import {
   parseNamedSecret,
   refuseProblems,
@@ -25,11 +26,13 @@ const dataManager = 'windlass-secret-data'
 /** Writes secret values to the cluster, and keeps them there as long as a release in the history references them. */
 export class SecretKeeper {
   readonly #place: Place
+  readonly #secrets: SecretsApi
   /** By the name of the Secret that holds them, or will hold them. */
   readonly #data = new Map<string, SecretData>()
 
   constructor(place: Place) {
     this.#place = place
+    this.#secrets = secretsApi(place)
   }
 
   /**
@@ -69,7 +72,7 @@ export class SecretKeeper {
     const secret = parseNamedSecret(body)
     if (secret === undefined) return
     const { name } = secret
-    const found = await this.#get(name, signal)
+    const found = await this.#secrets.get(name, signal)
     if (found?.metadata.labels?.[keptLabel] !== undefined)
       await this.#label(name, { [keptLabel]: null, [stackLabel]: this.#place.stack }, signal)
     if (found !== undefined) return
@@ -89,15 +92,14 @@ export class SecretKeeper {
       immutable: true,
       data: Object.fromEntries(encoded),
     }
-    const options = { query: { fieldManager: dataManager }, answers: [409], signal }
-    await createObject(this.#place.connection, this.#path(), content, options)
+    await this.#secrets.create(content, signal, dataManager)
   }
 
   /** Keeps a Secret instead of deleting it. Returns `false` if the object is not a Secret to keep. */
   async keep(id: string, signal: AbortSignal): Promise<boolean> {
     const { apiVersion, kind, name } = parseResourceId(id)
     if (apiVersion !== 'v1' || kind !== 'Secret') return false
-    const found = await this.#get(name, signal)
+    const found = await this.#secrets.get(name, signal)
     if (found?.metadata.annotations?.[secretNameAnnotation] === undefined) return false
     await this.#label(name, { [keptLabel]: this.#place.stack, [stackLabel]: null }, signal)
     return true
@@ -105,23 +107,20 @@ export class SecretKeeper {
 
   /** Deletes the kept Secrets that no record references any more. */
   async discard(records: Pick<RecordStore, 'list' | 'read'>, signal: AbortSignal): Promise<void> {
-    const { connection, stack } = this.#place
-    const objects = await this.#list(`${keptLabel}=${stack}`, signal)
+    const objects = await this.#secrets.list(`${keptLabel}=${this.#place.stack}`, signal)
     if (objects.length === 0) return
     const names = await records.list({ prefix: '', signal })
     const history = JSON.stringify(await Promise.all(names.map((name) => records.read({ name, signal }))))
-    const unnamed = objects.filter(({ metadata }) => !history.includes(JSON.stringify(metadata.name)))
-    await Promise.all(
-      unnamed.map(({ metadata }) =>
-        connection.request({ method: 'DELETE', path: this.#path(metadata.name), answers: [404], signal }),
-      ),
-    )
+    const unnamed = objects
+      .map(({ metadata }) => metadata.name)
+      .filter((name) => !history.includes(JSON.stringify(name)))
+    await this.#secrets.remove(unnamed, signal)
   }
 
   /** Names of the Secrets in use, by their names in the description's objects. */
   async #running(signal: AbortSignal): Promise<Map<string, string>> {
     return new Map(
-      (await this.#list(stackSelector(this.#place), signal))
+      (await this.#secrets.list(stackSelector(this.#place), signal))
         .toSorted((a, b) => (a.metadata.creationTimestamp < b.metadata.creationTimestamp ? -1 : 1))
         .flatMap(({ metadata }) => {
           const baseName = metadata.annotations?.[secretNameAnnotation]
@@ -130,24 +129,9 @@ export class SecretKeeper {
     )
   }
 
-  #list(labelSelector: string, signal: AbortSignal): Promise<readonly LiveObject[]> {
-    const { connection } = this.#place
-    return listObjects({ connection, path: this.#path(), labelSelector, detail: 'metadata', signal })
-  }
-
-  #get(name: string, signal: AbortSignal): Promise<LiveObject | undefined> {
-    const { connection } = this.#place
-    return readObject({ connection, path: this.#path(name), accept: metadataOnly, signal })
-  }
-
   async #label(name: string, labels: Readonly<Record<string, string | null>>, signal: AbortSignal): Promise<void> {
     const options = { accept: metadataOnly, answers: [404], signal }
-    await patchObject(this.#place.connection, this.#path(name), { metadata: { labels } }, options)
-  }
-
-  #path(name?: string): string {
-    const collection = `/api/v1/namespaces/${this.#place.namespace}/secrets`
-    return name === undefined ? collection : `${collection}/${name}`
+    await patchObject(this.#place.connection, this.#secrets.pathOf(name), { metadata: { labels } }, options)
   }
 }
 

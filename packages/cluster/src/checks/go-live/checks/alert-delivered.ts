@@ -19,8 +19,7 @@ export async function checkAlert({ facts, nowMs }: GoLiveLook, check: CheckOf<'a
   const pod = pods.find(({ status }) => status?.phase === 'Running')
   if (pod === undefined) return checkByPerson(check, facts.place)
   const { name, uid, namespace = '' } = pod.metadata
-  const place = { ...facts.place, namespace }
-  using caller = new PodCaller(place)
+  using caller = new PodCaller({ ...facts.place, namespace })
   const call = async (path: string, body?: string) => {
     const headers = { 'content-type': 'application/json' }
     const request: CallRequest = body === undefined ? { method: 'GET', path } : { method: 'POST', path, headers, body }

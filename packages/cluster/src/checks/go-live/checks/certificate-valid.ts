@@ -1,4 +1,5 @@
 import { X509Certificate } from 'node:crypto'
+import { addAbortListener } from 'node:events'
 import { connect } from 'node:tls'
 import type { IIngress } from 'kubernetes-models/networking.k8s.io/v1'
 import type { ISecret } from 'kubernetes-models/v1'
@@ -42,7 +43,7 @@ type Handshake =
   | { readonly state: 'trusted'; readonly validTo: string }
   | { readonly state: 'refused' | 'unreached'; readonly why: string }
 
-function shakeHands(host: string, signal: AbortSignal): Promise<Handshake> {
+async function shakeHands(host: string, signal: AbortSignal): Promise<Handshake> {
   const { promise, resolve, reject } = Promise.withResolvers<Handshake>()
   const socket = connect({ host, port: 443, servername: host, rejectUnauthorized: false, timeout: handshakeMs }, () => {
     const { authorized, authorizationError } = socket
@@ -51,14 +52,10 @@ function shakeHands(host: string, signal: AbortSignal): Promise<Handshake> {
       authorized ? { state: 'trusted', validTo: socket.getPeerCertificate().valid_to } : { state: 'refused', why },
     )
   })
-  const abort = () => reject(signal.reason)
-  signal.addEventListener('abort', abort, { once: true })
+  using _ = addAbortListener(signal, () => reject(signal.reason))
   socket.once('timeout', () => resolve({ state: 'unreached', why: 'no answer' }))
   socket.once('error', (error) => resolve({ state: 'unreached', why: error.message }))
-  return promise.finally(() => {
-    signal.removeEventListener('abort', abort)
-    socket.destroy()
-  })
+  return await promise.finally(() => socket.destroy())
 }
 
 interface Gateway extends LiveObject {

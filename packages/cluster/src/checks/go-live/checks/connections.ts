@@ -41,7 +41,8 @@ async function checkCaller(
   const { facts, pods } = look
   const like = pods.find(({ component }) => component === from)
   if (like === undefined) return checks.map((check) => resultOf(check, fails(`${from} has no pod to imitate`)))
-  const places = checks.map((check) => ({ check, target: servingPod(pods, check.to) }))
+  const serving = pods.filter(({ pod }) => isReady(pod))
+  const places = checks.map((check) => ({ check, target: serving.find(({ component }) => component === check.to) }))
   const tried = places.flatMap(({ check, target }) => (target === undefined ? [] : [{ check, target }]))
   const absent = places.filter(({ target }) => target === undefined)
   const missing = absent.map(({ check }) => resultOf(check, fails(`${check.to} has no ready pod`)))
@@ -57,10 +58,6 @@ async function checkCaller(
     const { message, hint = 'Run the command again.' } = describeError(error)
     return [...missing, ...tried.map(({ check }) => resultOf(check, confirms(`not tested: ${message}`, hint)))]
   }
-}
-
-function servingPod(pods: readonly ReplicaPod[], name: string): ReplicaPod | undefined {
-  return pods.find(({ component, pod }) => component === name && isReady(pod))
 }
 
 /** A failed connection shows that a policy refuses it only if the target port is open. */

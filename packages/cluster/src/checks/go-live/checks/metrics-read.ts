@@ -47,8 +47,7 @@ async function scrapeTargets({ facts }: GoLiveLook): Promise<readonly (readonly 
   const answers = pods
     .filter(({ status }) => status?.phase === 'Running')
     .map(async ({ metadata: { name, uid, namespace = '' } }) => {
-      const place = { ...facts.place, namespace }
-      using caller = new PodCaller(place)
+      using caller = new PodCaller({ ...facts.place, namespace })
       const path = '/api/v1/targets?state=active'
       const reply = await ask({ caller, facts }, { pod: name, uid, port: prometheusPort, path })
       if (typeof reply === 'string' || reply.status !== 200) return []

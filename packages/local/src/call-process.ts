@@ -11,7 +11,7 @@ import { readDesiredSets } from './state/desired-set.ts'
  * Throws `LOCAL_REPLICA_UNKNOWN`, `LOCAL_PORT_UNKNOWN`, `LOCAL_NOT_LISTENING` or `LOCAL_CALL_FAILED`; rejects with the
  * reason of `signal` when it aborts.
  */
-export async function callReplica(home: Home, options: CallOptions): Promise<CallReply> {
+export async function callProcess(home: Home, options: CallOptions): Promise<CallReply> {
   const { request, signal } = options
   signal.throwIfAborted()
   const { name, port } = portOf(home, options)
