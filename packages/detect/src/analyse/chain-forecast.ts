@@ -115,19 +115,12 @@ export class ChainForecast {
       gap > 0 ? undefined : (60 * count) / seconds,
       gap > 0 || payments === 0 ? undefined : Math.exp(logs / payments),
     ]
-    let highest = this.#minSuspicion
-    let found: number | undefined
-    for (const [index, value] of values.entries()) {
-      if (value === undefined) continue
-      const suspicion = this.#forecasts[index]?.add({ value, sinceSeconds }) ?? 0
-      if (suspicion <= highest) continue
-      highest = suspicion
-      found = index
-    }
-    return found === undefined ? undefined : this.#deviation(found, highest)
-  }
-
-  #deviation(kind: number, suspicion: number): Deviation | undefined {
+    const suspicions = values.map((value, index) =>
+      value === undefined ? 0 : (this.#forecasts[index]?.add({ value, sinceSeconds }) ?? 0),
+    )
+    const suspicion = Math.max(...suspicions)
+    if (suspicion <= this.#minSuspicion) return undefined
+    const kind = suspicions.indexOf(suspicion)
     const definition = series[kind]
     const forecast = this.#forecasts[kind]?.latest
     if (definition === undefined || forecast?.unusualSinceMs === undefined) return undefined

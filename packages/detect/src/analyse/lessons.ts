@@ -29,6 +29,8 @@ interface Recognised extends Evidence {
   readonly detector: 'known-attacker' | 'similar-attack'
 }
 
+const learned = new WeakMap<readonly Label[], Lessons>()
+
 /** What the detector learns from labels at once, without a training. */
 export class Lessons {
   readonly #muted = new Set<string>()
@@ -37,7 +39,14 @@ export class Lessons {
   /** Functions that confirmed attacks called, with the length of their calldata. */
   readonly #calls = new Map<number, number>()
 
-  constructor(labels: readonly Label[]) {
+  /** Learns once from each list of labels. */
+  static of(labels: readonly Label[]): Lessons {
+    const lessons = learned.get(labels) ?? new Lessons(labels)
+    learned.set(labels, lessons)
+    return lessons
+  }
+
+  private constructor(labels: readonly Label[]) {
     for (const { label, transaction } of labels) {
       const { detector, from, to, features = {}, addresses = [] } = transaction
       const kind = this.#kinds.get(detector ?? '') ?? { confirmed: 0, dismissed: 0 }
@@ -108,9 +117,9 @@ export class Lessons {
   }
 }
 
-/** Returns what each label changes, in words. Deleting the label undoes it. */
-export function lessonsOf(labels: readonly Label[]): { readonly hash: string; readonly text: string }[] {
-  const lessons = new Lessons(labels)
+/** Returns what each of some labels changes among `all`, in words. Deleting the label undoes it. */
+export function lessonsOf(labels: readonly Label[], all = labels): { readonly hash: string; readonly text: string }[] {
+  const lessons = Lessons.of(all)
   return labels.map(({ hash, label, transaction }) => {
     const { detector, from } = transaction
     const kind = detector === undefined ? undefined : lessons.verdictOn(detector, parseAddress(from))

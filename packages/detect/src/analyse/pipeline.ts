@@ -120,11 +120,10 @@ export class Pipeline {
   readonly #surroundings: readonly Surroundings[]
   readonly #seen: SeenTransactions
   readonly #scoreRanks: RankSketch
-  readonly #labels: () => readonly Label[]
+  readonly #labels: PipelineOptions['labels']
   readonly #ownAddresses: ReadonlyMap<number, readonly (Address & { readonly name: string })[]>
   readonly #tokens: readonly Token[]
-  #learnedFrom: readonly Label[] = []
-  #lessons = new Lessons([])
+  #lessons = Lessons.of([])
   #models: readonly Model[] = []
   /** Timestamp of the current transaction. */
   #atSeconds = 0
@@ -134,7 +133,7 @@ export class Pipeline {
     const state = new State({ isFinal: options.isFinal ?? false })
     this.#state = state
     this.useModels(models)
-    this.#labels = labels ?? (() => this.#learnedFrom)
+    this.#labels = labels
     const own = ownAddresses.map(({ address, name }) => ({ ...parseAddress(address), name }))
     this.#ownAddresses = Map.groupBy(own, ({ tail }) => tail)
     this.#tokens = [...commonTokens, ...(options.tokens ?? [])]
@@ -171,9 +170,7 @@ export class Pipeline {
    */
   analyze(subjects: readonly FeatureSubject[]): (Analysis | undefined)[] {
     if (this.#models.length === 0) throw new TypeError('the pipeline has no model')
-    const labels = this.#labels()
-    if (labels !== this.#learnedFrom) this.#lessons = new Lessons(labels)
-    this.#learnedFrom = labels
+    if (this.#labels !== undefined) this.#lessons = Lessons.of(this.#labels())
     const scored: ScoredByModel[] = this.#models.map((model, index) => ({
       model,
       ranks: this.#ranks[index] as RankSketch,
@@ -282,9 +279,8 @@ export class Pipeline {
     if (detector === 'known-attacker') this.#reports.ignore(report)
     else this.#reports.add(report)
     if (attackKind !== undefined) this.#incidents.addAlert(attackKind)
-    const others = addresses - 1
     const facts = [explain((amount) => amountText(amount, this.#tokens)).replace(/\.$/, '')]
-    if (others >= routineAddresses) facts.push(`${others} other addresses raised the same suspicion before`)
+    if (addresses > routineAddresses) facts.push(`${addresses - 1} other addresses raised the same suspicion before`)
     for (const name of own) facts.push(`this concerns your ${name}`)
     const alert = {
       severity: severities[harm] ?? 'low',

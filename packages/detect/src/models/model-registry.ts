@@ -1,6 +1,6 @@
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { z } from 'zod'
-import { isFeature } from '../read/features/encode-rows.ts'
+import { allFeatureNames } from '../read/features/encode-rows.ts'
 import type { SharedFiles } from '../read/files/shared-files.ts'
 import type { Model, TrainedModel } from './model.ts'
 import { decodeModel, encodeModel } from './model-bytes.ts'
@@ -168,7 +168,7 @@ export class ModelRegistry {
   /** Loads a model that this version can score with, or throws `DETECT_MODEL_FEATURES` or like {@link ModelRegistry.load}. */
   async loadUsable(id: string): Promise<Model> {
     const model = await this.load(id)
-    const unknown = model.features.filter((name) => !isFeature(name))
+    const unknown = model.features.filter((name) => !allFeatureNames.includes(name))
     if (unknown.length === 0) return model
     const what = `${id} was trained on features that this version does not compute: ${unknown.join(', ')}`
     throw new CodedError('DETECT_MODEL_FEATURES', what, {

@@ -3,7 +3,7 @@ import type { ApiKey } from '@windlass/service/api-keys'
 import { z } from 'zod'
 import { lessonsOf } from '../analyse/lessons.ts'
 import { hashSchema } from '../read/transactions/hex.ts'
-import { type Label, labelRequestSchema, labelSchema, labelsSchema, suggestionsSchema } from '../store/label.ts'
+import { labelRequestSchema, labelSchema, labelsSchema, suggestionsSchema } from '../store/label.ts'
 import { jsonOf } from '../store/scored-transaction.ts'
 import { suggestLabels } from '../store/suggest-labels.ts'
 import type { ScoredStores } from './anomaly-routes.ts'
@@ -34,7 +34,6 @@ export function addLabelRoutes(
   { anomalies, labels, find }: ScoredStores,
   apiKeys: readonly ApiKey[],
 ): void {
-  let lessons: { readonly of: readonly Label[]; readonly texts: ReadonlyMap<string, string> } | undefined
   app.post('/api/v1/labels', labelled, async (request) => {
     const { author, ...label } = parseRequest(labelRequestSchema, request.body)
     const transaction = await find(label.hash)
@@ -54,9 +53,8 @@ export function addLabelRoutes(
     const all = labels.list()
     const end = Math.max(0, all.length - skip)
     const page = all.slice(Math.max(0, end - limit), end)
-    if (lessons?.of !== all) lessons = { of: all, texts: new Map(lessonsOf(all).map(({ hash, text }) => [hash, text])) }
-    const { texts } = lessons
-    return { total: all.length, labels: page.map((label) => ({ ...label, lesson: texts.get(label.hash) })) }
+    const lessons = lessonsOf(page, all)
+    return { total: all.length, labels: page.map((label, index) => ({ ...label, lesson: lessons[index]?.text })) }
   })
 
   app.delete('/api/v1/labels/:hash', removed, async (request) => {

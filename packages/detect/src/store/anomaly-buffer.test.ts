@@ -4,6 +4,7 @@ import { anomaly } from '../../testing/anomaly.ts'
 import { expectOwnFirst } from '../../testing/own-first.ts'
 import { AnomalyBuffer } from './anomaly-buffer.ts'
 import type { EvictionReason } from './anomaly-store.ts'
+import { sizeOf } from './anomaly-store.ts'
 import type { Anomaly } from './scored-transaction.ts'
 
 type Step = { add: number } | { pass: number } | { reorg: number } | { clear: true }
@@ -52,7 +53,7 @@ test('behaves like a list that is filtered after every step, and counts every ev
         }
         model = model.filter(({ scoredAtMs }) => nowMs - scoredAtMs < 100)
         expect((await buffer.list({ limit: 1000, skip: 0 })).anomalies).toEqual(model.toReversed())
-        expect(await buffer.size()).toBe(model.length)
+        expect(await sizeOf(buffer)).toBe(model.length)
       }
       expect(Object.values(evicted).reduce((sum, count) => sum + count, 0)).toBe(added - model.length)
     }),
@@ -71,7 +72,7 @@ test('reports the reason of each eviction', async () => {
   await buffer.add([0, 1, 2].map((id) => anomaly(id, nowMs)))
   await buffer.dropBlocks(new Set(['block 1']))
   nowMs = 10
-  expect(await buffer.size()).toBe(0)
+  expect(await sizeOf(buffer)).toBe(0)
   await buffer.add([anomaly(4, nowMs)])
   expect(await buffer.clear()).toBe(1)
   expect(evicted).toEqual([

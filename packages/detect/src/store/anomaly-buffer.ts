@@ -10,10 +10,6 @@ export class AnomalyBuffer implements AnomalyStore {
     this.#options = options
   }
 
-  async size(): Promise<number> {
-    return this.#current().size
-  }
-
   async add(anomalies: readonly Anomaly[]): Promise<void> {
     const current = this.#current()
     for (const anomaly of anomalies)

@@ -39,13 +39,14 @@ export interface AnomalyStore {
   dropBlocks(hashes: ReadonlySet<string>): Promise<void>
   /** Drops all anomalies and returns their number. */
   clear(): Promise<number>
-  size(): Promise<number>
 }
 
 /** Returns the number of anomalies; `null` while Redis is unavailable. */
-export function sizeOf(anomalies: AnomalyStore): Promise<number | null> {
-  return anomalies.size().catch((error: unknown) => {
+export async function sizeOf(anomalies: AnomalyStore): Promise<number | null> {
+  try {
+    return (await anomalies.list({ limit: 1, skip: 0 })).total
+  } catch (error) {
     if (isCodedError(error, 'DETECT_REDIS_AWAY')) return null
     throw error
-  })
+  }
 }

@@ -113,9 +113,10 @@ export class State {
    */
   restore(snapshot: Uint8Array): void {
     const { settledBlock, regions, journals } = readSnapshot(snapshot)
-    const own = new Map(distinctNames(this.#regions).map((name, index) => [name, index]))
-    /** For each stored region, the index of the current one. */
-    const places = distinctNames(regions).map((name) => own.get(name) ?? noRegion)
+    // For each stored region, the index of the current one, or -1. Of several with the same name, the first counts.
+    const places = regions.map(({ name }, index) =>
+      regions.findIndex((one) => one.name === name) < index ? -1 : this.#regions.findIndex((one) => one.name === name),
+    )
     const kept = regions.flatMap(({ numbers: stored }, index) => {
       const region = this.#regions[places[index] as number]
       return region === undefined ? [] : [{ ...region, stored, fits: stored.length === region.numbers.length }]
@@ -132,17 +133,4 @@ export class State {
     this.#current = this.#journals.at(-1) ?? new BlockJournal(-1)
     this.#journal++
   }
-}
-
-/** Index of a region of an earlier version that no longer exists. */
-const noRegion = -1
-
-/** Several parts of the pipeline may have regions of the same name. */
-function distinctNames(regions: readonly { readonly name: string }[]): readonly string[] {
-  const counts = new Map<string, number>()
-  return regions.map(({ name }) => {
-    const count = (counts.get(name) ?? 0) + 1
-    counts.set(name, count)
-    return `${name} ${count}`
-  })
 }

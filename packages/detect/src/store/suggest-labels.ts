@@ -2,9 +2,6 @@ import { forecastSeriesSchema } from '@windlass/contract/stream-status'
 import type { Label } from './label.ts'
 import type { Anomaly } from './scored-transaction.ts'
 
-/** Forecast alerts concern the whole chain, not the transaction that they are listed with. */
-const forecastSeries: ReadonlySet<string | undefined> = new Set(forecastSeriesSchema.options)
-
 /**
  * Selects the alerts that are most useful to label: first those of the detectors with the fewest labels, and for each
  * detector the latest ones.
@@ -20,8 +17,10 @@ export function suggestLabels(anomalies: readonly Anomaly[], labels: readonly La
     return before
   }
   for (const { transaction } of labels) count(transaction.detector)
+  // Forecast alerts concern the whole chain, not the transaction that they are listed with.
   return anomalies
-    .filter(({ transaction, detector }) => !labelled.has(transaction.hash) && !forecastSeries.has(detector))
+    .filter(({ detector }) => !forecastSeriesSchema.safeParse(detector).success)
+    .filter(({ transaction }) => !labelled.has(transaction.hash))
     .map((anomaly) => ({ anomaly, priority: count(anomaly.detector) }))
     .sort((left, right) => left.priority - right.priority)
     .slice(0, limit)

@@ -52,8 +52,7 @@ export interface WebhooksOptions {
  */
 export class Webhooks {
   readonly #options: WebhooksOptions
-  readonly #pending = new Map<string, Delivery>()
-  readonly #failed = new Map<string, Delivery>()
+  readonly #deliveries = new Map<string, Delivery>()
   #wakeUp = Promise.withResolvers<void>()
 
   private constructor(options: WebhooksOptions) {
@@ -66,14 +65,14 @@ export class Webhooks {
     for (const name of await readdir(options.directory)) {
       if (!name.endsWith('.json')) continue
       const delivery = deliverySchema.parse(JSON.parse(await readFile(join(options.directory, name), 'utf8')))
-      webhooks.#listOf(delivery).set(delivery.id, delivery)
+      webhooks.#deliveries.set(delivery.id, delivery)
     }
     return webhooks
   }
 
   /** Deliveries of which all attempts failed, oldest first. */
   get failed(): readonly Delivery[] {
-    return [...this.#failed.values()]
+    return [...this.#deliveries.values()].filter(({ attempts }) => attempts >= maxAttempts)
   }
 
   /** Queues alerts. Returns once they are on disk, so that none is lost. */
@@ -83,7 +82,7 @@ export class Webhooks {
       for (const { url } of webhooks) {
         const target = digestOf(url)
         const id = digestOf(`${target} ${alert.transaction.hash}`)
-        if (this.#pending.has(id) || this.#failed.has(id)) continue
+        if (this.#deliveries.has(id)) continue
         const { host } = new URL(url)
         await this.#store({ id, target, host, alert: jsonOf(alert), attempts: 0, dueAtMs: now() })
       }
@@ -96,12 +95,11 @@ export class Webhooks {
    * @throws CodedError `DETECT_DELIVERY_UNKNOWN`
    */
   async retry(id: string): Promise<Delivery> {
-    const delivery = this.#failed.get(id)
+    const delivery = this.failed.find((one) => one.id === id)
     if (delivery === undefined)
       throw new CodedError('DETECT_DELIVERY_UNKNOWN', `there is no failed delivery ${id}`, {
         hint: 'List the failed deliveries to see their IDs.',
       })
-    this.#failed.delete(id)
     const retried = { ...delivery, attempts: 0, dueAtMs: this.#options.now() }
     await this.#store(retried)
     this.#wakeUp.resolve()
@@ -112,7 +110,8 @@ export class Webhooks {
   async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
     while (!signal.aborted) {
       this.#wakeUp = Promise.withResolvers()
-      const [next] = [...this.#pending.values()].sort((left, right) => left.dueAtMs - right.dueAtMs)
+      const pending = [...this.#deliveries.values()].filter(({ attempts }) => attempts < maxAttempts)
+      const [next] = pending.sort((left, right) => left.dueAtMs - right.dueAtMs)
       const delayMs = next === undefined ? maxDelayMs : next.dueAtMs - this.#options.now()
       if (next !== undefined && delayMs <= 0) await this.#deliver(next)
       else {
@@ -130,7 +129,7 @@ export class Webhooks {
     try {
       if (webhook === undefined) throw new Error('the webhook is no longer configured')
       await send(webhook, delivery, Math.floor(now() / 1000))
-      this.#pending.delete(delivery.id)
+      this.#deliveries.delete(delivery.id)
       deleteOwn(join(directory, `${delivery.id}.json`))
     } catch (error) {
       const attempts = delivery.attempts + 1
@@ -139,7 +138,7 @@ export class Webhooks {
       const dueAtMs = now() + Math.min(firstDelayMs * 2 ** (attempts - 1), maxDelayMs)
       const next = { ...delivery, attempts, dueAtMs, lastError }
       // If the disk is full, it still holds the previous state, from which a restart continues.
-      await this.#store(next).catch(() => this.#remember(next))
+      await this.#store(next).catch(() => this.#deliveries.set(next.id, next))
       const facts = { host: delivery.host, transaction: delivery.alert.hash, attempts, reason: lastError }
       if (attempts === 1 || attempts === maxAttempts) logger.warn(facts, 'cannot deliver an alert')
     }
@@ -148,16 +147,7 @@ export class Webhooks {
   async #store(delivery: Delivery): Promise<void> {
     const path = join(this.#options.directory, `${delivery.id}.json`)
     await writeAtomically({ path, content: Buffer.from(JSON.stringify(delivery)) })
-    this.#remember(delivery)
-  }
-
-  #remember(delivery: Delivery): void {
-    this.#pending.delete(delivery.id)
-    this.#listOf(delivery).set(delivery.id, delivery)
-  }
-
-  #listOf({ attempts }: Delivery): Map<string, Delivery> {
-    return attempts >= maxAttempts ? this.#failed : this.#pending
+    this.#deliveries.set(delivery.id, delivery)
   }
 }
 

@@ -4,12 +4,17 @@ import { type DetectorFlags, withDetector } from '../release/call-detector.ts'
 import { tableLines } from '../reporters/text-layout.ts'
 
 const path = '/api/v1/labels'
+const pageSize = 1_000
 const dayMs = 24 * 60 * 60 * 1000
 
 /** Lists the labels that people gave to transactions, and what the detector learned from each. */
 export function listLabels(flags: DetectorFlags, context: CommandContext): Promise<CommandResult> {
   return withDetector(flags, context, async (ask) => {
-    const { labels } = await ask({ method: 'GET', path, answer: labelsSchema })
+    let { labels, total = 0 } = await ask({ method: 'GET', path, answer: labelsSchema })
+    for (let skip = labels.length; skip < total; skip += pageSize) {
+      const earlier = await ask({ method: 'GET', path: `${path}?limit=${pageSize}&skip=${skip}`, answer: labelsSchema })
+      labels = [...earlier.labels, ...labels]
+    }
     const rows = labels.map(({ hash, label, labelledAtMs, author = '-', note = '' }) => [
       hash,
       label,

@@ -29,7 +29,7 @@ export function AlertDetail({ alert, component }: { readonly alert: Alert; reado
           From: shown(from),
           To: to === null ? 'new contract' : shown(to),
           Amount: amountText(valueWei),
-          ...Object.fromEntries(addresses.map(({ role, address }) => [`The ${role}`, shown(address)])),
+          ...Object.fromEntries(addresses.map(({ role, address }) => [`As ${role}`, shown(address)])),
           'Next step': nextStep,
           'Found by': detector,
           Score: score.toFixed(2),

@@ -32,12 +32,9 @@ function inspectWallet(wallet: Address, movement: Movement, event: ChainEvent, h
     suspicion: found.suspicion,
     roles: { victim: wallet, 'look-alike': stranger, original: found.original, token: movement.token },
     movement,
-    explain(amountText) {
-      const { like, original, relation } = found.inWords()
-      const amount = amountText(movement)
-      return stranger === movement.from
-        ? `${shortAddress(wallet)} received ${amount} from ${like}, an address that resembles ${original}, ${relation}.`
-        : `${shortAddress(sender)} sent ${amount} in the name of ${shortAddress(wallet)} to ${like}, an address that resembles ${original}, ${relation}.`
-    },
+    explain: (amountText) =>
+      stranger === movement.from
+        ? `${shortAddress(wallet)} received ${amountText(movement)} from ${found.text}.`
+        : `${shortAddress(sender)} sent ${amountText(movement)} in the name of ${shortAddress(wallet)} to ${found.text}.`,
   }
 }

@@ -27,10 +27,8 @@ export const poisonedPayment: Detector = {
         harm: isSimulated ? 0 : 1 + (movement.token === undefined ? harmOf(history, amount) : 1),
         roles: { victim: from, 'look-alike': to, original: found.original, token: movement.token },
         movement,
-        explain(amountText) {
-          const { like, original, relation } = found.inWords()
-          return `${shortAddress(from)} sent ${amountText(movement)} to ${like}, an address that resembles ${original}, ${relation}.${isSimulated ? ' The traffic program of this stack simulated this attack.' : ''}`
-        },
+        explain: (amountText) =>
+          `${shortAddress(from)} sent ${amountText(movement)} to ${found.text}.${isSimulated ? ' The traffic program of this stack simulated this attack.' : ''}`,
       }
     }
     return undefined

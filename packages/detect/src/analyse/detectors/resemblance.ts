@@ -13,8 +13,8 @@ const usualPayment = 2
 export interface Resemblance {
   readonly suspicion: number
   readonly original: Address
-  /** Returns both addresses and the wallet's history with the original, as text. */
-  readonly inWords: () => { readonly like: string; readonly original: string; readonly relation: string }
+  /** Names both addresses and the wallet's history with the original. */
+  readonly text: string
 }
 
 /** Finds an address known to the wallet that the stranger resembles more than by chance. */
@@ -38,18 +38,10 @@ export function findResemblance(options: {
     isSameAddress(movement.from, event.sender) && (isSameAddress(event.sender, wallet) || !isDust(movement, event))
   const suspicion = perDigit * known.digits - Math.log10(1 + recipients + senders) - (isUsual ? usualPayment : 0)
   if (suspicion < minSuspicion) return undefined
-  return {
-    suspicion,
-    original: history.inFull(wallet, known.address),
-    inWords() {
-      const { paid, paidAt, firstAt } = known.relation
-      const when = agoText({ from: paid > 0 ? paidAt : firstAt, to: event.atSeconds })
-      const [like, original] = shortAddresses(stranger, known.address)
-      return {
-        like,
-        original,
-        relation: paid > 0 ? `which this wallet paid ${when}` : `which paid this wallet ${when}`,
-      }
-    },
-  }
+  const { paid, paidAt, firstAt } = known.relation
+  const when = agoText({ from: paid > 0 ? paidAt : firstAt, to: event.atSeconds })
+  const [like, original] = shortAddresses(stranger, known.address)
+  const relation = paid > 0 ? 'which this wallet paid' : 'which paid this wallet'
+  const text = `${like}, an address that resembles ${original}, ${relation} ${when}`
+  return { suspicion, original: history.inFull(wallet, known.address), text }
 }

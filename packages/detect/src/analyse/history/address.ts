@@ -29,7 +29,7 @@ function addressAt(text: string, start: number): Address {
 
 /** Returns all digits in lower case; those at the ends only if the others are unknown. */
 export function fullAddress(address: Address): string {
-  return `0x${address.digits?.toLowerCase() ?? `${hex(address.head)}…${hex(address.tail)}`}`
+  return address.digits === undefined ? endsOf(address, digits) : `0x${address.digits.toLowerCase()}`
 }
 
 /** Adds the 16 digits in the middle, from two numbers of 8 digits. */
@@ -64,20 +64,19 @@ export function isSameAddress(one: Address | undefined, other: Address | undefin
 export const addressZero: Address = { head: 0, tail: 0 }
 
 /** Shortens an address as wallets do: 0xab12…9f92. */
-export function shortAddress({ head, tail }: Address): string {
-  return `0x${hex(head).slice(0, 4)}…${hex(tail).slice(-4)}`
+export function shortAddress(address: Address): string {
+  return endsOf(address, 4)
+}
+
+function endsOf({ head, tail }: Address, shown: number): string {
+  return `0x${hex(head).slice(0, shown)}…${hex(tail).slice(-shown)}`
 }
 
 /** Shortens two addresses, with enough digits to show the difference. */
 export function shortAddresses(one: Address, other: Address): [string, string] {
-  const [oneHead, otherHead, oneTail, otherTail] = [hex(one.head), hex(other.head), hex(one.tail), hex(other.tail)]
-  for (let shown = 4; shown < digits; shown += 2)
-    if (oneHead.slice(0, shown) !== otherHead.slice(0, shown) || oneTail.slice(-shown) !== otherTail.slice(-shown))
-      return [
-        `0x${oneHead.slice(0, shown)}…${oneTail.slice(-shown)}`,
-        `0x${otherHead.slice(0, shown)}…${otherTail.slice(-shown)}`,
-      ]
-  return [`0x${oneHead}…${oneTail}`, `0x${otherHead}…${otherTail}`]
+  let shown = 4
+  while (shown < digits && endsOf(one, shown) === endsOf(other, shown)) shown += 2
+  return [endsOf(one, shown), endsOf(other, shown)]
 }
 
 /** Counts the common leading and trailing digits of two addresses, without leading zeros, which many contracts have. */

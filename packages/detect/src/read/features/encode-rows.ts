@@ -11,10 +11,6 @@ export const allFeatureNames: readonly string[] = allFeatures.map(({ name }) => 
 /** Cache of the rows with the features of every transaction, so that a batch is encoded once for all models. */
 const computed = new WeakMap<readonly FeatureSubject[], Rows>()
 
-export function isFeature(name: string): boolean {
-  return featureOfName.has(name)
-}
-
 /**
  * Computes a row for each subject with a value for each feature; NaN if it is unknown.
  *

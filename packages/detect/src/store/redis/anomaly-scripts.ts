@@ -58,11 +58,6 @@ for at = ARGV[3] + 1, math.min(ARGV[4] + 1, #hashes) do found[#found + 1] = redi
 return { #expired, redis.call('ZCARD', key), found }
 `
 
-/** Returns the number of anomalies. */
-export const sizeScript = `${prelude}
-return { #expired, redis.call('ZCARD', byTime) }
-`
-
 /** Drops the anomalies of blocks and returns their number. ARGV[2] and following: block hashes. */
 export const dropBlocksScript = `${prelude}
 local blocks = {}

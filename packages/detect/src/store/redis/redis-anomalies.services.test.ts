@@ -1,11 +1,12 @@
 import fc from 'fast-check'
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { anomaly } from '../../../testing/anomaly.ts'
-import { expectOwnFirst } from '../../../testing/own-first.ts'
 import { openRedis } from '../../../testing/open-redis.ts'
+import { expectOwnFirst } from '../../../testing/own-first.ts'
 import { type RedisSpace, redisSpace } from '../../../testing/redis-space.ts'
 import { servicesOf } from '../../../testing/services.ts'
 import type { AnomalyStoreOptions, EvictionReason } from '../anomaly-store.ts'
+import { sizeOf } from '../anomaly-store.ts'
 import type { Anomaly } from '../scored-transaction.ts'
 import { severities } from '../severity.ts'
 import { RedisAnomalies } from './redis-anomalies.ts'
@@ -95,7 +96,7 @@ test('behaves like a list that is filtered after every step, with each transacti
       }
       model = model.filter(({ scoredAtMs }) => nowMs - scoredAtMs < 100)
       expect(await shared.list(page)).toEqual({ total: model.length, anomalies: sorted(model) })
-      expect(await shared.size()).toBe(model.length)
+      expect(await sizeOf(shared)).toBe(model.length)
     }
     expect(Object.values(evicted).reduce((sum, count) => sum + count, 0)).toBe(added - model.length)
     await shared.clear()
@@ -124,11 +125,11 @@ test('a full list stays within its maximum size when large batches are added', a
   const shared = store({ maxSize: 10_000, onEvicted: (reason, count) => evicted.push([reason, count]) })
   for (let first = 0; first < 25_000; first += 500)
     await shared.add(Array.from({ length: 500 }, (_, index) => anomaly(first + index, first + 1)))
-  expect(await shared.size()).toBe(10_000)
+  expect(await sizeOf(shared)).toBe(10_000)
   expect(evicted.reduce((sum, [, count]) => sum + count, 0)).toBe(15_000)
   expect((await shared.list({ limit: 1, skip: 9_999 })).anomalies[0]?.scoredAtMs).toBe(15_001)
   await shared.dropBlocks(new Set(['block 0']))
-  expect(await shared.size()).toBe(6_666)
+  expect(await sizeOf(shared)).toBe(6_666)
   await shared.clear()
 })
 

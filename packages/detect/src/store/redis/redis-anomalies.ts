@@ -2,7 +2,7 @@ import { z } from 'zod'
 import type { AnomalyPage, AnomalyStore, AnomalyStoreOptions, EvictionReason } from '../anomaly-store.ts'
 import { type Anomaly, anomalyOf, jsonOf } from '../scored-transaction.ts'
 import { type Severity, severities } from '../severity.ts'
-import { addScript, clearScript, dropBlocksScript, listScript, sizeScript } from './anomaly-scripts.ts'
+import { addScript, clearScript, dropBlocksScript, listScript } from './anomaly-scripts.ts'
 import type { RedisConnection } from './redis-connection.ts'
 
 // The shared hash tag keeps all keys on one node of a Redis cluster.
@@ -17,9 +17,7 @@ const indexOfSeverity = (severity: Severity) => 3 + severities.indexOf(severity)
 const countsSchema = z.tuple([z.int(), z.int()])
 const pageSchema = z.tuple([z.int(), z.int(), z.array(z.string().nullable())])
 
-export interface RedisAnomaliesOptions extends AnomalyStoreOptions {
-  readonly connection: RedisConnection
-}
+type RedisAnomaliesOptions = AnomalyStoreOptions & { readonly connection: RedisConnection }
 
 /**
  * Stores anomalies in Redis for all replicas. A transaction that is scored several times is stored once.
@@ -68,10 +66,6 @@ export class RedisAnomalies implements AnomalyStore {
     const cleared = await this.#count('delete alerts', clearScript, [])
     this.#reportEvicted('cleared', cleared)
     return cleared
-  }
-
-  size(): Promise<number> {
-    return this.#count('list alerts', sizeScript, [])
   }
 
   async #count(purpose: string, script: string, values: readonly (string | number)[]): Promise<number> {

@@ -9,6 +9,7 @@ import { masterName, noRedisServer, startRedis, startRedisGroup } from '../../..
 import { redisSpace } from '../../../testing/redis-space.ts'
 import { servicesOf } from '../../../testing/services.ts'
 import { temporaryDirectory } from '../../../testing/temporary-directory.ts'
+import { sizeOf } from '../anomaly-store.ts'
 import { snapshotFiles } from '../snapshot-store.ts'
 import { RedisAnomalies } from './redis-anomalies.ts'
 import { RedisConnection } from './redis-connection.ts'
@@ -83,7 +84,7 @@ test('finds the new master, with the stored anomalies, when the old one crashes'
   await anomalies.add([anomaly(1, 1)])
   // A failover keeps only what was replicated.
   expect(await connection.run('answer', (redis) => redis.wait(1, 4_000))).toBe(1)
-  expect(await new RedisAnomalies({ connection: direct, ...options }).size()).toBe(1)
+  expect(await sizeOf(new RedisAnomalies({ connection: direct, ...options }))).toBe(1)
   group.crashMaster()
   await eventually(() => anomalies.add([anomaly(2, 2)]))
   expect(connection.state).toMatchObject({ phase: 'up' })
