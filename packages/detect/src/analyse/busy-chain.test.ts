@@ -32,6 +32,13 @@ test.each(Object.entries(attacks))('weak matches of eight times the traffic do n
   }
 })
 
+test('a burst of weak matches does not hide the strongest evidence of their kind so far', () => {
+  const hours = [1, 2, 3].map((hour) => ({ from: addressOf(`${hour}`), to: token, wei: coin / 3n, after: 3_600 }))
+  const burst = Array.from({ length: 24 }, (_, user) => payments(`tester ${user}`, 3, 1_000n)).flat()
+  const alerts = alertsOf([...hours, ...burst, ...payments('attacker', 6, 1_000n)], { alertsPerDay: 50 })
+  expect(alerts.at(-1)?.addresses).toContainEqual({ role: 'sender', address: addressOf('attacker') })
+})
+
 test('conclusive evidence that is routine on a chain stays within the budget', () => {
   const chain = Array.from({ length: 288 }, (_, index) =>
     payments(`attacker ${index}`, 20, 1_000n).map((sent, at) => ({ ...sent, after: at === 0 ? 300 : 0 })),

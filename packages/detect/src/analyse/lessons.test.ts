@@ -97,6 +97,13 @@ test('a confirmed attacker and similar calls are recognised', () => {
   ])
 })
 
+test('an attacker that was reported hides no other incident', () => {
+  const transaction = scoredJson(subjectOf({ from: 9, to: 48_000, coins: 1, afterHours: 1 }, 0), 0)
+  const label = { hash: transaction.hash, label: 'attack', labelledAtMs: 0, transaction } as Label
+  const alerts = run([...splits(1, 24), ...splits(1, 48)], [label]).filter(({ afterHours }) => afterHours >= 48)
+  expect(alerts.map(({ detector }) => detector)).toEqual(['known-attacker', 'fan-out'])
+})
+
 test('a confirmed alert of a model, or a confirmed transfer of tokens, does not make ordinary ones alerts', () => {
   const transfer = (from: number) => {
     const input = `0xa9059cbb${addressOf(from + 500)

@@ -23,8 +23,6 @@ interface Verdict {
   readonly isOrdinary: boolean
 }
 
-const noVerdict: Verdict = { isMuted: false, isConfirmed: false, isOrdinary: false }
-
 interface Recognised extends Evidence {
   readonly detector: 'known-attacker' | 'similar-attack'
 }
@@ -34,7 +32,8 @@ const learned = new WeakMap<readonly Label[], Lessons>()
 /** What the detector learns from labels at once, without a training. */
 export class Lessons {
   readonly #muted = new Set<string>()
-  readonly #kinds = new Map<string, { confirmed: number; dismissed: number }>()
+  /** A known attacker is confirmed by its label. */
+  readonly #kinds = new Map([['known-attacker', { confirmed: 1, dismissed: 0 }]])
   readonly #attackers = new Map<number, Address>()
   /** Functions that confirmed attacks called, with the length of their calldata. */
   readonly #calls = new Map<number, number>()
@@ -68,7 +67,6 @@ export class Lessons {
   }
 
   verdictOn(detector: string, actor: Address): Verdict {
-    if (this.#kinds.size === 0) return noVerdict
     const { confirmed, dismissed } = this.#kinds.get(detector) ?? { confirmed: 0, dismissed: 0 }
     return {
       isMuted: this.#muted.size > 0 && this.#muted.has(keyOf(actor, detector)),

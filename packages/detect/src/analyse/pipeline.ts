@@ -211,8 +211,11 @@ export class Pipeline {
       kind = index
     }
     const known = this.#lessons.recognise(event, this.#history)
-    if (known !== undefined && (found === undefined || weightOf(known) > weightOf(found)))
-      return { ...known, attackKind: lessonKinds[known.detector] }
+    if (known !== undefined && (found === undefined || weightOf(known) > weightOf(found))) {
+      const report = { harm: 0, ...known, kind: lessonKinds[known.detector], atSeconds: event.atSeconds }
+      // An attacker that was reported must not hide a new incident in the same transaction.
+      if (found === undefined || !this.#reports.includes(report)) return { ...known, attackKind: report.kind }
+    }
     return found && { ...found, detector: detectors[kind]?.name ?? '', attackKind: kind }
   }
 

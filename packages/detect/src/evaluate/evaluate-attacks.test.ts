@@ -1,10 +1,13 @@
+import { hash as digest } from 'node:crypto'
 import { expect, test } from 'vitest'
 import { furtherAttacks } from '../../testing/further-attacks.ts'
 import { Pipeline } from '../analyse/pipeline.ts'
 import { trainModel } from '../models/train-model.ts'
 import { type FeatureSubject, subjectsOf } from '../read/features/feature-subject.ts'
 import { BlockFiles } from '../read/sources/block-files.ts'
-import { ordinaryEvents } from './attacks/reported-attacks.ts'
+import { knownAttacks } from './attacks/known-attacks.ts'
+import { ordinaryEvents, reportedAttacks } from './attacks/reported-attacks.ts'
+import { injectEvents } from './attacks/scene.ts'
 import { mainnet2017 } from './evaluate.ts'
 import { evaluateAttacks } from './evaluate-attacks.ts'
 
@@ -12,7 +15,8 @@ const source = new BlockFiles({ path: mainnet2017, name: 'mainnet-2017' })
 const blocks = await Array.fromAsync(source.blocks({ signal: new AbortController().signal }))
 const background = blocks.flatMap(({ block }) => subjectsOf(block))
 const settings = { trees: 20, sampleSize: 256, seed: 1 }
-const subjects = background.slice(0, background.length >> 1)
+const start = background.length >> 1
+const subjects = background.slice(0, start)
 const models = [{ id: 'model-000001', ...trainModel({ subjects, settings, trainedAtMs: 0 }) }]
 const analyse = (transactions: readonly FeatureSubject[]) =>
   new Pipeline({ alertsPerDay: 50, models }).analyze(transactions)
@@ -32,6 +36,23 @@ test('detects attacks of other kinds, which the evaluation does not simulate', a
   const { attacks } = await evaluateAttacks(background, [901, 902, 903], raiseAlerts, furtherAttacks)
   expect(attacks.filter(({ found }) => found < 2)).toEqual([])
 }, 120_000)
+
+test('eight times the traffic hides no attack', () => {
+  /** The same transaction between other addresses. */
+  const copyOf = ({ transaction, ...subject }: FeatureSubject, copy: number): FeatureSubject => {
+    const other = (text: string) => `0x${digest('sha256', `${text} ${copy}`)}`.slice(0, text.length)
+    const { hash, from, to } = transaction
+    return { ...subject, transaction: { ...transaction, hash: other(hash), from: other(from), to: to && other(to) } }
+  }
+  const copies = new Map(background.map((one) => [one, [1, 2, 3, 4, 5, 6, 7].map((copy) => copyOf(one, copy))]))
+  const { subjects, instances } = injectEvents(background, { ...knownAttacks, ...reportedAttacks }, 904, start)
+  const foundIn = (transactions: readonly FeatureSubject[]) => {
+    const alerts = raiseAlerts(transactions)
+    return instances.filter(({ hashes }) => hashes.some((hash) => alerts.has(hash))).map(({ name }) => name)
+  }
+  const busy = subjects.flatMap((subject) => [subject, ...(copies.get(subject) ?? [])])
+  expect(foundIn(busy)).toEqual(expect.arrayContaining(foundIn(subjects)))
+}, 240_000)
 
 test('raises hardly any alerts on ordinary events that look like attacks', async () => {
   const { attacks: events } = await evaluateAttacks(background, [901, 902, 903], raiseAlerts, ordinaryEvents)

@@ -15,6 +15,7 @@ test('evidence of a kind is ranked by strength, with one place for each address'
   expect(rankOf(5, 8)).toBe(2)
   expect(incidents.add({ actor: address(5), kind: 4, suspicion: 2, atSeconds })).toEqual({
     rank: 1,
+    conclusiveRank: 1,
     addresses: 1,
     isRoutine: false,
   })

@@ -33,7 +33,7 @@ interface Ranked {
    * more than its number of alerts: among many matches, new records are frequent at first.
    */
   readonly rank: number
-  /** For conclusive evidence, the rank whatever alerts weaker evidence raised. */
+  /** For conclusive evidence and the strongest of its kind so far, the rank whatever alerts weaker evidence raised. */
   readonly conclusiveRank: number | undefined
   /** Number of addresses with evidence of this kind. */
   readonly addresses: number
@@ -73,7 +73,7 @@ export class Incidents {
     }
     const alerts = 1 + (counts[start] as number)
     const isRoutine = addresses > routineFactor * alerts
-    const conclusiveRank = suspicion >= conclusiveSuspicion ? asStrong : undefined
+    const conclusiveRank = suspicion >= conclusiveSuspicion || asStrong === 1 ? asStrong : undefined
     return { rank: isRoutine ? Math.max(asStrong, alerts) : asStrong, conclusiveRank, addresses, isRoutine }
   }
 

@@ -13,12 +13,8 @@ export function redisCache(connection: RedisConnection, name: string, lifetimeSe
   return {
     get: (keys) => connection.run(`return ${name}`, (redis) => redis.mget(keys.map(keyOf))).catch(() => undefined),
     set(values) {
-      const store = (redis: Parameters<Parameters<RedisConnection['run']>[1]>[0]) => {
-        const pipeline = redis.pipeline()
-        for (const [key, value] of values) pipeline.set(keyOf(key), value, 'EX', lifetimeSeconds)
-        return pipeline.exec()
-      }
-      connection.run(`store ${name}`, store).catch(() => {})
+      const commands = Array.from(values, ([key, value]) => ['set', keyOf(key), value, 'EX', lifetimeSeconds])
+      connection.run(`store ${name}`, (redis) => redis.pipeline(commands).exec()).catch(() => {})
     },
   }
 }
