@@ -212,7 +212,7 @@ export class Pipeline {
     }
     const known = this.#lessons.recognise(event, this.#history)
     if (known !== undefined && (found === undefined || weightOf(known) > weightOf(found))) {
-      const report = { harm: 0, ...known, kind: lessonKinds[known.detector], atSeconds: event.atSeconds }
+      const report = { ...known, harm: known.harm ?? 0, kind: lessonKinds[known.detector], atSeconds: event.atSeconds }
       // An attacker that was reported must not hide a new incident in the same transaction.
       if (found === undefined || !this.#reports.includes(report)) return { ...known, attackKind: report.kind }
     }
