@@ -131,6 +131,8 @@ export interface CallRequest {
   readonly path: string
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: string
+  /** It changes nothing, so a target may send it over a kept connection, and again if that is closed. */
+  readonly isRepeatable?: boolean | undefined
 }
 
 export interface CallReply {

@@ -104,7 +104,7 @@ describe.skipIf(!hasImages)('three pairs of go-ethereum and Lodestar (need ETHER
   test('one is restored from a snapshot, and catches up', async () => {
     await place.ends(0, 'backup', 'node')
     await run('exec', 'eth-node-2', '--', 'touch', '/data/after-the-backup')
-    await place.ends(0, 'restore', 'eth-node-2', '--yes')
+    await place.ends(0, 'restore', 'node-2', '--yes')
     const files = await run('exec', 'eth-node-2', '--', 'ls', '/data')
     expect(files).toContain('execution')
     expect(files).not.toContain('after-the-backup')

@@ -1,5 +1,7 @@
 // An `import` would also evaluate all of `fetch`, which costs every command a tenth of a second of CPU.
-const { request } = process.getBuiltinModule('node:http')
+const { Agent, request } = process.getBuiltinModule('node:http')
+
+const kept = new Agent({ keepAlive: true })
 
 /** One HTTP request to a port of 127.0.0.1. */
 export interface LoopbackRequest {
@@ -8,6 +10,7 @@ export interface LoopbackRequest {
   readonly path: string
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: string
+  readonly isRepeatable?: boolean | undefined
   readonly signal: AbortSignal
 }
 
@@ -19,14 +22,15 @@ export interface LoopbackReply {
 /**
  * Rejects with the reason of `signal` when it aborts, else with the system error, such as `ECONNREFUSED`.
  *
- * Every request opens its own connection: a kept one could belong to the run before a restart.
+ * A kept connection could belong to the run before a restart, so only repeatable requests use one.
  */
 export async function loopbackRequest(options: LoopbackRequest): Promise<LoopbackReply> {
-  const { port, method, path, headers, body, signal } = options
+  const { port, method, path, headers, body, isRepeatable, signal } = options
+  const agent = isRepeatable ? kept : false
   signal.throwIfAborted()
   try {
     return await new Promise<LoopbackReply>((resolve, reject) => {
-      const outgoing = request({ host: '127.0.0.1', port, method, path, headers, agent: false, signal }, (reply) => {
+      const outgoing = request({ host: '127.0.0.1', port, method, path, headers, agent, signal }, (reply) => {
         const chunks: Buffer[] = []
         reply.on('data', (chunk: Buffer) => chunks.push(chunk))
         reply.on('error', reject)
@@ -37,6 +41,7 @@ export async function loopbackRequest(options: LoopbackRequest): Promise<Loopbac
     })
   } catch (error) {
     signal.throwIfAborted()
+    if (isRepeatable) return loopbackRequest({ ...options, isRepeatable: false })
     throw error
   }
 }

@@ -42,11 +42,8 @@ export async function callReplica(
   const onConnecting = (is: boolean) => {
     isConnecting = is
   }
-  const silent = (reason: string, isUnseen: boolean): ReplicaReply => ({
-    state: 'silent',
-    reason,
-    ...(isUnseen && { isUnseen }),
-  })
+  const silent = (reason: string, isUnseen: boolean): ReplicaReply =>
+    isUnseen ? { state: 'silent', reason, isUnseen } : { state: 'silent', reason }
   try {
     const result = await withDeadline({
       clock,
@@ -88,9 +85,10 @@ export type RpcAnswers =
 export async function callRpc(
   options: Omit<Parameters<typeof callReplica>[0], 'request'> & {
     readonly calls: readonly { readonly method: string; readonly params: readonly unknown[] }[]
+    readonly isRepeatable?: boolean
   },
 ): Promise<RpcAnswers> {
-  const { calls, ...replica } = options
+  const { calls, isRepeatable, ...replica } = options
   const batch = calls.map((call, id) => ({ jsonrpc: '2.0', id, ...call }))
   const answer = await callReplica({
     ...replica,
@@ -99,6 +97,7 @@ export async function callRpc(
       path: '/',
       headers: { 'content-type': 'application/json' },
       body: JSON.stringify(batch),
+      isRepeatable,
     },
   })
   if (answer.state === 'silent') return answer

@@ -1,4 +1,3 @@
-import { setTimeout as delay } from 'node:timers/promises'
 import type { Target } from '@windlass/target/target'
 
 /** Time, passed in so that tests need not wait for it. */
@@ -18,14 +17,17 @@ export interface TargetContext {
 
 export const systemClock: Clock = {
   nowMs: () => Date.now(),
-  async sleep({ ms, signal }) {
-    try {
-      await delay(ms, undefined, { signal })
-    } catch (error) {
+  // The timers of Node.js would create an error for each abort, which is how almost every deadline ends.
+  sleep: ({ ms, signal }) =>
+    new Promise((resolve, reject) => {
       signal.throwIfAborted()
-      throw error
-    }
-  },
+      const abort = () => {
+        clearTimeout(timer)
+        reject(signal.reason)
+      }
+      const timer = setTimeout(() => resolve(signal.removeEventListener('abort', abort)), ms)
+      signal.addEventListener('abort', abort, { once: true })
+    }),
 }
 
 /** Shared by all calls, because creating an `AbortError` takes a considerable part of the time of a short one. */

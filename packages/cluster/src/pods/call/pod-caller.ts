@@ -75,7 +75,7 @@ export class PodCaller implements Disposable {
     readonly signal: AbortSignal
   }): Promise<CallReply> {
     const { name, uid, port, onConnected, signal } = options
-    const { method, path, headers, body } = options.request
+    const { method, path, headers, body, isRepeatable = false } = options.request
     const forwarded: ForwardedRequest = {
       agent: this.#agent,
       forwarded: { namespace: this.#place.namespace, pod: name, port },
@@ -93,10 +93,13 @@ export class PodCaller implements Disposable {
         text(reply).then((body) => resolve({ status: reply.statusCode ?? 0, body }), reject)
       })
       // The agent provides the stream once the API server has connected it to the pod.
-      outgoing.once('socket', () => onConnected?.())
+      outgoing.once('socket', (stream) => {
+        if (isRepeatable) this.#agent.polled.add(stream)
+        onConnected?.()
+      })
       outgoing.on('error', (error) => {
         // The server may close a kept-alive connection just as it is reused.
-        const again = outgoing.reusedSocket && method === 'GET' && systemCode(error) === 'ECONNRESET'
+        const again = outgoing.reusedSocket && (isRepeatable || method === 'GET') && systemCode(error) === 'ECONNRESET'
         if (again) this.callPod(options).then(resolve, reject)
         else reject(error)
       })
@@ -117,6 +120,8 @@ function notRunning(pod: string, phase = 'Unknown'): CodedError {
 
 /** Shorter than the idle timeout of servers, so that no server closes a connection just as a request is sent. */
 const idleMs = 3_000
+/** For requests that can be sent again: longer than the time between two looks at a node. */
+const polledIdleMs = 15_000
 
 /** A request to a port of a pod. */
 interface ForwardedRequest extends ClientRequestArgs {
@@ -130,6 +135,8 @@ interface ForwardedRequest extends ClientRequestArgs {
  * server and one with the kubelet, which take ten times as long as the request. It ends with its process in the pod.
  */
 class ForwardAgent extends Agent {
+  /** Connections that carried a repeatable request. */
+  readonly polled = new WeakSet<Duplex>()
   readonly #connection: Connection
   readonly #idle = new Map<Duplex, NodeJS.Timeout>()
 
@@ -150,7 +157,7 @@ class ForwardAgent extends Agent {
     if (stream.destroyed) return false
     this.#idle.set(
       stream,
-      setTimeout(() => stream.destroy(), idleMs),
+      setTimeout(() => stream.destroy(), this.polled.has(stream) ? polledIdleMs : idleMs),
     )
     return true
   }

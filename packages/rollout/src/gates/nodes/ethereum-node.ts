@@ -62,9 +62,10 @@ const peersSchema = z.object({
  * that is far behind or cut off.
  */
 export const askEthereumNode: AskNode = async (options) => {
-  const get = (path: string) => callReplica({ ...options, port: beaconPort, request: { method: 'GET', path } })
+  const get = (path: string) =>
+    callReplica({ ...options, port: beaconPort, request: { method: 'GET', path, isRepeatable: true } })
   const [execution, sync, connected] = await Promise.all([
-    callRpc({ ...options, port: options.spec.rpcPort, calls }),
+    callRpc({ ...options, port: options.spec.rpcPort, calls, isRepeatable: true }),
     get('/eth/v1/node/syncing'),
     get('/eth/v1/node/peers?state=connected'),
   ])
