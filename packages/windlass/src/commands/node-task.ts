@@ -33,7 +33,12 @@ export function nodeTask(kind: keyof typeof tasks): Execute<TaskFlags> {
     const task = async (lost: AbortSignal) => {
       const signal = AbortSignal.any([lost, procedure.signal])
       const { resources } = await target.observe({ signal })
-      const { component = '', replica: ordinal } = selection(options.replica, resources)
+      // In a cluster, `node-1` also names the pod `STACK-node-1`.
+      const { name = options.replica } =
+        resources.flatMap((of) =>
+          of.replicas.filter((one) => `${of.component}-${one.ordinal}` === options.replica),
+        )[0] ?? {}
+      const { component = '', replica: ordinal } = selection(name, resources)
       const release = expectedRelease(await readRecentReleases({ records: target.records, signal }))
       const workload = release?.rendered.workloads.find((candidate) => candidate.component === component)
       const spec = workload?.gates.find((gate) => gate.kind === 'chain')
@@ -57,7 +62,7 @@ export function nodeTask(kind: keyof typeof tasks): Execute<TaskFlags> {
       const id = randomUUID()
       const text = [id, kind, ...(options.arguments ?? [])].join(' ')
       context.terminal.stderr.write(`${options.replica}: stopping it to ${effect}\n`)
-      const result = await target.runTask({ id: workload.resource, ordinal, name: options.replica, text, signal })
+      const result = await target.runTask({ id: workload.resource, ordinal, name, text, signal })
       if (result.startsWith(`${id} 0\n`)) return true
       const output = result.split('\n').slice(1).join('\n').trim()
       throw new CodedError('WINDLASS_TASK_FAILED', `Cannot ${kind} ${options.replica}, which starts again: ${output}`, {
