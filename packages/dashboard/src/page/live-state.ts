@@ -55,7 +55,7 @@ function followServer(show: (news: News) => void): void {
     if ('atMs' in news) setServerTime(news.atMs)
     show(news)
   }
-  const tell = (news: News) => {
+  const publish = (news: News) => {
     latest.set('section' in news ? news.section : 'connection', news)
     hear(news)
     tabs.postMessage(news)
@@ -63,10 +63,10 @@ function followServer(show: (news: News) => void): void {
   const connect = () => {
     source?.close()
     source = new EventSource('live')
-    source.addEventListener('time', ({ data }) => tell({ atMs: Number(data) }))
-    source.onmessage = ({ data }) => tell(JSON.parse(data))
+    source.addEventListener('time', ({ data }) => publish({ atMs: Number(data) }))
+    source.onmessage = ({ data }) => publish(JSON.parse(data))
     // The browser connects again by itself.
-    source.onerror = () => tell({ isLost: true })
+    source.onerror = () => publish({ isLost: true })
   }
   const lead = (steal: boolean): Promise<void> =>
     navigator.locks

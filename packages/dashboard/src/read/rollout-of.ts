@@ -63,18 +63,19 @@ export function stageRecords({ release, journal, state }: ReleaseRecords): {
 } {
   const { operations, rollback, failure, status } = release
   const isRunning = state === 'running'
-  const of = (...stages: readonly JournalEntry['stage'][]) => journal.filter(({ stage }) => stages.includes(stage))
+  const entriesIn = (...stages: readonly JournalEntry['stage'][]) =>
+    journal.filter(({ stage }) => stages.includes(stage))
   return {
     forward: {
       operations,
-      journal: of('release', 'removal'),
+      journal: entriesIn('release', 'removal'),
       failure,
       isOver: !isRunning || rollback !== undefined,
       isGood: state === 'succeeded',
     },
     back: rollback && {
       operations: rollback.operations,
-      journal: of('rollback'),
+      journal: entriesIn('rollback'),
       failure: undefined,
       isOver: !isRunning,
       isGood: status === 'rolled-back',

@@ -30,8 +30,8 @@ export function stageProgress(options: Progress): readonly Phase[] {
     states: statesOf(options),
     componentOf: new Map(operations.map(({ id, component }) => [id, component])),
   }
-  return [...Map.groupBy(operations, ({ phase }) => phase)].map(([name, ofPhase]) => {
-    const components = [...Map.groupBy(ofPhase, ({ component }) => component).values()].map((own) =>
+  return [...Map.groupBy(operations, ({ phase }) => phase)].map(([name, phaseOperations]) => {
+    const components = [...Map.groupBy(phaseOperations, ({ component }) => component).values()].map((own) =>
       componentProgress(own, progress),
     )
     return { name, state: combined(components.map(({ state }) => state)), components }
@@ -53,8 +53,8 @@ function componentProgress(
   const isActive = state !== 'waiting' && state !== 'done'
   // Its settings may be there already, while its programs wait for other components.
   const isWaiting = state === 'waiting' || (state === 'running' && !ownStates.includes('running'))
-  const needed = (of: readonly Operation[]) => {
-    const unmet = of.flatMap(({ after }) => after).filter((id) => states.get(id) !== 'done')
+  const needed = (group: readonly Operation[]) => {
+    const unmet = group.flatMap(({ after }) => after).filter((id) => states.get(id) !== 'done')
     return [...new Set(unmet.map((id) => componentOf.get(id) ?? ''))].filter((other) => other !== name)
   }
   /** What has to be done before an operation. */

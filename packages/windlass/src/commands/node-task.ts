@@ -35,8 +35,8 @@ export function nodeTask(kind: keyof typeof tasks): Execute<TaskFlags> {
       const { resources } = await target.observe({ signal })
       // In a cluster, `node-1` also names the pod `STACK-node-1`.
       const { name = options.replica } =
-        resources.flatMap((of) =>
-          of.replicas.filter((one) => `${of.component}-${one.ordinal}` === options.replica),
+        resources.flatMap((resource) =>
+          resource.replicas.filter((one) => `${resource.component}-${one.ordinal}` === options.replica),
         )[0] ?? {}
       const { component = '', replica: ordinal } = selection(name, resources)
       const release = expectedRelease(await readRecentReleases({ records: target.records, signal }))

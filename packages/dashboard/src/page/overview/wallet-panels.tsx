@@ -18,7 +18,7 @@ export function WalletPanels() {
         >
           <Facts
             facts={{
-              ...copied({ 'JSON-RPC': rpc, 'Chain ID': String(chainId), ...(mnemonic && { Mnemonic: mnemonic }) }),
+              ...copied({ 'JSON-RPC': rpc, 'Chain ID': String(chainId), Mnemonic: mnemonic }),
               ...copied(Object.fromEntries(accounts.map(({ address }, index) => [`Account ${index + 1}`, address]))),
               ...copied(Object.fromEntries(accounts.map(({ privateKey }, index) => [`Key ${index + 1}`, privateKey]))),
             }}
@@ -29,6 +29,7 @@ export function WalletPanels() {
   )
 }
 
-function copied(texts: Readonly<Record<string, string>>) {
-  return Object.fromEntries(Object.entries(texts).map(([name, text]) => [name, <CopiedText key={name} text={text} />]))
+function copied(texts: Readonly<Record<string, string | undefined>>) {
+  const shown = Object.entries(texts).flatMap(([name, text]) => (text ? [{ name, text }] : []))
+  return Object.fromEntries(shown.map(({ name, text }) => [name, <CopiedText key={name} text={text} />]))
 }

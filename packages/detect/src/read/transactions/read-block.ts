@@ -57,12 +57,21 @@ function valueAt(json: unknown, path: readonly PropertyKey[]): string {
 
 function blockOf({ number, hash, parentHash, timestamp, baseFeePerGas, transactions }: RpcBlock): ChainBlock {
   return {
-    ...{ number, hash, parentHash, timestampSeconds: timestamp, baseFeePerGasWei: baseFeePerGas },
+    number,
+    hash,
+    parentHash,
+    timestampSeconds: timestamp,
+    baseFeePerGasWei: baseFeePerGas,
     transactions: transactions.map(
       ({ type, accessList = [], blobVersionedHashes = [], authorizationList = [], ...fields }) =>
         transactionOf({
-          ...{ ...fields, type: BigInt(type), blockNumber: number, timestamp },
-          ...{ accessList, blobVersionedHashes, authorizationList },
+          ...fields,
+          type: BigInt(type),
+          blockNumber: number,
+          timestamp,
+          accessList,
+          blobVersionedHashes,
+          authorizationList,
         }),
     ),
   }

@@ -18,9 +18,9 @@ type Thresholds = ComponentOf<'monitoring'>['thresholds']
 export function workloadAlerts(pods: Pods, prefix: string, thresholds: Thresholds): readonly Alert[] {
   const { namespace } = pods
   const names = { matches: `${prefix}.+` }
-  const ofDeployment = (metric: Named) =>
+  const deploymentSeries = (metric: Named) =>
     `max by (namespace, deployment) (${select(metric, { namespace, deployment: names })})`
-  const ofStatefulSet = (metric: Named) =>
+  const statefulSetSeries = (metric: Named) =>
     `max by (namespace, statefulset) (${select(metric, { namespace, statefulset: names })})`
   const notReady = `max by (namespace, pod) (${select(kubeStateMetrics.podReady, { ...pods, condition: 'true' })} == 0)`
   const ended = `max by (namespace, pod) (${select(kubeStateMetrics.podPhase, { ...pods, phase: { matches: 'Succeeded|Failed' } })} == 1)`
@@ -29,8 +29,8 @@ export function workloadAlerts(pods: Pods, prefix: string, thresholds: Threshold
     {
       name: 'ComponentUnavailable',
       expr: [
-        `${ofDeployment(kubeStateMetrics.deploymentAvailableReplicas)} == 0 and ${ofDeployment(kubeStateMetrics.deploymentReplicas)} > 0`,
-        `${ofStatefulSet(kubeStateMetrics.statefulSetReadyReplicas)} == 0 and ${ofStatefulSet(kubeStateMetrics.statefulSetReplicas)} > 0`,
+        `${deploymentSeries(kubeStateMetrics.deploymentAvailableReplicas)} == 0 and ${deploymentSeries(kubeStateMetrics.deploymentReplicas)} > 0`,
+        `${statefulSetSeries(kubeStateMetrics.statefulSetReadyReplicas)} == 0 and ${statefulSetSeries(kubeStateMetrics.statefulSetReplicas)} > 0`,
       ].join(' or '),
       forMinutes: 2,
       severity: 'critical',
@@ -48,8 +48,8 @@ export function workloadAlerts(pods: Pods, prefix: string, thresholds: Threshold
       // Pods that the API server refuses to create: no alert about a pod can detect them.
       name: 'PodMissing',
       expr: [
-        `${ofDeployment(kubeStateMetrics.deploymentCreatedReplicas)} < ${ofDeployment(kubeStateMetrics.deploymentReplicas)}`,
-        `${ofStatefulSet(kubeStateMetrics.statefulSetCreatedReplicas)} < ${ofStatefulSet(kubeStateMetrics.statefulSetReplicas)}`,
+        `${deploymentSeries(kubeStateMetrics.deploymentCreatedReplicas)} < ${deploymentSeries(kubeStateMetrics.deploymentReplicas)}`,
+        `${statefulSetSeries(kubeStateMetrics.statefulSetCreatedReplicas)} < ${statefulSetSeries(kubeStateMetrics.statefulSetReplicas)}`,
       ].join(' or '),
       forMinutes: 5,
       summary: '{{ $labels.deployment }}{{ $labels.statefulset }} has only {{ $value }} of its pods',
@@ -148,15 +148,15 @@ export function volumeAlerts(claims: Claims, daysUntilFull: number): readonly Al
 /** Alerts about backups that fail, are too old, or are not proven. `cronjob` is the name of the CronJob that makes them. */
 export function backupAlerts(namespace: string, cronjob: string, backup: Backup): readonly Alert[] {
   const { cronJobLastSuccess, cronJobCreated, jobStart, jobFailedPods, leaseRenewed } = kubeStateMetrics
-  const ofCronJob = (metric: Named) => `max by (namespace, cronjob) (${select(metric, { namespace, cronjob })})`
+  const cronJobSeries = (metric: Named) => `max by (namespace, cronjob) (${select(metric, { namespace, cronjob })})`
   // Before the first success, ages count from the creation of the CronJob.
-  const succeeded = `(${ofCronJob(cronJobLastSuccess)} or ${ofCronJob(cronJobCreated)})`
+  const succeeded = `(${cronJobSeries(cronJobLastSuccess)} or ${cronJobSeries(cronJobCreated)})`
   const runs = { namespace, job_name: { matches: `${cronjob}-[0-9]+` } }
   const failed = `max by (namespace) (${select(jobStart, runs)} and on (job_name) ${select(jobFailedPods, runs)} > 0)`
   const drilled = `max by (namespace) (${select(leaseRenewed, { namespace, lease: `${cronjob}-drill` })})`
   const drill: Alert = {
     name: 'BackupNotProven',
-    expr: `time() - (${drilled} or on (namespace) ${ofCronJob(cronJobCreated)}) > ${drillDays * 86_400}`,
+    expr: `time() - (${drilled} or on (namespace) ${cronJobSeries(cronJobCreated)}) > ${drillDays * 86_400}`,
     forMinutes: 10,
     summary: `The last drill of ${cronjob} failed, or there was none for ${drillDays} days`,
     description: 'It is not known whether the backups can be restored within their objectives.',
