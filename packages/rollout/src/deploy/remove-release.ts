@@ -60,7 +60,6 @@ export async function removeRelease(options: RemoveOptions): Promise<RemoveResul
 
 async function removeLocked(context: LockedContext & RemoveOptions): Promise<RemoveResult> {
   const { target, clock, lost } = context
-  const { records } = target
   const prepared = await prepareRemoval(context, AbortSignal.any([context.signal, lost]))
   const { plan, history, observation } = prepared
   const { releases } = history
@@ -76,7 +75,7 @@ async function removeLocked(context: LockedContext & RemoveOptions): Promise<Rem
     operations: [...plan.operations],
   })
 
-  const journal = new Journal({ records, clock, signal: lost, release: release.number })
+  const journal = new Journal({ records: target.records, clock, signal: lost, release: release.number })
   const ran = await runPlan({ ...context, plan, stage: 'removal', journal })
   lost.throwIfAborted()
   const result = await confirm(context, { ...plan, ran, left: prepared.left })

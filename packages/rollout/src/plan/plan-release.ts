@@ -25,10 +25,9 @@ export function planRelease(options: PlanReleaseOptions): Plan {
   const tried = options.rendered.resources.filter(({ trialOf }) => trialOf !== undefined)
   const lasting = options.rendered.resources.filter(({ trialOf }) => trialOf === undefined)
   const context = planContext({ ...options, rendered: { ...options.rendered, resources: lasting } })
-  const { rendered, leftovers, observed, previous, observation } = context
+  const { rendered, leftovers, observed, previous, observation, intent } = context
   const workloads = new Map(rendered.workloads.map((workload) => [workload.resource, workload]))
   if (context.recreate) context.warnings.push(...givenUpWarnings(context.observation))
-  const { intent } = context
   const goesBack = intent.kind === 'rollback'
   if (goesBack) context.warnings.push(...returningSecretWarnings(rendered, previous, intent.to))
   const operations: Operation[] = []

@@ -52,10 +52,9 @@ function resultLines(result: DeployResult, target: string): readonly string[] {
         ...result.plan.warnings.map((warning) => `warning: ${warning}`),
       ]
     case 'deployed': {
-      const { number, intent, createdAtMs, finishedAtMs = createdAtMs } = result.release
+      const { number, intent, paragraph, createdAtMs, finishedAtMs = createdAtMs } = result.release
       const took = durationText(finishedAtMs - createdAtMs)
       const like = intent.kind === 'rollback' ? `, the same as release ${intent.to}` : ''
-      const { paragraph } = result.release
       return [
         `release ${number} runs on ${target}${like}: all gates passed in ${took}`,
         ...(paragraph === undefined ? [] : [`warning: ${paragraph}`]),
