@@ -39,12 +39,8 @@ export class AnomalyBuffer implements AnomalyStore {
   /** Returns the anomalies that have not expired, oldest first. */
   #current(): Map<string, Anomaly> {
     const oldestKeptMs = this.#options.now() - this.#options.ttlMs
-    const expired = []
-    for (const anomaly of this.#byHash.values()) {
-      if (anomaly.scoredAtMs > oldestKeptMs) break
-      expired.push(anomaly)
-    }
-    this.#drop(expired, 'age')
+    const expired = this.#byHash.values().filter(({ scoredAtMs }) => scoredAtMs <= oldestKeptMs)
+    this.#drop([...expired], 'age')
     return this.#byHash
   }
 

@@ -21,9 +21,8 @@ export class AddressEnds {
     const end = endOf(other)
     if (isVanity(end)) return undefined
     const at = this.#table.find(hashOf(owner.head, owner.tail, end), owner.head, owner.tail, end, 0)
-    if (at < 0) return undefined
     const { numbers } = this.#table
-    return { head: numbers[at + head] as number, tail: numbers[at + tail] as number }
+    return at < 0 ? undefined : { head: numbers[at + head] as number, tail: numbers[at + tail] as number }
   }
 
   add(owner: Address, other: Address, atSeconds: number): void {

@@ -94,7 +94,9 @@ export class History {
   constructor(state: State, accounts: number, pairs: number) {
     this.#accounts = new RecordTable({ state, name: 'accounts', records: accounts, fields: accountFields })
     const groupOfKey: GroupOfKey = (head, tail, start, end) => groupOf({ head, tail }, { head: start, tail: end })
-    this.#pairs = new RecordTable({ state, name: 'pairs', records: pairs, fields: pairFields, groupOfKey })
+    // Thieves exploit what a wallet paid and approved. More traffic must displace other relations first.
+    const rules = { groupOfKey, importantFields: [pairField.paid, pairField.approvedAt] }
+    this.#pairs = new RecordTable({ state, name: 'pairs', records: pairs, fields: pairFields, ...rules })
     this.#middles = state.region('pair-middles', (2 * this.#pairs.numbers.length) / pairFields, 2, () => {})
     this.#amounts = new RankSketch(state, 'amounts', amountScale)
     this.#ends = new AddressEnds({ state, records: pairs })

@@ -1,6 +1,6 @@
 import type { Region, State } from '../../store/state.ts'
-import type { Address } from './address.ts'
 import { firstField, hashOf, RecordTable, seenAtField } from './record-table.ts'
+import type { Report } from './reports.ts'
 
 const records = 32_768
 const highestLevel = firstField
@@ -14,13 +14,7 @@ const levelsPerUnit = 2
 const counters = 1 + levels
 
 /** Evidence of a known attack by an address. */
-export interface Match {
-  readonly actor: Address
-  /** Index of the kind of attack. */
-  readonly kind: number
-  readonly suspicion: number
-  readonly atSeconds: number
-}
+type Match = Omit<Report, 'harm'> & { readonly suspicion: number }
 
 /** Minimum number of matching addresses for each alert of a routine kind. */
 const routineFactor = 2

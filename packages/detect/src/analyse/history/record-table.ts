@@ -2,6 +2,7 @@ import type { Region, State } from '../../store/state.ts'
 
 /** Number of records in a bucket. */
 export const ways = 8
+const importantLifetime = 4
 
 /** Field indexes of a record. The first four fields are the key; those from `firstField` on belong to the user. */
 export const seenAtField = 4
@@ -22,6 +23,7 @@ export class RecordTable {
   readonly #region: Region
   readonly #fields: number
   readonly #buckets: number
+  readonly #importantFields: readonly number[]
 
   constructor(options: {
     readonly state: State
@@ -30,18 +32,21 @@ export class RecordTable {
     readonly fields: number
     /** Places the records of a table of another size. By default the hash of the first three numbers. */
     readonly groupOfKey?: GroupOfKey
+    /** A record with a value in one of these is kept four times as long as others. */
+    readonly importantFields?: readonly number[]
   }) {
     const { state, name, records, fields, groupOfKey = hashOf } = options
     this.#buckets = Math.ceil(records / ways)
     this.#region = state.region(name, this.#buckets * ways * fields, fields, (stored) => {
       for (let from = 0; from < stored.length; from += fields) {
         const [key0 = 0, key1 = 0, key2 = 0, key3 = 0, seenAt = 0] = stored.subarray(from, from + firstField)
-        const at = this.#oldest(groupOfKey(key0, key1, key2, key3))
+        const at = this.#oldest(groupOfKey(key0, key1, key2, key3), seenAt)
         if (seenAt > (this.numbers[at + seenAtField] as number))
           this.numbers.set(stored.subarray(from, from + fields), at)
       }
     })
     this.#fields = fields
+    this.#importantFields = options.importantFields ?? []
     this.numbers = this.#region.numbers
   }
 
@@ -68,7 +73,7 @@ export class RecordTable {
   open(group: number, atSeconds: number, key0: number, key1: number, key2: number, key3: number): number {
     const { numbers } = this
     const known = this.find(group, key0, key1, key2, key3)
-    const at = known < 0 ? this.#oldest(group) : known
+    const at = known < 0 ? this.#oldest(group, atSeconds) : known
     this.#region.saveOld(at, this.#fields)
     if (known >= 0) return at
     numbers.fill(0, at + firstField, at + this.#fields)
@@ -80,11 +85,16 @@ export class RecordTable {
     return at
   }
 
-  #oldest(group: number): number {
-    const { numbers } = this
+  #oldest(group: number, atSeconds: number): number {
     let oldest = this.firstOf(group)
-    for (let way = 1, at = oldest + this.#fields; way < ways; way++, at += this.#fields)
-      if ((numbers[at + seenAtField] as number) < (numbers[oldest + seenAtField] as number)) oldest = at
+    for (let way = 0, at = oldest, highest = -Infinity; way < ways; way++, at += this.#fields) {
+      const seenAt = this.numbers[at + seenAtField] as number
+      if (seenAt === 0) return at
+      const isImportant = this.#importantFields.some((field) => this.numbers[at + field] !== 0)
+      const age = (atSeconds - seenAt) / (isImportant ? importantLifetime : 1)
+      if (age > highest) oldest = at
+      highest = Math.max(highest, age)
+    }
     return oldest
   }
 

@@ -16,6 +16,7 @@ const mostHarm = 3
 
 export interface Report {
   readonly actor: Address
+  /** Index of the kind of attack. */
   readonly kind: number
   /** Damage from 0 to 3. */
   readonly harm: number
