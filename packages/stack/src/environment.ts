@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { componentKinds } from './component.ts'
+import { cidrSchema } from './components/egress.ts'
 import { dnsLabelSchema, nameSchema, secretNameSchema } from './components/name.ts'
 import { secretSourceSchema } from './components/secret.ts'
 
@@ -98,12 +99,22 @@ const clusterSchema = z.strictObject({
   overrides: overridesSchema.describe('Changes in this cluster, merged after those of the environment'),
 })
 
+const replicationSchema = z.strictObject({
+  addresses: z
+    .array(cidrSchema)
+    .min(1)
+    .describe('Its addresses in the other clusters, which network policies let through'),
+  lag: z.array(z.string().min(1)).min(1).describe('Command that prints in a standby how many seconds old its data is'),
+  maxLagSeconds: z.number().positive().default(120).describe('A standby with older data is not ready'),
+})
+
 export const failoverSchema = z
   .strictObject({
-    everywhere: z
-      .array(nameSchema)
-      .default([])
-      .describe('Components that run in every cluster, as chains do: databases that replicate by themselves'),
+    everywhere: z.array(nameSchema).default([]).describe('Components that run in every cluster, as chains do'),
+    replicated: z
+      .record(nameSchema, replicationSchema)
+      .optional()
+      .describe('Databases that run in every cluster, and follow the active one by their own replication'),
     guard: z
       .boolean()
       .default(true)

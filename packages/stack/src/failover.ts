@@ -9,7 +9,7 @@ const stayingKinds: readonly ComponentKind[] = ['chain', 'validator', 'monitorin
 export function moves({ failover, components }: Pick<Stack, 'failover' | 'components'>, name: string): boolean {
   const kind = components[name]?.kind
   if (failover === undefined || kind === undefined) return false
-  return !stayingKinds.includes(kind) && !failover.everywhere.includes(name)
+  return !stayingKinds.includes(kind) && !failover.everywhere.includes(name) && !failover.replicated?.[name]
 }
 
 export function isStandby({ failover, cluster }: Stack): boolean {

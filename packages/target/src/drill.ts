@@ -1,8 +1,11 @@
+/** Where a backup is: in the storage of the cluster, outside it, or in a file on a volume for archives. */
+export type BackupPlace = 'snapshot' | 'copy' | 'archive'
+
 /** The result of the last drill of a component: a backup that was restored to prove that it can be. */
 export interface Drill {
   readonly component: string
   readonly atMs: number
-  readonly from: 'snapshot' | 'copy'
+  readonly from: BackupPlace
   readonly isProven: boolean
   /** Why the restored data is not proven, or what proves it. */
   readonly detail: string

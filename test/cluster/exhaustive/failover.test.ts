@@ -1,88 +1,33 @@
-import { randomUUID } from 'node:crypto'
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { parse } from 'yaml'
-import { RunningCommand } from '../../harness/running-command.ts'
 import { kubectl } from '../harness/kubectl.ts'
 import { registryImage } from '../harness/registry-image.ts'
+import { mirror, postgres, resources, twoRegions } from '../harness/two-regions.ts'
 
 const tools = 'backup-tools:1'
-const psql = ['psql', '-h', '/tmp', '-U', 'postgres', '-Atc']
-const resources = { requests: { cpu: '10m', memory: '64Mi' }, limits: { cpu: '1', memory: '512Mi' } }
 
-/** Two namespaces stand for two clusters, and a third one for the place outside. Each test continues the one before. */
+/** Each test continues the one before. */
 describe('a release with a standby', () => {
-  const prefix = `windlass-test-${randomUUID().slice(0, 8)}`
-  const [eu, us, outside] = [`${prefix}-eu`, `${prefix}-us`, `${prefix}-copies`]
-  let directory: string
-
-  const start = (...words: readonly string[]) =>
-    new RunningCommand({
-      directory,
-      arguments: [...words, '--file', 'stack.json', ...(words.includes('--env') ? [] : ['--env', 'test'])],
-      environment: { KUBECONFIG: join(directory, 'kubeconfig') },
-      maxRunMs: 800_000,
-    })
-  const ends = async (exitCode: number, ...words: readonly string[]) => {
-    const { stdout, stderr, ...end } = await start(...words).ended
-    expect(end.exitCode, `windlass ${words.join(' ')}\n${stdout}\n${stderr}`).toBe(exitCode)
-    return `${stdout}\n${stderr}`
-  }
-  const sql = async (namespace: string, statement: string) =>
-    (await kubectl(namespace, 'exec', 'shop-db-0', '-c', 'db', '--', ...psql, statement)).trim()
+  const { eu, us, outside, start, ends, sql, reach, write, remove } = twoRegions()
   const rowsIn = (namespace: string) => sql(namespace, 'select count(*) from orders')
   const running = async (namespace: string) =>
     (await kubectl(namespace, 'get', 'statefulsets,deployments,cronjobs', '-o', 'name')).split('\n').filter(Boolean)
 
-  /** Writes a kubeconfig with a context for each of these clusters: a command cannot reach the others. */
-  async function reach(...clusters: readonly string[]) {
-    const file = parse(await readFile(process.env['KUBECONFIG']?.split(':')[0] ?? '', 'utf8'))
-    const { context } = file.contexts.find(({ name }: { name: string }) => name === file['current-context'])
-    const contexts = clusters.map((name) => ({ name, context }))
-    await writeFile(join(directory, 'kubeconfig'), JSON.stringify({ ...file, contexts }), { mode: 0o600 })
-  }
-
   beforeAll(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'windlass-failover-'))
     await kubectl(outside, 'create', 'namespace', outside)
     const serve = ['rclone', 'serve', 'restic', '--addr', ':8000', '/tmp/copies']
     await kubectl(outside, 'run', 'copies', '--image', tools, '--port', '8000', '--expose', '--', ...serve)
     const password = { from: 'literal', value: 'for-tests', test: true }
     const copies = { to: `rest:http://copies.${outside}.svc.cluster.local:8000/shop`, password, image: tools }
-    const components = {
-      db: {
-        kind: 'database',
-        image: 'postgres:15',
-        dataPath: '/var/lib/postgresql/data',
-        ports: { sql: 5432 },
-        env: { POSTGRES_PASSWORD: 'for-tests' },
-        pod: { user: 999 },
-        storage: { size: '1Gi', reclaim: 'Delete' },
-        resources,
-        backup: { method: 'snapshot', schedule: '0 0 1 1 *', recoveryPointHours: 9000, image: tools, copies },
-      },
+    const backup = { method: 'snapshot', schedule: '0 0 1 1 *', recoveryPointHours: 9000, image: tools, copies }
+    await write({
+      db: { ...postgres, backup },
       api: { kind: 'service', image: await registryImage('stand-in'), ports: { http: 8080 }, needs: ['db'], resources },
-    }
-    const test = {
-      target: { kubernetes: { namespace: 'shop' } },
-      clusters: { eu: { namespace: eu }, us: { namespace: us } },
-      failover: {},
-      preflight: { minNodes: 1, minNodeCpus: 1, minNodeMemoryGi: 1, minFreeStorageGi: 1 },
-    }
-    await writeFile(join(directory, 'stack.json'), JSON.stringify({ name: 'shop', components, environments: { test } }))
-    await reach('eu', 'us')
+    })
     await ends(0, 'deploy')
     await sql(eu, 'create table orders as select generate_series(1, 100)')
   })
 
-  afterAll(async () => {
-    await kubectl(outside, 'delete', 'namespace', eu, us, outside, '--wait=false', '--ignore-not-found')
-    await rm(directory, { recursive: true })
-  })
-
-  const mirror = ['--mirror', `*=http://${process.env['REGISTRY']}`]
+  afterAll(remove)
 
   test('runs in the first cluster; the standby is ready once it finds a copy', async () => {
     expect(await running(us)).toEqual([])
@@ -95,7 +40,9 @@ describe('a release with a standby', () => {
   test('moves without losing a row, also if the command is killed at every step', async () => {
     await sql(eu, 'insert into orders select generate_series(1, 50)')
     const words = ['failover', '--to', 'us', '--yes', ...mirror]
-    for (const step of [/eu: stopping/, /taking the last backup/, /restoring the copy/, /^release 2/]) {
+    const inEu = [/eu: stopping/, /eu: taking the last backup/]
+    const inUs = [/us: marking the copies/, /restoring the copy/, /us: .*exchanging/, /^release 2/]
+    for (const step of [...inEu, ...inUs, /eu: becoming a standby/]) {
       const command = start(...words)
       await command.line(step)
       command.signal('SIGKILL')
@@ -113,6 +60,8 @@ describe('a release with a standby', () => {
     expect((await ends(0, 'deploy')).match(/nothing to do/g)).toHaveLength(2)
     expect(await running(eu)).toEqual([])
     expect(await ends(1, 'rollback', '--env', 'test/eu')).toContain('WINDLASS_OTHER_ACTIVE')
+    expect(await ends(0, 'status')).toMatch(/^eu is healthy.*^us is healthy.*^CLUSTER +REPLICA.*^us +\S*db-0 +ready/ms)
+    expect(await ends(0, 'history')).toMatch(/^eu +us +WHEN.*\n1 \w+ +1 \w+ +\S+ +deploy /m)
     expect(await ends(0, 'health')).toMatch(/this is a standby; us is the active cluster.*Active cluster: us/s)
   })
 

@@ -15,7 +15,7 @@ const manifestTypes = [
  * Reference of an image of this repository in the registry named by REGISTRY, by digest: with a tag, a cluster could
  * run an older image that it pulled under the same tag.
  */
-export async function registryImage(name: OwnImage): Promise<string> {
+export async function registryImage(name: OwnImage | 'windlass'): Promise<string> {
   const registry = process.env['REGISTRY']
   if (registry === undefined) throw new Error('REGISTRY names no registry that the cluster pulls from')
   const path = `/v2/windlass/${name}/manifests/${manifest.version}`

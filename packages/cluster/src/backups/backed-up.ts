@@ -1,4 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import type { BackupPlace } from '@windlass/target/drill'
 import type { Rendered, Resource } from '@windlass/target/resource'
 import type { IStatefulSet } from 'kubernetes-models/apps/v1'
 import type { ICronJob } from 'kubernetes-models/batch/v1'
@@ -13,16 +14,16 @@ export interface BackedUp {
   readonly setName: string
   readonly replicas: number
   readonly claim: Pick<IPersistentVolumeClaim, 'spec'> & { readonly labels: Readonly<Record<string, string>> }
-  /** Pods that take snapshots. */
+  /** Pods that take a backup. */
   readonly backup: IPodTemplateSpec
-  readonly hasSnapshots: boolean
+  readonly method: BackupPlace
   /** Pods that run restic; only if there are copies outside the cluster. */
   readonly copies?: IPodTemplateSpec | undefined
   /** What these pods need, in the order to apply it. */
   readonly companions: readonly Resource[]
 }
 
-/** The components of a release whose volumes can be restored. Archives are written and read by other programs. */
+/** The components of a release whose volumes can be restored. Of archives, Windlass reads only those of its node. */
 export function backedUpOf({ resources, workloads }: Rendered): readonly BackedUp[] {
   const bodyOf = (id: string) => resources.find((resource) => resource.id === id)?.body
   return workloads.flatMap((workload): readonly BackedUp[] => {
@@ -33,8 +34,8 @@ export function backedUpOf({ resources, workloads }: Rendered): readonly BackedU
     const backup = job?.spec?.jobTemplate.spec?.template
     const { spec } = set.body as IStatefulSet
     const claim = spec?.volumeClaimTemplates?.find(({ metadata }) => metadata?.name === 'data')
-    const isArchive = backup?.spec?.volumes?.some(({ name }) => name === 'archive') ?? true
-    if (backup === undefined || isArchive || claim?.spec === undefined) return []
+    const method = backup && methodOf(backup)
+    if (backup === undefined || method === undefined || claim?.spec === undefined) return []
     return [
       {
         component: workload.component,
@@ -43,7 +44,7 @@ export function backedUpOf({ resources, workloads }: Rendered): readonly BackedU
         replicas: workload.replicas,
         claim: { spec: claim.spec, labels: spec?.selector.matchLabels ?? {} },
         backup,
-        hasSnapshots: backup.spec?.containers[0]?.command?.at(-1)?.endsWith('take-snapshots') ?? false,
+        method,
         copies: (bodyOf(`v1/PodTemplate/${setName}-backup-copy`) as IPodTemplate | undefined)?.template,
         companions: resources.filter(({ id, component }) => {
           const { kind, name } = parseResourceId(id)
@@ -52,6 +53,23 @@ export function backedUpOf({ resources, workloads }: Rendered): readonly BackedU
       },
     ]
   })
+}
+
+function methodOf({ spec }: IPodTemplateSpec): BackupPlace | undefined {
+  const { command = [], args = [] } = spec?.containers[0] ?? {}
+  if (spec?.volumes?.some(({ name }) => name === 'archive'))
+    return args[0] === 'node' && args[1] === 'backup' ? 'archive' : undefined
+  return command.at(-1)?.endsWith('take-snapshots') ? 'snapshot' : 'copy'
+}
+
+/** `data-shop-database-0` */
+export function claimOf({ setName }: BackedUp, ordinal: number): string {
+  return `data-${setName}-${ordinal}`
+}
+
+/** `shop-database-0` of `data-shop-database-0` */
+export function replicaOf({ claim }: { readonly claim: string }): string {
+  return claim.replace('data-', '')
 }
 
 /** The quota with which earlier versions of Windlass left no room for a restored volume, and the same without that limit. */
@@ -72,11 +90,12 @@ export function choose(all: readonly BackedUp[], name: string | undefined): read
   const whole = all.filter(({ component }) => name === undefined || component === name)
   if (whole.length > 0)
     return whole.map((found) => ({ ...found, ordinals: Array.from({ length: found.replicas }, (_, index) => index) }))
-  const [, of = '', ordinal] = /^(.*)-(\d+)$/.exec(name ?? '') ?? []
-  const found = all.find(({ component, replicas }) => component === of && Number(ordinal) < replicas)
+  const [, wanted = '', ordinal] = /^(.*)-(\d+)$/.exec(name ?? '') ?? []
+  const found = all.find(({ component, replicas }) => component === wanted && Number(ordinal) < replicas)
   if (found !== undefined) return [{ ...found, ordinals: [Number(ordinal)] }]
   const known = all.map(({ component }) => component).join(', ')
-  throw new CodedError('CLUSTER_NO_BACKUP', `${name ?? 'The release'} has no backups of its volumes.`, {
-    hint: known === '' ? 'Add `backup` to a component with a volume, and deploy it.' : `Choose one of ${known}.`,
+  const remedy = known === '' ? 'Add `backup` to a component with a volume, and deploy it.' : `Choose one of ${known}.`
+  throw new CodedError('CLUSTER_NO_BACKUP', `${name ?? 'The release'} has no backups that Windlass can read.`, {
+    hint: `${remedy} Archives of other programs are restored with these programs.`,
   })
 }

@@ -37,9 +37,9 @@ export async function bindVolumes(
   const volumes: LiveVolume[] = []
   for (const { claim, volume: wanted } of bindings) {
     const volume = await keepVolume(place, wanted, signal)
-    const { namespace: of = namespace, name = claim } = volume.spec?.claimRef ?? {}
+    const { namespace: holder = namespace, name = claim } = volume.spec?.claimRef ?? {}
     await release(place, claim, { volume: wanted, signal })
-    if (name !== claim || of !== namespace) await release({ ...place, namespace: of }, name, { signal })
+    if (name !== claim || holder !== namespace) await release({ ...place, namespace: holder }, name, { signal })
     volumes.push(volume)
   }
   for (const [index, { claim: name, volume: volumeName, labels }] of bindings.entries()) {

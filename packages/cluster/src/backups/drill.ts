@@ -1,5 +1,5 @@
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
-import { type Drill, drillPrefix } from '@windlass/target/drill'
+import { type BackupPlace, type Drill, drillPrefix } from '@windlass/target/drill'
 import type { IStatefulSet } from 'kubernetes-models/apps/v1'
 import { createObject, patchObject, readObject, requestDeletion } from '../api/live/collection.ts'
 import { untilGone, untilObject } from '../api/live/informer.ts'
@@ -7,8 +7,8 @@ import type { Place } from '../api/ownership.ts'
 import { podsPath } from '../pods/component-pods.ts'
 import { secretsOfPods } from '../pods/referenced.ts'
 import type { LivePod } from '../pods/stateful-set.ts'
+import { claimOf } from './backed-up.ts'
 import { bindVolumes } from './bind-volumes.ts'
-import type { BackupPlace } from './find-backups.ts'
 import { fillVolumes, lastRestore, planRestore, type RestoreOptions, undoRestore } from './restore.ts'
 
 export interface DrillOptions extends Omit<RestoreOptions, 'purpose'> {
@@ -32,8 +32,8 @@ const drillAnnotation = 'windlass.dev/drill-of'
  * result is recorded, and everything is deleted again, also what an interrupted drill left.
  */
 export async function drill(options: DrillOptions): Promise<Drill> {
-  const { place, target, of, allowedTookMs, allowedLostMs, signal, say } = options
-  const from = options.from ?? (of.copies ? 'copy' : 'snapshot')
+  const { place, target, backedUp, allowedTookMs, allowedLostMs, signal, say } = options
+  const from = options.from ?? (backedUp.copies ? 'copy' : backedUp.method)
   const { connection, namespace } = place
   const there: Place = { ...place, namespace: `${namespace}-drill` }
   const restoring: RestoreOptions = { ...options, purpose: 'drill' }
@@ -46,7 +46,13 @@ export async function drill(options: DrillOptions): Promise<Drill> {
   const startedMs = connection.now()
   let backupMs = startedMs
   const resultOf = (isProven: boolean, detail: string): Drill => ({
-    ...{ component: of.component, atMs: startedMs, from, isProven, detail, allowedTookMs, allowedLostMs },
+    component: backedUp.component,
+    atMs: startedMs,
+    from,
+    isProven,
+    detail,
+    allowedTookMs,
+    allowedLostMs,
     tookMs: connection.now() - startedMs,
     lostMs: Math.max(0, startedMs - backupMs),
   })
@@ -55,10 +61,10 @@ export async function drill(options: DrillOptions): Promise<Drill> {
     const { volumes } = await fillVolumes(restoring, await planRestore({ ...restoring, from }))
     backupMs = volumes[0]?.atMs ?? backupMs
     await createNamespace(options, there)
-    const claim = `data-${of.setName}-0`
-    const bindings = volumes.map(({ restored = '' }) => ({ claim, volume: restored, labels: of.claim.labels }))
+    const claim = claimOf(backedUp, 0)
+    const bindings = volumes.map(({ restored = '' }) => ({ claim, volume: restored, labels: backedUp.claim.labels }))
     await bindVolumes(there, bindings, signal, 'Delete')
-    say(`${of.component}: starting it in ${there.namespace}`)
+    say(`${backedUp.component}: starting it in ${there.namespace}`)
     await start(options, there)
     const limit = AbortSignal.any([signal, AbortSignal.timeout(Math.max(allowedTookMs, 600_000))])
     result = resultOf(true, await (options.judge ?? untilReady(options))(there, backupMs, limit))
@@ -67,26 +73,26 @@ export async function drill(options: DrillOptions): Promise<Drill> {
     signal.throwIfAborted()
     result = resultOf(false, isCodedError(error) ? error.message : 'it did not pass its checks in time')
   }
-  await target.records.write({ name: `${drillPrefix}${of.component}`, value: result, signal })
+  await target.records.write({ name: `${drillPrefix}${backedUp.component}`, value: result, signal })
   await cleanUp(signal)
   return result
 }
 
 /** Prometheus cannot read records. It sees when a Lease was renewed: at the last drill, or long ago if that failed. */
-export async function publishDrill({ place, of, signal }: DrillOptions, isGood: boolean): Promise<void> {
+export async function publishDrill({ place, backedUp, signal }: DrillOptions, isGood: boolean): Promise<void> {
   const path = `/apis/coordination.k8s.io/v1/namespaces/${place.namespace}/leases`
-  const name = `${of.setName}-backup-drill`
+  const name = `${backedUp.setName}-backup-drill`
   const spec = { renewTime: new Date(isGood ? place.connection.now() : 1_000).toISOString().replace('Z', '000Z') }
   await createObject(place.connection, path, { metadata: { name } }, { answers: [409], signal })
   await patchObject(place.connection, `${path}/${name}`, { spec }, { signal })
 }
 
 /** Deletes the namespace of an earlier drill. Throws `CLUSTER_DRILL_FOREIGN` if the namespace is another's. */
-async function deleteNamespace({ connection, namespace }: Place, of: string, signal: AbortSignal): Promise<void> {
+async function deleteNamespace({ connection, namespace }: Place, owner: string, signal: AbortSignal): Promise<void> {
   const path = '/api/v1/namespaces'
   const found = await readObject({ connection, path: `${path}/${namespace}`, signal })
   if (found === undefined) return
-  if (found.metadata.annotations?.[drillAnnotation] !== of)
+  if (found.metadata.annotations?.[drillAnnotation] !== owner)
     throw new CodedError('CLUSTER_DRILL_FOREIGN', `The namespace ${namespace} exists and belongs to no drill.`, {
       hint: 'Rename or delete it: a drill needs this namespace for itself.',
     })
@@ -109,9 +115,9 @@ async function createNamespace({ place, signal }: DrillOptions, { connection, na
 }
 
 /** Starts one replica as it is described, with the configuration and the secrets of the live one. */
-async function start({ place, of, check, isIdle, signal }: DrillOptions, there: Place): Promise<void> {
+async function start({ place, backedUp, check, isIdle, signal }: DrillOptions, there: Place): Promise<void> {
   const { connection } = place
-  const { spec, metadata } = of.set.body as IStatefulSet
+  const { spec, metadata } = backedUp.set.body as IStatefulSet
   const template = spec?.template
   const pod = template?.spec ?? { containers: [] }
   const needed = [
@@ -139,7 +145,9 @@ async function start({ place, of, check, isIdle, signal }: DrillOptions, there: 
     kind: 'StatefulSet',
     metadata: { name: metadata?.name, labels: metadata?.labels },
     spec: {
-      ...{ ...spec, replicas: 1, minReadySeconds: 0 },
+      ...spec,
+      replicas: 1,
+      minReadySeconds: 0,
       template: { ...template, spec: { ...pod, containers } },
     },
   }
@@ -147,7 +155,7 @@ async function start({ place, of, check, isIdle, signal }: DrillOptions, there: 
 }
 
 /** Only the program itself must become ready: its sidecars may wait for what cannot be reached. */
-function untilReady({ of, check }: DrillOptions) {
+function untilReady({ backedUp, check }: DrillOptions) {
   return async (there: Place, _: number, signal: AbortSignal): Promise<string> => {
     const mainOf = (pod?: LivePod) =>
       pod?.status?.containerStatuses?.find(({ name }) => name === pod.spec?.containers[0]?.name)
@@ -155,7 +163,7 @@ function untilReady({ of, check }: DrillOptions) {
     const pod = await untilObject({
       connection: there.connection,
       path: podsPath(there),
-      name: `${of.setName}-0`,
+      name: `${backedUp.setName}-0`,
       is,
       signal,
     })

@@ -1,18 +1,17 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import type { BackupPlace } from '@windlass/target/drill'
 import { listCollection } from '../api/live/collection.ts'
 import { type LiveObject, timeMs } from '../api/live/live-object.ts'
 import type { Place } from '../api/ownership.ts'
-import type { BackedUp } from './backed-up.ts'
+import { type BackedUp, claimOf, replicaOf } from './backed-up.ts'
 import { runPod } from './run-pod.ts'
-
-export type BackupPlace = 'snapshot' | 'copy'
 
 /** A backup of one volume. */
 export interface FoundBackup {
   /** Claim of the volume: `data-shop-database-0`. */
   readonly claim: string
   readonly from: BackupPlace
-  /** Name of the VolumeSnapshot, or ID of the copy. */
+  /** Name of the VolumeSnapshot, ID of the copy, or path of the archive. */
   readonly id: string
   /** When the data was as in the backup. */
   readonly atMs: number
@@ -35,8 +34,18 @@ interface VolumeSnapshot extends LiveObject {
   }
 }
 
-/** The snapshots of a component, the newest first. */
-export async function listSnapshots(place: Place, { component }: BackedUp, signal: AbortSignal) {
+/** The places that a component has backups in, the fastest first. */
+export function placesOf({ method, copies }: BackedUp): readonly BackupPlace[] {
+  return method === 'snapshot' && copies ? [method, 'copy'] : [method]
+}
+
+/** The backups of a component in one place, the newest first. Throws `CLUSTER_NO_BACKUP` if it keeps none there. */
+export async function listBackups(place: Place, backedUp: BackedUp, from: BackupPlace, signal: AbortSignal) {
+  const list = { snapshot: listSnapshots, copy: listCopies, archive: listArchives }[from]
+  return (await list(place, backedUp, signal)).toSorted((one, other) => other.atMs - one.atMs)
+}
+
+async function listSnapshots(place: Place, { component }: BackedUp, signal: AbortSignal) {
   const { connection, namespace, stack } = place
   const labelSelector = `app.kubernetes.io/name=${component}-backup,app.kubernetes.io/instance=${stack}`
   const path = `/apis/snapshot.storage.k8s.io/v1/namespaces/${namespace}/volumesnapshots`
@@ -45,7 +54,7 @@ export async function listSnapshots(place: Place, { component }: BackedUp, signa
     collection: { path, labelSelector, detail: 'whole' },
     signal,
   })
-  const found = (objects as readonly VolumeSnapshot[]).map(
+  return (objects as readonly VolumeSnapshot[]).map(
     ({ metadata, spec, status }): FoundBackup => ({
       claim: spec.source.persistentVolumeClaimName ?? '',
       from: 'snapshot',
@@ -55,18 +64,33 @@ export async function listSnapshots(place: Place, { component }: BackedUp, signa
       problem: status?.readyToUse ? undefined : (status?.error?.message ?? incomplete),
     }),
   )
-  return found.toSorted((one, other) => other.atMs - one.atMs)
 }
 
-/** The copies of a component outside the cluster, the newest first. Throws `CLUSTER_NO_BACKUP` if it has none. */
-export async function listCopies(place: Place, { component, setName, copies }: BackedUp, signal: AbortSignal) {
+/** An archive has the chain of any one node, and so suits all of them. Its name starts with its time. */
+async function listArchives(place: Place, backedUp: BackedUp, signal: AbortSignal): Promise<readonly FoundBackup[]> {
+  const { setName, backup: template, replicas } = backedUp
+  const name = `${setName}-archives-${Date.now().toString(36)}`
+  const command = ['sh', '-c', 'find /backup -name lost+found -prune -o -name "*.snapshot" -print']
+  const output = await runPod(place, { name, template, command, args: [], signal })
+  return [...output.matchAll(/^.*\/([\d-]{10})T(\d\d)-(\d\d)-(\d\d)Z-block-.*$/gm)].flatMap(([id, day, ...time]) => {
+    const atMs = Date.parse(`${day}T${time.join(':')}Z`)
+    return Array.from({ length: replicas }, (_, index) => ({
+      claim: claimOf(backedUp, index),
+      from: 'archive',
+      id,
+      atMs,
+    }))
+  })
+}
+
+async function listCopies(place: Place, { component, setName, copies }: BackedUp, signal: AbortSignal) {
   if (copies === undefined)
     throw new CodedError('CLUSTER_NO_BACKUP', `${component} has no copies outside the cluster.`, {
       hint: 'Add `copies` to its backup, and deploy it.',
     })
   const name = `${setName}-copies-${Date.now().toString(36)}`
-  const said = await runPod(place, { name, template: copies, args: ['list'], signal })
-  const json = said.split('\n').find((line) => line.startsWith('[')) ?? '[]'
+  const output = await runPod(place, { name, template: copies, args: ['list'], signal })
+  const json = output.split('\n').find((line) => line.startsWith('[')) ?? '[]'
   const listed = JSON.parse(json) as readonly { id: string; time: string; hostname: string; tags: string[] }[]
   const own = copies.spec?.containers[0]?.env?.find(({ name }) => name === 'COPIES_ENVIRONMENT')?.value
   const problemOf = (id: string, tags: readonly string[]) => {
@@ -86,8 +110,7 @@ export async function listCopies(place: Place, { component, setName, copies }: B
         problem: problemOf(id, tags),
       }),
     )
-    .filter(({ claim }) => claim.startsWith(`data-${setName}-`))
-    .toSorted((one, other) => other.atMs - one.atMs)
+    .filter((copy) => replicaOf(copy).startsWith(`${setName}-`))
 }
 
 /** Limits the backups to choose from. */
@@ -103,13 +126,16 @@ export interface BackupChoice {
  */
 export async function chooseBackups(
   place: Place,
-  options: BackupChoice & { readonly of: BackedUp; readonly claims: readonly string[]; readonly signal: AbortSignal },
+  options: BackupChoice & {
+    readonly backedUp: BackedUp
+    readonly claims: readonly string[]
+    readonly signal: AbortSignal
+  },
 ): Promise<readonly FoundBackup[]> {
-  const { of, claims, sinceMs = 0, atMs = Number.POSITIVE_INFINITY, from, signal } = options
+  const { backedUp, claims, sinceMs = 0, atMs = Number.POSITIVE_INFINITY, from, signal } = options
   const found: FoundBackup[] = []
-  for (const kind of ['snapshot', 'copy'] as const) {
-    if ((from ?? kind) !== kind || (from === undefined && kind === 'copy' && !of.copies)) continue
-    const listed = await (kind === 'snapshot' ? listSnapshots : listCopies)(place, of, signal)
+  for (const kind of from ? [from] : placesOf(backedUp)) {
+    const listed = await listBackups(place, backedUp, kind, signal)
     found.push(...listed.filter((one) => claims.includes(one.claim) && one.atMs >= sinceMs && one.atMs <= atMs))
     // Passing over a complete backup of this release would silently lose data.
     const whole = found.filter(({ problem }) => problem === undefined || problem === newer)

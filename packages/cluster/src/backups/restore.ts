@@ -8,7 +8,7 @@ import { claimOwnerLabel, type Place } from '../api/ownership.ts'
 import { deletePod, detachPods, listDetached } from '../change/remove/delete-exactly.ts'
 import { podsPath } from '../pods/component-pods.ts'
 import type { LivePod } from '../pods/stateful-set.ts'
-import type { Chosen } from './backed-up.ts'
+import { type Chosen, claimOf, replicaOf } from './backed-up.ts'
 import { bindVolumes, claimsPath, keepVolume, type LiveClaim } from './bind-volumes.ts'
 import { type BackupChoice, chooseBackups, type FoundBackup } from './find-backups.ts'
 import { runPod } from './run-pod.ts'
@@ -34,7 +34,7 @@ export interface Restore {
 export interface RestoreOptions {
   readonly place: Place
   readonly target: Pick<Target, 'records' | 'apply'>
-  readonly of: Chosen
+  readonly backedUp: Chosen
   /** Name of its record. */
   readonly purpose: 'restore' | 'drill'
   readonly signal: AbortSignal
@@ -50,10 +50,10 @@ export async function lastRestore(options: RestoreOptions): Promise<Restore | un
 
 /** Chooses the backups to restore. Changes nothing. Throws `CLUSTER_NO_BACKUP`. */
 export async function planRestore(options: RestoreOptions & BackupChoice): Promise<Restore> {
-  const { place, of, signal } = options
+  const { place, backedUp, signal } = options
   const { connection, namespace } = place
-  const claims = of.ordinals.map((ordinal) => `data-${of.setName}-${ordinal}`)
-  const path = `/apis/apps/v1/namespaces/${namespace}/statefulsets/${of.setName}`
+  const claims = backedUp.ordinals.map((ordinal) => claimOf(backedUp, ordinal))
+  const path = `/apis/apps/v1/namespaces/${namespace}/statefulsets/${backedUp.setName}`
   const [volumes, set] = await Promise.all([
     chooseBackups(place, { ...options, claims }),
     readObject({ connection, path, signal }),
@@ -85,7 +85,7 @@ export async function fillVolumes(options: RestoreOptions, restore: Restore): Pr
 }
 
 async function fill(
-  { place, of, signal }: RestoreOptions,
+  { place, backedUp, signal }: RestoreOptions,
   { id }: Restore,
   volume: RestoredVolume,
 ): Promise<RestoredVolume> {
@@ -93,24 +93,36 @@ async function fill(
   const { claim } = volume
   const name = restoredName(claim, id)
   const live = await readObject<LiveClaim>({ connection, path: claimsPath(place, claim), signal })
-  const size = volume.size ?? live?.status?.capacity?.['storage'] ?? of.claim.spec?.resources?.requests?.['storage']
+  const size =
+    volume.size ?? live?.status?.capacity?.['storage'] ?? backedUp.claim.spec?.resources?.requests?.['storage']
   const dataSource = { apiGroup: 'snapshot.storage.k8s.io', kind: 'VolumeSnapshot', name: volume.id }
   const spec = {
-    ...of.claim.spec,
+    ...backedUp.claim.spec,
     dataSource: volume.from === 'snapshot' ? dataSource : undefined,
     resources: { requests: { storage: size } },
   }
-  const made = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name, labels: of.claim.labels }, spec }
+  const made = {
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { name, labels: backedUp.claim.labels },
+    spec,
+  }
   await createObject(connection, claimsPath(place), made, { answers: [409], signal })
   const pod = await readObject<LivePod>({ connection, path: `${podsPath(place)}/${replicaOf(volume)}`, signal })
   const data = { persistentVolumeClaim: { claimName: name } }
   const run = { name, data, node: pod?.spec?.nodeName, signal }
-  if (volume.from === 'copy' && of.copies !== undefined)
-    await runPod(place, { ...run, template: of.copies, args: ['restore', volume.id] })
+  if (volume.from === 'copy' && backedUp.copies !== undefined)
+    await runPod(place, { ...run, template: backedUp.copies, args: ['restore', volume.id] })
+  else if (volume.from === 'archive')
+    await runPod(place, {
+      ...run,
+      template: backedUp.backup,
+      args: ['node', 'restore', volume.id, '--data-dir', '/data'],
+    })
   else
     await runPod(place, {
       ...run,
-      template: of.backup,
+      template: backedUp.backup,
       // A volume is created once a pod needs it.
       command: ['sh', '-c', 'test -n "$(ls -A /data)" || { echo "the snapshot is empty"; exit 1; }'],
     })
@@ -133,10 +145,10 @@ export async function exchangeVolumes(options: RestoreOptions, restore: Restore)
 
 /** Returns to the state before the restore, whichever step it has reached. Throws `CLUSTER_NO_RESTORE`. */
 export async function undoRestore(options: RestoreOptions): Promise<void> {
-  const { place, target, of, signal } = options
+  const { place, target, backedUp, signal } = options
   const restore = await lastRestore(options)
   if (restore === undefined || (restore.state !== 'filling' && restore.volumes.some(({ replaced }) => !replaced)))
-    throw new CodedError('CLUSTER_NO_RESTORE', `There is no restore of ${of.component} to undo.`, {
+    throw new CodedError('CLUSTER_NO_RESTORE', `There is no restore of ${backedUp.component} to undo.`, {
       hint: 'A restore can be undone until its replaced volumes are deleted.',
     })
   if (restore.state !== 'filling')
@@ -157,30 +169,36 @@ async function exchange(
   { volumes, isDeployed }: Restore,
   bindingsOf: (volume: RestoredVolume) => readonly { readonly claim: string; readonly volume: string | undefined }[],
 ): Promise<void> {
-  const { place, target, of, signal, say } = options
-  const labels = { ...of.claim.labels, [claimOwnerLabel]: of.setName }
+  const { place, target, backedUp, signal, say } = options
+  const labels = { ...backedUp.claim.labels, [claimOwnerLabel]: backedUp.setName }
   const bindings = volumes.flatMap((restored) =>
     bindingsOf(restored).flatMap(({ claim, volume }) =>
-      volume === undefined ? [] : [{ claim, volume, labels: claim === restored.claim ? labels : of.claim.labels }],
+      volume === undefined
+        ? []
+        : [{ claim, volume, labels: claim === restored.claim ? labels : backedUp.claim.labels }],
     ),
   )
   // Fails here if a volume is gone or may not be changed, and not after the replicas were stopped.
   await Promise.all(bindings.map(({ volume }) => keepVolume(place, volume, signal)))
   if (isDeployed) await stopReplicas(options, volumes.map(replicaOf))
+  say(`${backedUp.component}: exchanging the volumes`)
   await bindVolumes(place, bindings, signal)
   if (!isDeployed) return
-  say(`${of.component}: starting with the other volumes`)
-  await target.apply({ resource: of.set, replicas: 'hold', signal })
+  say(`${backedUp.component}: starting with the other volumes`)
+  await target.apply({ resource: backedUp.set, replicas: 'hold', signal })
 }
 
 /**
  * Stops these replicas only. Their StatefulSet would start them again, and create empty volumes for them, so it is
  * deleted without its other pods, which it adopts when it is applied again.
  */
-async function stopReplicas({ place, of, signal, say }: RestoreOptions, replicas: readonly string[]): Promise<void> {
+async function stopReplicas(
+  { place, backedUp, signal, say }: RestoreOptions,
+  replicas: readonly string[],
+): Promise<void> {
   const { connection } = place
-  const { setName: name } = of
-  say(`${of.component}: stopping ${replicas.join(', ')}`)
+  const { setName: name } = backedUp
+  say(`${backedUp.component}: stopping ${replicas.join(', ')}`)
   const kinds = new ServedKinds(connection)
   const served = await kinds.require({ apiVersion: 'apps/v1', kind: 'StatefulSet', signal })
   await detachPods(place, { served, name, signal })
@@ -192,18 +210,13 @@ async function stopReplicas({ place, of, signal, say }: RestoreOptions, replicas
   await Promise.all(pods.map(stop))
 }
 
-/** `shop-database-0` of `data-shop-database-0` */
-export function replicaOf({ claim }: { readonly claim: string }): string {
-  return claim.replace('data-', '')
-}
-
 function record(options: RestoreOptions, value: Restore): Promise<void> {
   const { target, signal } = options
   return target.records.write({ name: recordOf(options), value, signal })
 }
 
-function recordOf({ purpose, of }: RestoreOptions): string {
-  return `${purpose}-of-${of.component}`
+function recordOf({ purpose, backedUp }: RestoreOptions): string {
+  return `${purpose}-of-${backedUp.component}`
 }
 
 export function restoredName(claim: string, id: string): string {

@@ -16,7 +16,7 @@ export interface PodRun {
   readonly name: string
   readonly template: IPodTemplateSpec
   readonly command?: readonly string[]
-  readonly args?: readonly string[]
+  readonly args?: readonly string[] | undefined
   /** The volume at `/data`; omitted if the pod needs none. */
   readonly data?: Omit<IVolume, 'name'>
   /** Runs there if possible, so that the volume is created near it. */
@@ -30,12 +30,13 @@ export interface PodRun {
  */
 export async function takeBackup(
   place: Place,
-  { setName, backup: template }: BackedUp,
+  { setName, method, backup: template }: BackedUp,
   { isQuick, signal }: { readonly isQuick?: boolean; readonly signal: AbortSignal },
 ): Promise<void> {
   const { connection, namespace } = place
   const name = `${setName}-backup`
-  await runPod(place, { name: `${name}-${Date.now().toString(36)}`, template, args: isQuick ? ['quick'] : [], signal })
+  const args = isQuick && method !== 'archive' ? ['quick'] : undefined
+  await runPod(place, { name: `${name}-${Date.now().toString(36)}`, template, args, signal })
   if (isQuick) return
   const status = { lastSuccessfulTime: new Date(connection.now()).toISOString() }
   const path = `/apis/batch/v1/namespaces/${namespace}/cronjobs/${name}/status`
@@ -58,11 +59,11 @@ export async function runPod(place: Place, run: PodRun): Promise<string> {
   })
   const ended = begun && hasRun(begun) ? await until((pod) => !pod || hasEnded(pod), signal) : undefined
   const log = { method: 'GET', path: `${path}/${name}/log`, accept: '*/*', answers: [400, 404], signal } as const
-  const said = ended ? String((await connection.request(log)).body) : ''
+  const output = ended ? String((await connection.request(log)).body) : ''
   await requestDeletion(connection, `${path}/${name}`, {}, { signal })
-  if (ended?.status?.phase === 'Succeeded') return said
+  if (ended?.status?.phase === 'Succeeded') return output
   const reason =
-    said.trim().split('\n').slice(-5).join('\n') || (begun ? readinessOf(begun).detail : 'it did not start')
+    output.trim().split('\n').slice(-5).join('\n') || (begun ? readinessOf(begun).detail : 'it did not start')
   throw new CodedError('CLUSTER_BACKUP_POD_FAILED', `The pod ${name} failed: ${reason}`, {
     hint: 'Nothing that runs was changed. Correct the cause, and run the command again.',
   })

@@ -70,10 +70,15 @@ export function clusterFindings(description: unknown, stack: Stack): readonly Fi
       : [{ path, at: 'key', message: 'needs a second cluster', hint }]
   }
   const names = Object.keys(recordAt(description, ['components']))
-  const unknown = (stack.failover?.everywhere ?? []).flatMap((name, index): Finding[] => {
+  const { everywhere = [], replicated = {} } = stack.failover ?? {}
+  const listed = [
+    ...everywhere.map((name, index) => ({ name, path: [...path, 'everywhere', index] })),
+    ...Object.keys(replicated).map((name) => ({ name, path: [...path, 'replicated', name] })),
+  ]
+  const unknown = listed.flatMap(({ name, path }): Finding[] => {
     const message = `there is no component named \`${name}\``
-    const finding = { path: [...path, 'everywhere', index], message, hint: 'Use the name of a component in this file.' }
-    return names.includes(name) ? [] : [{ ...finding, ...alternatives(name, names) }]
+    const finding = { path, message, hint: 'Use the name of a component in this file.', ...alternatives(name, names) }
+    return names.includes(name) ? [] : [finding]
   })
   return [...unknown, ...sharedKeys(description, stack), ...(stack.failover ? unmovable(stack) : [])]
 }
@@ -84,15 +89,15 @@ const keyFields = ['keys', 'signers', 'publicKeys']
 /** Reports keys that an earlier cluster has, too. A Secret that exists is another one in each cluster. */
 function sharedKeys(description: unknown, { environment, cluster, components }: Stack): readonly Finding[] {
   const clusters = clustersOf(description, environment)
-  const written = (of: string | undefined) =>
-    environmentComponents(description, { environment, cluster: of }).components
+  const written = (name: string | undefined) =>
+    environmentComponents(description, { environment, cluster: name }).components
   const own = written(cluster)
   return clusters.slice(0, clusters.indexOf(cluster ?? '')).flatMap((other) => {
     const theirs = written(other)
     const running = Object.keys(components).filter((name) => valueAt(theirs, [name, 'enabled']) !== false)
     const paths = running.flatMap((name) => keyFields.map((field) => [name, field]))
-    const keysAt = (of: unknown, path: Path) =>
-      [valueAt(of, path) ?? []]
+    const keysAt = (described: unknown, path: Path) =>
+      [valueAt(described, path) ?? []]
         .flat()
         .flatMap((key) => (valueAt(key, ['from']) === 'existing' ? [] : JSON.stringify(key)))
     return paths
@@ -108,7 +113,6 @@ function sharedKeys(description: unknown, { environment, cluster, components }: 
 
 /** Reports components that would lack their data or what they need. */
 function unmovable(stack: Stack): readonly Finding[] {
-  const remedy = 'list it under `failover.everywhere`'
   return Object.entries(stack.components).flatMap(([name, component]): readonly Finding[] => {
     const place = { path: ['components', name], at: 'key' } as const
     if (!moves(stack, name))
@@ -117,7 +121,7 @@ function unmovable(stack: Stack): readonly Finding[] {
         .map((need) => ({
           ...place,
           message: `runs in every cluster, but needs \`${need}\`, which runs only in the active one`,
-          hint: `Use \`talksTo\` for \`${need}\`, or ${remedy}.`,
+          hint: `Use \`talksTo\` for \`${need}\`, or list it under \`failover.everywhere\`.`,
         }))
     const to = copiesOf(component)?.to
     if (to?.startsWith('claim:')) {
@@ -126,7 +130,7 @@ function unmovable(stack: Stack): readonly Finding[] {
     }
     if (to !== undefined || !keepsData(component)) return []
     const severity = stack.tier === 'production' ? 'error' : 'warning'
-    const hint = `Give its \`backup\` \`copies\`, or ${remedy} if it replicates by itself.`
+    const hint = 'Give its `backup` `copies`, or list it under `failover.replicated` if it replicates by itself.'
     return [{ ...place, severity, message: 'would start without its data after a failover', hint }]
   })
 }

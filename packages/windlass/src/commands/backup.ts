@@ -1,7 +1,6 @@
 import { randomBytes } from 'node:crypto'
-import { backedUpOf, choose, storageQuota } from '@windlass/cluster/backups/backed-up'
-import { type FoundBackup, listCopies, listSnapshots } from '@windlass/cluster/backups/find-backups'
-import { replicaOf } from '@windlass/cluster/backups/restore'
+import { backedUpOf, choose, replicaOf, storageQuota } from '@windlass/cluster/backups/backed-up'
+import { type FoundBackup, listBackups, placesOf } from '@windlass/cluster/backups/find-backups'
 import { takeBackup } from '@windlass/cluster/backups/run-pod'
 import { expectedRelease, readRecentReleases } from '@windlass/rollout/history'
 import { withLock } from '@windlass/rollout/with-lock'
@@ -90,10 +89,10 @@ export async function backup(options: BackupFlags, context: CommandContext): Pro
   const taken: { readonly component: string; readonly tookMs: number }[] = []
   const failures: unknown[] = []
   const signal = context.interruption.drain
-  for (const of of choose(all, options.component)) {
+  for (const backedUp of choose(all, options.component)) {
     const startedMs = Date.now()
-    await takeBackup(place, of, { signal }).then(
-      () => taken.push({ component: of.component, tookMs: Date.now() - startedMs }),
+    await takeBackup(place, backedUp, { signal }).then(
+      () => taken.push({ component: backedUp.component, tookMs: Date.now() - startedMs }),
       (error: unknown) => failures.push(error),
     )
     signal.throwIfAborted()
@@ -110,8 +109,8 @@ export async function backupList(options: BackupFlags, context: CommandContext):
   await using opened = await openBackups(options, context, 'backup list')
   const { place, all, target, signal } = opened
   const found: FoundBackup[] = []
-  for (const of of choose(all, options.component))
-    found.push(...(await listSnapshots(place, of, signal)), ...(of.copies ? await listCopies(place, of, signal) : []))
+  for (const backedUp of choose(all, options.component))
+    for (const from of placesOf(backedUp)) found.push(...(await listBackups(place, backedUp, from, signal)))
   const rows = found.map((backup) => [
     replicaOf(backup),
     new Date(backup.atMs).toISOString(),

@@ -3,7 +3,7 @@ import { healthOf } from '@windlass/rollout/health'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { untilAborted } from '../interruption.ts'
 import { authorizationOf, type DetectorFlags } from '../release/call-detector.ts'
-import { type Clusters, openClusters } from '../release/clusters.ts'
+import { askClusters, type Clusters } from '../release/clusters.ts'
 import { compareClusters } from '../release/compare-clusters.ts'
 import { openRunningTarget } from '../release/running-release.ts'
 import { clustersOf } from '../release/stack-file.ts'
@@ -25,14 +25,16 @@ export async function dashboard(options: DashboardFlags, context: CommandContext
   const names = await clustersOf(options, context)
   await using opened = new AsyncDisposableStack()
   const urls = new Map<string | undefined, string>()
+  const all: Parameters<typeof askClusters>[0][number][] = []
   for (const name of names.length === 0 ? [undefined] : names) {
     const running = { file, env: name === undefined ? env : `${env}/${name}` }
-    const stack = file === undefined ? undefined : (await loadWanted({ file, env: running.env }, context)).stack
+    const stack =
+      (file ?? name) === undefined ? undefined : (await loadWanted({ file, env: running.env }, context)).stack
     const target = opened.use(await (stack ? openTarget(stack, context) : openRunningTarget(running, context)))
     sayTarget(target, context, 'dashboard')
+    if (name && stack) all.push({ name, stack, open: async () => target })
     const clusters = async (signal: AbortSignal) => {
-      await using all = await openClusters({ file, environment: env ?? '' }, context)
-      const rows = await clusterRows(all, signal)
+      const rows = await clusterRows(await askClusters(all, signal), signal)
       return rows.map((row) => ({ ...row, url: row.name === name ? undefined : urls.get(row.name) }))
     }
     const flags = { running, described: running, allowChanges }

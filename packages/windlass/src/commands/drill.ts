@@ -22,20 +22,24 @@ export async function drill(
     throw usageError('A drill needs a running release, with which it compares the restored data.', 'Deploy it first.')
   const drills: Drill[] = []
   await locked(async (signal) => {
-    for (const of of choose(all, options.component)) {
-      const component = stack.components[of.component]
+    for (const backedUp of choose(all, options.component)) {
+      const component = stack.components[backedUp.component]
       const backup = component && 'backup' in component ? component.backup : undefined
       if (component === undefined || backup === undefined) continue
       const isIdle = component.kind === 'broker'
       const wanted: DrillOptions = {
-        ...{ place, target, from: options.from, signal, say },
-        of: { ...of, ordinals: of.ordinals.slice(0, 1) },
+        place,
+        target,
+        from: options.from,
+        signal,
+        say,
+        backedUp: { ...backedUp, ordinals: backedUp.ordinals.slice(0, 1) },
         allowedTookMs: backup.recoveryTimeMinutes * 60_000,
         allowedLostMs: backup.recoveryPointHours * 3_600_000,
         check:
           ('check' in backup && backup.check) || (isIdle ? ['test', '-s', '/data/kafka/meta.properties'] : undefined),
         isIdle,
-        judge: component.kind === 'chain' ? sameBlocks(of.component, target) : undefined,
+        judge: component.kind === 'chain' ? sameBlocks(backedUp.component, target) : undefined,
       }
       const found = await runDrill(wanted)
       await publishDrill(wanted, isGood(found))

@@ -15,10 +15,11 @@ import {
 import { compareChains } from '../release/compare-clusters.ts'
 import { deployResult } from '../release/deploy-result.ts'
 import { deployStack } from '../release/deploy-stack.ts'
-import { fence, markedCluster, type Steps, takeOver } from '../release/move-data.ts'
+import { fence, markedCluster, takeOver } from '../release/move-data.ts'
 import { procedureOf } from '../release/procedure.ts'
+import { checkReplication } from '../release/replication.ts'
 import type { RunningFlags } from '../release/running-release.ts'
-import { type ActiveForm, activeForm, checkCopies, checkPlace } from '../release/standby.ts'
+import { type ActiveForm, activeForm, checkCopies, checkPlace, type Steps } from '../release/standby.ts'
 import { runningStack } from '../release/wanted-stack.ts'
 import { checkLines } from '../reporters/check-lines.ts'
 import { durationText } from '../reporters/duration-text.ts'
@@ -54,13 +55,14 @@ export async function failover(options: FailoverFlags, context: CommandContext):
   if (isMoved && clusters.roles.moving?.to !== next.name) {
     const checks = [
       ...(await checkCopies(next, signal)),
+      ...(await checkReplication(next, signal)),
       // After a loss nothing is left to protect, and every minute counts.
       ...(moving.isLost ? [] : await checkPlace(next, (options.mirror ?? []).map(mirrorOf), context)),
     ]
     if (checks.length > 0) say(checkLines(checks).slice(0, -1).join('\n'))
     if (checks.some(({ state }) => state === 'fail'))
       return unchanged('refused', checks, `${next.name} is not ready to take over; nothing was changed`)
-    const how = moving.isLost ? `What ${active} saved after these copies is lost.` : `Nothing serves meanwhile.`
+    const how = moving.isLost ? `What ${active} saved since then is lost.` : `Nothing serves meanwhile.`
     if (!(await agrees(`Move everything from ${active} to ${next.name}? ${how}`, options.yes, context)))
       return unchanged('declined', checks, 'nothing was changed')
   }
@@ -70,8 +72,11 @@ export async function failover(options: FailoverFlags, context: CommandContext):
   const started = await deployRole(next, next.name, context)
   const tookMs = Date.now() - startedMs
   const releases = new Map([[next.name, started]])
-  for (const other of clusters.answering.filter(({ name }) => name !== next.name && !options.lost?.includes(name)))
-    if (!signal.aborted) releases.set(other.name, await deployRole(other, next.name, context))
+  for (const other of clusters.answering.filter(({ name }) => name !== next.name && !options.lost?.includes(name))) {
+    if (signal.aborted) break
+    say(`${other.name}: becoming a standby`)
+    releases.set(other.name, await deployRole(other, next.name, context))
+  }
   const chains = await compareChains(clusters.answering, signal)
   const failed = [...releases.values()].find((release) => release.exitCode !== exitCode.done)
   const lostBlocks = chains.length > 0 ? 'blocks that only it has are lost; ' : ''

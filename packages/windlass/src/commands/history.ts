@@ -9,12 +9,30 @@ import {
 } from '@windlass/rollout/history'
 import type { Release } from '@windlass/rollout/release'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
+import { onEveryCluster } from '../release/every-cluster.ts'
+import { jointHistoryLines, type ReleaseSummary } from '../release/joint-history.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 import { durationText } from '../reporters/duration-text.ts'
 import { tableLines } from '../reporters/text-layout.ts'
 
+interface ListedHistory {
+  readonly releases: readonly ReleaseSummary[]
+  readonly damaged?: readonly { readonly reason: string }[]
+}
+
 /** Lists the stored releases, shows one in full, or deletes old ones. */
-export async function history(
+export const history = onEveryCluster(historyOfTarget, {
+  join: ({ release, prune }) => ((release ?? prune) === undefined ? joinedLines : undefined),
+})
+
+function joinedLines(clusters: ReadonlyMap<string, ListedHistory>): readonly string[] {
+  return [
+    ...jointHistoryLines(new Map([...clusters].map(([name, { releases }]) => [name, releases]))),
+    ...[...clusters].flatMap(([name, { damaged = [] }]) => damaged.map(({ reason }) => `warning: ${name}: ${reason}`)),
+  ]
+}
+
+async function historyOfTarget(
   options: RunningFlags & { readonly release: number | undefined; readonly prune?: number },
   context: CommandContext,
 ): Promise<CommandResult> {
@@ -39,7 +57,7 @@ export async function history(
     {
       target: target.description,
       releases: rows,
-      ...(damaged.length > 0 && { damaged: damaged.map(({ record, error }) => ({ record, reason: error.message })) }),
+      damaged: damaged.length > 0 ? damaged.map(({ record, error }) => ({ record, reason: error.message })) : undefined,
     },
     [
       ...(rows.length === 0

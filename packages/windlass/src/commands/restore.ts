@@ -1,4 +1,4 @@
-import { choose } from '@windlass/cluster/backups/backed-up'
+import { choose, replicaOf } from '@windlass/cluster/backups/backed-up'
 import {
   exchangeVolumes,
   fillVolumes,
@@ -7,7 +7,6 @@ import {
   type Restore,
   type RestoreOptions,
   replacedName,
-  replicaOf,
   restoredName,
   undoRestore,
 } from '@windlass/cluster/backups/restore'
@@ -42,13 +41,15 @@ export async function restore(options: RestoreFlags, context: CommandContext): P
   await using opened = await openBackups(options, context, 'restore')
   const { target, place, isDeployed, say, locked } = opened
   const { sinceMs, from } = options
-  const chosen = choose(opened.all, options.component).map((of) => ({
-    ...of,
-    set: options.startAs?.resources.find(({ id }) => id === of.set.id) ?? of.set,
+  const chosen = choose(opened.all, options.component).map((backedUp) => ({
+    ...backedUp,
+    set: options.startAs?.resources.find(({ id }) => id === backedUp.set.id) ?? backedUp.set,
   }))
   const { windlass } = commandWords(options, undefined, context)
   const result = await locked(async (signal): Promise<CommandResult | readonly Restore[]> => {
-    const steps = chosen.map((of): RestoreOptions => ({ place, target, of, purpose: 'restore', signal, say }))
+    const steps = chosen.map(
+      (backedUp): RestoreOptions => ({ place, target, backedUp, purpose: 'restore', signal, say }),
+    )
     if (options.undo && options.dryRun) throw usageError('--undo has no plan to show.', 'Omit --dry-run.')
     if (options.undo) {
       for (const step of steps) await undoRestore(step)
@@ -58,7 +59,8 @@ export async function restore(options: RestoreFlags, context: CommandContext): P
     for (const step of steps) {
       const last = await lastRestore(step)
       const isOpen = last !== undefined && last.state !== 'restored'
-      if (isOpen) say(`${step.of.component}: continuing the restore of ${new Date(last.startedAtMs).toISOString()}`)
+      if (isOpen)
+        say(`${step.backedUp.component}: continuing the restore of ${new Date(last.startedAtMs).toISOString()}`)
       planned.push(isOpen ? last : await planRestore({ ...step, atMs: options.at, sinceMs, from }))
     }
     const lines = planned.flatMap((plan) => planLines(plan, place.connection.now()))
@@ -70,13 +72,13 @@ export async function restore(options: RestoreFlags, context: CommandContext): P
       return { exitCode: exitCode.failed, data: { state: 'declined' }, lines: ['nothing was changed'] }
     const restored: Restore[] = []
     for (const [step, filled] of await fillAll(steps, planned)) {
-      if (options.beside) await target.records.remove({ name: `restore-of-${step.of.component}`, signal })
+      if (options.beside) await target.records.remove({ name: `restore-of-${step.backedUp.component}`, signal })
       restored.push(options.beside ? filled : await exchangeVolumes(step, filled))
     }
     return restored
   })
   if ('lines' in result) return result
-  const volumes = result.flatMap(({ id, volumes: of }) => of.map((volume) => ({ ...volume, id })))
+  const volumes = result.flatMap(({ id, volumes: filled }) => filled.map((volume) => ({ ...volume, id })))
   if (options.beside)
     return done(
       { state: 'beside', restores: result },

@@ -6,6 +6,8 @@ import { commandWords } from '../release/command-words.ts'
 import { consensusPrecondition } from '../release/consensus-rules.ts'
 import { deployResult } from '../release/deploy-result.ts'
 import { deployRendered } from '../release/deploy-stack.ts'
+import { onEveryCluster } from '../release/every-cluster.ts'
+import { rollbackClusters } from '../release/joint-history.ts'
 import { backupsFor, restoreOffer } from '../release/release-backups.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 import { chooseReporter } from '../reporters/choose-reporter.ts'
@@ -13,7 +15,9 @@ import { sayTarget } from '../target/open-target.ts'
 import { restore } from './restore.ts'
 
 /** Rolls back to an earlier release, exactly as it was rendered then, in a new release. */
-export async function rollback(
+export const rollback = onEveryCluster(rollBackTarget, { isChanging: true, choose: rollbackClusters })
+
+async function rollBackTarget(
   options: RunningFlags & {
     readonly release: number | undefined
     readonly dryRun: boolean

@@ -2,6 +2,7 @@ import { type CheckResult, fails } from '@windlass/cluster/check-result'
 import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
 import { openStandbys } from '../release/clusters.ts'
 import { compareChains } from '../release/compare-clusters.ts'
+import { checkReplication } from '../release/replication.ts'
 import type { RunningFlags } from '../release/running-release.ts'
 import { activeForm, checkCopies, checkPlace, checkVersions } from '../release/standby.ts'
 import { runningStack } from '../release/wanted-stack.ts'
@@ -9,7 +10,7 @@ import { checkLines } from '../reporters/check-lines.ts'
 import { mirrorOf } from './preflight.ts'
 
 /** Checks whose warnings mean that a standby is behind. Those of the others do not keep it from taking over. */
-const behindIds = ['copies', 'chain', 'versions']
+const behindIds = ['copies', 'replication', 'chain', 'versions']
 
 /** Checks whether each standby could take over now. Changes nothing. */
 export async function standby(
@@ -27,6 +28,7 @@ export async function standby(
     const form = await activeForm(cluster, signal)
     found.set(cluster.name, [
       ...(await checkCopies(form, signal)),
+      ...(await checkReplication(form, signal)),
       ...(await compareChains([cluster, ...(active ? [active] : [])], signal)),
       ...(running ? [checkVersions(form, running)] : []),
       ...(await checkPlace(form, (options.mirror ?? []).map(mirrorOf), context)),

@@ -1,12 +1,21 @@
 import { systemClock } from '@windlass/rollout/clock'
 import { statusOf } from '@windlass/rollout/status'
-import { type CommandContext, type CommandResult, done } from '../command.ts'
+import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
+import { onEveryCluster } from '../release/every-cluster.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 import { showUntil } from '../release/show-until.ts'
-import { statusLines } from '../reporters/status-lines.ts'
+import { jointStatusLines, statusLines } from '../reporters/status-lines.ts'
 
-/** Shows the replicas of the running release. */
-export async function status(
+/** Shows the replicas of the running release, those of all its clusters in one table. */
+export const status = onEveryCluster(statusOfTarget, {
+  join({ watch, env }) {
+    if (watch)
+      throw usageError('--watch shows one cluster.', `Name it, --env ${env}/CLUSTER, or use \`windlass dashboard\`.`)
+    return jointStatusLines
+  },
+})
+
+async function statusOfTarget(
   options: RunningFlags & { readonly watch: boolean },
   context: CommandContext,
 ): Promise<CommandResult> {

@@ -8,7 +8,7 @@ export function addBackupCommands(program: Command, run: Run): void {
   const backup = running(program.command('backup'))
     .argument('[component]', 'only this component')
     .description('back up the volumes of a release on a cluster now')
-    .action(run(async () => onEveryCluster((await import('../commands/backup.ts')).backup, 'reads')))
+    .action(run(async () => onEveryCluster((await import('../commands/backup.ts')).backup)))
   // Options that the outer command has too are read by it, wherever they are.
   const inner = (name: string, execute: 'backupList' | 'backupPassword') =>
     running(backup.command(name))
@@ -37,7 +37,7 @@ export function addBackupCommands(program: Command, run: Run): void {
     .argument('[component]', 'only this component')
     .addOption(new Option('--from <place>', 'where to restore from').choices(['snapshot', 'copy']))
     .description('prove that backups can be restored, in a closed namespace of its own')
-    .action(run(async () => onEveryCluster((await import('../commands/drill.ts')).drill, 'reads')))
+    .action(run(async () => onEveryCluster((await import('../commands/drill.ts')).drill)))
 
   const mirror = new Option('--mirror <host=url>', 'mirror of a registry, * for all; may be repeated').argParser(
     collect,

@@ -17,7 +17,7 @@ export function addChangingCommands(program: Command, run: Run): void {
   program.commandsGroup('Change:')
   forcing(choosing(deploying(program.command('plan'))))
     .description('show what a deploy would change, without changing anything')
-    .action(run(async () => onEveryCluster((await import('../commands/deploy.ts')).plan, 'reads')))
+    .action(run(async () => onEveryCluster((await import('../commands/deploy.ts')).plan)))
 
   forcing(choosing(deploying(program.command('deploy'))))
     .description('deploy a stack: plan, apply, verify, and roll back on failure')
@@ -26,7 +26,7 @@ export function addChangingCommands(program: Command, run: Run): void {
     .option('--no-rollback', 'do not roll back a failed release')
     .option('--no-backup', 'do not back up data that the release may migrate')
     .option('--timeout <seconds>', 'time limit for the deploy', positiveNumber)
-    .action(run(async () => onEveryCluster((await import('../commands/deploy.ts')).deploy, 'changes')))
+    .action(run(async () => onEveryCluster((await import('../commands/deploy.ts')).deploy, { isChanging: true })))
 
   deploying(program.command('up'))
     .description('deploy on this machine and show the status until Ctrl-C stops it')
@@ -67,11 +67,11 @@ export function addChangingCommands(program: Command, run: Run): void {
     .option('--restore', 'also restore the backups from before later migrations; newer data is set aside', false)
     .option('--emergency', 'delete and recreate all workloads; nothing serves meanwhile', false)
     .description('roll back to an earlier release, verified like a deploy')
-    .action(run(async () => onEveryCluster((await import('../commands/rollback.ts')).rollback, 'changes')))
+    .action(run(async () => (await import('../commands/rollback.ts')).rollback))
 
   running(program.command('down'))
     .option('--yes', 'do not ask for confirmation', false)
     .option('--volumes', 'delete the data and the history too', false)
     .description('stop the release; data is kept unless --volumes is given')
-    .action(run(async () => onEveryCluster((await import('../commands/down.ts')).down, 'changes')))
+    .action(run(async () => onEveryCluster((await import('../commands/down.ts')).down, { isChanging: true })))
 }

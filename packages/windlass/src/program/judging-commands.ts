@@ -18,12 +18,12 @@ export function addJudgingCommands(program: Command, run: Run): void {
     .argument('[component]', 'only findings about this component')
     .option('--timeout <seconds>', 'time limit for the checks', positiveNumber, 20)
     .description('explain what is wrong, the likely cause, and what to do')
-    .action(run(async () => onEveryCluster((await import('../commands/diagnose.ts')).diagnose, 'reads')))
+    .action(run(async () => onEveryCluster((await import('../commands/diagnose.ts')).diagnose)))
 
   running(program.command('verify'))
     .option('--timeout <seconds>', 'time limit for all gates together', positiveNumber)
     .description('verify the running release: run all of its gates again')
-    .action(run(async () => onEveryCluster((await import('../commands/verify.ts')).verify, 'reads', exitCode.failed)))
+    .action(run(async () => onEveryCluster((await import('../commands/verify.ts')).verify, { apart: exitCode.failed })))
 
   running(program.command('capacity'))
     .addOption(

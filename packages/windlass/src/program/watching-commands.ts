@@ -20,19 +20,19 @@ export function addWatchingCommands(program: Command, run: Run): void {
     .option('--env <name>', 'environment of the stack file')
     .option('--mirror <host=url>', 'mirror of a registry, * for all; may be repeated', collect)
     .description('check whether a stack can run on its cluster, without changing anything')
-    .action(run(async () => onEveryCluster(ofStackFile((await import('../commands/preflight.ts')).preflight), 'reads')))
+    .action(run(async () => onEveryCluster(ofStackFile((await import('../commands/preflight.ts')).preflight))))
 
   running(program.command('status'))
     .option('-w, --watch', 'keep it up to date until Ctrl-C', false)
     .description('list the replicas of the release')
-    .action(run(async () => onEveryCluster((await import('../commands/status.ts')).status, 'reads')))
+    .action(run(async () => (await import('../commands/status.ts')).status))
 
   running(program.command('health'))
     .description('report the health of the release: exit 0 healthy, 1 degraded or unknown, 2 unhealthy')
     .option('--timeout <seconds>', 'time limit for the checks', positiveNumber, 20)
     .option('-v, --verbose', 'show every part of the release and the usage of each component', false)
     .action(
-      run(async () => onEveryCluster((await import('../commands/health.ts')).health, 'reads', exitCode.unhealthy)),
+      run(async () => onEveryCluster((await import('../commands/health.ts')).health, { apart: exitCode.unhealthy })),
     )
 
   running(program.command('dashboard'))
@@ -60,5 +60,5 @@ export function addWatchingCommands(program: Command, run: Run): void {
     .argument('[release]', 'release number, to show its details', wholeNumber)
     .option('--prune <count>', 'keep only this many past releases, and delete the others', wholeNumber)
     .description('list releases, show one, or delete old ones')
-    .action(run(async () => onEveryCluster((await import('../commands/history.ts')).history, 'reads')))
+    .action(run(async () => (await import('../commands/history.ts')).history))
 }

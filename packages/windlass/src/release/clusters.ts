@@ -41,7 +41,7 @@ export interface Cluster {
 }
 
 /** The clusters of an environment. */
-export interface Clusters extends AsyncDisposable {
+export interface Clusters {
   readonly answering: readonly Cluster[]
   /** Why each of the others does not answer, by name. */
   readonly silent: ReadonlyMap<string, string>
@@ -49,22 +49,32 @@ export interface Clusters extends AsyncDisposable {
   readonly roles: Roles | undefined
 }
 
-/** Asks all clusters of an environment at once for their records. */
+/** Connects to all clusters of an environment. */
 export async function openClusters(
   { file, environment }: { readonly file: string | undefined; readonly environment: string },
   context: CommandContext,
-): Promise<Clusters> {
-  const { drain } = context.interruption
-  const stacks = new Map<string, Stack>()
-  for (const name of await clustersOf({ file, env: environment }, context))
-    stacks.set(name, (await loadWanted({ file, env: `${environment}/${name}` }, context)).stack)
+): Promise<Clusters & AsyncDisposable> {
   const opened = new AsyncDisposableStack()
+  const all = []
+  for (const name of await clustersOf({ file, env: environment }, context)) {
+    const { stack } = await loadWanted({ file, env: `${environment}/${name}` }, context)
+    all.push({ name, stack, open: async () => opened.use(await openTarget(stack, context)) })
+  }
+  const clusters = await askClusters(all, context.interruption.drain)
+  return { ...clusters, [Symbol.asyncDispose]: () => opened.disposeAsync() }
+}
+
+/** Asks all clusters at once for their records. */
+export async function askClusters(
+  all: readonly (Pick<Cluster, 'name' | 'stack'> & { readonly open: () => Promise<OpenedTarget> })[],
+  signal: AbortSignal,
+): Promise<Clusters> {
   const silent = new Map<string, string>()
   const limit = AbortSignal.timeout(answerMs)
-  const asked = [...stacks].map(async ([name, stack]): Promise<readonly Cluster[]> => {
+  const asked = all.map(async ({ name, stack, open }): Promise<readonly Cluster[]> => {
     try {
-      const target = opened.use(await openTarget(stack, context))
-      return [{ name, stack, target, roles: await readRoles(target, AbortSignal.any([drain, limit])) }]
+      const target = await open()
+      return [{ name, stack, target, roles: await readRoles(target, AbortSignal.any([signal, limit])) }]
     } catch (error) {
       silent.set(name, limit.aborted ? `no answer within ${answerMs / 1000} s.` : describeError(error).message)
       return []
@@ -72,7 +82,7 @@ export async function openClusters(
   })
   const answering = (await Promise.all(asked)).flat()
   const [roles] = answering.flatMap((cluster) => cluster.roles ?? []).toSorted((a, b) => b.atMs - a.atMs)
-  return { answering, silent, roles, [Symbol.asyncDispose]: () => opened.disposeAsync() }
+  return { answering, silent, roles }
 }
 
 /** The clusters of an environment with standbys. Throws if none that answers has a release. */

@@ -24,11 +24,14 @@ async function run(purpose: 'reads' | 'changes', codes: Readonly<Record<string, 
     ...{ directory: directory.path, environment: {}, home: directory.path, format: 'text', terminal },
     interruption: { drain: signal, force: signal, [Symbol.dispose]() {} },
   }
-  const command = onEveryCluster<{ file: string; env: string }>(({ env: place }) => {
-    const exitCode = codes[place]
-    if (exitCode === undefined) throw new Error(`${place} does not answer`)
-    return { exitCode, data: { place }, lines: [`${place} ends with ${exitCode}`] }
-  }, purpose)
+  const command = onEveryCluster<{ file: string; env: string }>(
+    ({ env: place }) => {
+      const exitCode = codes[place]
+      if (exitCode === undefined) throw new Error(`${place} does not answer`)
+      return { exitCode, data: { place }, lines: [`${place} ends with ${exitCode}`] }
+    },
+    { isChanging: purpose === 'changes' },
+  )
   return { ...(await command({ file, env }, context)), printed: stdout() }
 }
 

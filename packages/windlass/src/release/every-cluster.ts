@@ -5,15 +5,21 @@ import { checkLines } from '../reporters/check-lines.ts'
 import type { RunningFlags } from './running-release.ts'
 import { clustersOf } from './stack-file.ts'
 
-/**
- * Lets a command work on an environment that spans several clusters: on one after the other. A command that `changes`
- * them stops at the first that fails, so that the others keep running what they have. `--env production/eu` names one.
- * With `apart`, the clusters are compared at the end, and this is the exit code if they disagree.
- */
+interface Across<Options> {
+  /** The command stops at the first cluster that fails, so that the others keep running what they have. */
+  readonly isChanging?: boolean
+  /** The clusters are compared at the end, and this is the exit code if they disagree. */
+  readonly apart?: ExitCode
+  /** The clusters to work on, if not all. */
+  readonly choose?: (options: Options, context: CommandContext) => Promise<readonly string[]>
+  /** Makes one report of the data of all clusters that have answered; undefined keeps one for each. */
+  readonly join?: (options: Options) => ((found: ReadonlyMap<string, never>) => readonly string[]) | undefined
+}
+
+/** Lets a command work on an environment that spans several clusters: on one after the other. `--env production/eu` names one. */
 export function onEveryCluster<Options extends RunningFlags>(
   execute: Execute<Options>,
-  purpose: 'reads' | 'changes',
-  apart?: ExitCode,
+  { isChanging, apart, choose, join }: Across<Options> = {},
 ): Execute<Options> {
   return async (options, context) => {
     const { env: environment } = options
@@ -21,19 +27,26 @@ export function onEveryCluster<Options extends RunningFlags>(
     const signal = interruption.drain
     const clusters = await clustersOf(options, context)
     if (environment === undefined || clusters.length === 0) return await execute(options, context)
+    const report = join?.(options)
     const results = new Map<string, CommandResult>()
-    for (const cluster of clusters) {
+    for (const cluster of (await choose?.(options, context)) ?? clusters) {
       const result = await resultOf(() => execute({ ...options, env: `${environment}/${cluster}` }, context))
       results.set(cluster, result)
-      if (format === 'text') terminal.stdout.write([...result.lines, '', ''].join('\n'))
-      if (signal.aborted || (purpose === 'changes' && result.exitCode !== 0)) break
+      if (format === 'text' && (report === undefined || result.exitCode !== 0))
+        terminal.stdout.write([...result.lines, '', ''].join('\n'))
+      if (signal.aborted || (isChanging && result.exitCode !== 0)) break
     }
+    const found = [...results].flatMap(([name, { exitCode, data }]) =>
+      exitCode ? [] : [[name, data as never] as const],
+    )
     const failed = [...results].flatMap(([cluster, { exitCode }]) => (exitCode === 0 ? [] : [cluster]))
     const left = clusters.filter((cluster) => !results.has(cluster))
     const isCompared = apart !== undefined && left.length === 0 && !signal.aborted
     const checks = isCompared ? await compared({ file: options.file, environment }, context) : []
     const isApart = checks.some(({ state }) => state === 'fail')
-    const succeeded = isApart ? 'the clusters disagree' : 'all clusters succeeded'
+    const succeeded = isApart
+      ? 'the clusters disagree'
+      : `${left.length === 0 ? 'all clusters' : [...results.keys()].join(', ')} succeeded`
     const verdict = failed.length === 0 ? succeeded : `${failed.join(', ')} did not succeed`
     const untouched = left.length === 0 ? '' : `; nothing was done in ${left.join(', ')}`
     const codes = [...results.values()].map(({ exitCode }) => exitCode)
@@ -43,7 +56,11 @@ export function onEveryCluster<Options extends RunningFlags>(
         clusters: Object.fromEntries([...results].map(([cluster, { data }]) => [cluster, data])),
         checks: isCompared ? checks : undefined,
       },
-      lines: [...checkLines(checks).slice(0, -2), `${environment}: ${verdict}${untouched}`],
+      lines: [
+        ...(report?.(new Map(found)) ?? []),
+        ...checkLines(checks).slice(0, -2),
+        ...(report && failed.length === 0 ? [] : [`${environment}: ${verdict}${untouched}`]),
+      ],
     }
   }
 }

@@ -57,17 +57,17 @@ export function backupFirst(options: {
     if (place === undefined || current === undefined || plan.obstacles.length > 0) return
     // A release on this machine must not wait for these to load.
     const { backedUpOf } = await import('@windlass/cluster/backups/backed-up')
-    const { listCopies, listSnapshots } = await import('@windlass/cluster/backups/find-backups')
+    const { listBackups } = await import('@windlass/cluster/backups/find-backups')
     const { takeBackup } = await import('@windlass/cluster/backups/run-pod')
     const all = backedUpOf(current.rendered)
     for (const [component, why] of changedData(stack, plan)) {
-      const of = all.find((found) => found.component === component)
+      const backedUp = all.find((found) => found.component === component)
       const hasData = current.rendered.workloads.some(
         (w) => w.component === component && /StatefulSet/.test(w.resource),
       )
-      if (hasData) say(`${component} ${of ? 'is backed up first' : 'has no `backup` to return to'}: ${why}.`)
-      if (of === undefined || isPlanned) continue
-      await takeBackup(place, of, { isQuick: true, signal }).catch((cause: unknown) => {
+      if (hasData) say(`${component} ${backedUp ? 'is backed up first' : 'has no `backup` to return to'}: ${why}.`)
+      if (backedUp === undefined || isPlanned) continue
+      await takeBackup(place, backedUp, { isQuick: true, signal }).catch((cause: unknown) => {
         if (!isCodedError(cause)) throw cause
         throw new CodedError(
           'WINDLASS_BACKUP_FAILED',
@@ -78,8 +78,8 @@ export function backupFirst(options: {
           },
         )
       })
-      const found = await (of.hasSnapshots ? listSnapshots : listCopies)(place, of, signal)
-      const times = found.slice(0, of.replicas).map(({ atMs }) => atMs)
+      const found = await listBackups(place, backedUp, backedUp.method, signal)
+      const times = found.slice(0, backedUp.replicas).map(({ atMs }) => atMs)
       const taken = { component, release: current.number, sinceMs: Math.min(...times), atMs: Math.max(...times) }
       const backups = [...(await readBackups(records, signal)), taken].slice(-keptBackups)
       await records.write({ name, value: { version: 1, backups }, signal })

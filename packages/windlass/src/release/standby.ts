@@ -1,5 +1,5 @@
-import { backedUpOf, type Chosen, choose } from '@windlass/cluster/backups/backed-up'
-import { listCopies } from '@windlass/cluster/backups/find-backups'
+import { backedUpOf, type Chosen, choose, claimOf } from '@windlass/cluster/backups/backed-up'
+import { listBackups } from '@windlass/cluster/backups/find-backups'
 import { type CheckResult, fails, type Outcome, passes, warns } from '@windlass/cluster/check-result'
 import { type PreflightOptions, runPreflight } from '@windlass/cluster/preflight'
 import { describeError } from '@windlass/errors/describe-error'
@@ -21,6 +21,12 @@ export interface ActiveForm extends Omit<Cluster, 'roles'> {
   readonly rendered: Rendered
   /** The components whose data moves through their copies. */
   readonly copied: readonly Chosen[]
+}
+
+export interface Steps {
+  readonly signal: AbortSignal
+  /** Called with each step in words. */
+  readonly say: (step: string) => void
 }
 
 /** Begins with the release of the cluster and the secrets that it has, so that a failover needs nothing but access. */
@@ -55,21 +61,21 @@ export function checkCopies(
   { stack, place, copied }: ActiveForm,
   signal: AbortSignal,
 ): Promise<readonly CheckResult[]> {
-  const judge = async (of: Chosen): Promise<Outcome> => {
-    const copies = (await listCopies(place, of, signal)).filter(({ problem }) => problem === undefined)
-    const newest = of.ordinals.map((ordinal) => copies.find(({ claim }) => claim === `data-${of.setName}-${ordinal}`))
-    const remedy = `See why with \`windlass backup ${of.component}\` in the active cluster.`
+  const judge = async (backedUp: Chosen): Promise<Outcome> => {
+    const copies = (await listBackups(place, backedUp, 'copy', signal)).filter(({ problem }) => problem === undefined)
+    const newest = backedUp.ordinals.map((ordinal) => copies.find(({ claim }) => claim === claimOf(backedUp, ordinal)))
+    const remedy = `See why with \`windlass backup ${backedUp.component}\` in the active cluster.`
     if (newest.includes(undefined)) return fails('There is no copy of its data.', remedy)
     const ageMs = Math.max(0, ...newest.map((copy) => place.connection.now() - (copy?.atMs ?? 0)))
-    const component = stack.components[of.component]
+    const component = stack.components[backedUp.component]
     const allowedMs = ((component && 'backup' in component && component.backup?.recoveryPointHours) || 0) * 3_600_000
     const behind = `${durationText(ageMs)} behind, of ${durationText(allowedMs)} allowed`
     return ageMs > allowedMs ? warns(behind, remedy) : passes(behind)
   }
-  const judged = copied.map(async (of) => {
-    const outcome = await judge(of).catch((error: unknown) => fails(describeError(error).message))
+  const judged = copied.map(async (backedUp) => {
+    const outcome = await judge(backedUp).catch((error: unknown) => fails(describeError(error).message))
     signal.throwIfAborted()
-    return { id: 'copies', title: of.component, component: of.component, ...outcome }
+    return { id: 'copies', title: backedUp.component, component: backedUp.component, ...outcome }
   })
   return Promise.all(judged)
 }

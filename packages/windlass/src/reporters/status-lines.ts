@@ -4,13 +4,22 @@ import { durationText } from './duration-text.ts'
 import { tableLines } from './text-layout.ts'
 
 const bytesPerMiB = 2 ** 20
+const header = ['REPLICA', 'STATE', 'RELEASE', 'FOR', 'RESTARTS', 'MEMORY', 'HEIGHT', 'PEERS', 'ADDRESSES']
 
 /** The replicas as a table, below the health of the release. */
 export function statusLines(report: ReleaseStatusReport): readonly string[] {
   const { health, replicas } = report
   if (replicas.length === 0) return healthLines(health)
-  const header = ['REPLICA', 'STATE', 'RELEASE', 'FOR', 'RESTARTS', 'MEMORY', 'HEIGHT', 'PEERS', 'ADDRESSES']
   return [...healthLines(health), '', ...tableLines([header, ...replicas.map(replicaCells)])]
+}
+
+/** The health of each cluster, and the replicas of all of them as one table. */
+export function jointStatusLines(
+  clusters: ReadonlyMap<string, { readonly health: ReleaseHealth; readonly rows: readonly ReplicaStatus[] }>,
+): readonly string[] {
+  const states = [...clusters].map(([name, { health }]) => `${name} is ${healthLines(health).join('\n')}`)
+  const cells = [...clusters].flatMap(([name, { rows }]) => rows.map((row) => [name, ...replicaCells(row)]))
+  return cells.length === 0 ? states : [...states, '', ...tableLines([['CLUSTER', ...header], ...cells])]
 }
 
 /** The state in one line, then every reason. */

@@ -1,12 +1,10 @@
-import { addAbortListener, once } from 'node:events'
-import type { IncomingMessage } from 'node:http'
+import { once } from 'node:events'
 import { Duplex } from 'node:stream'
 import { setTimeout as delay } from 'node:timers/promises'
 import { CodedError } from '@windlass/errors/coded-error'
-import { WebSocket } from 'ws'
-import { readBody } from '../../api/connection/exchange.ts'
-import { refusal } from '../../api/connection/refusal.ts'
+import type { WebSocket } from 'ws'
 import type { Connection } from '../../api/connection.ts'
+import { openChannels } from './channels.ts'
 
 /** A port of a pod. */
 export interface PodPort {
@@ -16,11 +14,9 @@ export interface PodPort {
 }
 
 /**
- * The protocol that API servers pass on to the kubelets. Each message starts with the number of its channel, and the
- * first message of each channel contains the port. For a single port, channel 0 is the connection, and channel 1
+ * The first message of each channel contains the port. For a single port, channel 0 is the connection, and channel 1
  * reports why it failed.
  */
-const protocol = 'v4.channel.k8s.io'
 const dataChannel = 0
 const errorChannel = 1
 
@@ -37,28 +33,13 @@ export async function openPortForward(
   signal: AbortSignal,
 ): Promise<PortForward> {
   const { namespace, pod, port } = target
-  const { server, headers, tls, agent } = await connection.endpoint()
-  const url = new URL(server)
-  const path = `/api/v1/namespaces/${namespace}/pods/${pod}/portforward`
-  url.protocol = server.protocol === 'http:' ? 'ws:' : 'wss:'
-  url.pathname = server.pathname.replace(/\/$/, '') + path
-  url.search = `ports=${port}`
-  signal.throwIfAborted()
-  const socket = new WebSocket(url, [protocol], { ...tls, headers, perMessageDeflate: false, agent })
-  const { promise, resolve, reject } = Promise.withResolvers<PortForward>()
-  using _ = addAbortListener(signal, () => {
-    reject(signal.reason)
-    socket.terminate()
-  })
-  socket.once('open', () => resolve(new PortForward(socket, target)))
-  socket.once('error', (cause) => reject(noWay(target, cause)))
-  socket.once('unexpected-response', (_request, reply: IncomingMessage) => {
-    readBody(reply)
-      .then((body) => reject(refusal({ status: reply.statusCode ?? 0, body, what: `GET ${path}` })))
-      .catch((cause) => reject(noWay(target, cause)))
-      .finally(() => socket.terminate())
-  })
-  return await promise
+  const request = { path: `/api/v1/namespaces/${namespace}/pods/${pod}/portforward`, query: `ports=${port}`, signal }
+  return await openChannels(
+    connection,
+    request,
+    (socket) => new PortForward(socket, target),
+    (cause) => noWay(target, cause),
+  )
 }
 
 /** The shortest wait for the refusal of a connection. */

@@ -76,9 +76,22 @@ function componentEdges(stack: Stack, name: string, component: Component): reado
     ...(component.kind === 'detector' ? detectorEdges(pods, component) : []),
     ...(component.kind === 'chain' ? publicEdges(pods, component) : []),
     ...otherClusterEdges(pods, stack.elsewhere?.[name]),
+    ...replicationEdges(pods, component, stack.failover?.replicated?.[name]?.addresses),
     ...(component.kind === 'broker' ? topicEdges(stack, name, component) : []),
     ...backupEdges(stack, name, component),
   ]
+}
+
+/** In both directions, because the clusters change their roles. */
+function replicationEdges(own: OwnPods, component: Component, addresses: readonly string[] = []): readonly Edge[] {
+  return addresses.flatMap((cidr): readonly Edge[] => {
+    const other = { kind: 'addresses', cidr, except: [] } as const
+    const edge = { ports: portsFor(component, 'clients'), why: 'its replication between clusters' }
+    return [
+      { ...edge, from: own, to: other },
+      { ...edge, from: other, to: own },
+    ]
+  })
 }
 
 type PodComponent = Extract<Component, { readonly pod: unknown }>

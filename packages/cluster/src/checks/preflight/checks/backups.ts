@@ -94,7 +94,7 @@ async function snapshotClasses(facts: ClusterFacts, kept: readonly KeptData[]): 
     .map((name) =>
       warns(
         `The cluster has no ${name === undefined ? 'default VolumeSnapshotClass' : `VolumeSnapshotClass ${name}`}, which backups need.`,
-        `${way}, or use backups with \`method: archive\`.`,
+        `${way}, or use backups with \`method: copy\`.`,
       ),
     )
 }

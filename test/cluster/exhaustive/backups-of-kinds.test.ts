@@ -1,0 +1,70 @@
+import { expect, test } from 'vitest'
+import { CommandPlace } from '../harness/command-place.ts'
+import { goLiveChecks } from '../harness/go-live-checks.ts'
+import { kubectl } from '../harness/kubectl.ts'
+import { registryImage } from '../harness/registry-image.ts'
+
+const resources = { requests: { cpu: '10m', memory: '128Mi' }, limits: { cpu: '1', memory: '1Gi' } }
+const small = { resources, storage: { size: '1Gi', reclaim: 'Delete' } }
+const snapshots = { method: 'snapshot', image: 'backup-tools:1' }
+
+test('a chain returns from the archive that `windlass node backup` wrote', async () => {
+  const node = {
+    ...small,
+    kind: 'chain',
+    image: await registryImage('node'),
+    consensus: { blockTimeSeconds: 2 },
+    config: { mining: { maxHashesPerSecond: 2000 } },
+    backup: { method: 'archive', image: await registryImage('windlass'), args: ['node', 'backup'], size: '1Gi' },
+  }
+  await using place = await CommandPlace.make({ stack: { components: { node } } })
+  await place.ends(0, 'deploy')
+  await place.ends(0, 'backup')
+  const { backups } = await place.json<{ backups: readonly { id: string }[] }>('backup', 'list')
+  const height = Number(/block-(\d+)/.exec(backups[0]?.id ?? '')?.[1])
+  expect(height).toBeGreaterThan(0)
+  expect((await place.ends(0, 'drill')).stdout).toContain('has the hash of the live chain')
+  expect((await place.ends(0, 'restore', '--yes')).stderr).toContain('restoring the archive')
+  for (const row of await place.rows()) expect(row.height).toBeGreaterThanOrEqual(height)
+})
+
+test('a cache with replicas returns with its keys, on every replica', async () => {
+  const exporter = { image: 'redis:7', command: ['prometheus-redis-exporter'] }
+  const redis = { kind: 'cache', image: 'redis:7', replicas: 3, config: { maxMemoryMiB: 64 }, exporter }
+  await using place = await CommandPlace.make({
+    stack: { components: { cache: { ...small, ...redis, backup: snapshots } } },
+  })
+  const onAll = (...words: readonly string[]) =>
+    Promise.all(
+      [0, 1, 2].map(async (ordinal) =>
+        (await kubectl(place.namespace, 'exec', `tested-cache-${ordinal}`, '--', 'redis-cli', ...words)).trim(),
+      ),
+    )
+  await place.ends(0, 'deploy')
+  await expect.poll(() => onAll('set', 'word', 'saved')).toContain('OK')
+  await expect.poll(() => onAll('get', 'word')).toEqual(['saved', 'saved', 'saved'])
+  await place.ends(0, 'backup')
+  await onAll('set', 'word', 'later')
+  await place.ends(0, 'restore', '--yes')
+  await expect.poll(() => onAll('get', 'word')).toEqual(['saved', 'saved', 'saved'])
+  await expect
+    .poll(async () => (await onAll('set', 'word', 'again')).filter((answer) => answer === 'OK'))
+    .toHaveLength(1)
+  await place.ends(0, 'drill')
+})
+
+test('a backup that cannot work is reported beforehand, and does not cost the others theirs', async () => {
+  const files = { ...small, kind: 'database', image: await registryImage('stand-in'), ports: { http: 8080 } }
+  const broken = { ...files, backup: { ...snapshots, snapshotClass: 'missing', before: ['false'] } }
+  const detector = { ...small, kind: 'detector', image: await registryImage('detector'), backup: snapshots }
+  await using place = await CommandPlace.make({ stack: { components: { broken, detector, unsaved: files } } })
+  await place.ends(0, 'deploy')
+  const { stdout } = await place.run('preflight', '--mirror', `*=http://${process.env['REGISTRY']}`)
+  expect(stdout).toContain('The cluster has no VolumeSnapshotClass missing')
+  expect(stdout).toContain('have data but no backup: unsaved')
+  expect((await place.ends(1, 'backup')).stderr).toMatch(/detector was backed up.*tested-broken-backup-\w+ failed/s)
+  await place.ends(0, 'restore', 'detector', '--yes')
+  const word = 'backup-waived/unsaved'
+  expect((await goLiveChecks(place)).get(word)).toMatchObject({ state: 'confirm' })
+  expect((await goLiveChecks(place, { words: ['--confirmed', word] })).get(word)).toMatchObject({ state: 'confirmed' })
+})
