@@ -16,6 +16,8 @@ export interface Observation {
   readonly differences?: readonly ResourceDifference[]
   /** Existing resources that a requested one can only replace, because both use the same port of this machine. */
   readonly collisions?: readonly Collision[]
+  /** Id of a requested quota that has no room for new replicas while the present ones still run. */
+  readonly tightQuota?: string | undefined
 }
 
 /** Two resources of which only one can run at a time. */

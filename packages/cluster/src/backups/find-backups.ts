@@ -70,7 +70,8 @@ async function listSnapshots(place: Place, { component }: BackedUp, signal: Abor
 async function listArchives(place: Place, backedUp: BackedUp, signal: AbortSignal): Promise<readonly FoundBackup[]> {
   const { setName, backup: template, replicas } = backedUp
   const name = `${setName}-archives-${Date.now().toString(36)}`
-  const command = ['sh', '-c', 'find /backup -name lost+found -prune -o -name "*.snapshot" -print']
+  // The image of the command has no shell.
+  const command = ['/usr/local/bin/node', '-p', "fs.globSync('/backup/**/*.snapshot').join('\\n')"]
   const output = await runPod(place, { name, template, command, args: [], signal })
   return [...output.matchAll(/^.*\/([\d-]{10})T(\d\d)-(\d\d)-(\d\d)Z-block-.*$/gm)].flatMap(([id, day, ...time]) => {
     const atMs = Date.parse(`${day}T${time.join(':')}Z`)

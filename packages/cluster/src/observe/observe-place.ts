@@ -13,6 +13,7 @@ import type { Explainer } from '../readiness/explainer.ts'
 import type { ObservedKind, ObservedObjects, PodLimits } from '../readiness/object-index.ts'
 import { differencesOf } from './difference/differences-of.ts'
 import { observationOf, seenThrough } from './observation.ts'
+import { tightQuota } from './tight-quota.ts'
 import { watchedCollections } from './watched-collections.ts'
 
 export interface ObserveContext {
@@ -32,7 +33,8 @@ export async function observePlace(context: ObserveContext, options: ObserveOpti
   const seen = await seePlace(context, options)
   const observation = observationOf(context.place, seen)
   if (wanted === undefined) return observation
-  return { ...observation, differences: await differencesOf(context, { seen, wanted, compare, signal }) }
+  const compared = { ...observation, differences: await differencesOf(context, { seen, wanted, compare, signal }) }
+  return { ...compared, tightQuota: await tightQuota(context.place, compared, { wanted, signal }) }
 }
 
 /** Reads all objects of a release once. */

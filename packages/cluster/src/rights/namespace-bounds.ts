@@ -143,7 +143,7 @@ async function asItIs({ place, signal }: Context, resource: Resource): Promise<R
 }
 
 /** The objects of the namespace itself. A quota that a component describes belongs to that component. */
-function boundsOf(resources: readonly BoundResource[]): readonly BoundResource[] {
+export function boundsOf(resources: readonly BoundResource[]): readonly BoundResource[] {
   const namespace = resources.find(({ id }) => id.startsWith('v1/Namespace/'))
   return resources.filter(({ id, component }) => component === namespace?.component && kindOf(id) in boundKinds)
 }

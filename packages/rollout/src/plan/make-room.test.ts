@@ -73,3 +73,35 @@ describe('a component that gets the port of another one', () => {
     expect(planned.map(([id]) => id)).toEqual(['remove:sim/web', 'apply:sim/api', 'apply:sim/web'])
   })
 })
+
+describe('a quota without room for old and new replicas together', () => {
+  const withQuota = (version: number, { resources, workloads }: Rendered): Rendered => ({
+    resources: [
+      simulatedResource({ id: 'sim/quota', body: { ...goodBody, version }, phase: 'infrastructure' }),
+      ...resources,
+    ],
+    workloads,
+  })
+  const before = withQuota(1, release({ api: { version: 1 }, old: { version: 1 } }))
+  const order = (rendered: Rendered) => {
+    const observation = { ...running(before, []), tightQuota: 'sim/quota' }
+    const { operations } = planRelease({ rendered, previous: before, observation, intent: { kind: 'deploy' } })
+    return operations.filter(({ kind }) => kind !== 'gate').map(({ id, after }) => [id, after.length > 0] as const)
+  }
+
+  it('is lifted before any replica starts, and applied once they have', () => {
+    expect(order(withQuota(2, release({ api: { version: 2 } })))).toEqual([
+      ['remove:sim/quota', false],
+      ['apply:sim/api', true],
+      ['apply:sim/quota', true],
+      ['remove:sim/old', true],
+    ])
+  })
+
+  it('stays if no replica starts', () => {
+    expect(order(withQuota(2, release({ api: { version: 1 } }))).map(([id]) => id)).toEqual([
+      'apply:sim/quota',
+      'remove:sim/old',
+    ])
+  })
+})

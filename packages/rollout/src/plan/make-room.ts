@@ -3,6 +3,7 @@ import type { Rendered, Workload } from '@windlass/target/resource'
 import type { Intent, Operation } from './plan.ts'
 import type { PlanContext, ResourceStep } from './plan-context.ts'
 import { planRemovals } from './plan-removal.ts'
+import { planResource } from './plan-resource.ts'
 
 /**
  * Plans the removal of existing resources that use what `resource` is to get, such as a port of this machine, and
@@ -47,6 +48,37 @@ function mayStop(id: string, { rendered, keptIds, accept }: PlanContext): boolea
   if (!rendered.resources.some((resource) => resource.id === id)) return !keptIds.has(id)
   const workload = rendered.workloads.find(({ resource }) => resource === id)
   return accept.quorumLoss || workload?.rolling.kind !== 'one-at-a-time'
+}
+
+/**
+ * Adds a quota that has no room for the old and the new replicas together to a plan: it is applied after `last`. If the
+ * plan may start replicas, the present quota is removed first.
+ */
+export function withQuotaLast(
+  context: PlanContext,
+  operations: readonly Operation[],
+  last: readonly string[],
+): readonly Operation[] {
+  const { observation, observed, rendered } = context
+  const resource = rendered.resources.find(({ id }) => id === observation.tightQuota)
+  if (resource === undefined) return operations
+  const starts = operations.some(({ kind }) => kind === 'apply' || kind === 'replace-replica')
+  const lifted = planRemovals({
+    ids: starts && observed.delete(resource.id) ? [resource.id] : [],
+    known: [],
+    rendered: rendered.resources,
+    observation,
+    after: [],
+    volumes: 'keep',
+    reason: 'is lifted while old and new replicas run together',
+  }).map((removal) => ({ ...removal, phase: resource.phase }))
+  const first = lifted.map(({ id }) => id)
+  const applied = planResource({ context, resource, workload: undefined, after: last }).operations
+  return [
+    ...lifted,
+    ...operations.map((operation) => (operation.after.length > 0 ? operation : { ...operation, after: first })),
+    ...applied.map((operation) => ({ ...operation, phase: 'quota' })),
+  ]
 }
 
 /** Whether a workload gets fewer replicas than it has, or than the previous release wanted. */

@@ -1,4 +1,4 @@
-import { isRemovedFirst, makeRoom, roomFirst, shrinks } from './make-room.ts'
+import { isRemovedFirst, makeRoom, roomFirst, shrinks, withQuotaLast } from './make-room.ts'
 import type { Operation, Plan } from './plan.ts'
 import { type PlanReleaseOptions, planContext } from './plan-context.ts'
 import { planRemovals } from './plan-removal.ts'
@@ -50,7 +50,7 @@ export function planRelease(options: PlanReleaseOptions): Plan {
       phase = phaseIndex(resource)
       phaseExits = new Set()
     }
-    if (later.has(resource.id)) continue
+    if (later.has(resource.id) || resource.id === observation.tightQuota) continue
     const needed = resource.needs.flatMap((id) => exits.get(id) ?? []).filter((id) => phaseExits.has(id))
     const before = divided.has(resource.id) ? [] : needed.length > 0 ? unique(needed) : barrier
     const begun = [...before, ...(stops.get(resource.id) ?? [])]
@@ -107,7 +107,7 @@ export function planRelease(options: PlanReleaseOptions): Plan {
     intent: context.intent,
     ends: context.gates === 'none' ? 'applied' : 'verified',
     rendered,
-    operations: [...operations, ...removals],
+    operations: [...withQuotaLast(context, operations, last), ...removals],
     warnings: context.warnings,
     obstacles: context.obstacles,
     failedBefore: context.failedBefore,
