@@ -26,7 +26,7 @@ export function addChangingCommands(program: Command, run: Run): void {
     .option('--no-rollback', 'do not roll back a failed release')
     .option('--no-backup', 'do not back up data that the release may migrate')
     .option('--timeout <seconds>', 'time limit for the deploy', positiveNumber)
-    .action(run(async () => onEveryCluster((await import('../commands/deploy.ts')).deploy, { isChanging: true })))
+    .action(run(async () => (await import('../commands/deploy-clusters.ts')).deployClusters))
 
   deploying(program.command('up'))
     .description('deploy on this machine and show the status until Ctrl-C stops it')
