@@ -8,7 +8,7 @@ const resources = { requests: { cpu: '10m', memory: '128Mi' }, limits: { cpu: '1
 const small = { resources, storage: { size: '1Gi', reclaim: 'Delete' } }
 const snapshots = { method: 'snapshot', image: 'backup-tools:1' }
 
-test('a chain returns from the archive that `windlass node backup` wrote', async () => {
+test('a chain returns from the archive that `windlass node backup` wrote, and its detector from a snapshot', async () => {
   const node = {
     ...small,
     kind: 'chain',
@@ -17,15 +17,24 @@ test('a chain returns from the archive that `windlass node backup` wrote', async
     config: { mining: { maxHashesPerSecond: 2000 } },
     backup: { method: 'archive', image: await registryImage('windlass'), args: ['node', 'backup'], size: '1Gi' },
   }
-  await using place = await CommandPlace.make({ stack: { components: { node } } })
+  const image = await registryImage('detector')
+  const detector = {
+    ...small,
+    kind: 'detector',
+    image,
+    sources: [{ kind: 'node', component: 'node' }],
+    backup: snapshots,
+  }
+  await using place = await CommandPlace.make({ stack: { components: { node, detector } } })
   await place.ends(0, 'deploy')
   await place.ends(0, 'backup')
-  const { backups } = await place.json<{ backups: readonly { id: string }[] }>('backup', 'list')
+  const { backups } = await place.json<{ backups: readonly { id: string }[] }>('backup', 'list', 'node')
   const height = Number(/block-(\d+)/.exec(backups[0]?.id ?? '')?.[1])
   expect(height).toBeGreaterThan(0)
   expect((await place.ends(0, 'drill')).stdout).toContain('has the hash of the live chain')
   expect((await place.ends(0, 'restore', '--yes')).stderr).toContain('restoring the archive')
-  for (const row of await place.rows()) expect(row.height).toBeGreaterThanOrEqual(height)
+  const nodes = (await place.rows()).filter(({ component }) => component === 'node')
+  expect(nodes.map((row) => (row.height ?? 0) >= height)).toEqual([true, true, true])
 })
 
 test('a cache with replicas returns with its keys, on every replica', async () => {
@@ -56,14 +65,13 @@ test('a cache with replicas returns with its keys, on every replica', async () =
 test('a backup that cannot work is reported beforehand, and does not cost the others theirs', async () => {
   const files = { ...small, kind: 'database', image: await registryImage('stand-in'), ports: { http: 8080 } }
   const broken = { ...files, backup: { ...snapshots, snapshotClass: 'missing', before: ['false'] } }
-  const detector = { ...small, kind: 'detector', image: await registryImage('detector'), backup: snapshots }
-  await using place = await CommandPlace.make({ stack: { components: { broken, detector, unsaved: files } } })
+  const components = { broken, saved: { ...files, backup: snapshots }, unsaved: files }
+  await using place = await CommandPlace.make({ stack: { components } })
   await place.ends(0, 'deploy')
   const { stdout } = await place.run('preflight', '--mirror', `*=http://${process.env['REGISTRY']}`)
   expect(stdout).toContain('The cluster has no VolumeSnapshotClass missing')
   expect(stdout).toContain('have data but no backup: unsaved')
-  expect((await place.ends(1, 'backup')).stderr).toMatch(/detector was backed up.*tested-broken-backup-\w+ failed/s)
-  await place.ends(0, 'restore', 'detector', '--yes')
+  expect((await place.ends(1, 'backup')).stderr).toMatch(/saved was backed up.*tested-broken-backup-\w+ failed/s)
   const word = 'backup-waived/unsaved'
   expect((await goLiveChecks(place)).get(word)).toMatchObject({ state: 'confirm' })
   expect((await goLiveChecks(place, { words: ['--confirmed', word] })).get(word)).toMatchObject({ state: 'confirmed' })
