@@ -3,6 +3,7 @@ import { CommandPlace } from '../harness/command-place.ts'
 import { goLiveChecks } from '../harness/go-live-checks.ts'
 import { kubectl } from '../harness/kubectl.ts'
 import { registryImage } from '../harness/registry-image.ts'
+import { mirror } from '../harness/two-regions.ts'
 
 const resources = { requests: { cpu: '10m', memory: '128Mi' }, limits: { cpu: '1', memory: '1Gi' } }
 const small = { resources, storage: { size: '1Gi', reclaim: 'Delete' } }
@@ -17,12 +18,16 @@ test('a chain returns from the archive that `windlass node backup` wrote, and it
     config: { mining: { maxHashesPerSecond: 2000 } },
     backup: { method: 'archive', image: await registryImage('windlass'), args: ['node', 'backup'], size: '1Gi' },
   }
+  const sources = [
+    { kind: 'blocks', path: 'mainnet-sample' },
+    { kind: 'node', component: 'node' },
+  ]
   const image = await registryImage('detector')
   const detector = {
     ...small,
     kind: 'detector',
     image,
-    sources: [{ kind: 'node', component: 'node' }],
+    sources,
     backup: snapshots,
   }
   await using place = await CommandPlace.make({ stack: { components: { node, detector } } })
@@ -65,13 +70,19 @@ test('a cache with replicas returns with its keys, on every replica', async () =
 test('a backup that cannot work is reported beforehand, and does not cost the others theirs', async () => {
   const files = { ...small, kind: 'database', image: await registryImage('stand-in'), ports: { http: 8080 } }
   const broken = { ...files, backup: { ...snapshots, snapshotClass: 'missing', before: ['false'] } }
-  const components = { broken, saved: { ...files, backup: snapshots }, unsaved: files }
+  const components = { broken, saved: { ...files, backup: snapshots } }
   await using place = await CommandPlace.make({ stack: { components } })
   await place.ends(0, 'deploy')
-  const { stdout } = await place.run('preflight', '--mirror', `*=http://${process.env['REGISTRY']}`)
+  const { stdout } = await place.run('preflight', ...mirror)
   expect(stdout).toContain('The cluster has no VolumeSnapshotClass missing')
-  expect(stdout).toContain('have data but no backup: unsaved')
   expect((await place.ends(1, 'backup')).stderr).toMatch(/saved was backed up.*tested-broken-backup-\w+ failed/s)
+})
+
+test('data without a backup is named by preflight, and go-live wants its loss confirmed', async () => {
+  const unsaved = { ...small, kind: 'database', image: await registryImage('stand-in'), ports: { http: 8080 } }
+  await using place = await CommandPlace.make({ stack: { components: { unsaved } }, tier: 'staging' })
+  await place.ends(0, 'deploy')
+  expect((await place.run('preflight', ...mirror)).stdout).toContain('have data but no backup: unsaved')
   const word = 'backup-waived/unsaved'
   expect((await goLiveChecks(place)).get(word)).toMatchObject({ state: 'confirm' })
   expect((await goLiveChecks(place, { words: ['--confirmed', word] })).get(word)).toMatchObject({ state: 'confirmed' })

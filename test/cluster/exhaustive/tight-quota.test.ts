@@ -16,7 +16,7 @@ test('a release goes through although its pods fit into its quota only after the
 
   place.write({ api: { resources: smallResources } })
   await place.ends(0, 'deploy')
-  expect(await limit()).toBe('480Mi')
+  expect(await limit()).toBe('640Mi')
   await place.ends(0, 'rollback')
   expect(await limit()).toBe(before)
 

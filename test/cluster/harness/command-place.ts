@@ -20,6 +20,7 @@ interface Description extends Json {
 export interface PlaceOptions {
   /** Components of a description, or a file of the repository, of which the environment `test` is used. */
   readonly stack: { readonly components: Readonly<Record<string, Json>> } | { readonly file: string }
+  readonly tier?: string
   /** Images that the environment replaces. */
   readonly images?: Readonly<Record<string, string>>
   /** Overrides of components, in addition to those in the file. */
@@ -150,7 +151,7 @@ export class CommandPlace implements AsyncDisposable {
 }
 
 async function describe(options: PlaceOptions & { readonly namespace: string; readonly context: string }) {
-  const { stack, images = {}, overrides = {}, namespace, context } = options
+  const { stack, images = {}, overrides = {}, tier = 'test', namespace, context } = options
   const description: Description =
     'file' in stack
       ? parse(await readFile(join(stacks, stack.file), 'utf8'), { merge: true })
@@ -161,7 +162,7 @@ async function describe(options: PlaceOptions & { readonly namespace: string; re
   const components: Record<string, Json> = { ...before?.components }
   for (const [name, override] of Object.entries(overrides)) components[name] = { ...components[name], ...override }
   const test = {
-    tier: 'test',
+    tier,
     ...described,
     target: { kubernetes: { context, namespace } },
     images,

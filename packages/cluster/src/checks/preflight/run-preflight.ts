@@ -58,6 +58,7 @@ export async function runPreflight(options: PreflightOptions): Promise<readonly 
     id,
     tier === 'test' ? async () => checkOf(id, [], 'Optional in tests.') : look,
   ]
+  const saved = keptData.filter(({ backup }) => backup !== undefined)
   const checks: readonly (readonly [PreflightId, Look])[] = [
     ['namespace', () => checkNamespace(facts)],
     ['rights', async () => checkRights(facts, (await leaveForeignBounds(facts, rendered)).rendered, kinds)],
@@ -71,7 +72,9 @@ export async function runPreflight(options: PreflightOptions): Promise<readonly 
     ['images', () => checkImages(facts, rendered, mirrors)],
     ['secrets', () => checkSecrets(facts, rendered, secrets)],
     unlessTest('domains', () => checkDomains(rendered, (host) => findHost(host, signal))),
-    unlessTest('backups', () => checkBackups(facts, keptData)),
+    tier === 'test' && saved.length > 0
+      ? ['backups', () => checkBackups(facts, saved)]
+      : unlessTest('backups', () => checkBackups(facts, keptData)),
     unlessTest('monitoring', () => checkMonitoring(facts, rendered)),
   ]
   return [api, ...(await Promise.all(checks.map(([id, look]) => reported(id, look))))]
