@@ -36,6 +36,10 @@ test('a standby runs the chain only, and has the secrets, the copies and the quo
   expect(standby.resources.flatMap(({ needs }) => needs.filter((id) => !ids.has(id)))).toEqual([])
 })
 
+test('the nodes of other clusters reach a node that is not ready, since it may only lack peers', () => {
+  expect(bodyOf(render('us'), 'Service', 'shop-node-p2p')).toMatchObject({ spec: { publishNotReadyAddresses: true } })
+})
+
 test('the alerts of a standby do not miss what runs only in the active cluster', () => {
   expect(JSON.stringify(bodyOf(render('eu'), 'PrometheusRule'))).toContain('shop-db-backup')
   expect(JSON.stringify(bodyOf(render('us'), 'PrometheusRule'))).not.toContain('shop-db-backup')

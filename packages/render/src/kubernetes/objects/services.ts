@@ -49,7 +49,9 @@ export function loadBalancer(
   // An address needs no record.
   const isPublished = port === 'p2p' && stack.domain !== undefined && !/^[\d.]+$/.test(stack.domain)
   const annotations = isPublished ? { 'external-dns.alpha.kubernetes.io/hostname': `${name}.${stack.domain}` } : {}
-  return front(context, [port], { type: 'LoadBalancer', externalTrafficPolicy }, annotations)
+  // The only node of a cluster becomes ready once the nodes of other clusters have reached it.
+  const publishNotReadyAddresses = (port === 'p2p' && stack.cluster !== undefined) || undefined
+  return front(context, [port], { type: 'LoadBalancer', externalTrafficPolicy, publishNotReadyAddresses }, annotations)
 }
 
 /** A DNS name for each replica, ready or not: replicas that start together must find each other to become ready. */
