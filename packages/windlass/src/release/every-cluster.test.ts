@@ -40,7 +40,7 @@ test('a deploy goes from cluster to cluster, and stops at the first that fails',
   expect(exitCode).toBe(3)
   expect(data).toEqual({ clusters: { eu: { place: 'live/eu' }, us: { place: 'live/us' } } })
   expect(lines).toEqual(['live: us did not succeed; nothing was done in ap'])
-  expect(printed).toBe('live/eu ends with 0\n\nlive/us ends with 3\n\n')
+  expect(printed).toBe('eu: live/eu ends with 0\n\nus: live/us ends with 3\n\n')
 })
 
 test('a report includes every cluster, also beside one that does not answer', async () => {

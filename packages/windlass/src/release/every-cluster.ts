@@ -36,7 +36,7 @@ export function onEveryCluster<Options extends RunningFlags>(
       const result = await resultOf(() => execute({ ...options, env: `${environment}/${cluster}` }, context))
       results.set(cluster, result)
       if (format === 'text' && (report === undefined || result.exitCode !== 0))
-        terminal.stdout.write([...result.lines, '', ''].join('\n'))
+        terminal.stdout.write(`${cluster}: ${result.lines.join('\n')}\n\n`)
       if (signal.aborted || (isChanging && result.exitCode !== 0)) break
     }
     const found = [...results].flatMap(([name, { exitCode, data }]) =>
