@@ -17,10 +17,10 @@ import { SharedInformers } from './api/live/shared-informers.ts'
 import { SilentKinds } from './api/live/silent-kinds.ts'
 import type { Place } from './api/ownership.ts'
 import { applyResource } from './change/apply/apply-resource.ts'
-import { growVolumes } from './change/apply/claim-sizes.ts'
+import { expandClaims } from './change/apply/claim-sizes.ts'
 import { listSigners, runTask } from './change/ethereum-operations.ts'
 import { removeResource } from './change/remove/remove-resource.ts'
-import { replaceReplica, Turns } from './change/replace/replace-replica.ts'
+import { replacePod, Turns } from './change/replace/replace-replica.ts'
 import { Mirror } from './observe/mirror.ts'
 import { appliedObjects, observePlace } from './observe/observe-place.ts'
 import { PodCaller } from './pods/call/pod-caller.ts'
@@ -137,9 +137,9 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
       const isKept = await keeper.keep(request.id, request.signal)
       return isKept ? [] : removeResource(context, request)
     },
-    growVolumes: (request) => growVolumes(context, request),
+    growVolumes: (request) => expandClaims(context, request),
     async replaceReplica(request) {
-      await replaceReplica(context, request).finally(() => mirror.renew(parseResourceId(request.id).kind))
+      await replacePod(context, request).finally(() => mirror.renew(parseResourceId(request.id).kind))
     },
     signers: (signal) => listSigners(place, signal),
     runTask: (task) => runTask(place, task),

@@ -5,7 +5,7 @@ import type { Path } from './path.ts'
 export type Severity = 'error' | 'warning'
 
 /** A problem at a path of the description, before it is resolved to a file and line. */
-export interface Finding {
+export interface StackFinding {
   readonly path: Path
   /** Whether the problem is the key at `path` or, by default, its value. */
   readonly at?: 'key' | 'value' | undefined
@@ -21,8 +21,8 @@ export interface Finding {
 /** A longer list of names is of no use, and a file may have a mistake in each of thousands of components. */
 const maxAllowed = 40
 
-/** The allowed values, unless they are many, and the one nearest to `name`, for a {@link Finding}. */
-export function alternatives(name: string, allowed: readonly string[]): Pick<Finding, 'allowed' | 'nearest'> {
+/** The allowed values, unless they are many, and the one nearest to `name`, for a {@link StackFinding}. */
+export function alternatives(name: string, allowed: readonly string[]): Pick<StackFinding, 'allowed' | 'nearest'> {
   const isShort = allowed.length > 0 && allowed.length <= maxAllowed
   return { allowed: isShort ? allowed : undefined, nearest: nearest(name, allowed) }
 }

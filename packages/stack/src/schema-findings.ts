@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { alternatives, type Finding } from './finding.ts'
+import { alternatives, type StackFinding } from './finding.ts'
 import { isRecord, type Path, valueAt } from './path.ts'
 
 const wordOfType: Readonly<Record<string, string>> = {
@@ -13,7 +13,7 @@ const wordOfType: Readonly<Record<string, string>> = {
 }
 
 /** Validates `value`, located at `prefix` in the description, against `schema`. */
-export function schemaFindings(schema: z.ZodType, value: unknown, prefix: Path): readonly Finding[] {
+export function schemaFindings(schema: z.ZodType, value: unknown, prefix: Path): readonly StackFinding[] {
   const parsed = schema.safeParse(value, { error: describeIssue, reportInput: true })
   if (parsed.success) return []
   return parsed.error.issues.flatMap((issue) => findingsOf({ issue, schema, value, prefix }))
@@ -26,7 +26,7 @@ interface IssueContext {
   readonly prefix: Path
 }
 
-function findingsOf(context: IssueContext): readonly Finding[] {
+function findingsOf(context: IssueContext): readonly StackFinding[] {
   const { issue, schema, value, prefix } = context
   const local = issue.path.map((key) => (typeof key === 'symbol' ? String(key) : key))
   const path = [...prefix, ...local]

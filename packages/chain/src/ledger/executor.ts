@@ -74,7 +74,7 @@ interface Applied {
 }
 
 /** A transaction, its block and the transactions that were already applied. */
-interface Step {
+interface TransactionInBlock {
   readonly transaction: TypedTransaction
   readonly block: Block
   readonly applied: Applied
@@ -182,7 +182,7 @@ export class Executor {
   }
 
   /** Applies a transaction under the rules of the block. Returns the reason if it is invalid. */
-  async #include(vm: VM, step: Step): Promise<string | undefined> {
+  async #include(vm: VM, step: TransactionInBlock): Promise<string | undefined> {
     const { common } = step.block
     try {
       // A transaction from before a fork still has the old rules, which may allow what the block may not include.
@@ -198,7 +198,7 @@ export class Executor {
   }
 
   /** Applies a transaction natively if it is a plain transfer; returns whether it did. */
-  #transfer(vm: VM, { transaction, block, applied }: Step): boolean {
+  #transfer(vm: VM, { transaction, block, applied }: TransactionInBlock): boolean {
     const { header } = block
     if (applied.gas.shortage(transaction.gasLimit, header) !== undefined) return false
     const from = this.#senderOf(transaction)
@@ -219,7 +219,7 @@ export class Executor {
   }
 
   /** Executes a transaction in the EVM. Returns the reason if it does not fit into the block; throws if it is invalid. */
-  async #run(vm: VM, { transaction: tx, block, applied }: Step): Promise<string | undefined> {
+  async #run(vm: VM, { transaction: tx, block, applied }: TransactionInBlock): Promise<string | undefined> {
     const { gas } = applied
     const gasLeft = gas.shortage(tx.gasLimit, block.header)
     if (gasLeft !== undefined) return `its gas limit ${tx.gasLimit} is above the ${gasLeft} left in the block`

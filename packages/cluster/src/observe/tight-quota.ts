@@ -1,8 +1,8 @@
+import { quantityOf } from '@windlass/contract/quantities'
 import type { Observation } from '@windlass/target/observation'
 import type { AppliedResource } from '@windlass/target/resource'
 import type { IResourceQuota } from 'kubernetes-models/v1'
 import type { Place } from '../api/ownership.ts'
-import { quantityOf } from '../api/quantity.ts'
 import { boundsOf, foreignBounds } from '../rights/namespace-bounds.ts'
 
 /**

@@ -16,7 +16,7 @@ type History = Pick<AddressDetail, 'transactions' | 'fromHeight' | 'toHeight'>
 /** With the hashes of its lowest and its highest block. */
 type Scan = History & { readonly fromHash: string | undefined; readonly toHash: string | undefined }
 
-interface Place {
+interface ScanRequest {
   readonly ask: Ask
   readonly address: string
   /** Height of the node's head. */
@@ -30,7 +30,7 @@ interface Place {
 export class AddressHistories {
   readonly #known = new Map<string, Scan>()
 
-  async read({ chain, ...place }: Place & { readonly chain: string }): Promise<History> {
+  async read({ chain, ...place }: ScanRequest & { readonly chain: string }): Promise<History> {
     const key = `${chain} ${place.address}`
     const scan = await readOn(this.#known.get(key), place)
     this.#known.delete(key)
@@ -43,7 +43,7 @@ export class AddressHistories {
 }
 
 /** Adds the blocks since an earlier scan. If its highest block has been replaced, begins again. */
-async function readOn(known: Scan | undefined, place: Place): Promise<Scan> {
+async function readOn(known: Scan | undefined, place: ScanRequest): Promise<Scan> {
   const lowest = Math.max(0, place.toHeight - scannedBlocks + 1)
   if (known === undefined || known.toHeight < lowest || known.toHeight > place.toHeight) return scan(place, lowest)
   const news = await scan(place, known.toHeight)
@@ -57,7 +57,7 @@ async function readOn(known: Scan | undefined, place: Place): Promise<Scan> {
 }
 
 /** Reads blocks from the head down to `lowest`, or until there is enough. */
-async function scan({ ask, address, toHeight }: Place, lowest: number): Promise<Scan> {
+async function scan({ ask, address, toHeight }: ScanRequest, lowest: number): Promise<Scan> {
   const startedMs = performance.now()
   const transactions: TransactionRow[] = []
   let fromHeight = toHeight + 1

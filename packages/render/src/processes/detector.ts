@@ -9,10 +9,14 @@ import { clientPortOf } from '../object/ports.ts'
 import { unrenderable } from '../unrenderable.ts'
 import { loopback, processSet, rpcUrls } from './process-set.ts'
 
-type Detector = ComponentOf<'detector'>
+type DetectorComponent = ComponentOf<'detector'>
 
 /** A detector, configured with the addresses of the chains it follows. */
-export function detectorProcesses(name: string, detector: Detector, components: Stack['components']): ProcessSet {
+export function detectorProcesses(
+  name: string,
+  detector: DetectorComponent,
+  components: Stack['components'],
+): ProcessSet {
   const url = detector.cache && `redis://${addressOf(name, detector.cache, components)}`
   const redis = url ? { url, keyPrefix: 'windlass:' } : undefined
   const config = {
@@ -26,7 +30,7 @@ export function detectorProcesses(name: string, detector: Detector, components: 
 }
 
 /** A detector is healthy once its API answers and it has scored a transaction, as far as its role includes them. */
-export function detectorWorkload(detector: Detector): Pick<Workload, 'replicas' | 'rolling' | 'gates'> {
+export function detectorWorkload(detector: DetectorComponent): Pick<Workload, 'replicas' | 'rolling' | 'gates'> {
   return {
     replicas: detector.replicas,
     rolling: { kind: 'together' },
@@ -38,7 +42,11 @@ export function detectorWorkload(detector: Detector): Pick<Workload, 'replicas' 
   }
 }
 
-function sourceOf(name: string, source: Detector['sources'][number], components: Stack['components']): DetectorSource {
+function sourceOf(
+  name: string,
+  source: DetectorComponent['sources'][number],
+  components: Stack['components'],
+): DetectorSource {
   if (source.kind === 'blocks') return source
   if (!('component' in source)) return outsideSource(source)
   if (source.kind === 'kafka') {

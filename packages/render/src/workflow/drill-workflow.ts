@@ -25,7 +25,7 @@ export function drillWorkflow(
     if: `\${{ !github.event.schedule || github.event.schedule == '${crons[command]}' }}`,
     strategy: {
       'fail-fast': false,
-      matrix: { environment: [...new Set(wanted[command].map((of) => of.environment))] },
+      matrix: { environment: [...new Set(wanted[command].map((one) => one.environment))] },
     },
     environment: `\${{ matrix.environment }}-drill`,
     env: { STACK_FILE: file, ENVIRONMENT: `\${{ matrix.environment }}` },

@@ -7,7 +7,7 @@ import type { Stack } from '@windlass/stack/stack'
 import { toYaml } from '../object/yaml.ts'
 import { drillWorkflow } from './drill-workflow.ts'
 
-interface Step {
+interface WorkflowStep {
   readonly name: string
   readonly if?: string
   env?: Record<string, string>
@@ -21,7 +21,7 @@ interface Job {
   if?: string
   outputs?: Record<string, string>
   readonly permissions: Record<string, string>
-  steps: Step[]
+  steps: WorkflowStep[]
 }
 
 /** A workflow of GitHub Actions, as far as it depends on the description. Its keys are those of the file. */

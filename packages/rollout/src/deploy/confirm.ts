@@ -42,10 +42,9 @@ export async function confirm(
       const planned = planRelease({
         rendered,
         observation,
-        failedBefore,
         intent: { kind: 'deploy' },
-        owned,
-        accept: { quorumLoss: true, stalledNetwork: true },
+        earlier: { failedBefore },
+        policy: { owned, accept: { quorumLoss: true, stalledNetwork: true } },
       })
       const isGoing = ({ kind, resource }: Operation) =>
         kind === 'remove' && (left.has(resource) || ran.left?.has(resource))

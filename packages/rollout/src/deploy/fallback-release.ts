@@ -83,9 +83,11 @@ export function runsWhole(
     // The observed differences refer to the state wanted next, not to this release.
     observation: { ...observation, differences: [] },
     intent: { kind: 'deploy' },
-    accept: { quorumLoss: true },
-    // Resources that had failed before and that no release changes do not count against the applied release.
-    failedBefore,
+    earlier: {
+      // Resources that had failed before and that no release changes do not count against the applied release.
+      failedBefore,
+    },
+    policy: { accept: { quorumLoss: true } },
   })
   return operations.every(({ phase }) => phase === removalPhase)
 }

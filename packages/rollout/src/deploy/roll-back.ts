@@ -171,17 +171,17 @@ function planRollBack(run: FailedRun, restorable: RestorableRelease | undefined,
   return planRelease({
     rendered: restorable.release.rendered,
     observation,
-    previous: release.rendered,
-    leftovers: known,
-    adopted,
-    keptIds,
     intent: kept.length > 0 || run.fallback?.isMixed ? { ...intent, kept } : intent,
-    gates: 'all',
-    accept: { quorumLoss: true, stalledNetwork: true },
-    owned: 'yield',
-    failedBefore: new Map([
-      ...notReadyBefore(restorable.release.rendered, run.before),
-      ...failedBefore(restorable.release.rendered, observation),
-    ]),
+    earlier: {
+      previous: release.rendered,
+      leftovers: known,
+      adopted,
+      keptIds,
+      failedBefore: new Map([
+        ...notReadyBefore(restorable.release.rendered, run.before),
+        ...failedBefore(restorable.release.rendered, observation),
+      ]),
+    },
+    policy: { gates: 'all', accept: { quorumLoss: true, stalledNetwork: true }, owned: 'yield' },
   })
 }

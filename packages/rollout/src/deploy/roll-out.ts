@@ -140,15 +140,19 @@ async function prepare(context: ProcedureOptions, wanted: WantedRelease, options
   const planned = planRelease({
     rendered,
     observation,
-    previous: (recovered ?? current)?.rendered,
-    leftovers: unfinished.flatMap((release) => release.rendered.resources),
-    adopted: adoptedResources(releases, observation),
     intent,
-    gates: options.until === 'applied' ? 'none' : unfinished.length > 0 ? 'all' : 'changed',
-    accept: { ...accept, stalledNetwork: accept.stalledNetwork || intent.kind === 'rollback' },
-    recreate: options.recreate ?? false,
-    owned: accept.conflicts ? 'take' : 'refuse',
-    failedBefore: failedBefore((recovered ?? currentRelease(releases))?.rendered, observation),
+    earlier: {
+      previous: (recovered ?? current)?.rendered,
+      leftovers: unfinished.flatMap((release) => release.rendered.resources),
+      adopted: adoptedResources(releases, observation),
+      failedBefore: failedBefore((recovered ?? currentRelease(releases))?.rendered, observation),
+    },
+    policy: {
+      gates: options.until === 'applied' ? 'none' : unfinished.length > 0 ? 'all' : 'changed',
+      accept: { ...accept, stalledNetwork: accept.stalledNetwork || intent.kind === 'rollback' },
+      recreate: options.recreate ?? false,
+      owned: accept.conflicts ? 'take' : 'refuse',
+    },
   })
   const kept = keepUnverified(planned, recovered ?? current, observation)
   const isReplaced = current !== undefined && intent.kind === 'deploy'

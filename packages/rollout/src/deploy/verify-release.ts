@@ -62,10 +62,9 @@ function settle(options: VerifyOptions, release: Release): Promise<Release> {
     const observation = await target.observe({ signal: lost })
     const plan = planRelease({
       rendered: release.rendered,
-      previous: lastDeployed(releases)?.rendered,
       observation,
-      adopted: adoptedResources(releases, observation),
       intent: { kind: 'deploy' },
+      earlier: { previous: lastDeployed(releases)?.rendered, adopted: adoptedResources(releases, observation) },
     })
     const operations = plan.operations.filter(({ phase }) => phase === removalPhase)
     const remarks = await removeLast({ ...options, lost, plan: { ...plan, operations }, stage: 'release' })
@@ -94,5 +93,5 @@ function planVerification(rendered: Rendered): Plan {
     return { id, component, digest, readiness, replicas }
   })
   const asWanted = { atMs: 0, resources, warnings: [] }
-  return planRelease({ rendered, observation: asWanted, intent: { kind: 'deploy' }, gates: 'all' })
+  return planRelease({ rendered, observation: asWanted, intent: { kind: 'deploy' }, policy: { gates: 'all' } })
 }

@@ -53,8 +53,8 @@ describe('a described plan', () => {
     const plan = planRelease({
       rendered: { resources: [api, page], workloads: [] },
       observation: { atMs: 0, resources: [], warnings: [] },
-      leftovers: [{ ...old, component: 'api' }],
       intent,
+      earlier: { leftovers: [{ ...old, component: 'api' }] },
     })
     const description = describePlan(plan)
     expect(description.headline).toBe('2 components change: 3 operations and 2 gates.')

@@ -85,7 +85,12 @@ describe('a quota without room for old and new replicas together', () => {
   const before = withQuota(1, release({ api: { version: 1 }, old: { version: 1 } }))
   const order = (rendered: Rendered) => {
     const observation = { ...running(before, []), tightQuota: 'sim/quota' }
-    const { operations } = planRelease({ rendered, previous: before, observation, intent: { kind: 'deploy' } })
+    const { operations } = planRelease({
+      rendered,
+      observation,
+      intent: { kind: 'deploy' },
+      earlier: { previous: before },
+    })
     return operations.filter(({ kind }) => kind !== 'gate').map(({ id, after }) => [id, after.length > 0] as const)
   }
 

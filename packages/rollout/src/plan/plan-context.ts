@@ -19,6 +19,13 @@ export interface AcceptedRisks {
 export interface PlanReleaseOptions {
   readonly rendered: Rendered
   readonly observation: Observation
+  readonly intent: Intent
+  readonly earlier?: EarlierReleases
+  readonly policy?: PlanPolicy
+}
+
+/** What earlier releases have left. */
+interface EarlierReleases {
   /** The release that ran before. It explains differences and determines the order of removals. */
   readonly previous?: Rendered | undefined
   /** Resources of an unfinished release: removed if no longer wanted, even if not (yet) observed. */
@@ -27,7 +34,14 @@ export interface PlanReleaseOptions {
   readonly adopted?: ReadonlySet<string>
   /** Ids of resources that are not removed, even if they are not wanted. */
   readonly keptIds?: ReadonlySet<string>
-  readonly intent: Intent
+  /**
+   * Resources that had failed before. If such a resource is unchanged and has no replicas to replace, the plan warns of
+   * it and neither repairs nor gates it. A rollback that restores one does not gate it either.
+   */
+  readonly failedBefore?: FailedBefore
+}
+
+export interface PlanPolicy {
   /**
    * `all` also gates unchanged resources: to verify a release that follows an unfinished one, or a rollback. `none`
    * gates only jobs: replicas that are replaced one by one still wait for the quorum, but the result is not checked.
@@ -41,15 +55,13 @@ export interface PlanReleaseOptions {
    * resource alone if only others have changed it, because a rollback must not fail on it.
    */
   readonly owned?: 'refuse' | 'take' | 'yield'
-  /**
-   * Resources that had failed before. If such a resource is unchanged and has no replicas to replace, the plan warns of
-   * it and neither repairs nor gates it. A rollback that restores one does not gate it either.
-   */
-  readonly failedBefore?: FailedBefore
 }
 
 /** {@link PlanReleaseOptions} with defaults, plus the lookups and findings that all resources of a plan share. */
-export interface PlanContext extends Required<PlanReleaseOptions> {
+export interface PlanContext
+  extends Omit<PlanReleaseOptions, 'earlier' | 'policy'>,
+    Required<EarlierReleases>,
+    Required<PlanPolicy> {
   /** By id. A resource that is stopped to make room for another one is deleted from here. */
   readonly observed: Map<string, ObservedResource>
   readonly differences: ReadonlyMap<string, ResourceDifference>
@@ -57,12 +69,12 @@ export interface PlanContext extends Required<PlanReleaseOptions> {
   /** Findings for {@link Plan.warnings}, added while planning. */
   readonly warnings: string[]
   /** By id: the versions of each resource that the previous release or an unfinished one wanted. */
-  readonly earlier: ReadonlyMap<string, readonly Resource[]>
+  readonly versions: ReadonlyMap<string, readonly Resource[]>
   /** By resource id: its name in messages. */
   readonly subjects: ReadonlyMap<string, string>
 }
 
-export function planContext(options: PlanReleaseOptions): PlanContext {
+export function planContext({ earlier = {}, policy, ...options }: PlanReleaseOptions): PlanContext {
   return {
     leftovers: [],
     adopted: new Set(),
@@ -73,12 +85,14 @@ export function planContext(options: PlanReleaseOptions): PlanContext {
     owned: 'refuse',
     failedBefore: new Map(),
     ...options,
-    previous: options.previous,
+    ...earlier,
+    ...policy,
+    previous: earlier.previous,
     observed: new Map(options.observation.resources.map((resource) => [resource.id, resource])),
     differences: new Map(options.observation.differences?.map((difference) => [difference.id, difference])),
     obstacles: [],
     warnings: [],
-    earlier: Map.groupBy([...(options.previous?.resources ?? []), ...(options.leftovers ?? [])], ({ id }) => id),
+    versions: Map.groupBy([...(earlier.previous?.resources ?? []), ...(earlier.leftovers ?? [])], ({ id }) => id),
     subjects: subjectsOf(options.rendered),
   }
 }
@@ -120,8 +134,8 @@ export function operationOn(
 }
 
 /** Fields in which a resource differs from the body that was applied last; empty if that is unknown. */
-export function changesSinceApplied({ observed, earlier }: PlanContext, { id, body }: Resource): FieldChange[] {
-  const applied = earlier.get(id)?.find(({ digest }) => digest === observed.get(id)?.digest)
+export function changesSinceApplied({ observed, versions }: PlanContext, { id, body }: Resource): FieldChange[] {
+  const applied = versions.get(id)?.find(({ digest }) => digest === observed.get(id)?.digest)
   return applied ? fieldDifference({ from: applied.body, to: body }) : []
 }
 

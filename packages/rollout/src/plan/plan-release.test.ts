@@ -95,7 +95,7 @@ describe('planning', () => {
   it('deletes workloads before it recreates them, if requested, and keeps their data', () => {
     const { resource, rendered } = nodes()
     const observation = observed(seen(resource, ['ready', 'failed', 'ready']))
-    const { operations } = planRelease({ rendered, observation, intent, recreate: true })
+    const { operations } = planRelease({ rendered, observation, intent, policy: { recreate: true } })
     expect(steps(operations).slice(0, 3)).toEqual(['remove:sim/node', 'apply:sim/node', 'gate:sim/node:replicas-ready'])
     expect(operations[0]).toMatchObject({
       kind: 'remove',
@@ -110,14 +110,21 @@ describe('planning', () => {
     const { resource, rendered } = nodes()
     const observation = observed(seen(resource, ['ready', 'ready', 'ready']))
     const adopted = new Set([resource.id])
-    expect(planRelease({ rendered, observation, intent, recreate: true, adopted }).operations).toEqual([])
+    expect(
+      planRelease({ rendered, observation, intent, earlier: { adopted }, policy: { recreate: true } }).operations,
+    ).toEqual([])
   })
 
   it('recreates workloads given as raw manifests, and no other raw object', () => {
     const rendered = { resources: nodes().rendered.resources, workloads: [] }
     const plan = (area: 'workloads' | 'services') => {
       const [resource] = rendered.resources.map((wanted) => ({ ...seen(wanted, ['ready']), area }))
-      return planRelease({ rendered, observation: observed(...(resource ? [resource] : [])), intent, recreate: true })
+      return planRelease({
+        rendered,
+        observation: observed(...(resource ? [resource] : [])),
+        intent,
+        policy: { recreate: true },
+      })
     }
     expect(steps(plan('workloads').operations).slice(0, 2)).toEqual(['remove:sim/node', 'apply:sim/node'])
     expect(plan('services').operations).toEqual([])
@@ -129,7 +136,7 @@ describe('planning', () => {
     const readiness = { state: 'progressing', reason: 'NodeLost', detail: 'm2 is not ready', sinceMs: 0 } as const
     const replicas = well.replicas.map((replica) => (replica.ordinal === 1 ? { ...replica, readiness } : replica))
     const warnings = (of: typeof well, recreate: boolean) =>
-      planRelease({ rendered, observation: observed(of), intent, recreate }).warnings
+      planRelease({ rendered, observation: observed(of), intent, policy: { recreate } }).warnings
     expect(warnings({ ...well, replicas }, true)).toEqual([
       expect.stringMatching(/deleted by force: node-1\. Make sure/),
     ])
@@ -149,7 +156,7 @@ describe('planning', () => {
     const before = nodes()
     const { rendered } = nodes({ version: 2 })
     const observation = observed(seen(before.resource, ['ready', 'ready', 'ready']))
-    const { operations } = planRelease({ rendered, observation, previous: before.rendered, intent })
+    const { operations } = planRelease({ rendered, observation, intent, earlier: { previous: before.rendered } })
     expect(steps(operations)).toEqual([
       'gate:sim/node:chain:network',
       'apply:sim/node',
@@ -254,7 +261,7 @@ describe('planning', () => {
     expect(() => planRelease({ rendered, observation, intent })).toThrow(
       expect.objectContaining({ code: 'ROLLOUT_QUORUM' }),
     )
-    const accepted = planRelease({ rendered, observation, intent, accept: { quorumLoss: true } })
+    const accepted = planRelease({ rendered, observation, intent, policy: { accept: { quorumLoss: true } } })
     expect(accepted.warnings).toEqual(['node falls to 1 of 2 replicas, below its quorum of 2.'])
     expect(find(accepted.operations, 'replace:sim/node:0')).toMatchObject({ quorum: 1 })
   })
@@ -283,8 +290,8 @@ describe('planning', () => {
     const { operations } = planRelease({
       rendered: { resources: [resource], workloads },
       observation: observed(seen(previous, ['ready', 'ready'])),
-      previous: { resources: [previous], workloads },
       intent,
+      earlier: { previous: { resources: [previous], workloads } },
     })
     expect(operations.flatMap((step) => (step.kind === 'replace-replica' ? [step.ordinal] : []))).toEqual([0, 1])
     expect(operations.find(({ kind }) => kind === 'apply')).toMatchObject({ replicas: 'hold', safety: 'reversible' })
@@ -297,8 +304,8 @@ describe('planning', () => {
     const plan = planRelease({
       rendered: { resources: [resource], workloads },
       observation: observed(seen(previous, ['ready', 'ready', 'ready'])),
-      previous: { resources: [previous], workloads },
       intent,
+      earlier: { previous: { resources: [previous], workloads } },
     })
     expect(new Set(plan.operations.map(({ kind, safety }) => `${kind} ${safety}`))).toEqual(
       new Set(['gate reversible', 'apply needs-snapshot', 'replace-replica needs-snapshot']),
@@ -315,14 +322,19 @@ describe('planning', () => {
     const before = withHeights(1, [50])
     const after = withHeights(2, [70])
     const observation = observed(seen(before.resource, ['ready', 'ready', 'ready']))
-    const { operations } = planRelease({ rendered: after.rendered, observation, previous: before.rendered, intent })
+    const { operations } = planRelease({
+      rendered: after.rendered,
+      observation,
+      intent,
+      earlier: { previous: before.rendered },
+    })
     expect(find(operations, 'gate:sim/node:chain:0')).toMatchObject({ gate: { upgradeHeights: [50, 70] } })
   })
 
   it('gates unchanged workloads too if requested', () => {
     const { resource, rendered } = nodes()
     const observation = observed(seen(resource, ['ready', 'ready', 'ready']))
-    const { operations } = planRelease({ rendered, observation, intent, gates: 'all' })
+    const { operations } = planRelease({ rendered, observation, intent, policy: { gates: 'all' } })
     expect(operations.map((operation) => operation.kind)).toEqual(['gate', 'gate'])
   })
 
@@ -349,9 +361,8 @@ describe('planning', () => {
     const { operations } = planRelease({
       rendered: { resources: [web], workloads: [] },
       observation: observed(seen(oldApi, []), seen(oldStore, [])),
-      previous: { resources: [oldApi, oldStore], workloads: [] },
-      leftovers: [begun],
       intent,
+      earlier: { previous: { resources: [oldApi, oldStore], workloads: [] }, leftovers: [begun] },
     })
     expect(operations.map(({ id, after }) => [id, after])).toEqual([
       ['apply:sim/web', []],
@@ -377,8 +388,8 @@ describe('planning', () => {
     const { operations } = planRelease({
       rendered: { resources: [api, page], workloads: [together(api, 1), together(page, 1)] },
       observation: observed(seen(api, ['ready'], 'new'), seen(page, ['ready'], 'new'), seen(added, ['failed'])),
-      previous: { resources: [api, page, added], workloads: [together(page, 4), together(added, 1)] },
       intent: { kind: 'rollback', to: 1 },
+      earlier: { previous: { resources: [api, page, added], workloads: [together(page, 4), together(added, 1)] } },
     })
     expect(operations.map(({ id, after }) => [id, after])).toEqual([
       ['apply:sim/api', []],
@@ -412,7 +423,7 @@ describe('planning', () => {
     fc.assert(
       fc.property(randomRelease, fc.boolean(), (components, verify) => {
         const rendered = renderRandom(components)
-        const options = { rendered, observation: nothing, intent, gates: verify ? 'all' : 'changed' } as const
+        const options = { rendered, observation: nothing, intent, policy: { gates: verify ? 'all' : 'changed' } } as const
         const { operations } = planRelease(options)
         const placed = new Set<string>()
         for (const operation of operations) {
@@ -438,7 +449,7 @@ test('a rollback says which secrets it puts back', () => {
   const [rendered, previous] = [releaseWith('5c6d0a1b'), releaseWith('f7e1a2b3')]
   const observation = { atMs: 0, resources: [], warnings: [] }
   const warningsOf = (intent: Intent, before = previous) =>
-    planRelease({ rendered, previous: before, observation, intent }).warnings
+    planRelease({ rendered, observation, intent, earlier: { previous: before } }).warnings
   expect(warningsOf({ kind: 'rollback', to: 1 })).toEqual([
     'web gets the secrets of release 1 again: api-key. Values that were revoked since do not work.',
   ])

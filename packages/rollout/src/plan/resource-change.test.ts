@@ -77,16 +77,16 @@ test('fields of other managers are refused, taken over on request, and kept in a
   expect(refused.obstacles).toMatchObject([{ code: 'ROLLOUT_FIELD_OWNED', why }])
   expect(() => refuseObstacles(refused)).toThrow('Nothing was changed')
 
-  const taken = planned({ wanted: 'one', difference: { owners }, rest: { owned: 'take' } })
+  const taken = planned({ wanted: 'one', difference: { owners }, rest: { policy: { owned: 'take' } } })
   expect(taken).toMatchObject({ obstacles: [], changes: [{ takes: owners }] })
 
-  const left = planned({ wanted: 'one', difference: { owners }, rest: { owned: 'yield' } })
+  const left = planned({ wanted: 'one', difference: { owners }, rest: { policy: { owned: 'yield' } } })
   expect(left).toMatchObject({
     obstacles: [],
     kinds: [],
     warnings: [expect.stringContaining('keeps the fields set by other managers')],
   })
-  expect(planned({ difference: { owners }, rest: { owned: 'yield' } }).changes[0]).toMatchObject({ takes: owners })
+  expect(planned({ difference: { owners }, rest: { policy: { owned: 'yield' } } }).changes[0]).toMatchObject({ takes: owners })
 })
 
 test('volumes grow first, then the workload is recreated around its replicas', () => {
@@ -109,7 +109,7 @@ test('volumes never shrink: a deploy is refused, and a rollback keeps them large
 test('recreating a workload is refused if a quorum must serve, and otherwise a warning', () => {
   const difference = { way: { kind: 'recreate', fields: ['selector'] } } as const
   expect(planned({ difference }).obstacles).toMatchObject([{ code: 'ROLLOUT_IMMUTABLE' }])
-  const accepted = planned({ difference, rest: { accept: { quorumLoss: true } } })
+  const accepted = planned({ difference, rest: { policy: { accept: { quorumLoss: true } } } })
   expect(accepted).toMatchObject({ obstacles: [], kinds: ['remove', 'apply'] })
   const together = planned({ difference, rolling: { kind: 'together' } })
   expect(together).toMatchObject({ obstacles: [], kinds: ['remove', 'apply'] })
@@ -139,7 +139,7 @@ describe('an existing object outside of the release', () => {
     const why = 'node already exists, created by kubectl-create'
     const refused = first({ holder: others, owners })
     expect(refused.obstacles).toMatchObject([{ code: 'ROLLOUT_NAME_TAKEN', why }])
-    const taken = first({ holder: others, owners }, { owned: 'take' })
+    const taken = first({ holder: others, owners }, { policy: { owned: 'take' } })
     expect(taken).toMatchObject({
       obstacles: [],
       warnings: [expect.stringContaining(`${why}, and is adopted by this release; its other fields are kept.`)],
@@ -158,7 +158,7 @@ describe('an existing object outside of the release', () => {
       rendered: { resources: [], workloads: [] },
       observation: seen('one', {}),
       intent: { kind: 'rollback', to: 1 },
-      adopted,
+      earlier: { adopted },
     })
     expect(operations).toMatchObject([
       { kind: 'remove', givesBack: true, reason: 'node existed before and is restored' },
@@ -167,7 +167,7 @@ describe('an existing object outside of the release', () => {
       rendered: rendered('two'),
       observation: seen('one', {}),
       intent: { kind: 'deploy' },
-      adopted,
+      earlier: { adopted },
     })
     expect(again.operations.find(({ kind }) => kind === 'apply')).toMatchObject({ joins: true })
   })
@@ -175,14 +175,14 @@ describe('an existing object outside of the release', () => {
   test('is never deleted to recreate it, nor taken from another release', () => {
     const recreate = { kind: 'recreate', fields: ['.spec.selector'] } as const
     const code = 'ROLLOUT_NAME_TAKEN'
-    expect(first({ holder: others, way: recreate }, { owned: 'take' }).obstacles).toMatchObject([
+    expect(first({ holder: others, way: recreate }, { policy: { owned: 'take' } }).obstacles).toMatchObject([
       {
         code,
         why: 'node already exists, created by kubectl-create, and cannot be changed in place as described',
       },
     ])
     const holder = { kind: 'another-release', name: 'bank in shops' } as const
-    expect(first({ holder }, { owned: 'take' }).obstacles).toMatchObject([
+    expect(first({ holder }, { policy: { owned: 'take' } }).obstacles).toMatchObject([
       { code, why: 'node already exists in the release bank in shops' },
     ])
   })
@@ -192,7 +192,7 @@ describe('an existing object outside of the release', () => {
     const why = 'node existed before this release, and cannot be changed in place as described'
     for (const kind of ['recreate', 'around-replicas'] as const) {
       const difference = { way: { kind, fields: ['.spec.selector'] } }
-      const { obstacles } = planned({ difference, rest: { adopted, accept: { quorumLoss: true } } })
+      const { obstacles } = planned({ difference, rest: { earlier: { adopted }, policy: { accept: { quorumLoss: true } } } })
       expect(obstacles).toMatchObject([{ code: 'ROLLOUT_NAME_TAKEN', why }])
     }
   })

@@ -1,5 +1,5 @@
 import type { Draft } from '../draft.ts'
-import type { Finding } from '../finding.ts'
+import type { StackFinding } from '../finding.ts'
 import type { Path } from '../path.ts'
 import { parseSchedule } from '../schedule.ts'
 import { eachComponent } from './system.ts'
@@ -13,7 +13,7 @@ export const checkBackups = eachComponent(({ draft }) => {
 
 type DraftBackup = NonNullable<Extract<Draft, { readonly kind: 'database' }>['backup']>
 
-function checkVolume(draft: Draft): readonly Finding[] {
+function checkVolume(draft: Draft): readonly StackFinding[] {
   const isForeign = draft.kind === 'broker' && draft.form !== 'brokers'
   if (!isForeign && 'storage' in draft && draft.storage !== undefined) return []
   const message = `has nothing to back up, because the ${draft.kind} has no volume${isForeign ? ' of the stack' : ''}`
@@ -22,14 +22,14 @@ function checkVolume(draft: Draft): readonly Finding[] {
 }
 
 /** Paths of secrets are only made absolute where a component has its own. */
-function checkCopies(backup: DraftBackup): readonly Finding[] {
+function checkCopies(backup: DraftBackup): readonly StackFinding[] {
   const copies = 'copies' in backup ? backup.copies : undefined
   if (copies === undefined) return []
   const secrets = [
     { path: ['password'], source: copies.password },
     ...Object.entries(copies.secrets ?? {}).map(([name, source]) => ({ path: ['secrets', name], source })),
   ]
-  return secrets.flatMap(({ path, source }): readonly Finding[] => {
+  return secrets.flatMap(({ path, source }): readonly StackFinding[] => {
     if (source?.from !== 'file') return []
     const at = { path: ['backup', 'copies', ...path, 'from'], at: 'value' as const }
     const allowed = ['env', 'existing', 'external']
@@ -37,7 +37,7 @@ function checkCopies(backup: DraftBackup): readonly Finding[] {
   })
 }
 
-function checkPause({ schedule: text, recoveryPointHours }: DraftBackup): readonly Finding[] {
+function checkPause({ schedule: text, recoveryPointHours }: DraftBackup): readonly StackFinding[] {
   const schedule = parseSchedule(text)
   if (schedule === undefined || schedule.longestPauseHours <= recoveryPointHours) return []
   const pause = Number(schedule.longestPauseHours.toFixed(1))
@@ -53,7 +53,11 @@ function checkPause({ schedule: text, recoveryPointHours }: DraftBackup): readon
 
 /** Reports invalid cron expressions, and scheduled jobs that are also to run before or after other components. */
 export const checkSchedules = eachComponent(({ draft }) => {
-  if (draft.kind === 'job' && draft.schedule !== undefined && [draft.before, draft.after].some((of) => of?.length))
+  if (
+    draft.kind === 'job' &&
+    draft.schedule !== undefined &&
+    [draft.before, draft.after].some((names) => names?.length)
+  )
     return [
       {
         path: ['schedule'],

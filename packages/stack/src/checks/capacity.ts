@@ -1,5 +1,5 @@
 import type { Storage } from '../components/workload.ts'
-import type { Finding } from '../finding.ts'
+import type { StackFinding } from '../finding.ts'
 import { bytes, milliCpus } from '../quantity.ts'
 import { mostReplicas } from '../replicas.ts'
 import { eachComponent } from './system.ts'
@@ -38,7 +38,7 @@ export const checkVolumes = eachComponent(({ draft }) => {
   return [...checkPlaces(draft.storage), ...checkDisks(draft.storage, replicas)]
 })
 
-function checkPlaces(storage: Storage): readonly Finding[] {
+function checkPlaces(storage: Storage): readonly StackFinding[] {
   const places = (['class', 'provisioner', 'disks'] as const).filter((key) => storage[key] !== undefined)
   const second = places[1]
   if (second === undefined) return []
@@ -52,7 +52,7 @@ function checkPlaces(storage: Storage): readonly Finding[] {
   ]
 }
 
-function checkDisks({ disks }: Storage, replicas: number): readonly Finding[] {
+function checkDisks({ disks }: Storage, replicas: number): readonly StackFinding[] {
   if (disks === undefined || disks.length >= replicas) return []
   return [
     {
@@ -69,7 +69,7 @@ const mostBytes = 2 ** 20 - 2 ** 14
 
 /** Reports configuration that is too large for a ConfigMap. */
 export const checkConfigSize = eachComponent(({ draft }) =>
-  (['config', 'consensus'] as const).flatMap((key): readonly Finding[] => {
+  (['config', 'consensus'] as const).flatMap((key): readonly StackFinding[] => {
     const value: unknown = key in draft ? draft[key as keyof typeof draft] : undefined
     if (value === undefined) return []
     const size = Buffer.byteLength(JSON.stringify(value, null, 2))
@@ -87,7 +87,7 @@ const overhead = 1.25
  */
 export const checkCaches = eachComponent(({ draft }) => {
   if (draft.kind !== 'cache') return []
-  const findings: Finding[] = []
+  const findings: StackFinding[] = []
   const { replicas, config, resources } = draft
   if (replicas === 2)
     findings.push({

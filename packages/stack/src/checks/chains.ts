@@ -1,5 +1,5 @@
 import type { Draft } from '../draft.ts'
-import type { Finding } from '../finding.ts'
+import type { StackFinding } from '../finding.ts'
 import { trafficSettingsSchema } from '../program.ts'
 import { quorumOf } from '../replicas.ts'
 import { schemaFindings } from '../schema-findings.ts'
@@ -26,7 +26,7 @@ export const checkChainSize = eachComponent(({ draft, system, name }) => {
       message: `with fewer than ${minNodes} nodes, the loss of one loses the quorum`,
       hint: `Set at least ${minNodes} nodes for a network that shall survive it.`,
     }
-  const findings: Finding[] = others
+  const findings: StackFinding[] = others
     .filter(({ peer }) => peer === undefined)
     .map(({ cluster }) => ({
       path: [],
@@ -50,7 +50,7 @@ export const checkUpgrades = eachComponent(({ draft }) => {
   return upgrades.flatMap((upgrade, index) => {
     const path = ['consensus', 'upgrades', index, 'height']
     const before = upgrades[index - 1]?.height ?? 0
-    const findings: Finding[] = []
+    const findings: StackFinding[] = []
     if (Object.keys(upgrade).length === 1)
       findings.push({
         path: path.slice(0, -1),
@@ -88,7 +88,7 @@ export const checkDevelopmentAccounts = eachComponent(({ draft, system }) => {
 /** Reports a key that two validators would sign with, which costs the deposit, and validators without a node to ask. */
 export const checkValidators: Check = ({ drafts, elsewhere }) => {
   const holders = new Map<string, string>()
-  return [...drafts].flatMap(([name, draft]): readonly Finding[] => {
+  return [...drafts].flatMap(([name, draft]): readonly StackFinding[] => {
     if (draft.kind !== 'validator') return []
     const path = ['components', name]
     if (Object.values(elsewhere).flat().length > 0) {
@@ -97,7 +97,7 @@ export const checkValidators: Check = ({ drafts, elsewhere }) => {
     }
     const node = draft.node === undefined ? undefined : drafts.get(draft.node)
     const isAsked = draft.node === undefined || (node?.kind === 'chain' && node.beacon !== undefined)
-    const twice = (draft.publicKeys ?? []).flatMap((key, index): readonly Finding[] => {
+    const twice = (draft.publicKeys ?? []).flatMap((key, index): readonly StackFinding[] => {
       const holder = holders.get(key)
       holders.set(key, name)
       if (holder === undefined) return []
@@ -115,7 +115,7 @@ export const checkTraffic = eachComponent(({ draft, system }) =>
   draft.kind === 'service' && draft.image === 'builtin:traffic' ? checkGenerator(system, draft) : [],
 )
 
-function checkGenerator(system: System, draft: Extract<Draft, { kind: 'service' }>): readonly Finding[] {
+function checkGenerator(system: System, draft: Extract<Draft, { kind: 'service' }>): readonly StackFinding[] {
   const settings = schemaFindings(trafficSettingsSchema, draft.config ?? {}, ['config'])
   const chains = (draft.needs ?? []).flatMap((need) => {
     const needed = system.drafts.get(need)
@@ -136,7 +136,7 @@ function checkGenerator(system: System, draft: Extract<Draft, { kind: 'service' 
   return [
     ...settings,
     ...poor.map(
-      (chain): Finding => ({
+      (chain): StackFinding => ({
         path: ['config', 'accounts'],
         message: `uses ${senders} development accounts, but \`${chain.name}\` funds only ${chain.accounts}`,
         hint: `Raise consensus.developmentAccounts of \`${chain.name}\` to ${senders}, or lower the number of accounts here.`,

@@ -1,4 +1,4 @@
-import type { Finding } from '../finding.ts'
+import type { StackFinding } from '../finding.ts'
 import { checkBackups, checkSchedules } from './backups.ts'
 import { checkAutoscaling, checkCaches, checkConfigSize, checkResources, checkVolumes } from './capacity.ts'
 import { checkChainSize, checkDevelopmentAccounts, checkTraffic, checkUpgrades, checkValidators } from './chains.ts'
@@ -53,7 +53,7 @@ const onKubernetes: readonly Check[] = [
 ]
 
 /** Runs every check that applies to the target, on single components and on how they fit together. */
-export function checkSystem(system: System): readonly Finding[] {
+export function checkSystem(system: System): readonly StackFinding[] {
   const targetChecks = system.target === 'local' ? onThisMachine : onKubernetes
   return [...everywhere, ...(system.target ? targetChecks : [])].flatMap((check) => check(system))
 }

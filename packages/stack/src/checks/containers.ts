@@ -1,7 +1,7 @@
 import { defaultProxyImage } from '../components/cache.ts'
 import { isClientImage } from '../components/ethereum.ts'
 import type { Draft } from '../draft.ts'
-import type { Finding } from '../finding.ts'
+import type { StackFinding } from '../finding.ts'
 import { isProgramFile } from '../program.ts'
 import { imageRepository, imagesOf, type NamedImage } from '../references.ts'
 import { eachComponent, graded, type System } from './system.ts'
@@ -21,7 +21,7 @@ const digestPattern = /@sha256:[0-9a-f]{64}$/
 
 const referencePattern = /^([A-Za-z0-9.-]+(:\d+)?\/)?[a-z0-9]+([._/-]+[a-z0-9]+)*(:\w[\w.-]{0,127})?$/
 
-function checkImage(system: System, { image }: NamedImage): Omit<Finding, 'path' | 'at'> | undefined {
+function checkImage(system: System, { image }: NamedImage): Omit<StackFinding, 'path' | 'at'> | undefined {
   const { environment, tier } = system
   if (image.startsWith('builtin:') || isProgramFile(image))
     return {
@@ -72,7 +72,7 @@ export const checkWritable = eachComponent(({ draft, name }) => {
   const path = ['pod', 'writable']
   const mounts = mountsOf(draft)
   const entries = Object.entries(draft.pod.writable)
-  const findings = entries.flatMap(([volume, directory], index): readonly Finding[] => {
+  const findings = entries.flatMap(([volume, directory], index): readonly StackFinding[] => {
     const place = [...path, volume]
     if (mounts.volumes.includes(volume)) {
       const message = `is already the name of a volume in the pods of \`${name}\``

@@ -1,5 +1,5 @@
 import type { Draft } from '../draft.ts'
-import type { Finding } from '../finding.ts'
+import type { StackFinding } from '../finding.ts'
 import { eachComponent, graded, type System } from './system.ts'
 
 type IngressDraft = Extract<Draft, { kind: 'ingress' }>
@@ -10,7 +10,7 @@ export const checkExposure = eachComponent(({ draft, system, name }) => {
   return draft.kind === 'ingress' ? [...checkTls(system, name, draft), ...checkLimits(system, draft)] : []
 })
 
-function checkTls(system: System, name: string, { tls }: IngressDraft): readonly Finding[] {
+function checkTls(system: System, name: string, { tls }: IngressDraft): readonly StackFinding[] {
   if (tls !== undefined) return []
   return [
     {
@@ -27,7 +27,7 @@ function checkTls(system: System, name: string, { tls }: IngressDraft): readonly
  * Neither the Ingress API nor the Gateway API has rate limits: they are annotations of ingress-nginx or Middleware
  * objects of Traefik.
  */
-function checkLimits({ tier }: System, { form, controller }: IngressDraft): readonly Finding[] {
+function checkLimits({ tier }: System, { form, controller }: IngressDraft): readonly StackFinding[] {
   const isTraefik = controller?.kind === 'traefik'
   const hasLimits = isTraefik ? controller?.middlewares : form !== 'gateway'
   if (hasLimits || tier === 'test') return []
@@ -46,7 +46,7 @@ function checkLimits({ tier }: System, { form, controller }: IngressDraft): read
   ]
 }
 
-function checkLoadBalancers({ loadBalancers }: Extract<Draft, { kind: 'chain' }>): readonly Finding[] {
+function checkLoadBalancers({ loadBalancers }: Extract<Draft, { kind: 'chain' }>): readonly StackFinding[] {
   return (['rpc', 'ws'] as const)
     .filter((port) => loadBalancers?.[port])
     .map((port) => ({

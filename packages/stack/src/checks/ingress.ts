@@ -1,5 +1,5 @@
 import type { Draft } from '../draft.ts'
-import type { Finding } from '../finding.ts'
+import type { StackFinding } from '../finding.ts'
 import { eachComponent, type System } from './system.ts'
 
 type IngressDraft = Extract<Draft, { kind: 'ingress' }>
@@ -7,11 +7,11 @@ type IngressDraft = Extract<Draft, { kind: 'ingress' }>
 /** Key of the Secret that ingress-nginx reads users from. */
 const usersKey = 'auth'
 
-interface Rule extends Finding {
+interface Rule extends StackFinding {
   readonly isBroken: boolean
 }
 
-function broken(rules: readonly Rule[]): readonly Finding[] {
+function broken(rules: readonly Rule[]): readonly StackFinding[] {
   return rules.flatMap(({ isBroken, ...finding }) => (isBroken ? [finding] : []))
 }
 
@@ -19,7 +19,7 @@ function broken(rules: readonly Rule[]): readonly Finding[] {
  * Reports routes without a listening port, settings that the ingress controller does not support, and new versions whose
  * traffic it cannot divide.
  */
-export function checkIngresses(system: System): readonly Finding[] {
+export function checkIngresses(system: System): readonly StackFinding[] {
   /** By each address, the first ingress that serves it. */
   const answered = new Map<string, string>()
   const checkEach = eachComponent(({ name, draft }) => {

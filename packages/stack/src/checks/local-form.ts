@@ -1,6 +1,6 @@
 import type { ComponentKind } from '../component.ts'
 import type { Draft } from '../draft.ts'
-import type { Finding } from '../finding.ts'
+import type { StackFinding } from '../finding.ts'
 import { builtinPrograms, isBuiltinProgram, isProgramFile } from '../program.ts'
 import { secretsOf } from '../references.ts'
 import { localPort } from '../replicas.ts'
@@ -32,9 +32,9 @@ export const checkLocalForm = eachComponent(({ draft, system, name }) => {
 })
 
 /** The detector starts only after the chain: report missing blocks before. */
-function checkBlocks(draft: Draft, { exists }: System): readonly Finding[] {
+function checkBlocks(draft: Draft, { exists }: System): readonly StackFinding[] {
   if (draft.kind !== 'detector') return []
-  return (draft.sources ?? []).flatMap((source, index): readonly Finding[] => {
+  return (draft.sources ?? []).flatMap((source, index): readonly StackFinding[] => {
     if (source.kind !== 'blocks' || source.path === 'mainnet-sample' || exists(source.path)) return []
     const hint = 'Set the path of a file or directory of blocks, relative to the stack file, or mainnet-sample.'
     const message = `the file \`${source.path}\` does not exist`
@@ -42,13 +42,13 @@ function checkBlocks(draft: Draft, { exists }: System): readonly Finding[] {
   })
 }
 
-function checkProgram(draft: Draft, { exists }: System): readonly Finding[] {
+function checkProgram(draft: Draft, { exists }: System): readonly StackFinding[] {
   if (!('image' in draft) || draft.image === undefined) return []
   const { image, kind } = draft
   // Its clients are programs on the PATH, or named by `run`.
   if ('client' in draft && draft.client !== undefined && draft.client !== 'windlass') return []
   const isOwn = kind === 'service' || kind === 'job' || kind === 'database'
-  const missing = (key: string, path: string): readonly Finding[] => {
+  const missing = (key: string, path: string): readonly StackFinding[] => {
     const hint = 'Set a path relative to the stack file, or in a command to the working directory.'
     return exists(path) ? [] : [{ path: [key], at: 'value', message: `the file \`${path}\` does not exist`, hint }]
   }
@@ -72,7 +72,7 @@ function checkProgram(draft: Draft, { exists }: System): readonly Finding[] {
   ]
 }
 
-function checkSecretSources(draft: Draft): readonly Finding[] {
+function checkSecretSources(draft: Draft): readonly StackFinding[] {
   return secretsOf(draft)
     .filter(({ source }) => source.from === 'existing' || source.from === 'external')
     .map(({ path, source }) => ({
@@ -85,8 +85,8 @@ function checkSecretSources(draft: Draft): readonly Finding[] {
 }
 
 /** Reports ports that two processes of a local environment would both listen on, and port numbers above 65535. */
-export function checkLocalPorts(system: System): readonly Finding[] {
-  const findings: Finding[] = []
+export function checkLocalPorts(system: System): readonly StackFinding[] {
+  const findings: StackFinding[] = []
   const holders = new Map<number, string>()
   for (const [name, draft] of system.drafts) {
     if (!('ports' in draft) || draft.ports === undefined) continue

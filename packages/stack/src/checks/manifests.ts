@@ -1,10 +1,10 @@
-import type { Finding } from '../finding.ts'
+import type { StackFinding } from '../finding.ts'
 import { nameLimit } from '../name-limit.ts'
 import { isRecord, type Path } from '../path.ts'
 import { eachComponent, graded, type System } from './system.ts'
 
 /** Reports hand-written objects that would replace another object, leave the namespace, or grant all permissions. */
-export function checkManifests(system: System): readonly Finding[] {
+export function checkManifests(system: System): readonly StackFinding[] {
   const seen = new Set<string>()
   return [...system.drafts].flatMap(([name, draft]) => {
     if (draft.kind !== 'manifests') return []
@@ -30,19 +30,19 @@ interface ObjectDraft {
   readonly [key: string]: unknown
 }
 
-function checkLength(path: Path, { kind, metadata: { name } }: ObjectDraft): readonly Finding[] {
+function checkLength(path: Path, { kind, metadata: { name } }: ObjectDraft): readonly StackFinding[] {
   const most = nameLimit(kind)
   if (name.length <= most) return []
   const message = `has ${name.length} characters, but the name of a ${kind} may have at most ${most}`
   return [{ path: [...path, 'metadata', 'name'], message, hint: 'Shorten it.' }]
 }
 
-function repeated(path: Path): Finding {
+function repeated(path: Path): StackFinding {
   const message = 'is defined twice in these `manifests`'
   return { path, message, hint: 'Remove or rename one of them.' }
 }
 
-function checkNamespace({ target }: System, path: Path, { kind, metadata }: ObjectDraft): readonly Finding[] {
+function checkNamespace({ target }: System, path: Path, { kind, metadata }: ObjectDraft): readonly StackFinding[] {
   const namespace = typeof target === 'object' ? target.kubernetes.namespace : undefined
   if (kind === 'Namespace' && metadata.name === namespace) {
     const message = 'is the namespace of the stack, which Windlass creates itself'
@@ -54,10 +54,10 @@ function checkNamespace({ target }: System, path: Path, { kind, metadata }: Obje
   return [{ path: [...path, 'metadata', 'namespace'], message, hint }]
 }
 
-function wildcards(system: System, path: Path, rules: unknown): readonly Finding[] {
+function wildcards(system: System, path: Path, rules: unknown): readonly StackFinding[] {
   const listed = Array.isArray(rules) ? rules : []
   return listed.flatMap((rule: unknown, index) =>
-    ['apiGroups', 'resources', 'verbs'].flatMap((key): readonly Finding[] => {
+    ['apiGroups', 'resources', 'verbs'].flatMap((key): readonly StackFinding[] => {
       const values = isRecord(rule) ? rule[key] : undefined
       if (!Array.isArray(values) || !values.includes('*')) return []
       return [
@@ -76,7 +76,7 @@ function holdsValues(object: ObjectDraft): boolean {
   return [object['data'], object['stringData']].some((values) => isRecord(values) && Object.keys(values).length > 0)
 }
 
-function writtenSecret(system: System, path: Path): Finding {
+function writtenSecret(system: System, path: Path): StackFinding {
   const severity = system.tier === 'test' ? 'warning' : 'error'
   const message = 'contains the values of a Secret, readable by everyone who can read this file or its releases'
   const hint = 'Set the source of the value under `secrets` of the component that reads it, or use an ExternalSecret.'
@@ -91,7 +91,7 @@ export const checkChartValues = eachComponent(({ draft }) =>
   draft.kind === 'chart' ? longNumbers(draft.values, ['values']) : [],
 )
 
-function longNumbers(value: unknown, path: Path): readonly Finding[] {
+function longNumbers(value: unknown, path: Path): readonly StackFinding[] {
   if (Array.isArray(value)) return value.flatMap((item, index) => longNumbers(item, [...path, index]))
   if (isRecord(value)) return Object.entries(value).flatMap(([key, inner]) => longNumbers(inner, [...path, key]))
   if (!Number.isInteger(value) || Math.abs(Number(value)) < leastFloat) return []

@@ -1,5 +1,5 @@
 import type { Draft } from '../draft.ts'
-import type { Finding } from '../finding.ts'
+import type { StackFinding } from '../finding.ts'
 import { nameLimit } from '../name-limit.ts'
 import type { Path } from '../path.ts'
 import { eachComponent, type System } from './system.ts'
@@ -14,11 +14,11 @@ const reservedNames: readonly string[] = ['namespace', 'default-deny', 'allow-dn
 const suffixes = ['acme', 'backup', 'external', 'keys', 'topics'] as const
 
 /** Reports component names that lead to invalid or duplicate names of Kubernetes objects. */
-export function checkObjectNames(system: System): readonly Finding[] {
+export function checkObjectNames(system: System): readonly StackFinding[] {
   return [...secondMonitoring(system), ...[...system.drafts.keys()].flatMap((name) => checkName(system, name))]
 }
 
-function checkName(system: System, name: string): readonly Finding[] {
+function checkName(system: System, name: string): readonly StackFinding[] {
   const path = ['components', name]
   const objectName = `${system.stack}-${name}`
   if (reservedNames.includes(name)) {
@@ -63,7 +63,7 @@ function derivedNames(
 }
 
 /** One monitoring component covers the whole stack: a second one would scrape, record and alert on everything twice. */
-function secondMonitoring(system: System): readonly Finding[] {
+function secondMonitoring(system: System): readonly StackFinding[] {
   const [first, ...others] = [...system.drafts].flatMap(([name, { kind }]) => (kind === 'monitoring' ? [name] : []))
   return others.map((name) => ({
     path: ['components', name],
@@ -82,7 +82,7 @@ const serviceSuffixes: Readonly<Partial<Record<Draft['kind'], readonly string[]>
 }
 
 /** Reports Services of two components with the same name, and ports of one Service with the same number. */
-export function checkServiceNames(system: System): readonly Finding[] {
+export function checkServiceNames(system: System): readonly StackFinding[] {
   const holders = new Map<string, string>()
   return [...system.drafts].flatMap(([name, draft]) => {
     const findings = [...checkFrontPort(name, draft)]
@@ -108,7 +108,7 @@ function servicesOf(system: System, name: string, draft: Draft): readonly string
   return (serviceSuffixes[draft.kind] ?? []).map((suffix) => `${base}${suffix}`)
 }
 
-function checkFrontPort(name: string, draft: Draft): readonly Finding[] {
+function checkFrontPort(name: string, draft: Draft): readonly StackFinding[] {
   if (!('front' in draft)) return []
   const [, ...others] = Object.entries<number>(draft.ports ?? {})
   const same = others.find(([, port]) => port === draft.front?.port)
@@ -186,8 +186,8 @@ function sidecarsOf(draft: Draft) {
   return Object.entries(('pod' in draft ? draft.pod?.sidecars : undefined) ?? {})
 }
 
-function repeated(all: readonly Taken[], relation: string): readonly Finding[] {
-  return all.flatMap(({ key, path }, index): readonly Finding[] => {
+function repeated(all: readonly Taken[], relation: string): readonly StackFinding[] {
+  return all.flatMap(({ key, path }, index): readonly StackFinding[] => {
     const first = all.slice(0, index).find((other) => other.key === key)
     if (first === undefined) return []
     const at = typeof key === 'number' ? 'value' : 'key'

@@ -1,13 +1,13 @@
 import { phases } from '../components/placement.ts'
 import type { Draft } from '../draft.ts'
-import { alternatives, type Finding } from '../finding.ts'
+import { alternatives, type StackFinding } from '../finding.ts'
 import { type Reference, referencesOf } from '../references.ts'
 import { eachComponent, type System } from './system.ts'
 
 /**
  * Reports references to components that do not exist, have the wrong kind, are disabled, or belong to a later phase.
  */
-export function checkReferences(system: System): readonly Finding[] {
+export function checkReferences(system: System): readonly StackFinding[] {
   return [...system.drafts].flatMap(([name, draft]) =>
     referencesOf(name, draft).flatMap((reference) => {
       const finding = checkReference(system, name, reference)
@@ -16,7 +16,11 @@ export function checkReferences(system: System): readonly Finding[] {
   )
 }
 
-function checkReference(system: System, name: string, reference: Reference): Omit<Finding, 'path' | 'at'> | undefined {
+function checkReference(
+  system: System,
+  name: string,
+  reference: Reference,
+): Omit<StackFinding, 'path' | 'at'> | undefined {
   if (reference.name === name) return { message: 'a component cannot refer to itself', hint: 'Remove it.' }
   if (!system.names.has(reference.name)) {
     const candidates = [...system.names].filter((other) => other !== name && isOfKind(system, other, reference))
@@ -52,7 +56,7 @@ function isOfKind(system: System, name: string, reference: Reference): boolean {
   return reference.kinds === undefined || kind === undefined || reference.kinds.includes(kind)
 }
 
-function checkPhase(system: System, waiting: string, needed: string): Omit<Finding, 'path' | 'at'> | undefined {
+function checkPhase(system: System, waiting: string, needed: string): Omit<StackFinding, 'path' | 'at'> | undefined {
   const own = system.drafts.get(waiting)?.phase
   const before = system.drafts.get(needed)?.phase
   if (own === undefined || before === undefined || phases.indexOf(before) <= phases.indexOf(own)) return undefined
@@ -63,8 +67,8 @@ function checkPhase(system: System, waiting: string, needed: string): Omit<Findi
 }
 
 /** Reports dependency cycles between components, each once and with its full path. */
-export function checkCycles(system: System): readonly Finding[] {
-  const findings: Finding[] = []
+export function checkCycles(system: System): readonly StackFinding[] {
+  const findings: StackFinding[] = []
   const waits = waitsOf(system)
   const done = new Set<string>()
   const trail: Reference[] = []
@@ -97,7 +101,7 @@ function waitsOf(system: System): ReadonlyMap<string, readonly Reference[]> {
   return waits
 }
 
-function circle(names: readonly string[], first: Reference): Finding {
+function circle(names: readonly string[], first: Reference): StackFinding {
   return {
     path: first.path,
     message: `components need each other in a circle: ${names.join(' → ')}`,
@@ -114,19 +118,19 @@ export const checkPortNames = eachComponent(({ draft, system, name }) => {
   return [...checkProbes(system, name, draft), ...checkMetrics(system, name, draft), ...checkHealthPath(draft)]
 })
 
-function checkProbes(system: System, name: string, draft: Draft): readonly Finding[] {
+function checkProbes(system: System, name: string, draft: Draft): readonly StackFinding[] {
   if (!('probes' in draft) || draft.probes === undefined) return []
   return Object.entries(draft.probes).flatMap(([kind, probe]) =>
     unknownPort(['probes', kind, 'port'], probe?.port, portsOf(system, name)),
   )
 }
 
-function checkMetrics(system: System, name: string, draft: Draft): readonly Finding[] {
+function checkMetrics(system: System, name: string, draft: Draft): readonly StackFinding[] {
   const port = 'metrics' in draft ? draft.metrics?.port : undefined
   return unknownPort(['metrics', 'port'], port, portsOf(system, name))
 }
 
-function checkHealthPath(draft: Draft): readonly Finding[] {
+function checkHealthPath(draft: Draft): readonly StackFinding[] {
   if (!('healthPath' in draft) || draft.healthPath === undefined || Object.keys(draft.ports ?? {}).length > 0) return []
   const message = 'is a request to the first port, but the component has no port'
   return [{ path: ['healthPath'], at: 'key', message, hint: 'Add a port, or remove the probe.' }]
@@ -138,10 +142,10 @@ function portsOf(system: System, name: string): readonly string[] | undefined {
 }
 
 function unknownPort(
-  path: Finding['path'],
+  path: StackFinding['path'],
   port: string | undefined,
   ports: readonly string[] | undefined,
-): readonly Finding[] {
+): readonly StackFinding[] {
   if (port === undefined || ports === undefined || ports.includes(port)) return []
   const message = `the component has no port named \`${port}\``
   return [{ path, message, hint: 'Use one of its ports, or add this one.', ...alternatives(port, ports) }]

@@ -1,6 +1,6 @@
 import { looksSecret, passwordOfAddress } from '@windlass/contract/secret-names'
 import type { Draft } from '../draft.ts'
-import { alternatives, type Finding } from '../finding.ts'
+import { alternatives, type StackFinding } from '../finding.ts'
 import { isRecord, type Path } from '../path.ts'
 import { isPlaceholder } from '../placeholder.ts'
 import { secretsOf } from '../references.ts'
@@ -8,7 +8,7 @@ import { eachComponent } from './system.ts'
 
 /** Reports secrets with placeholder sources, and two secrets that would be passed in the same variable. */
 export const checkSecrets = eachComponent(({ draft }) => {
-  const unfilled = secretsOf(draft).flatMap((secret): readonly Finding[] =>
+  const unfilled = secretsOf(draft).flatMap((secret): readonly StackFinding[] =>
     Object.entries(secret.source)
       .filter(([key, value]) => key !== 'from' && typeof value === 'string' && isPlaceholder(value))
       .map(([key]) => ({
@@ -25,7 +25,7 @@ export const checkSecrets = eachComponent(({ draft }) => {
 })
 
 /** Nodes with the same key would mistake each other for themselves. */
-function checkNodeKeys(draft: Draft): readonly Finding[] {
+function checkNodeKeys(draft: Draft): readonly StackFinding[] {
   if (draft.kind !== 'chain') return []
   const fields = (['keys', 'signers'] as const).filter((field) => ['env', 'literal'].includes(draft[field]?.from ?? ''))
   return fields.map((field) => ({
@@ -37,9 +37,9 @@ function checkNodeKeys(draft: Draft): readonly Finding[] {
 }
 
 /** `API_KEY_FILE` holds the path of the file of `api-key`, and would also hold that of `api.key`. */
-function checkVariables(secrets: readonly string[]): readonly Finding[] {
+function checkVariables(secrets: readonly string[]): readonly StackFinding[] {
   const variableOf = (secret: string) => secret.replaceAll(/[^a-z0-9]+/g, '_')
-  return secrets.flatMap((secret, index): readonly Finding[] => {
+  return secrets.flatMap((secret, index): readonly StackFinding[] => {
     const first = secrets.slice(0, index).find((other) => variableOf(other) === variableOf(secret))
     if (first === undefined) return []
     const message = `is passed to the process in the same variable as \`${first}\``
@@ -108,7 +108,7 @@ const aboutSecret =
  */
 export const checkPlainSecrets = eachComponent(({ draft, system }) => {
   if (system.tier === 'test') return []
-  return plainTexts(draft).flatMap(({ path, key, text }): readonly Finding[] => {
+  return plainTexts(draft).flatMap(({ path, key, text }): readonly StackFinding[] => {
     const isSecret =
       looksSecret(key) && !aboutSecret.test(key) && /[^\d.]/.test(text) && !/^(\/|true$|false$)/.test(text)
     if (!isSecret && text.search(passwordOfAddress) === -1) return []

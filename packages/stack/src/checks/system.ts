@@ -1,6 +1,6 @@
 import type { Draft } from '../draft.ts'
 import type { StackTarget, Tier } from '../environment.ts'
-import type { Finding, Severity } from '../finding.ts'
+import type { Severity, StackFinding } from '../finding.ts'
 import type { Elsewhere } from '../stack.ts'
 
 /** The components of one environment, as far as they could be parsed. */
@@ -25,7 +25,7 @@ export interface System {
 }
 
 /** Returns the findings of one kind of check. */
-export type Check = (system: System) => readonly Finding[]
+export type Check = (system: System) => readonly StackFinding[]
 
 interface Component {
   readonly system: System
@@ -34,7 +34,7 @@ interface Component {
 }
 
 /** Checks each component by itself. The paths of its findings start at the component. */
-export function eachComponent(check: (component: Component) => Finding | readonly Finding[]): Check {
+export function eachComponent(check: (component: Component) => StackFinding | readonly StackFinding[]): Check {
   return (system) =>
     [...system.drafts].flatMap(([name, draft]) =>
       [check({ system, name, draft })]

@@ -1,5 +1,5 @@
 import type { Draft } from '../draft.ts'
-import { alternatives, type Finding } from '../finding.ts'
+import { alternatives, type StackFinding } from '../finding.ts'
 import type { Path } from '../path.ts'
 import { mostReplicas } from '../replicas.ts'
 import { eachComponent, type System } from './system.ts'
@@ -12,7 +12,7 @@ export const checkConsumers = eachComponent(({ draft, system }) => {
   return [...checkSharing(draft), ...checkGroups(draft), ...checkTopics(system, draft)]
 })
 
-function checkSharing({ role, cache, redis }: DetectorDraft): readonly Finding[] {
+function checkSharing({ role, cache, redis }: DetectorDraft): readonly StackFinding[] {
   if (cache !== undefined && redis !== undefined)
     return [{ path: ['redis'], at: 'key', message: 'cannot be combined with `cache`', hint: 'Remove one of them.' }]
   if (role !== 'consumer' || cache !== undefined || redis !== undefined) return []
@@ -27,10 +27,10 @@ function checkSharing({ role, cache, redis }: DetectorDraft): readonly Finding[]
 }
 
 /** Reports consumers without a source to follow, and topics that one consumer group would read twice. */
-function checkGroups({ role, sources = [] }: DetectorDraft): readonly Finding[] {
+function checkGroups({ role, sources = [] }: DetectorDraft): readonly StackFinding[] {
   const path = ['sources']
   const topics = sources.map((source) => (source.kind === 'kafka' ? `${source.groupId} ${source.topic}` : undefined))
-  const shared = topics.flatMap((topic, index): readonly Finding[] => {
+  const shared = topics.flatMap((topic, index): readonly StackFinding[] => {
     if (topic === undefined || topics.indexOf(topic) === index) return []
     const message = 'is a topic that another source reads in the same consumer group'
     return [{ path: [...path, index], at: 'value', message, hint: 'Remove it, or give it a different `groupId`.' }]
@@ -43,7 +43,7 @@ function checkGroups({ role, sources = [] }: DetectorDraft): readonly Finding[] 
   ]
 }
 
-function checkTopics(system: System, detector: DetectorDraft): readonly Finding[] {
+function checkTopics(system: System, detector: DetectorDraft): readonly StackFinding[] {
   return (detector.sources ?? []).flatMap((source, index) => {
     const broker = source.kind === 'kafka' ? system.drafts.get(source.component) : undefined
     if (source.kind !== 'kafka' || broker?.kind !== 'broker' || broker.topics === undefined) return []
@@ -63,7 +63,7 @@ interface Topics {
   readonly topics: Readonly<Record<string, { readonly partitions: number }>>
 }
 
-function unknownTopic(path: Path, topic: string, { broker, topics }: Topics): readonly Finding[] {
+function unknownTopic(path: Path, topic: string, { broker, topics }: Topics): readonly StackFinding[] {
   if (Object.hasOwn(topics, topic)) return []
   const message = `\`${broker}\` has no topic \`${topic}\``
   const hint = `Add it under components.${broker}.topics.`
@@ -72,7 +72,7 @@ function unknownTopic(path: Path, topic: string, { broker, topics }: Topics): re
 
 function tooManyReplicas(
   options: Topics & { readonly detector: DetectorDraft; readonly topic: string },
-): readonly Finding[] {
+): readonly StackFinding[] {
   const { detector, topic, broker, topics } = options
   const replicas = mostReplicas(detector)
   const partitions = topics[topic]?.partitions ?? replicas
@@ -95,8 +95,8 @@ export const checkBrokers = eachComponent(({ draft }) => {
   return draft.form === 'external' ? checkExternal(draft) : checkOwn(draft)
 })
 
-function checkExternal(broker: BrokerDraft): readonly Finding[] {
-  const findings: Finding[] = []
+function checkExternal(broker: BrokerDraft): readonly StackFinding[] {
+  const findings: StackFinding[] = []
   if ((broker.bootstrap ?? []).length === 0)
     findings.push({
       path: ['bootstrap'],
@@ -122,7 +122,7 @@ function checkExternal(broker: BrokerDraft): readonly Finding[] {
   return findings
 }
 
-function checkOwn(broker: BrokerDraft): readonly Finding[] {
+function checkOwn(broker: BrokerDraft): readonly StackFinding[] {
   const set = (['ca', 'username', 'password'] as const).filter((key) => broker[key] !== undefined)
   return [...(broker.tls === true ? (['tls'] as const) : []), ...set].map((key) => ({
     path: [key],

@@ -1,14 +1,14 @@
 import { chainSchema } from '../components/chain.ts'
 import type { Environment } from '../environment.ts'
 import { copiesOf, keepsData, moves } from '../failover.ts'
-import { alternatives, type Finding } from '../finding.ts'
+import { alternatives, type StackFinding } from '../finding.ts'
 import { isRecord, type Path, recordAt, valueAt } from '../path.ts'
 import type { Elsewhere, Stack } from '../stack.ts'
 import { environmentComponents } from './environment-components.ts'
-import { clustersOf, type Place } from './place.ts'
+import { clustersOf, type EnvironmentChoice } from './place.ts'
 
 /** The nodes that each chain has in the other clusters of the environment; undefined if it has no others. */
-export function nodesElsewhere(description: unknown, place: Place): Elsewhere | undefined {
+export function nodesElsewhere(description: unknown, place: EnvironmentChoice): Elsewhere | undefined {
   const { environment, cluster } = place
   if (cluster === undefined) return undefined
   const others = clustersOf(description, environment).filter((other) => other !== cluster)
@@ -61,7 +61,7 @@ export function inCluster(
 }
 
 /** Reports what goes wrong between the clusters of an environment, or in a failover from one to another. */
-export function clusterFindings(description: unknown, stack: Stack): readonly Finding[] {
+export function clusterFindings(description: unknown, stack: Stack): readonly StackFinding[] {
   const path = ['environments', stack.environment, 'failover']
   if (stack.cluster === undefined) {
     const hint = 'List the `clusters` of the environment; the first is the active one.'
@@ -75,7 +75,7 @@ export function clusterFindings(description: unknown, stack: Stack): readonly Fi
     ...everywhere.map((name, index) => ({ name, path: [...path, 'everywhere', index] })),
     ...Object.keys(replicated).map((name) => ({ name, path: [...path, 'replicated', name] })),
   ]
-  const unknown = listed.flatMap(({ name, path }): Finding[] => {
+  const unknown = listed.flatMap(({ name, path }): StackFinding[] => {
     const message = `there is no component named \`${name}\``
     const finding = { path, message, hint: 'Use the name of a component in this file.', ...alternatives(name, names) }
     return names.includes(name) ? [] : [finding]
@@ -87,7 +87,7 @@ export function clusterFindings(description: unknown, stack: Stack): readonly Fi
 const keyFields = ['keys', 'signers', 'publicKeys']
 
 /** Reports keys that an earlier cluster has, too. A Secret that exists is another one in each cluster. */
-function sharedKeys(description: unknown, { environment, cluster, components }: Stack): readonly Finding[] {
+function sharedKeys(description: unknown, { environment, cluster, components }: Stack): readonly StackFinding[] {
   const clusters = clustersOf(description, environment)
   const written = (name: string | undefined) =>
     environmentComponents(description, { environment, cluster: name }).components
@@ -112,8 +112,8 @@ function sharedKeys(description: unknown, { environment, cluster, components }: 
 }
 
 /** Reports components that would lack their data or what they need. */
-function unmovable(stack: Stack): readonly Finding[] {
-  return Object.entries(stack.components).flatMap(([name, component]): readonly Finding[] => {
+function unmovable(stack: Stack): readonly StackFinding[] {
+  return Object.entries(stack.components).flatMap(([name, component]): readonly StackFinding[] => {
     const place = { path: ['components', name], at: 'key' } as const
     if (!moves(stack, name))
       return component.needs

@@ -1,5 +1,5 @@
 import { isRecord, type Path, recordAt, valueAt } from '../path.ts'
-import { overridePaths, type Place } from './place.ts'
+import { type EnvironmentChoice, overridePaths } from './place.ts'
 
 /**
  * Discriminator keys, whose value determines the other keys of a map: the source of a secret, the method of a backup.
@@ -20,7 +20,7 @@ export interface EnvironmentComponents {
  * Merges the overrides of a place into the components: those of their kinds, of single components, and of their
  * secrets. Those of a cluster come after those of its environment.
  */
-export function environmentComponents(description: unknown, place: Place): EnvironmentComponents {
+export function environmentComponents(description: unknown, place: EnvironmentChoice): EnvironmentComponents {
   const root: Path = ['environments', place.environment]
   const overrides = overridePaths(place)
   const secrets = recordAt(description, [...root, 'secrets'])

@@ -6,7 +6,7 @@ import { isComponentKind } from '../component.ts'
 import { nameSchema } from '../components/name.ts'
 import { defaultEnvironment, descriptionSchema } from '../description.ts'
 import { tierOf } from '../environment.ts'
-import { alternatives, type Finding } from '../finding.ts'
+import { alternatives, type StackFinding } from '../finding.ts'
 import { formatPath, isRecord, type Path, recordAt, valueAt } from '../path.ts'
 import { inFileOrder, isError, type Problem } from '../problem.ts'
 import { imageRepository, imagesOf } from '../references.ts'
@@ -14,7 +14,7 @@ import { schemaFindings } from '../schema-findings.ts'
 import type { Stack } from '../stack.ts'
 import { clusterFindings, inCluster, nodesElsewhere } from './clusters.ts'
 import { environmentComponents } from './environment-components.ts'
-import { clustersOf, overridePaths, type Place, parsePlace, placeOf } from './place.ts'
+import { clustersOf, type EnvironmentChoice, overridePaths, parsePlace, placeOf } from './place.ts'
 import { resolveComponents } from './resolve.ts'
 import { moduleSource, type Source } from './source.ts'
 import { yamlSource } from './yaml-source.ts'
@@ -205,14 +205,14 @@ function assemble(options: Surroundings & { readonly source: Source; readonly en
 }
 
 /** Reports components at the top of the description. */
-function misplacedComponents(description: unknown): readonly Finding[] {
+function misplacedComponents(description: unknown): readonly StackFinding[] {
   const message = 'is a component, but stands outside `components`'
   return Object.entries(recordAt(description, []))
     .filter(([, value]) => isRecord(value) && isComponentKind(value['kind']))
     .map(([name]) => ({ path: [name], at: 'key', message, hint: 'Indent it, so that it is below `components:`.' }))
 }
 
-function problemOf(finding: Finding, source: Source): Problem {
+function problemOf(finding: StackFinding, source: Source): Problem {
   const { path, at, ...rest } = finding
   return { severity: 'error', file: source.file, ...source.locate({ path, at }), path: formatPath(path), ...rest }
 }
@@ -225,7 +225,7 @@ function builtRepositories(description: unknown): ReadonlySet<string> {
 }
 
 /** Reports images that the pipeline builds but no component runs. `stacks` are those of every environment. */
-function ciFindings(ci: Ci | undefined, stacks: readonly Stack[]): readonly Finding[] {
+function ciFindings(ci: Ci | undefined, stacks: readonly Stack[]): readonly StackFinding[] {
   if (ci === undefined) return []
   const components = stacks.flatMap((stack) => Object.values(stack.components))
   const run = new Set(components.flatMap(imagesOf).map(({ image }) => imageRepository(image)))
@@ -255,9 +255,9 @@ function environmentNames(description: unknown): readonly string[] {
 }
 
 /** Reports an unknown environment, and one without a context. */
-function environmentFindings(description: unknown, environment: string): readonly Finding[] {
+function environmentFindings(description: unknown, environment: string): readonly StackFinding[] {
   const names = environmentNames(description)
-  const place: Place = placeOf(environment)
+  const place: EnvironmentChoice = placeOf(environment)
   if (names.includes(environment)) {
     const path = ['environments', place.environment, 'target', 'kubernetes']
     if (place.cluster !== undefined || !isRecord(valueAt(description, path))) return []
@@ -283,7 +283,7 @@ function environmentFindings(description: unknown, environment: string): readonl
 }
 
 /** Reports overrides of unknown components, and overrides of `kind`. */
-function overrideFindings(description: unknown, path: Path): readonly Finding[] {
+function overrideFindings(description: unknown, path: Path): readonly StackFinding[] {
   const names = Object.keys(recordAt(description, ['components']))
   const components = Object.entries(recordAt(description, [...path, 'components']))
   const kinds = Object.entries(recordAt(description, [...path, 'kinds']))
@@ -296,7 +296,7 @@ function overrideFindings(description: unknown, path: Path): readonly Finding[] 
   ]
 }
 
-function unknownComponent(path: Path, name: string, names: readonly string[]): Finding {
+function unknownComponent(path: Path, name: string, names: readonly string[]): StackFinding {
   return {
     path,
     at: 'key',
@@ -306,7 +306,7 @@ function unknownComponent(path: Path, name: string, names: readonly string[]): F
   }
 }
 
-function kindFindings(path: Path, override: unknown): readonly Finding[] {
+function kindFindings(path: Path, override: unknown): readonly StackFinding[] {
   if (!isRecord(override) || override['kind'] === undefined) return []
   const hint = 'Add a second component of the other kind, and enable one or the other in each environment.'
   return [{ path: [...path, 'kind'], at: 'key', message: 'the kind of a component cannot be overridden', hint }]

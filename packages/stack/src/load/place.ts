@@ -2,13 +2,13 @@ import { type Environment, environmentSchema, type StackTarget } from '../enviro
 import { type Path, recordAt } from '../path.ts'
 
 /** One place where a stack runs: an environment, or one of the clusters that it spans. */
-export interface Place {
+export interface EnvironmentChoice {
   readonly environment: string
   readonly cluster?: string | undefined
 }
 
 /** The place with a name: `production`, or `production/eu` for one of its clusters. */
-export function placeOf(name: string): Place {
+export function placeOf(name: string): EnvironmentChoice {
   const [environment = '', cluster] = name.split('/', 2)
   return { environment, cluster }
 }
@@ -19,7 +19,7 @@ export function clustersOf(description: unknown, environment: string): readonly 
 }
 
 /** Where the overrides of a place are written, those that are merged last at the end. */
-export function overridePaths({ environment, cluster }: Place): readonly Path[] {
+export function overridePaths({ environment, cluster }: EnvironmentChoice): readonly Path[] {
   const root = ['environments', environment]
   return [[...root, 'overrides'], ...(cluster === undefined ? [] : [[...root, 'clusters', cluster, 'overrides']])]
 }
@@ -27,7 +27,7 @@ export function overridePaths({ environment, cluster }: Place): readonly Path[] 
 /** Parses a raw environment for one of its places. `target` is undefined if no context is written for it. */
 export function parsePlace(
   written: unknown,
-  { cluster = '' }: Place,
+  { cluster = '' }: EnvironmentChoice,
 ): { readonly settings?: Environment | undefined; readonly target?: StackTarget | undefined } {
   const settings = environmentSchema.safeParse(written).data
   if (settings === undefined) return {}

@@ -11,7 +11,7 @@ import {
 import { ethereumDefaults } from '../components/ethereum.ts'
 import { type Draft, draftOf } from '../draft.ts'
 import type { StackTarget } from '../environment.ts'
-import { alternatives, type Finding } from '../finding.ts'
+import { alternatives, type StackFinding } from '../finding.ts'
 import { isRecord, valueAt } from '../path.ts'
 import { builtinPrograms, isBuiltinProgram, isProgramFile } from '../program.ts'
 import { imagesOf, referencesOf, secretsOf } from '../references.ts'
@@ -39,14 +39,14 @@ interface UnresolvedSystem extends Omit<System, 'elsewhere' | 'names' | 'disable
 interface Resolution {
   /** Complete if no finding is an error. */
   readonly components: Readonly<Record<string, Component>>
-  readonly findings: readonly Finding[]
+  readonly findings: readonly StackFinding[]
 }
 
 /** Applies defaults to the components of one environment and runs all schema and semantic checks at once. */
 export function resolveComponents(unresolved: UnresolvedSystem): Resolution {
   const { stack, environment, elsewhere = {}, target, tier, images, mayLackDigest, directory } = unresolved
   const exists = (path: string) => unresolved.exists(resolve(directory, path))
-  const findings: Finding[] = []
+  const findings: StackFinding[] = []
   const drafts = new Map<string, Draft>()
   const disabled = new Set<string>()
   for (const [name, written] of Object.entries(unresolved.components)) {
@@ -83,7 +83,7 @@ export function resolveComponents(unresolved: UnresolvedSystem): Resolution {
   }
 }
 
-function kindFinding(path: readonly string[], written: unknown, kind: unknown): Finding {
+function kindFinding(path: readonly string[], written: unknown, kind: unknown): StackFinding {
   const kinds = Object.keys(componentSchemas)
   if (!isRecord(written))
     return {

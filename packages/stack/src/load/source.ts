@@ -1,5 +1,5 @@
 import { pathToFileURL } from 'node:url'
-import type { Finding } from '../finding.ts'
+import type { StackFinding } from '../finding.ts'
 import { isRecord } from '../path.ts'
 import type { Problem } from '../problem.ts'
 
@@ -17,7 +17,7 @@ export interface Source {
   /** Problems with the file itself, such as syntax errors. */
   readonly problems: readonly Problem[]
   /** Position of a path in the file, or of its nearest existing parent. */
-  locate(place: Pick<Finding, 'path' | 'at'>): Position | undefined
+  locate(place: Pick<StackFinding, 'path' | 'at'>): Position | undefined
 }
 
 /** Loads a description that a JavaScript or TypeScript file exports as `stack`. */

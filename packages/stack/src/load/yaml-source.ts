@@ -11,7 +11,7 @@ import {
   visit,
   type YAMLParseError,
 } from 'yaml'
-import type { Finding } from '../finding.ts'
+import type { StackFinding } from '../finding.ts'
 import { kubernetesScalar } from '../kubernetes-yaml.ts'
 import { formatPath, type Path } from '../path.ts'
 import type { Problem } from '../problem.ts'
@@ -160,7 +160,7 @@ function pathOf(ancestors: readonly unknown[]): Path {
 }
 
 /** Offset of the key or value at `path`, or of its nearest parent that exists in the file. */
-function offsetAt(document: Document.Parsed, path: Path, at: Finding['at']): number {
+function offsetAt(document: Document.Parsed, path: Path, at: StackFinding['at']): number {
   let node: unknown = document.contents
   let keyOffset = offsetOf(node) ?? 0
   let valueOffset = keyOffset

@@ -76,7 +76,7 @@ function isMadeFrom({ metadata: { name } }: LiveClaim, prefix: string): boolean 
  * Expands the claims of a resource to their wanted size. Waits until their volumes have grown or, if the driver cannot
  * expand volumes in use, until they only need a restart of their pods.
  */
-export async function growVolumes(
+export async function expandClaims(
   { place, kinds }: { readonly place: Place; readonly kinds: ServedKinds },
   { resource, signal }: { readonly resource: Resource; readonly signal: AbortSignal },
 ): Promise<void> {

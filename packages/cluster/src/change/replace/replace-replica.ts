@@ -32,7 +32,7 @@ interface ReplaceContext {
 }
 
 /** Moves one replica of a workload to the current revision; returns once it has started. */
-export async function replaceReplica(
+export async function replacePod(
   { place, kinds, turns, now }: ReplaceContext,
   { id, ordinal, signal }: Parameters<Target['replaceReplica']>[0],
 ): Promise<void> {

@@ -5,14 +5,14 @@ import { useNow } from '../parts/now.ts'
 import { Waiting } from '../parts/waiting.tsx'
 import { countText } from '../words.ts'
 
-interface Place {
+interface LoggedReplica {
   readonly component: string
   readonly replica: number
   readonly name: string
 }
 
 /** Opens the log of one replica. */
-export function LogButton(place: Place) {
+export function LogButton(place: LoggedReplica) {
   const title = `Log of ${place.name}`
   return (
     <DialogButton text="Log" label={title} title={title} class="log">
@@ -24,7 +24,7 @@ export function LogButton(place: Place) {
 const readEveryMs = 2_000
 
 /** The latest lines of a replica, which follow it for as long as the dialog is open. */
-function Log({ component, replica, close }: Place & { readonly close: () => void }) {
+function Log({ component, replica, close }: LoggedReplica & { readonly close: () => void }) {
   const [previous, setPrevious] = useState(false)
   const [wanted, setWanted] = useState('')
   const turn = Math.floor(useNow() / readEveryMs)

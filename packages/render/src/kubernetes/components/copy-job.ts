@@ -1,7 +1,8 @@
+import { omitEmpty } from '@windlass/contract/omit-empty'
 import type { Backup, Copies } from '@windlass/stack/backup'
 import type { Pod } from '@windlass/stack/pod'
 import type { Storage } from '@windlass/stack/workload'
-import type { IPodTemplate, IVolume } from 'kubernetes-models/v1'
+import type { IPersistentVolumeClaimSpec, IPodTemplate, IVolume } from 'kubernetes-models/v1'
 import type { ObjectContext } from '../../object/context.ts'
 import type { KubernetesObject, Manifest } from '../../object/object.ts'
 import { environmentName } from '../../variable-names.ts'
@@ -60,8 +61,9 @@ export function copyObjects(options: {
     // The account of the backup, under the labels that its network policy selects.
     context: companion,
     pod: {
-      ...{ ...pod, command: ['sh', '-ceu', script(copies, host, companion.stack.failover !== undefined), 'copies'] },
-      ...(method === 'copy' && { affinity: { ...pod.affinity, podAffinity: besideReplica } }),
+      ...pod,
+      command: ['sh', '-ceu', script(copies, host, companion.stack.failover !== undefined), 'copies'],
+      affinity: method === 'copy' ? { ...pod.affinity, podAffinity: besideReplica } : pod.affinity,
     },
     container: {
       name: 'copies',
@@ -101,12 +103,12 @@ export function copyObjects(options: {
 
 function sourceOf(method: Backup['method'], storage: Storage, { class: storageClassName }: Copies): IVolume {
   if (method === 'copy') return { name: 'data', persistentVolumeClaim: { claimName: placeholders.claim } }
-  const spec = {
-    accessModes: ['ReadWriteOnce' as const],
-    ...(storageClassName !== undefined && { storageClassName }),
+  const spec = omitEmpty<IPersistentVolumeClaimSpec>({
+    accessModes: ['ReadWriteOnce'],
+    storageClassName,
     resources: { requests: { storage: storage.size } },
     dataSource: { apiGroup: 'snapshot.storage.k8s.io', kind: 'VolumeSnapshot', name: placeholders.snapshot },
-  }
+  })
   return { name: 'data', ephemeral: { volumeClaimTemplate: { spec } } }
 }
 
@@ -140,16 +142,16 @@ function script({ keep, appendOnly, hostKey }: Copies, host: string | undefined,
         ]),
     '# Restic also asks whether there is a repository if it cannot reach it.',
     'snapshots() {',
-    '  said=$(restic --no-lock snapshots --json "$@" 2>&1) ||',
-    '    case $said in *"does not exist"* | *"no such file"*) said="[]" ;; *) printf "%s\\n" "$said" >&2; exit 1 ;; esac',
-    '  printf "%s\\n" "$said"',
+    '  output=$(restic --no-lock snapshots --json "$@" 2>&1) ||',
+    '    case $output in *"does not exist"* | *"no such file"*) output="[]" ;; *) printf "%s\\n" "$output" >&2; exit 1 ;; esac',
+    '  printf "%s\\n" "$output"',
     '}',
     'case $1 in',
     'backup)',
-    '  if ! said=$(restic --no-lock cat config 2>&1 >/dev/null); then',
-    '    case $said in',
+    '  if ! output=$(restic --no-lock cat config 2>&1 >/dev/null); then',
+    '    case $output in',
     '    *"Is there a repository"*) restic init ;;',
-    '    *) printf "%s\\n" "$said" >&2; exit 1 ;;',
+    '    *) printf "%s\\n" "$output" >&2; exit 1 ;;',
     '    esac',
     '  fi',
     '  # Another backup may be running, or one that was killed has left its lock, which is stale after 30 minutes.',
@@ -158,14 +160,14 @@ function script({ keep, appendOnly, hostKey }: Copies, host: string | undefined,
     '  # Restic refuses a copy without files.',
     `  [ -n "$(ls -A | grep -vxF lost+found)" ] || { cd "$(mktemp -d)"; touch ${emptyMark}; }`,
     '  tags="windlass,format=1,environment=$COPIES_ENVIRONMENT"',
-    '  if ! restic backup --host "$2" --time "$3" --tag "$tags" --exclude lost+found . >/tmp/said; then',
+    '  if ! restic backup --host "$2" --time "$3" --tag "$tags" --exclude lost+found . >/tmp/output; then',
     '    # An incomplete copy must not be taken for a backup. Where it cannot be deleted, a note says so.',
-    "    partial=$(sed -n 's/^snapshot \\(.*\\) saved$/\\1/p' /tmp/said)",
+    "    partial=$(sed -n 's/^snapshot \\(.*\\) saved$/\\1/p' /tmp/output)",
     '    [ -z "$partial" ] || { restic forget "$partial"; ! restic cat snapshot "$partial" >/dev/null 2>&1; } ||',
     '      echo incomplete | restic backup --stdin --tag "windlass,incomplete=$partial"',
     '    exit 1',
     '  fi',
-    '  cat /tmp/said',
+    '  cat /tmp/output',
     ...(appendOnly ? [] : [`  ${forget}`]),
     '  ;;',
     'list) snapshots --tag windlass ;;',

@@ -15,7 +15,7 @@ import { cachePasswordKey, sentinelMasterName } from './cache/redis-files.ts'
 import { componentPods } from './component-pods.ts'
 import { servingReplicas } from './replicas.ts'
 
-type Detector = ComponentOf<'detector'>
+type DetectorComponent = ComponentOf<'detector'>
 
 const cachePassword = 'cache-password'
 
@@ -43,7 +43,7 @@ export function detectorObjects(described: ComponentContext<'detector'>): Compon
 }
 
 /** One consumer analyses all of a topic, so the autoscaler adds more only for more topics. Two always run, one as a standby. */
-function withUsefulReplicas(detector: Detector): Detector {
+function withUsefulReplicas(detector: DetectorComponent): DetectorComponent {
   const { autoscaling, replicas, role, sources } = detector
   if (role !== 'consumer' || autoscaling === undefined) return detector
   const useful = Math.max(2, replicas, sources.filter(({ kind }) => kind === 'kafka').length)
@@ -64,7 +64,7 @@ function detectorConfig(context: ComponentContext<'detector'>): Omit<DetectorCon
   return detector.cache === undefined ? config : { ...config, redis: redisOf(context, detector.cache) }
 }
 
-function sourceOf(context: ComponentContext<'detector'>, source: Detector['sources'][number]): DetectorSource {
+function sourceOf(context: ComponentContext<'detector'>, source: DetectorComponent['sources'][number]): DetectorSource {
   const { stack, name } = context
   switch (source.kind) {
     case 'blocks':

@@ -110,10 +110,10 @@ function copyLines(companion: ObjectContext, hours: number): readonly string[] {
     '    sleep 2',
     `    state=$(kubectl get job "$job" -o jsonpath='{.status.conditions[?(@.status=="True")].type}')`,
     '  done',
-    '  said=$(kubectl logs "job/$job" --tail=50 || true)',
-    '  printf "%s\\n" "$said"',
+    '  output=$(kubectl logs "job/$job" --tail=50 || true)',
+    '  printf "%s\\n" "$output"',
     '  kubectl delete job "$job"',
-    '  case $state in *Complete*) ;; *) printf "%s" "$said" | tail -c 2000 >/dev/termination-log; return 1 ;; esac',
+    '  case $state in *Complete*) ;; *) printf "%s" "$output" | tail -c 2000 >/dev/termination-log; return 1 ;; esac',
     '}',
   ]
 }

@@ -1,3 +1,4 @@
+import { omitEmpty } from '@windlass/contract/omit-empty'
 import type { Component } from '@windlass/stack/component'
 import type { IService } from 'kubernetes-models/v1'
 import { metadataOf, type ObjectContext, ownPrefix } from '../../object/context.ts'
@@ -51,7 +52,8 @@ export function loadBalancer(
   const annotations = isPublished ? { 'external-dns.alpha.kubernetes.io/hostname': `${name}.${stack.domain}` } : {}
   // The only node of a cluster becomes ready once the nodes of other clusters have reached it.
   const publishNotReadyAddresses = (port === 'p2p' && stack.cluster !== undefined) || undefined
-  return front(context, [port], { type: 'LoadBalancer', externalTrafficPolicy, publishNotReadyAddresses }, annotations)
+  const spec = omitEmpty<ServiceSpec>({ type: 'LoadBalancer', externalTrafficPolicy, publishNotReadyAddresses })
+  return front(context, [port], spec, annotations)
 }
 
 /** A DNS name for each replica, ready or not: replicas that start together must find each other to become ready. */

@@ -1,3 +1,0 @@
-import { quantityOf as parseQuantity } from '@windlass/contract/quantities'
-
-export const quantityOf = (written: string): number => parseQuantity(written)
