@@ -423,7 +423,12 @@ describe('planning', () => {
     fc.assert(
       fc.property(randomRelease, fc.boolean(), (components, verify) => {
         const rendered = renderRandom(components)
-        const options = { rendered, observation: nothing, intent, policy: { gates: verify ? 'all' : 'changed' } } as const
+        const options = {
+          rendered,
+          observation: nothing,
+          intent,
+          policy: { gates: verify ? 'all' : 'changed' },
+        } as const
         const { operations } = planRelease(options)
         const placed = new Set<string>()
         for (const operation of operations) {

@@ -86,7 +86,9 @@ test('fields of other managers are refused, taken over on request, and kept in a
     kinds: [],
     warnings: [expect.stringContaining('keeps the fields set by other managers')],
   })
-  expect(planned({ difference: { owners }, rest: { policy: { owned: 'yield' } } }).changes[0]).toMatchObject({ takes: owners })
+  expect(planned({ difference: { owners }, rest: { policy: { owned: 'yield' } } }).changes[0]).toMatchObject({
+    takes: owners,
+  })
 })
 
 test('volumes grow first, then the workload is recreated around its replicas', () => {
@@ -192,7 +194,10 @@ describe('an existing object outside of the release', () => {
     const why = 'node existed before this release, and cannot be changed in place as described'
     for (const kind of ['recreate', 'around-replicas'] as const) {
       const difference = { way: { kind, fields: ['.spec.selector'] } }
-      const { obstacles } = planned({ difference, rest: { earlier: { adopted }, policy: { accept: { quorumLoss: true } } } })
+      const { obstacles } = planned({
+        difference,
+        rest: { earlier: { adopted }, policy: { accept: { quorumLoss: true } } },
+      })
       expect(obstacles).toMatchObject([{ code: 'ROLLOUT_NAME_TAKEN', why }])
     }
   })
