@@ -39,7 +39,7 @@ export class Lessons {
   readonly #calls = new Map<number, number>()
 
   /** Learns once from each list of labels. */
-  static of(labels: readonly Label[]): Lessons {
+  static from(labels: readonly Label[]): Lessons {
     const lessons = learned.get(labels) ?? new Lessons(labels)
     learned.set(labels, lessons)
     return lessons
@@ -117,7 +117,7 @@ export class Lessons {
 
 /** Returns what each of some labels changes among `all`, in words. Deleting the label undoes it. */
 export function lessonsOf(labels: readonly Label[], all = labels): { readonly hash: string; readonly text: string }[] {
-  const lessons = Lessons.of(all)
+  const lessons = Lessons.from(all)
   return labels.map(({ hash, label, transaction }) => {
     const { detector, from } = transaction
     const kind = detector === undefined ? undefined : lessons.verdictOn(detector, parseAddress(from))

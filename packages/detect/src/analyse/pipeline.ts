@@ -123,7 +123,7 @@ export class Pipeline {
   readonly #labels: PipelineOptions['labels']
   readonly #ownAddresses: ReadonlyMap<number, readonly (Address & { readonly name: string })[]>
   readonly #tokens: readonly Token[]
-  #lessons = Lessons.of([])
+  #lessons = Lessons.from([])
   #models: readonly Model[] = []
   /** Timestamp of the current transaction. */
   #atSeconds = 0
@@ -170,7 +170,7 @@ export class Pipeline {
    */
   analyze(subjects: readonly FeatureSubject[]): (Analysis | undefined)[] {
     if (this.#models.length === 0) throw new TypeError('the pipeline has no model')
-    if (this.#labels !== undefined) this.#lessons = Lessons.of(this.#labels())
+    if (this.#labels !== undefined) this.#lessons = Lessons.from(this.#labels())
     const scored: ScoredByModel[] = this.#models.map((model, index) => ({
       model,
       ranks: this.#ranks[index] as RankSketch,
