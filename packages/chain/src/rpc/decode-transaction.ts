@@ -139,7 +139,7 @@ function undecodableReason(bytes: Uint8Array, common: Common): string | undefine
     return value instanceof Uint8Array ? value : new Uint8Array()
   }
   const number = (name: string) => bytesToBigInt(bytesIn(name))
-  const missing = origins.find(([of, eip]) => of === type && !common.isActivatedEIP(eip))
+  const missing = origins.find(([known, eip]) => known === type && !common.isActivatedEIP(eip))
   if (missing) return `transaction type not supported: type ${type} rejected, pool not yet in ${missing[2]}`
   const dataBytes = bytesIn('data').length
   const maxBytes = common.isActivatedEIP(3860) ? Number(common.param('maxInitCodeSize')) : Number.POSITIVE_INFINITY

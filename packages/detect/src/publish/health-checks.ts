@@ -81,9 +81,9 @@ function sourceCheck(source: Source, { detector, nowMs }: ReadyChecksOptions): D
 
 /** Returns the problem if at least half of the recent messages of a topic are invalid. */
 function invalidMessages({ state: { invalid } }: Source): string | undefined {
-  if (invalid === undefined || invalid.of < minJudgedMessages || invalid.count * 2 < invalid.of) return undefined
-  const { count, of, lastProblem } = invalid
-  return `${count} of the last ${of} messages are invalid and went to the dead-letter topic: ${lastProblem}`
+  if (invalid === undefined || invalid.total < minJudgedMessages || invalid.count * 2 < invalid.total) return undefined
+  const { count, total, lastProblem } = invalid
+  return `${count} of the last ${total} messages are invalid and went to the dead-letter topic: ${lastProblem}`
 }
 
 /** Judges Redis by the last command for each purpose: an open connection does not show that it stores anything. */

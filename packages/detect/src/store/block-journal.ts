@@ -28,7 +28,7 @@ export class BlockJournal {
    *
    * @param places For each region of that time, its index now.
    */
-  static of(
+  static restore(
     { block, numbers }: { readonly block: number; readonly numbers: Float64Array },
     places: readonly number[],
   ): BlockJournal {

@@ -129,7 +129,7 @@ export class State {
       else resize?.(stored)
     const isResized = kept.some(({ fits }) => !fits)
     this.#settledBlock = (isResized ? journals.at(-1)?.block : undefined) ?? settledBlock
-    this.#journals = isResized ? [] : journals.map((journal) => BlockJournal.of(journal, places))
+    this.#journals = isResized ? [] : journals.map((journal) => BlockJournal.restore(journal, places))
     this.#current = this.#journals.at(-1) ?? new BlockJournal(-1)
     this.#journal++
   }

@@ -113,14 +113,14 @@ function adviseReplicas(
   containers: readonly ContainerAdvice[],
   { workloads }: Pick<Rendered, 'workloads'>,
 ): readonly ReplicaAdvice[] {
-  return [...Map.groupBy(containers, ({ component }) => component)].map(([component, of]) => {
-    const present = Math.max(...of.map(({ replicas }) => replicas))
+  return [...Map.groupBy(containers, ({ component }) => component)].map(([component, own]) => {
+    const present = Math.max(...own.map(({ replicas }) => replicas))
     const workload = workloads.find((candidate) => candidate.component === component)
     const keep = (reason: string): ReplicaAdvice => ({ component, present, should: present, reason })
     if (workload?.rolling.kind === 'one-at-a-time') return keep('replicas do not share the load')
-    const used = of.reduce((sum, { cpu }) => sum + (cpu?.mean ?? 0), 0)
-    const requested = of.reduce((sum, { advice }) => sum + (cpuRequest(advice) ?? 0), 0)
-    if (of.some(({ isThrottled }) => isThrottled)) {
+    const used = own.reduce((sum, { cpu }) => sum + (cpu?.mean ?? 0), 0)
+    const requested = own.reduce((sum, { advice }) => sum + (cpuRequest(advice) ?? 0), 0)
+    if (own.some(({ isThrottled }) => isThrottled)) {
       const should = present + Math.max(1, Math.ceil(present / 2))
       return { component, present, should, reason: 'the CPU limit throttles it: add half as many, then measure again' }
     }

@@ -66,7 +66,7 @@ function inspectPayout(movement: Movement, event: ChainEvent, surroundings: Surr
   const { balance, largestSent } =
     token === undefined
       ? { balance: account.balance, largestSent: history.paidBefore(contract, to).largest }
-      : holdings.of(contract, token)
+      : holdings.holdingOf(contract, token)
   const before = history.relationOf(contract, to)
   const hasPayers = account.senders >= minPayers - 0.5
   // If a call works for everybody, strangers copy it. Those who claim a gift do the same, but only one paid for it.
@@ -107,9 +107,9 @@ function inspectPayout(movement: Movement, event: ChainEvent, surroundings: Surr
 /** Returns whether as much of a token in use moves as ever, and not to the caller of its holder, as after vesting. */
 function isLargestHolding({ from, to, token, amount }: Movement, event: ChainEvent, holdings: Holdings): boolean {
   if (token === undefined || (isSameAddress(from, event.target) && isSameAddress(to, event.sender))) return false
-  const { balance: transfers, largestSent } = holdings.of(token, addressZero)
+  const { balance: transfers, largestSent } = holdings.holdingOf(token, addressZero)
   // Non-fungible tokens all have the amount 1. Money that only passes through is no holding.
-  const isHeld = amount > 1 && holdings.of(from, token).receivedAt < event.atSeconds
+  const isHeld = amount > 1 && holdings.holdingOf(from, token).receivedAt < event.atSeconds
   return transfers >= minPayouts && amount >= minShareOfBalance * largestSent && isHeld
 }
 
@@ -129,7 +129,7 @@ function takenBefore({ from, to, token, amount }: Movement, { history, holdings 
   const before = history.relationOf(from, to)
   if (before === undefined || before.paid === 0) return 0
   if (Math.abs(before.amount - amount) <= tolerance * amount) return amount * before.paid
-  return token !== undefined && history.accountOf(to).senders < 1.5 ? holdings.of(to, token).balance : 0
+  return token !== undefined && history.accountOf(to).senders < 1.5 ? holdings.holdingOf(to, token).balance : 0
 }
 
 /** Returns whether the contract gets something in return, or had got it from the sender. */
@@ -140,7 +140,7 @@ function isPaidFor({ from, token, amount }: Movement, event: ChainEvent, { histo
     if (isSameAddress(one.token, token)) return one.amount > amount
     // Shares in a pool are tokens of the pool itself.
     if (isSameAddress(one.token, from)) return false
-    return one.token === undefined || one.amount >= negligibleShare * holdings.of(from, one.token).balance
+    return one.token === undefined || one.amount >= negligibleShare * holdings.holdingOf(from, one.token).balance
   })
 }
 

@@ -103,7 +103,7 @@ function inspectTokens(
   { history, holdings, repeat }: Surroundings,
 ): Evidence | undefined {
   if (token === undefined || movements.length > 1 || !isSameAddress(from, sender)) return undefined
-  const { balance, largestSent, receivedAt } = holdings.of(sender, token)
+  const { balance, largestSent, receivedAt } = holdings.holdingOf(sender, token)
   // Without an observed receipt of this token, the balance is unknown.
   const isAll = balance > 0 && amount >= minShareOfBalance * balance
   // Non-fungible tokens move one by one.

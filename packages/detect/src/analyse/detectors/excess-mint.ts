@@ -16,7 +16,7 @@ export const excessMint: Detector = {
     for (const { from, token, amount } of movements) {
       const isCreated = isSameAddress(from, addressZero)
       if (token === undefined || (amount < leastSent && !isCreated)) continue
-      const { balance: transfers, largestSent: largest } = holdings.of(token, addressZero)
+      const { balance: transfers, largestSent: largest } = holdings.holdingOf(token, addressZero)
       if (transfers < minTransfers || amount < (isCreated ? minRatio : minRatioOfSent) * largest) continue
       return {
         actor: sender,

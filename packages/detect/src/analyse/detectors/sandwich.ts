@@ -63,7 +63,7 @@ function tradesAround(
     if (token === undefined || isSameAddress(from, to)) continue
     const bought = history.relationOf(to, from)
     if (bought === undefined || bought.paidAt !== atSeconds) continue
-    const held = holdings.of(from, token)
+    const held = holdings.holdingOf(from, token)
     const isAllThatWasBought =
       held.receivedAt === atSeconds && amount >= minSoldShare * held.balance && amount <= (1 + tolerance) * held.balance
     if (!isAllThatWasBought && Math.abs(bought.amount - amount) > tolerance * amount) continue

@@ -26,7 +26,7 @@ export const sweeper: Detector = {
     if (wallet.sent === 0 || (wallet.earlierSent === 0 && atSeconds - wallet.firstSeenAt < minAgeSeconds))
       return undefined
     if (isService(wallet) || wallet.recipients > maxRecipients || isSameAddress(sender, to)) return undefined
-    const balance = token === undefined ? wallet.balance : holdings.of(sender, token).balance
+    const balance = token === undefined ? wallet.balance : holdings.holdingOf(sender, token).balance
     // Without an observed deposit, the wallet may hold more of the token.
     if (amount < 0.9 * balance || (token !== undefined && balance === 0)) return undefined
     const { count, startedAt } = repeat(to)

@@ -27,7 +27,9 @@ const transferFrom =
     // Owners transfer fungible tokens with another function, so this is the ID of a token.
     const isUnique = amount === undefined || (token === undefined && isSameAddress(from, call.sender))
     call.movements.push({
-      ...{ from, to: addressOf(call, 1), amount: isUnique ? 1 : amountOf(call, amount) },
+      from,
+      to: addressOf(call, 1),
+      amount: isUnique ? 1 : amountOf(call, amount),
       token: token === undefined ? call.target : addressOf(call, token),
     })
   }
@@ -74,8 +76,10 @@ const transferBatch: ReadArguments = (call) => {
   const { at, count } = arrayAt(call, 0, 0, 4)
   for (let index = at; index < at + 4 * count; index += 4)
     call.movements.push({
-      ...{ from: addressOf(call, index), to: addressOf(call, index + 1) },
-      ...{ amount: amountOf(call, index + 2), token: addressOf(call, index + 3) },
+      from: addressOf(call, index),
+      to: addressOf(call, index + 1),
+      amount: amountOf(call, index + 2),
+      token: addressOf(call, index + 3),
     })
 }
 

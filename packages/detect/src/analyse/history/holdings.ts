@@ -26,7 +26,7 @@ export class Holdings {
   }
 
   /** The record of a token and address 0 is about all its transfers, and has their number as its balance. */
-  of(owner: Address, token: Address): Holding {
+  holdingOf(owner: Address, token: Address): Holding {
     const { numbers } = this.#table
     const at = this.#table.find(groupOf(owner, token), owner.head, owner.tail, token.head, token.tail)
     if (at < 0) return nothing
@@ -42,7 +42,7 @@ export class Holdings {
     for (const { from, to, token, amount } of movements) {
       if (token === undefined || amount === 0) continue
       // An address that is given ever more new tokens must not make these amounts usual.
-      const held = isSameAddress(from, addressZero) ? this.of(to, token).balance : 0
+      const held = isSameAddress(from, addressZero) ? this.holdingOf(to, token).balance : 0
       const all = this.#open(token, addressZero, atSeconds)
       const largest = numbers[all + largestSent] as number
       numbers[all + balance] = (numbers[all + balance] as number) + 1

@@ -28,7 +28,7 @@ export function encodeRows(subjects: readonly FeatureSubject[], names = transact
   })
   const rows = { values: new Float32Array(subjects.length * features.length), features: features.length }
   let at = 0
-  for (const subject of subjects) for (const feature of features) rows.values[at++] = feature.of(subject)
+  for (const subject of subjects) for (const feature of features) rows.values[at++] = feature.read(subject)
   if (isUsual) computed.set(subjects, rows)
   return rows
 }

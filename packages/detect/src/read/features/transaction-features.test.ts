@@ -25,7 +25,7 @@ function featureOf(
   transaction: Partial<Transaction> = {},
 ): number {
   const feature = transactionFeatures.find((candidate) => candidate.name === name)
-  return feature?.of({ ...subject, transaction: { ...transfer, ...transaction } }) ?? Number.NaN
+  return feature?.read({ ...subject, transaction: { ...transfer, ...transaction } }) ?? Number.NaN
 }
 
 test.each<[FeatureName, number, Partial<Transaction>, Partial<FeatureSubject>]>([

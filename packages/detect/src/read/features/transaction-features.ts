@@ -11,11 +11,11 @@ export interface Feature {
   readonly unit: string
   readonly formula: string
   /** Computes the feature; NaN if the subject lacks the data. */
-  readonly of: (subject: FeatureSubject) => number
+  readonly read: (subject: FeatureSubject) => number
 }
 
-function feature<const Name extends string>(name: Name, unit: string, formula: string, of: Feature['of']) {
-  return { name, unit, formula, of }
+function feature<const Name extends string>(name: Name, unit: string, formula: string, read: Feature['read']) {
+  return { name, unit, formula, read }
 }
 
 /**

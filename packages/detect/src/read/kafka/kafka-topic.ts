@@ -62,7 +62,7 @@ export class KafkaTopic implements BatchSource {
   #restartedId: string | undefined
   #lastGap: SourceState['lastGap']
   /** About the last thousand messages. */
-  #invalid = { count: 0, of: 0, lastProblem: '' }
+  #invalid = { count: 0, total: 0, lastProblem: '' }
   #judgedAtMs = 0
 
   constructor(options: KafkaTopicOptions) {
@@ -182,12 +182,12 @@ export class KafkaTopic implements BatchSource {
   }
 
   #noteMessages(messages: number, problems: readonly string[]): void {
-    const { count, of, lastProblem } = this.#invalid
+    const { count, total, lastProblem } = this.#invalid
     // Older messages count less and less.
     const kept = Math.max(0, 1 - messages / recentMessages)
     this.#invalid = {
       count: Math.round(kept * count) + problems.length,
-      of: Math.round(kept * of) + messages,
+      total: Math.round(kept * total) + messages,
       lastProblem: problems.at(-1) ?? lastProblem,
     }
     this.#judgedAtMs = this.#options.now()

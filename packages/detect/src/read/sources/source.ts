@@ -16,7 +16,7 @@ export interface SourceState {
   /** Number of messages after the committed offsets, at the last check. */
   readonly lagMessages?: number | undefined
   /** Number of invalid messages among the latest; absent if all are valid. */
-  readonly invalid?: { readonly count: number; readonly of: number; readonly lastProblem: string } | undefined
+  readonly invalid?: { readonly count: number; readonly total: number; readonly lastProblem: string } | undefined
   readonly lastError?: { readonly error: unknown; readonly atMs: number } | undefined
   /** The last transactions that were gone before they could be read, in one sentence. */
   readonly lastGap?: { readonly message: string; readonly atMs: number } | undefined
