@@ -2,7 +2,7 @@ import type { Storage } from '../components/workload.ts'
 import type { StackFinding } from '../finding.ts'
 import { bytes, milliCpus } from '../quantity.ts'
 import { mostReplicas } from '../replicas.ts'
-import { eachComponent } from './system.ts'
+import { eachComponent, type Findings } from './system.ts'
 
 const amountOf = { cpu: milliCpus, memory: bytes } as const
 
@@ -35,33 +35,29 @@ export const checkAutoscaling = eachComponent(({ draft }) => {
 export const checkVolumes = eachComponent(({ draft }) => {
   if (!('storage' in draft) || draft.storage === undefined) return []
   const replicas = mostReplicas('replicas' in draft ? draft : {})
-  return [...checkPlaces(draft.storage), ...checkDisks(draft.storage, replicas)]
+  return [checkPlaces(draft.storage), checkDisks(draft.storage, replicas)]
 })
 
-function checkPlaces(storage: Storage): readonly StackFinding[] {
+function checkPlaces(storage: Storage): Findings {
   const places = (['class', 'provisioner', 'disks'] as const).filter((key) => storage[key] !== undefined)
   const second = places[1]
   if (second === undefined) return []
-  return [
-    {
-      path: ['storage', second],
-      at: 'key',
-      message: `volumes have more than one source: ${places.join(' and ')}`,
-      hint: 'Keep one: an existing StorageClass, a provisioner for a new one, or disks.',
-    },
-  ]
+  return {
+    path: ['storage', second],
+    at: 'key',
+    message: `volumes have more than one source: ${places.join(' and ')}`,
+    hint: 'Keep one: an existing StorageClass, a provisioner for a new one, or disks.',
+  }
 }
 
-function checkDisks({ disks }: Storage, replicas: number): readonly StackFinding[] {
+function checkDisks({ disks }: Storage, replicas: number): Findings {
   if (disks === undefined || disks.length >= replicas) return []
-  return [
-    {
-      path: ['storage', 'disks'],
-      at: 'key',
-      message: `lists ${disks.length} disks for up to ${replicas} replicas; the others could not start`,
-      hint: 'Add a disk for each replica, or lower autoscaling.maxReplicas.',
-    },
-  ]
+  return {
+    path: ['storage', 'disks'],
+    at: 'key',
+    message: `lists ${disks.length} disks for up to ${replicas} replicas; the others could not start`,
+    hint: 'Add a disk for each replica, or lower autoscaling.maxReplicas.',
+  }
 }
 
 /** A ConfigMap holds 1 MiB, minus some space for its labels and the keys that Windlass adds. */
@@ -69,13 +65,13 @@ const mostBytes = 2 ** 20 - 2 ** 14
 
 /** Reports configuration that is too large for a ConfigMap. */
 export const checkConfigSize = eachComponent(({ draft }) =>
-  (['config', 'consensus'] as const).flatMap((key): readonly StackFinding[] => {
+  (['config', 'consensus'] as const).map((key): Findings => {
     const value: unknown = key in draft ? draft[key as keyof typeof draft] : undefined
     if (value === undefined) return []
     const size = Buffer.byteLength(JSON.stringify(value, null, 2))
     if (size <= mostBytes) return []
     const message = `has ${size} bytes, but a Kubernetes ConfigMap holds at most ${mostBytes}`
-    return [{ path: [key], at: 'key', message, hint: 'Move large values into the image.' }]
+    return { path: [key], at: 'key', message, hint: 'Move large values into the image.' }
   }),
 )
 

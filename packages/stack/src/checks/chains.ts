@@ -1,9 +1,8 @@
-import type { Draft } from '../draft.ts'
 import type { StackFinding } from '../finding.ts'
 import { trafficSettingsSchema } from '../program.ts'
 import { quorumOf } from '../replicas.ts'
 import { schemaFindings } from '../schema-findings.ts'
-import { type Check, eachComponent, type System } from './system.ts'
+import { type Check, eachComponent, type Findings } from './system.ts'
 
 /** Minimum number of nodes that keeps a majority while one is lost or replaced. */
 const minNodes = 3
@@ -88,64 +87,48 @@ export const checkDevelopmentAccounts = eachComponent(({ draft, system }) => {
 /** Reports a key that two validators would sign with, which costs the deposit, and validators without a node to ask. */
 export const checkValidators: Check = ({ drafts, elsewhere }) => {
   const holders = new Map<string, string>()
-  return [...drafts].flatMap(([name, draft]): readonly StackFinding[] => {
+  return [...drafts].map(([name, draft]): Findings => {
     if (draft.kind !== 'validator') return []
     const path = ['components', name]
     if (Object.values(elsewhere).flat().length > 0) {
       const message = 'could sign in each cluster of this environment: a key that signs in two places is punished'
-      return [{ path, at: 'key', message, hint: 'Run it in an environment with one cluster.' }]
+      return { path, at: 'key', message, hint: 'Run it in an environment with one cluster.' }
     }
     const node = draft.node === undefined ? undefined : drafts.get(draft.node)
     const isAsked = draft.node === undefined || (node?.kind === 'chain' && node.beacon !== undefined)
-    const twice = (draft.publicKeys ?? []).flatMap((key, index): readonly StackFinding[] => {
+    const twice = (draft.publicKeys ?? []).map((key, index): Findings => {
       const holder = holders.get(key)
       holders.set(key, name)
       if (holder === undefined) return []
       const message = `is also a key of \`${holder}\`: a key that signs in two places is punished`
-      return [{ path: [...path, 'publicKeys', index], at: 'value', message, hint: 'Leave it with one of them.' }]
+      return { path: [...path, 'publicKeys', index], message, hint: 'Leave it with one of them.' }
     })
     if (isAsked) return twice
     const message = `\`${draft.node}\` is not a chain with a consensus client`
-    return [...twice, { path: [...path, 'node'], at: 'value', message, hint: 'Name a chain that has `beacon`.' }]
+    return [twice, { path: [...path, 'node'], message, hint: 'Name a chain that has `beacon`.' }]
   })
 }
 
 /** Reports traffic generators with invalid settings, without a chain, or with accounts that have no funds. */
-export const checkTraffic = eachComponent(({ draft, system }) =>
-  draft.kind === 'service' && draft.image === 'builtin:traffic' ? checkGenerator(system, draft) : [],
-)
-
-function checkGenerator(system: System, draft: Extract<Draft, { kind: 'service' }>): readonly StackFinding[] {
-  const settings = schemaFindings(trafficSettingsSchema, draft.config ?? {}, ['config'])
-  const chains = (draft.needs ?? []).flatMap((need) => {
+export const checkTraffic = eachComponent(({ draft, system }) => {
+  if (draft.kind !== 'service' || draft.image !== 'builtin:traffic') return []
+  const { config = {}, needs = [] } = draft
+  const settings = schemaFindings(trafficSettingsSchema, config, ['config'])
+  const chains = needs.flatMap((need) => {
     const needed = system.drafts.get(need)
     return needed?.kind === 'chain' ? [{ name: need, accounts: needed.consensus?.developmentAccounts ?? 0 }] : []
   })
-  if (chains.length === 0 && (draft.needs ?? []).every((need) => system.names.has(need)))
-    return [
-      ...settings,
-      {
-        path: ['needs'],
-        at: 'key',
-        message: 'has no chain to send transactions to',
-        hint: 'List the chain under `needs`.',
-      },
-    ]
-  const senders = sendersOf(draft.config)
-  const poor = chains.filter((chain) => chain.accounts < senders)
-  return [
-    ...settings,
-    ...poor.map(
-      (chain): StackFinding => ({
-        path: ['config', 'accounts'],
-        message: `uses ${senders} development accounts, but \`${chain.name}\` funds only ${chain.accounts}`,
-        hint: `Raise consensus.developmentAccounts of \`${chain.name}\` to ${senders}, or lower the number of accounts here.`,
-      }),
-    ),
-  ]
-}
-
-function sendersOf(config: Readonly<Record<string, unknown>> | undefined): number {
-  const accounts = trafficSettingsSchema.shape.accounts.safeParse(config?.['accounts'])
-  return accounts.success ? accounts.data : 0
-}
+  if (chains.length === 0 && needs.every((need) => system.names.has(need))) {
+    const message = 'has no chain to send transactions to'
+    return [settings, { path: ['needs'], at: 'key', message, hint: 'List the chain under `needs`.' }]
+  }
+  const senders = trafficSettingsSchema.shape.accounts.safeParse(config['accounts']).data ?? 0
+  const unfunded = chains
+    .filter(({ accounts }) => accounts < senders)
+    .map(({ name, accounts }) => ({
+      path: ['config', 'accounts'],
+      message: `uses ${senders} development accounts, but \`${name}\` funds only ${accounts}`,
+      hint: `Raise consensus.developmentAccounts of \`${name}\` to ${senders}, or lower the number of accounts here.`,
+    }))
+  return [settings, unfunded]
+})

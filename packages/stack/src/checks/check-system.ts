@@ -10,7 +10,7 @@ import { checkChartValues, checkManifests } from './manifests.ts'
 import { checkObjectNames, checkPodNames, checkServiceNames } from './object-names.ts'
 import { checkCycles, checkPortNames, checkReferences } from './references.ts'
 import { checkNamedSecrets, checkPlainSecrets, checkSecrets, checkTestSecrets } from './secrets.ts'
-import type { Check, System } from './system.ts'
+import { type Check, listOf, type System } from './system.ts'
 import { checkBrokers, checkConsumers } from './topics.ts'
 
 const everywhere: readonly Check[] = [
@@ -55,5 +55,5 @@ const onKubernetes: readonly Check[] = [
 /** Runs every check that applies to the target, on single components and on how they fit together. */
 export function checkSystem(system: System): readonly StackFinding[] {
   const targetChecks = system.target === 'local' ? onThisMachine : onKubernetes
-  return [...everywhere, ...(system.target ? targetChecks : [])].flatMap((check) => check(system))
+  return [...everywhere, ...(system.target ? targetChecks : [])].flatMap((check) => listOf(check(system)))
 }

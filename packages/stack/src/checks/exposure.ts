@@ -1,52 +1,47 @@
 import type { Draft } from '../draft.ts'
-import type { StackFinding } from '../finding.ts'
-import { eachComponent, graded, type System } from './system.ts'
+import { eachComponent, type Findings, graded, type System } from './system.ts'
 
 type IngressDraft = Extract<Draft, { kind: 'ingress' }>
 
 /** Reports entry points that lack TLS or client limits, or expose a chain through load balancers. */
 export const checkExposure = eachComponent(({ draft, system, name }) => {
   if (draft.kind === 'chain') return checkLoadBalancers(draft)
-  return draft.kind === 'ingress' ? [...checkTls(system, name, draft), ...checkLimits(system, draft)] : []
+  return draft.kind === 'ingress' ? [checkTls(system, name, draft), checkLimits(system, draft)] : []
 })
 
-function checkTls(system: System, name: string, { tls }: IngressDraft): readonly StackFinding[] {
+function checkTls(system: System, name: string, { tls }: IngressDraft): Findings {
   if (tls !== undefined) return []
-  return [
-    {
-      severity: graded(system),
-      path: ['tls'],
-      at: 'key',
-      message: `\`${name}\` is served without TLS in ${system.environment}: traffic can be read and modified in transit`,
-      hint: 'Set where the certificate comes from: {issuer: …} for cert-manager, or {secret: …}.',
-    },
-  ]
+  return {
+    severity: graded(system),
+    path: ['tls'],
+    at: 'key',
+    message: `\`${name}\` is served without TLS in ${system.environment}: traffic can be read and modified in transit`,
+    hint: 'Set where the certificate comes from: {issuer: …} for cert-manager, or {secret: …}.',
+  }
 }
 
 /**
  * Neither the Ingress API nor the Gateway API has rate limits: they are annotations of ingress-nginx or Middleware
  * objects of Traefik.
  */
-function checkLimits({ tier }: System, { form, controller }: IngressDraft): readonly StackFinding[] {
+function checkLimits({ tier }: System, { form, controller }: IngressDraft): Findings {
   const isTraefik = controller?.kind === 'traefik'
   const hasLimits = isTraefik ? controller?.middlewares : form !== 'gateway'
   if (hasLimits || tier === 'test') return []
-  return [
-    {
-      severity: 'warning',
-      path: ['rateLimitPerSecond'],
-      at: 'key',
-      message: isTraefik
-        ? 'needs Middleware objects, which the cluster does not support: clients are not limited'
-        : 'is not supported by the Gateway API: clients are not limited',
-      hint: isTraefik
-        ? 'Install the CRDs of Traefik and remove `middlewares: false`.'
-        : 'Add a policy of your gateway as `manifests`, use `form: ingress`, or set `controller.kind` to Traefik.',
-    },
-  ]
+  return {
+    severity: 'warning',
+    path: ['rateLimitPerSecond'],
+    at: 'key',
+    message: isTraefik
+      ? 'needs Middleware objects, which the cluster does not support: clients are not limited'
+      : 'is not supported by the Gateway API: clients are not limited',
+    hint: isTraefik
+      ? 'Install the CRDs of Traefik and remove `middlewares: false`.'
+      : 'Add a policy of your gateway as `manifests`, use `form: ingress`, or set `controller.kind` to Traefik.',
+  }
 }
 
-function checkLoadBalancers({ loadBalancers }: Extract<Draft, { kind: 'chain' }>): readonly StackFinding[] {
+function checkLoadBalancers({ loadBalancers }: Extract<Draft, { kind: 'chain' }>): Findings {
   return (['rpc', 'ws'] as const)
     .filter((port) => loadBalancers?.[port])
     .map((port) => ({

@@ -1,6 +1,6 @@
 import type { Draft } from '../draft.ts'
 import type { StackFinding } from '../finding.ts'
-import { eachComponent, type System } from './system.ts'
+import { eachComponent, type Findings, type System } from './system.ts'
 
 type IngressDraft = Extract<Draft, { kind: 'ingress' }>
 
@@ -19,7 +19,7 @@ function broken(rules: readonly Rule[]): readonly StackFinding[] {
  * Reports routes without a listening port, settings that the ingress controller does not support, and new versions whose
  * traffic it cannot divide.
  */
-export function checkIngresses(system: System): readonly StackFinding[] {
+export function checkIngresses(system: System): Findings {
   /** By each address, the first ingress that serves it. */
   const answered = new Map<string, string>()
   const checkEach = eachComponent(({ name, draft }) => {
@@ -47,7 +47,7 @@ export function checkIngresses(system: System): readonly StackFinding[] {
     })
     return broken([...routes, ...controllerRules(draft)])
   })
-  return [...checkEach(system), ...checkStrategies(system)]
+  return [checkEach(system), checkStrategies(system)]
 }
 
 /** Without support for passwords, the ingress would let everybody in. Descriptions without a class still select ingress-nginx. */

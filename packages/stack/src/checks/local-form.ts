@@ -4,7 +4,7 @@ import type { StackFinding } from '../finding.ts'
 import { builtinPrograms, isBuiltinProgram, isProgramFile } from '../program.ts'
 import { secretsOf } from '../references.ts'
 import { localPort } from '../replicas.ts'
-import { eachComponent, type System } from './system.ts'
+import { eachComponent, type Findings, type System } from './system.ts'
 
 const noLocalForm: Partial<Record<ComponentKind, string>> = {
   cache: 'its settings are those of pods; a `service` with the image of a cache can run here',
@@ -18,39 +18,35 @@ const noLocalForm: Partial<Record<ComponentKind, string>> = {
 /** Reports kinds, images and secret sources that only exist on a cluster. */
 export const checkLocalForm = eachComponent(({ draft, system, name }) => {
   const reason = noLocalForm[draft.kind]
-  if (reason === undefined)
-    return [...checkProgram(draft, system), ...checkBlocks(draft, system), ...checkSecretSources(draft)]
+  if (reason === undefined) return [checkProgram(draft, system), checkBlocks(draft, system), checkSecretSources(draft)]
   const disable = `environments.${system.environment}.overrides.components.${name}.enabled: false`
-  return [
-    {
-      path: ['kind'],
-      at: 'value',
-      message: `cannot run on this machine: ${reason}`,
-      hint: `Omit it from this environment with ${disable}.`,
-    },
-  ]
+  return {
+    path: ['kind'],
+    message: `cannot run on this machine: ${reason}`,
+    hint: `Omit it from this environment with ${disable}.`,
+  }
 })
 
 /** The detector starts only after the chain: report missing blocks before. */
-function checkBlocks(draft: Draft, { exists }: System): readonly StackFinding[] {
+function checkBlocks(draft: Draft, { exists }: System): Findings {
   if (draft.kind !== 'detector') return []
-  return (draft.sources ?? []).flatMap((source, index): readonly StackFinding[] => {
+  return (draft.sources ?? []).map((source, index): Findings => {
     if (source.kind !== 'blocks' || source.path === 'mainnet-sample' || exists(source.path)) return []
     const hint = 'Set the path of a file or directory of blocks, relative to the stack file, or mainnet-sample.'
     const message = `the file \`${source.path}\` does not exist`
-    return [{ path: ['sources', index, 'path'], at: 'value', message, hint }]
+    return { path: ['sources', index, 'path'], message, hint }
   })
 }
 
-function checkProgram(draft: Draft, { exists }: System): readonly StackFinding[] {
+function checkProgram(draft: Draft, { exists }: System): Findings {
   if (!('image' in draft) || draft.image === undefined) return []
   const { image, kind } = draft
   // Its clients are programs on the PATH, or named by `run`.
   if ('client' in draft && draft.client !== undefined && draft.client !== 'windlass') return []
   const isOwn = kind === 'service' || kind === 'job' || kind === 'database'
-  const missing = (key: string, path: string): readonly StackFinding[] => {
+  const missing = (key: string, path: string): Findings => {
     const hint = 'Set a path relative to the stack file, or in a command to the working directory.'
-    return exists(path) ? [] : [{ path: [key], at: 'value', message: `the file \`${path}\` does not exist`, hint }]
+    return exists(path) ? [] : { path: [key], message: `the file \`${path}\` does not exist`, hint }
   }
   if (isOwn && draft.run !== undefined)
     return draft.directory === undefined ? [] : missing('directory', draft.directory)
@@ -59,25 +55,21 @@ function checkProgram(draft: Draft, { exists }: System): readonly StackFinding[]
   if (isOwn && !image.startsWith('builtin:')) return []
   const allowed = Object.entries(builtinPrograms).flatMap(([program, form]) => (form.kind === kind ? [program] : []))
   if (isBuiltinProgram(image) && allowed.includes(image)) return []
-  return [
-    {
-      path: ['image'],
-      at: 'value',
-      message: image.startsWith('builtin:')
-        ? `\`${image}\` cannot run as a ${kind}`
-        : `\`${image}\` is a container image, but the local target runs programs`,
-      hint: 'Set a program here, and the image in the overrides of the other environments.',
-      allowed: [...allowed, 'the path of a program'],
-    },
-  ]
+  return {
+    path: ['image'],
+    message: image.startsWith('builtin:')
+      ? `\`${image}\` cannot run as a ${kind}`
+      : `\`${image}\` is a container image, but the local target runs programs`,
+    hint: 'Set a program here, and the image in the overrides of the other environments.',
+    allowed: [...allowed, 'the path of a program'],
+  }
 }
 
-function checkSecretSources(draft: Draft): readonly StackFinding[] {
+function checkSecretSources(draft: Draft): Findings {
   return secretsOf(draft)
     .filter(({ source }) => source.from === 'existing' || source.from === 'external')
     .map(({ path, source }) => ({
       path: [...path, 'from'],
-      at: 'value',
       message: `\`${source.from}\` refers to a secret in a cluster, but this environment is local`,
       hint: 'Override the source in this environment.',
       allowed: ['env', 'file'],
@@ -85,7 +77,7 @@ function checkSecretSources(draft: Draft): readonly StackFinding[] {
 }
 
 /** Reports ports that two processes of a local environment would both listen on, and port numbers above 65535. */
-export function checkLocalPorts(system: System): readonly StackFinding[] {
+export function checkLocalPorts(system: System): Findings {
   const findings: StackFinding[] = []
   const holders = new Map<number, string>()
   for (const [name, draft] of system.drafts) {
@@ -105,7 +97,7 @@ export function checkLocalPorts(system: System): readonly StackFinding[] {
             ? `the port of ${own} would be ${number}, above the maximum of 65535`
             : `${own} would listen on ${number}, which is already ${holder}`
         const hint = 'Choose another port. On a local target each further replica uses a port 10 higher.'
-        findings.push({ path: ['components', name, 'ports', port], at: 'value', message, hint })
+        findings.push({ path: ['components', name, 'ports', port], message, hint })
         break
       }
   }

@@ -1,24 +1,25 @@
-import type { StackFinding } from '../finding.ts'
 import { nameLimit } from '../name-limit.ts'
 import { isRecord, type Path } from '../path.ts'
-import { eachComponent, graded, type System } from './system.ts'
+import { eachComponent, type Findings, graded, type System } from './system.ts'
 
 /** Reports hand-written objects that would replace another object, leave the namespace, or grant all permissions. */
-export function checkManifests(system: System): readonly StackFinding[] {
+export function checkManifests(system: System): Findings {
   const seen = new Set<string>()
-  return [...system.drafts].flatMap(([name, draft]) => {
+  return [...system.drafts].map(([name, draft]) => {
     if (draft.kind !== 'manifests') return []
-    return (draft.objects ?? []).flatMap((object, index) => {
+    return (draft.objects ?? []).map((object, index) => {
       const path = ['components', name, 'objects', index]
       const id = `${object.apiVersion}/${object.kind}/${object.metadata.name}`
       const isRepeated = seen.has(id)
       seen.add(id)
       return [
-        ...(isRepeated ? [repeated(path)] : []),
-        ...checkLength(path, object),
-        ...checkNamespace(system, path, object),
-        ...(/^(Cluster)?Role$/.test(object.kind) ? wildcards(system, path, object['rules']) : []),
-        ...(object.kind === 'Secret' && holdsValues(object) ? [writtenSecret(system, path)] : []),
+        isRepeated
+          ? { path, message: 'is defined twice in these `manifests`', hint: 'Remove or rename one of them.' }
+          : [],
+        checkLength(path, object),
+        checkNamespace(system, path, object),
+        /^(Cluster)?Role$/.test(object.kind) ? wildcards(system, path, object['rules']) : [],
+        object.kind === 'Secret' && holdsValues(object) ? writtenSecret(system, path) : [],
       ]
     })
   })
@@ -30,44 +31,37 @@ interface ObjectDraft {
   readonly [key: string]: unknown
 }
 
-function checkLength(path: Path, { kind, metadata: { name } }: ObjectDraft): readonly StackFinding[] {
+function checkLength(path: Path, { kind, metadata: { name } }: ObjectDraft): Findings {
   const most = nameLimit(kind)
   if (name.length <= most) return []
   const message = `has ${name.length} characters, but the name of a ${kind} may have at most ${most}`
-  return [{ path: [...path, 'metadata', 'name'], message, hint: 'Shorten it.' }]
+  return { path: [...path, 'metadata', 'name'], message, hint: 'Shorten it.' }
 }
 
-function repeated(path: Path): StackFinding {
-  const message = 'is defined twice in these `manifests`'
-  return { path, message, hint: 'Remove or rename one of them.' }
-}
-
-function checkNamespace({ target }: System, path: Path, { kind, metadata }: ObjectDraft): readonly StackFinding[] {
+function checkNamespace({ target }: System, path: Path, { kind, metadata }: ObjectDraft): Findings {
   const namespace = typeof target === 'object' ? target.kubernetes.namespace : undefined
   if (kind === 'Namespace' && metadata.name === namespace) {
     const message = 'is the namespace of the stack, which Windlass creates itself'
-    return [{ path, message, hint: 'Remove it.' }]
+    return { path, message, hint: 'Remove it.' }
   }
   if (metadata.namespace === undefined || metadata.namespace === namespace) return []
   const message = `is not \`${namespace}\`, but a release uses a single namespace`
   const hint = 'Remove it: objects are created in the namespace of the environment.'
-  return [{ path: [...path, 'metadata', 'namespace'], message, hint }]
+  return { path: [...path, 'metadata', 'namespace'], message, hint }
 }
 
-function wildcards(system: System, path: Path, rules: unknown): readonly StackFinding[] {
+function wildcards(system: System, path: Path, rules: unknown): Findings {
   const listed = Array.isArray(rules) ? rules : []
-  return listed.flatMap((rule: unknown, index) =>
-    ['apiGroups', 'resources', 'verbs'].flatMap((key): readonly StackFinding[] => {
+  return listed.map((rule: unknown, index) =>
+    ['apiGroups', 'resources', 'verbs'].map((key): Findings => {
       const values = isRecord(rule) ? rule[key] : undefined
       if (!Array.isArray(values) || !values.includes('*')) return []
-      return [
-        {
-          severity: graded(system),
-          path: [...path, 'rules', index, key],
-          message: '`*` grants everything, including resources added later',
-          hint: 'List only what is needed.',
-        },
-      ]
+      return {
+        severity: graded(system),
+        path: [...path, 'rules', index, key],
+        message: '`*` grants everything, including resources added later',
+        hint: 'List only what is needed.',
+      }
     }),
   )
 }
@@ -76,7 +70,7 @@ function holdsValues(object: ObjectDraft): boolean {
   return [object['data'], object['stringData']].some((values) => isRecord(values) && Object.keys(values).length > 0)
 }
 
-function writtenSecret(system: System, path: Path): StackFinding {
+function writtenSecret(system: System, path: Path): Findings {
   const severity = system.tier === 'test' ? 'warning' : 'error'
   const message = 'contains the values of a Secret, readable by everyone who can read this file or its releases'
   const hint = 'Set the source of the value under `secrets` of the component that reads it, or use an ExternalSecret.'
@@ -91,12 +85,11 @@ export const checkChartValues = eachComponent(({ draft }) =>
   draft.kind === 'chart' ? longNumbers(draft.values, ['values']) : [],
 )
 
-function longNumbers(value: unknown, path: Path): readonly StackFinding[] {
-  if (Array.isArray(value)) return value.flatMap((item, index) => longNumbers(item, [...path, index]))
-  if (isRecord(value)) return Object.entries(value).flatMap(([key, inner]) => longNumbers(inner, [...path, key]))
+function longNumbers(value: unknown, path: Path): Findings {
+  if (Array.isArray(value)) return value.map((item, index) => longNumbers(item, [...path, index]))
+  if (isRecord(value)) return Object.entries(value).map(([key, inner]) => longNumbers(inner, [...path, key]))
   if (!Number.isInteger(value) || Math.abs(Number(value)) < leastFloat) return []
-  const message = `is a number that helm may write as ${Number(value)
-    .toExponential()
-    .replace(/e\+(\d)$/, 'e+0$1')}`
-  return [{ severity: 'warning', path, message, hint: 'Put it in quotes.' }]
+  const written = Number(value).toExponential()
+  const message = `is a number that helm may write as ${written.replace(/e\+(\d)$/, 'e+0$1')}`
+  return { severity: 'warning', path, message, hint: 'Put it in quotes.' }
 }

@@ -1,8 +1,7 @@
 import type { Draft } from '../draft.ts'
-import type { StackFinding } from '../finding.ts'
 import { nameLimit } from '../name-limit.ts'
 import type { Path } from '../path.ts'
-import { eachComponent, type System } from './system.ts'
+import { eachComponent, type Findings, type System } from './system.ts'
 
 /** Maximum length of the name of any component's objects, so that it may become a StatefulSet. */
 const longestName = nameLimit('StatefulSet')
@@ -14,31 +13,30 @@ const reservedNames: readonly string[] = ['namespace', 'default-deny', 'allow-dn
 const suffixes = ['acme', 'backup', 'external', 'keys', 'topics'] as const
 
 /** Reports component names that lead to invalid or duplicate names of Kubernetes objects. */
-export function checkObjectNames(system: System): readonly StackFinding[] {
-  return [...secondMonitoring(system), ...[...system.drafts.keys()].flatMap((name) => checkName(system, name))]
+export function checkObjectNames(system: System): Findings {
+  return [secondMonitoring(system), [...system.drafts].map(([name, draft]) => checkName(system, name, draft))]
 }
 
-function checkName(system: System, name: string): readonly StackFinding[] {
+function checkName(system: System, name: string, draft: Draft): Findings {
   const path = ['components', name]
   const objectName = `${system.stack}-${name}`
   if (reservedNames.includes(name)) {
     const message =
       'is reserved for objects that belong to no component, such as the namespace and its default policies'
-    return [{ path, at: 'key', message, hint: 'Choose another name.' }]
+    return { path, at: 'key', message, hint: 'Choose another name.' }
   }
   const served = suffixes.map((suffix) => `-${suffix}`).find((suffix) => name.endsWith(suffix))
   const other = served === undefined ? undefined : name.slice(0, -served.length)
   if (other !== undefined && system.drafts.has(other)) {
     const message = `is reserved for auxiliary objects of \`${other}\``
-    return [{ path, at: 'key', message, hint: 'Choose another name.' }]
+    return { path, at: 'key', message, hint: 'Choose another name.' }
   }
   const hint = 'Shorten the name of the component or of the stack.'
   if (objectName.length > longestName) {
     const message = `its objects would be named \`${objectName}\`, which has ${objectName.length} characters; the maximum is ${longestName}`
-    return [{ path, at: 'key', message, hint }]
+    return { path, at: 'key', message, hint }
   }
-  const draft = system.drafts.get(name)
-  return (draft === undefined ? [] : derivedNames(objectName, draft))
+  return derivedNames(objectName, draft)
     .filter(({ kind, derived }) => derived.length > nameLimit(kind))
     .map(({ kind, derived }) => ({
       path,
@@ -49,10 +47,7 @@ function checkName(system: System, name: string): readonly StackFinding[] {
 }
 
 /** Names of objects whose kinds have lower limits than the component's own objects. */
-function derivedNames(
-  objectName: string,
-  draft: Draft,
-): readonly { readonly kind: string; readonly derived: string }[] {
+function derivedNames(objectName: string, draft: Draft) {
   const isStrimzi = draft.kind === 'broker' && draft.form === 'strimzi'
   const makesTopics = draft.kind === 'broker' && draft.form === 'brokers' && Object.keys(draft.topics ?? {}).length > 0
   return [
@@ -63,7 +58,7 @@ function derivedNames(
 }
 
 /** One monitoring component covers the whole stack: a second one would scrape, record and alert on everything twice. */
-function secondMonitoring(system: System): readonly StackFinding[] {
+function secondMonitoring(system: System): Findings {
   const [first, ...others] = [...system.drafts].flatMap(([name, { kind }]) => (kind === 'monitoring' ? [name] : []))
   return others.map((name) => ({
     path: ['components', name],
@@ -82,10 +77,10 @@ const serviceSuffixes: Readonly<Partial<Record<Draft['kind'], readonly string[]>
 }
 
 /** Reports Services of two components with the same name, and ports of one Service with the same number. */
-export function checkServiceNames(system: System): readonly StackFinding[] {
+export function checkServiceNames(system: System): Findings {
   const holders = new Map<string, string>()
-  return [...system.drafts].flatMap(([name, draft]) => {
-    const findings = [...checkFrontPort(name, draft)]
+  return [...system.drafts].map(([name, draft]) => {
+    const findings = [checkFrontPort(name, draft)]
     for (const service of servicesOf(system, name, draft)) {
       const holder = holders.get(service)
       const isNamed = 'front' in draft && draft.front?.name !== undefined
@@ -108,18 +103,16 @@ function servicesOf(system: System, name: string, draft: Draft): readonly string
   return (serviceSuffixes[draft.kind] ?? []).map((suffix) => `${base}${suffix}`)
 }
 
-function checkFrontPort(name: string, draft: Draft): readonly StackFinding[] {
+function checkFrontPort(name: string, draft: Draft): Findings {
   if (!('front' in draft)) return []
   const [, ...others] = Object.entries<number>(draft.ports ?? {})
   const same = others.find(([, port]) => port === draft.front?.port)
   if (same === undefined) return []
-  return [
-    {
-      path: ['components', name, 'front', 'port'],
-      message: `is ${same[1]}, already used by port \`${same[0]}\` of the same Service`,
-      hint: 'Choose another port.',
-    },
-  ]
+  return {
+    path: ['components', name, 'front', 'port'],
+    message: `is ${same[1]}, already used by port \`${same[0]}\` of the same Service`,
+    hint: 'Choose another port.',
+  }
 }
 
 /** A name or port number that must be unique within a pod. */
@@ -140,14 +133,11 @@ const cachePrograms = ['sentinel', 'master-proxy', 'exporter'] as const
 export const checkPodNames = eachComponent(({ draft, name }) => {
   if (!('pod' in draft) && !('ports' in draft) && draft.kind !== 'cache') return []
   const ports = portsOf(draft)
-  const named = ports.map(({ port, ...taken }) => ({ ...taken, key: port }))
+  const numbered = ports.map(({ number, ...taken }) => ({ ...taken, key: number }))
   return [
-    ...repeated(containersOf(name, draft), 'is also the name of'),
-    ...repeated(
-      ports.map(({ number, ...taken }) => ({ ...taken, key: number })),
-      'is also the number of',
-    ),
-    ...repeated(named, 'is also the name of'),
+    repeated(containersOf(name, draft), 'is also the name of'),
+    repeated(numbered, 'is also the number of'),
+    repeated(ports, 'is also the name of'),
   ]
 })
 
@@ -169,28 +159,23 @@ function portsOf(draft: Draft) {
   // Only a replicated cache has the proxy that listens on `master`.
   const isSingleCache = draft.kind === 'cache' && draft.replicas === 1
   const used = Object.entries(own).filter(([port]) => !isSingleCache || port !== 'master')
-  const places = [
-    ...used.map(([port, number]) => ({ port, number, path: ['ports', port] })),
-    ...sidecarsOf(draft).flatMap(([sidecar, { ports }]) =>
-      Object.entries(ports).map(([port, number]) => ({
-        port,
-        number,
-        path: ['pod', 'sidecars', sidecar, 'ports', port],
-      })),
-    ),
-  ]
-  return places.map((place) => ({ ...place, what: `port \`${place.port}\` of the same pod` }))
+  const below = (parent: Path, entries: readonly [string, number][]) =>
+    entries.map(([key, number]) => ({ key, number, path: [...parent, key], what: `port \`${key}\` of the same pod` }))
+  const ofSidecars = sidecarsOf(draft).flatMap(([sidecar, { ports }]) =>
+    below(['pod', 'sidecars', sidecar, 'ports'], Object.entries(ports)),
+  )
+  return [...below(['ports'], used), ...ofSidecars]
 }
 
 function sidecarsOf(draft: Draft) {
   return Object.entries(('pod' in draft ? draft.pod?.sidecars : undefined) ?? {})
 }
 
-function repeated(all: readonly Taken[], relation: string): readonly StackFinding[] {
-  return all.flatMap(({ key, path }, index): readonly StackFinding[] => {
+function repeated(all: readonly Taken[], relation: string): Findings {
+  return all.map(({ key, path }, index): Findings => {
     const first = all.slice(0, index).find((other) => other.key === key)
     if (first === undefined) return []
     const at = typeof key === 'number' ? 'value' : 'key'
-    return [{ path, at, message: `\`${key}\` ${relation} ${first.what}`, hint: 'Choose another one.' }]
+    return { path, at, message: `\`${key}\` ${relation} ${first.what}`, hint: 'Choose another one.' }
   })
 }

@@ -1,54 +1,50 @@
 import { phases } from '../components/placement.ts'
 import type { Draft } from '../draft.ts'
 import { alternatives, type StackFinding } from '../finding.ts'
+import type { Path } from '../path.ts'
 import { type Reference, referencesOf } from '../references.ts'
-import { eachComponent, type System } from './system.ts'
+import { eachComponent, type Findings, type System } from './system.ts'
 
 /**
  * Reports references to components that do not exist, have the wrong kind, are disabled, or belong to a later phase.
  */
-export function checkReferences(system: System): readonly StackFinding[] {
-  return [...system.drafts].flatMap(([name, draft]) =>
-    referencesOf(name, draft).flatMap((reference) => {
-      const finding = checkReference(system, name, reference)
-      return finding === undefined ? [] : [{ path: reference.path, at: 'value' as const, ...finding }]
-    }),
+export function checkReferences(system: System): Findings {
+  return [...system.drafts].map(([name, draft]) =>
+    referencesOf(name, draft).map((reference) => checkReference(system, name, reference)),
   )
 }
 
-function checkReference(
-  system: System,
-  name: string,
-  reference: Reference,
-): Omit<StackFinding, 'path' | 'at'> | undefined {
-  if (reference.name === name) return { message: 'a component cannot refer to itself', hint: 'Remove it.' }
+function checkReference(system: System, name: string, reference: Reference): Findings {
+  const { path } = reference
+  const candidates = () => [...system.names].filter((other) => isOfKind(system, other, reference))
+  if (reference.name === name) return { path, message: 'a component cannot refer to itself', hint: 'Remove it.' }
   if (!system.names.has(reference.name)) {
-    const candidates = [...system.names].filter((other) => other !== name && isOfKind(system, other, reference))
+    const others = candidates().filter((other) => other !== name)
     return {
+      path,
       message: `there is no component named \`${reference.name}\``,
       hint: 'Use the name of a component in this file.',
-      ...alternatives(reference.name, candidates),
+      ...alternatives(reference.name, others),
     }
   }
   if (system.disabled.has(reference.name)) {
-    if (reference.optional) return undefined
+    if (reference.optional) return []
     return {
+      path,
       message: `\`${reference.name}\` is disabled in the environment \`${system.environment}\``,
       hint: 'Enable it, or override this reference in the environment.',
     }
   }
   if (!isOfKind(system, reference.name, reference))
     return {
+      path,
       message: `\`${reference.name}\` is not a ${reference.kinds?.[0]}`,
       hint: `Use a component of kind ${reference.kinds?.join(' or ')}.`,
-      ...alternatives(
-        reference.name,
-        [...system.names].filter((other) => isOfKind(system, other, reference)),
-      ),
+      ...alternatives(reference.name, candidates()),
     }
-  if (reference.waits === 'neither') return undefined
+  if (reference.waits === 'neither') return []
   const [waiting, needed] = reference.waits === 'it' ? [name, reference.name] : [reference.name, name]
-  return checkPhase(system, waiting, needed)
+  return checkPhase(system, path, waiting, needed)
 }
 
 function isOfKind(system: System, name: string, reference: Reference): boolean {
@@ -56,18 +52,19 @@ function isOfKind(system: System, name: string, reference: Reference): boolean {
   return reference.kinds === undefined || kind === undefined || reference.kinds.includes(kind)
 }
 
-function checkPhase(system: System, waiting: string, needed: string): Omit<StackFinding, 'path' | 'at'> | undefined {
+function checkPhase(system: System, path: Path, waiting: string, needed: string): Findings {
   const own = system.drafts.get(waiting)?.phase
   const before = system.drafts.get(needed)?.phase
-  if (own === undefined || before === undefined || phases.indexOf(before) <= phases.indexOf(own)) return undefined
+  if (own === undefined || before === undefined || phases.indexOf(before) <= phases.indexOf(own)) return []
   return {
+    path,
     message: `\`${needed}\` is in phase ${before}, which comes after ${own}, the phase of \`${waiting}\``,
     hint: `Move \`${waiting}\` to phase ${before} or later, or \`${needed}\` to ${own} or earlier.`,
   }
 }
 
 /** Reports dependency cycles between components, each once and with its full path. */
-export function checkCycles(system: System): readonly StackFinding[] {
+export function checkCycles(system: System): Findings {
   const findings: StackFinding[] = []
   const waits = waitsOf(system)
   const done = new Set<string>()
@@ -110,43 +107,28 @@ function circle(names: readonly string[], first: Reference): StackFinding {
 }
 
 /** Reports probes, metrics and routes that name an unknown port, and health paths without a port to query. */
-export const checkPortNames = eachComponent(({ draft, system, name }) => {
+export const checkPortNames = eachComponent(({ draft, system }) => {
   if (draft.kind === 'ingress')
-    return (draft.routes ?? []).flatMap((route, index) =>
-      unknownPort(['routes', index, 'port'], route.port, portsOf(system, route.component)),
+    return (draft.routes ?? []).map((route, index) =>
+      checkPort(['routes', index, 'port'], route.port, system.drafts.get(route.component)),
     )
-  return [...checkProbes(system, name, draft), ...checkMetrics(system, name, draft), ...checkHealthPath(draft)]
+  const probes = 'probes' in draft ? Object.entries(draft.probes ?? {}) : []
+  return [
+    probes.map(([kind, probe]) => checkPort(['probes', kind, 'port'], probe?.port, draft)),
+    'metrics' in draft ? checkPort(['metrics', 'port'], draft.metrics?.port, draft) : [],
+    checkHealthPath(draft),
+  ]
 })
 
-function checkProbes(system: System, name: string, draft: Draft): readonly StackFinding[] {
-  if (!('probes' in draft) || draft.probes === undefined) return []
-  return Object.entries(draft.probes).flatMap(([kind, probe]) =>
-    unknownPort(['probes', kind, 'port'], probe?.port, portsOf(system, name)),
-  )
-}
-
-function checkMetrics(system: System, name: string, draft: Draft): readonly StackFinding[] {
-  const port = 'metrics' in draft ? draft.metrics?.port : undefined
-  return unknownPort(['metrics', 'port'], port, portsOf(system, name))
-}
-
-function checkHealthPath(draft: Draft): readonly StackFinding[] {
+function checkHealthPath(draft: Draft): Findings {
   if (!('healthPath' in draft) || draft.healthPath === undefined || Object.keys(draft.ports ?? {}).length > 0) return []
   const message = 'is a request to the first port, but the component has no port'
-  return [{ path: ['healthPath'], at: 'key', message, hint: 'Add a port, or remove the probe.' }]
+  return { path: ['healthPath'], at: 'key', message, hint: 'Add a port, or remove the probe.' }
 }
 
-function portsOf(system: System, name: string): readonly string[] | undefined {
-  const draft = system.drafts.get(name)
-  return draft !== undefined && 'ports' in draft && draft.ports !== undefined ? Object.keys(draft.ports) : undefined
-}
-
-function unknownPort(
-  path: StackFinding['path'],
-  port: string | undefined,
-  ports: readonly string[] | undefined,
-): readonly StackFinding[] {
+function checkPort(path: Path, port: string | undefined, draft: Draft | undefined): Findings {
+  const ports = draft && 'ports' in draft && draft.ports ? Object.keys(draft.ports) : undefined
   if (port === undefined || ports === undefined || ports.includes(port)) return []
   const message = `the component has no port named \`${port}\``
-  return [{ path, message, hint: 'Use one of its ports, or add this one.', ...alternatives(port, ports) }]
+  return { path, message, hint: 'Use one of its ports, or add this one.', ...alternatives(port, ports) }
 }

@@ -1,31 +1,28 @@
 import { looksSecret, passwordOfAddress } from '@windlass/contract/secret-names'
 import type { Draft } from '../draft.ts'
-import { alternatives, type StackFinding } from '../finding.ts'
+import { alternatives } from '../finding.ts'
 import { isRecord, type Path } from '../path.ts'
 import { isPlaceholder } from '../placeholder.ts'
 import { secretsOf } from '../references.ts'
-import { eachComponent } from './system.ts'
+import { eachComponent, type Findings } from './system.ts'
 
 /** Reports secrets with placeholder sources, and two secrets that would be passed in the same variable. */
 export const checkSecrets = eachComponent(({ draft }) => {
-  const unfilled = secretsOf(draft).flatMap((secret): readonly StackFinding[] =>
-    Object.entries(secret.source)
-      .filter(([key, value]) => key !== 'from' && typeof value === 'string' && isPlaceholder(value))
-      .map(([key]) => ({
-        path: [...secret.path, key],
-        message: 'is empty or a placeholder',
-        hint: 'Set the real source of the secret.',
-      })),
+  const unfilled = secretsOf(draft).map(
+    (secret): Findings =>
+      Object.entries(secret.source)
+        .filter(([key, value]) => key !== 'from' && typeof value === 'string' && isPlaceholder(value))
+        .map(([key]) => ({
+          path: [...secret.path, key],
+          message: 'is empty or a placeholder',
+          hint: 'Set the real source of the secret.',
+        })),
   )
-  return [
-    ...unfilled,
-    ...checkNodeKeys(draft),
-    ...checkVariables('secrets' in draft ? Object.keys(draft.secrets ?? {}) : []),
-  ]
+  return [unfilled, checkNodeKeys(draft), checkVariables('secrets' in draft ? Object.keys(draft.secrets ?? {}) : [])]
 })
 
 /** Nodes with the same key would mistake each other for themselves. */
-function checkNodeKeys(draft: Draft): readonly StackFinding[] {
+function checkNodeKeys(draft: Draft): Findings {
   if (draft.kind !== 'chain') return []
   const fields = (['keys', 'signers'] as const).filter((field) => ['env', 'literal'].includes(draft[field]?.from ?? ''))
   return fields.map((field) => ({
@@ -37,54 +34,38 @@ function checkNodeKeys(draft: Draft): readonly StackFinding[] {
 }
 
 /** `API_KEY_FILE` holds the path of the file of `api-key`, and would also hold that of `api.key`. */
-function checkVariables(secrets: readonly string[]): readonly StackFinding[] {
+function checkVariables(secrets: readonly string[]): Findings {
   const variableOf = (secret: string) => secret.replaceAll(/[^a-z0-9]+/g, '_')
-  return secrets.flatMap((secret, index): readonly StackFinding[] => {
+  return secrets.map((secret, index): Findings => {
     const first = secrets.slice(0, index).find((other) => variableOf(other) === variableOf(secret))
     if (first === undefined) return []
     const message = `is passed to the process in the same variable as \`${first}\``
-    return [{ path: ['secrets', secret], at: 'key', message, hint: 'Choose another name.' }]
+    return { path: ['secrets', secret], at: 'key', message, hint: 'Choose another name.' }
   })
 }
 
 /** Reports settings of a detector that name a secret which the detector does not have. */
 export const checkNamedSecrets = eachComponent(({ draft, name: component }) => {
   if (draft.kind !== 'detector') return []
-  const known = Object.keys(draft.secrets ?? {})
-  return namesIn(draft)
-    .filter(({ name }) => !known.includes(name))
-    .map(({ path, name }) => ({
-      path,
-      message: `\`${component}\` has no secret \`${name}\``,
-      hint: `Add its source under components.${component}.secrets.`,
-      ...alternatives(name, known),
-    }))
-})
-
-interface NamedSecret {
-  readonly path: Path
-  readonly name: string
-}
-
-function namesIn(detector: Extract<Draft, { kind: 'detector' }>): readonly NamedSecret[] {
-  const { sources = [], apiKeys = [], webhooks = [], sentry, redis } = detector
+  const { sources = [], apiKeys = [], webhooks = [], sentry, redis, secrets = {} } = draft
+  const known = Object.keys(secrets)
+  const check = (path: Path, name: string | undefined): Findings => {
+    if (name === undefined || known.includes(name)) return []
+    const hint = `Add its source under components.${component}.secrets.`
+    return { path, message: `\`${component}\` has no secret \`${name}\``, hint, ...alternatives(name, known) }
+  }
   return [
-    ...sources.flatMap((source, index) => {
-      if (source.kind === 'external-node') return ifNamed(['sources', index, 'urlSecret'], source.urlSecret)
-      if (source.kind === 'etherscan') return ifNamed(['sources', index, 'apiKeySecret'], source.apiKeySecret)
-      return []
+    sources.map((source, index) => {
+      if (source.kind === 'external-node') return check(['sources', index, 'urlSecret'], source.urlSecret)
+      return source.kind === 'etherscan' ? check(['sources', index, 'apiKeySecret'], source.apiKeySecret) : []
     }),
-    ...apiKeys.flatMap(({ secret }, index) => ifNamed(['apiKeys', index, 'secret'], secret)),
-    ...webhooks.flatMap(({ secret }, index) => ifNamed(['webhooks', index, 'secret'], secret)),
-    ...ifNamed(['sentry', 'secret'], sentry?.secret),
-    ...ifNamed(['redis', 'passwordSecret'], redis?.passwordSecret),
-    ...ifNamed(['redis', 'caSecret'], redis?.caSecret),
+    apiKeys.map(({ secret }, index) => check(['apiKeys', index, 'secret'], secret)),
+    webhooks.map(({ secret }, index) => check(['webhooks', index, 'secret'], secret)),
+    check(['sentry', 'secret'], sentry?.secret),
+    check(['redis', 'passwordSecret'], redis?.passwordSecret),
+    check(['redis', 'caSecret'], redis?.caSecret),
   ]
-}
-
-function ifNamed(path: Path, name: string | undefined): readonly NamedSecret[] {
-  return name === undefined ? [] : [{ path, name }]
-}
+})
 
 /** Reports literal secrets in production. */
 export const checkTestSecrets = eachComponent(({ draft, system }) => {
@@ -108,18 +89,16 @@ const aboutSecret =
  */
 export const checkPlainSecrets = eachComponent(({ draft, system }) => {
   if (system.tier === 'test') return []
-  return plainTexts(draft).flatMap(({ path, key, text }): readonly StackFinding[] => {
+  return plainTexts(draft).map(({ path, key, text }): Findings => {
     const isSecret =
       looksSecret(key) && !aboutSecret.test(key) && /[^\d.]/.test(text) && !/^(\/|true$|false$)/.test(text)
     if (!isSecret && text.search(passwordOfAddress) === -1) return []
-    return [
-      {
-        severity: 'warning',
-        path,
-        message: 'looks like a secret, readable by everyone who can read this file or the pods',
-        hint: hints[draft.kind === 'chart' || draft.kind === 'manifests' ? draft.kind : 'program'],
-      },
-    ]
+    return {
+      severity: 'warning',
+      path,
+      message: 'looks like a secret, readable by everyone who can read this file or the pods',
+      hint: hints[draft.kind === 'chart' || draft.kind === 'manifests' ? draft.kind : 'program'],
+    }
   })
 })
 

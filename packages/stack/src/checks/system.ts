@@ -24,8 +24,15 @@ export interface System {
   readonly drafts: ReadonlyMap<string, Draft>
 }
 
+/** One finding, or a list of any depth; an empty list if all is well. */
+export type Findings = StackFinding | readonly Findings[]
+
+export function listOf(findings: Findings): readonly StackFinding[] {
+  return 'path' in findings ? [findings] : findings.flatMap(listOf)
+}
+
 /** Returns the findings of one kind of check. */
-export type Check = (system: System) => readonly StackFinding[]
+export type Check = (system: System) => Findings
 
 interface Component {
   readonly system: System
@@ -34,12 +41,10 @@ interface Component {
 }
 
 /** Checks each component by itself. The paths of its findings start at the component. */
-export function eachComponent(check: (component: Component) => StackFinding | readonly StackFinding[]): Check {
+export function eachComponent(check: (component: Component) => Findings): Check {
   return (system) =>
     [...system.drafts].flatMap(([name, draft]) =>
-      [check({ system, name, draft })]
-        .flat()
-        .map((finding) => ({ ...finding, path: ['components', name, ...finding.path] })),
+      listOf(check({ system, name, draft })).map((one) => ({ ...one, path: ['components', name, ...one.path] })),
     )
 }
 
