@@ -3,14 +3,7 @@ import { durationText } from './duration-text.ts'
 import { factsText } from './facts-text.ts'
 import { liveScreen } from './live-screen.ts'
 import type { RolloutReporter } from './rollout-reporter.ts'
-import {
-  afterEvent,
-  type ComponentView,
-  emptyView,
-  type PhaseView,
-  type RolloutView,
-  type ViewState,
-} from './rollout-view.ts'
+import { type ComponentView, type PhaseView, RolloutView, type ViewState } from './rollout-view.ts'
 
 const redrawIntervalMs = 100
 const spinner = ['⠋', '⠙', '⠹', '⠸', '⠼', '⠴', '⠦', '⠧', '⠇', '⠏'] as const
@@ -18,7 +11,7 @@ const spinner = ['⠋', '⠙', '⠹', '⠸', '⠼', '⠴', '⠦', '⠧', '⠇', 
 /** A view of each phase that is redrawn in place during the rollout. */
 export function liveReporter(terminal: Terminal): RolloutReporter {
   const screen = liveScreen(terminal.stderr)
-  let view = emptyView
+  const view = new RolloutView()
   let frame = 0
   let isOver = false
   const redraw = (): void => screen.draw(viewLines({ view, frame, terminal, nowMs: Date.now() }))
@@ -29,13 +22,13 @@ export function liveReporter(terminal: Terminal): RolloutReporter {
   timer.unref()
   return {
     emit(event) {
-      view = afterEvent(view, event)
+      view.add(event)
       redraw()
     },
     say(line) {
       // Drawing after the end would add a second view below the first.
       if (isOver) return
-      view = { ...view, notes: [...view.notes, line] }
+      view.notes.push(line)
       redraw()
     },
     [Symbol.dispose]() {

@@ -4,14 +4,7 @@ import { createLogUpdate } from 'log-update'
 import type { Output } from '../terminal.ts'
 
 /** A part of the terminal that is redrawn in place. */
-export interface LiveScreen {
-  /** Truncates lines to the width of the terminal, so that none wraps. */
-  draw(lines: readonly string[]): void
-  /** Leaves the last drawing on the screen; later output appears below it. */
-  keep(): void
-}
-
-export function liveScreen(output: Output): LiveScreen {
+export function liveScreen(output: Output) {
   const update = createLogUpdate(output.stream, { showCursor: true })
   let shown: readonly string[] = []
   let drawnColumns = 0
@@ -24,14 +17,16 @@ export function liveScreen(output: Output): LiveScreen {
     drawnColumns = columns
   }
   return {
-    draw(lines) {
+    /** Truncates lines to the width of the terminal, so that none wraps. */
+    draw(lines: readonly string[]): void {
       returnToTop(output.stream.columns)
       shown = lines.map((line) => cliTruncate(line, output.stream.columns))
       update(shown.join('\n'))
       // A shorter drawing would leave the end of the previous one on the screen.
       output.stream.clearScreenDown()
     },
-    keep() {
+    /** Leaves the last drawing on the screen; later output appears below it. */
+    keep(): void {
       // Write the lines normally: the final output must not depend on the previous drawing.
       update.clear()
       update.done()

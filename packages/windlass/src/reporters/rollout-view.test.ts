@@ -1,14 +1,16 @@
 import type { RolloutEvent } from '@windlass/rollout/rollout-event'
 import { describe, expect, test } from 'vitest'
 import { ofNode } from '../../testing/of-node.ts'
-import { afterEvent, emptyView, type PhaseView, type RolloutView } from './rollout-view.ts'
+import { type PhaseView, RolloutView } from './rollout-view.ts'
 
 type Failed = Extract<RolloutEvent, { type: 'operation-failed' }>
 
 const phaseStarted: RolloutEvent = { type: 'phase-started', stage: 'release', phase: 'core', atMs: 100 }
 
 function viewAfter(...events: readonly RolloutEvent[]): RolloutView {
-  return events.reduce(afterEvent, emptyView)
+  const view = new RolloutView()
+  for (const event of events) view.add(event)
+  return view
 }
 
 function coreAfter(...events: readonly RolloutEvent[]): PhaseView | undefined {

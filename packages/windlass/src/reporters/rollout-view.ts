@@ -5,132 +5,95 @@ export type ViewState = 'waiting' | 'running' | 'done' | 'failed' | 'stopped'
 
 export interface ComponentView {
   readonly name: string
-  readonly state: ViewState
+  state: ViewState
   /** Current action, or the reason for waiting. */
-  readonly doing: string
+  doing: string
   /** The latest facts of each kind of gate, in the order of their first appearance. */
-  readonly facts: ReadonlyMap<GateFacts['kind'], GateFacts>
-  readonly running: ReadonlySet<string>
+  readonly facts: Map<GateFacts['kind'], GateFacts>
+  readonly running: Set<string>
 }
 
 export interface PhaseView {
   readonly name: string
-  readonly state: ViewState
-  readonly startedAtMs: number
-  readonly tookMs?: number
-  readonly components: ReadonlyMap<string, ComponentView>
-}
-
-/** The state of the live view of a rollout. */
-export interface RolloutView {
-  readonly release?: number
-  readonly stages: ReadonlyMap<Stage, ReadonlyMap<string, PhaseView>>
-  /** Messages that are shown once, in order: evidence, rollback. */
-  readonly notes: readonly string[]
-}
-
-export const emptyView: RolloutView = { stages: new Map(), notes: [] }
-
-/** The view after one more event. */
-export function afterEvent(view: RolloutView, event: RolloutEvent): RolloutView {
-  switch (event.type) {
-    case 'release-started':
-      return { ...view, release: event.release }
-    case 'release-taken-over':
-      return note(view, `release ${event.release} was interrupted; continuing from the running state`)
-    case 'evidence-written':
-      return note(view, `evidence stored: ${event.evidence}`)
-    case 'evidence-lost':
-      return note(view, `cannot store the evidence: ${event.detail}`)
-    case 'rollback-started':
-      return note(
-        view,
-        event.to === undefined ? 'removing what this release started' : `rolling back to release ${event.to}`,
-      )
-    case 'chain-kept':
-      return note(view, `${event.component} ${event.reason}`)
-    case 'plan-started':
-      return event.warnings.reduce((noted, warning) => note(noted, `warning: ${warning}`), view)
-    case 'release-finished':
-      return view
-    case 'phase-started':
-      return withPhase(view, event, (phase) => ({ ...phase, state: 'running', startedAtMs: event.atMs }))
-    case 'phase-finished':
-      return withPhase(view, event, (phase) => ({ ...phase, state: 'done', tookMs: event.tookMs }))
-    default:
-      return withPhase(notedLeft(view, event), event, (phase) => {
-        const before = phase.components.get(event.component) ?? {
-          name: event.component,
-          state: 'waiting',
-          doing: '',
-          facts: new Map(),
-          running: new Set(),
-        }
-        const components = new Map(phase.components).set(event.component, afterOperation(before, event))
-        return { ...phase, ...cutShort(phase, event), components }
-      })
-  }
-}
-
-function notedLeft(view: RolloutView, event: OperationEvent): RolloutView {
-  const left = event.type === 'operation-finished' ? (event.left ?? []) : []
-  return left.reduce((noted, text) => note(noted, `warning: ${text}`), view)
-}
-
-/** A phase ends when one of its operations fails or is stopped. */
-function cutShort(phase: PhaseView, event: OperationEvent): Partial<PhaseView> {
-  const tookMs = phase.tookMs ?? Math.max(0, event.atMs - phase.startedAtMs)
-  if (event.type === 'operation-failed') return { state: 'failed', tookMs }
-  if (event.type === 'operation-stopped' && phase.state !== 'failed') return { state: 'stopped', tookMs }
-  return {}
+  state: ViewState
+  startedAtMs: number
+  tookMs?: number
+  readonly components: Map<string, ComponentView>
 }
 
 type OperationEvent = Extract<RolloutEvent, { operation: string }>
 
-function afterOperation(view: ComponentView, event: OperationEvent): ComponentView {
-  const running = new Set(view.running)
+/** The state of the live view of a rollout. */
+export class RolloutView {
+  release: number | undefined
+  readonly stages = new Map<Stage, Map<string, PhaseView>>()
+  /** Messages that are shown once, in order: evidence, rollback. */
+  readonly notes: string[] = []
+
+  add(event: RolloutEvent): void {
+    this.notes.push(...notesOf(event))
+    if (event.type === 'release-started') this.release = event.release
+    if (!('phase' in event)) return
+    const { stage, phase: name, atMs } = event
+    const phases = this.stages.get(stage) ?? new Map<string, PhaseView>()
+    const phase: PhaseView = phases.get(name) ?? { name, state: 'waiting', startedAtMs: atMs, components: new Map() }
+    this.stages.set(stage, phases.set(name, phase))
+    if (event.type === 'phase-started') Object.assign(phase, { state: 'running', startedAtMs: atMs })
+    else if (event.type === 'phase-finished') Object.assign(phase, { state: 'done', tookMs: event.tookMs })
+    else addOperation(phase, event)
+  }
+}
+
+function notesOf(event: RolloutEvent): readonly string[] {
+  switch (event.type) {
+    case 'release-taken-over':
+      return [`release ${event.release} was interrupted; continuing from the running state`]
+    case 'evidence-written':
+      return [`evidence stored: ${event.evidence}`]
+    case 'evidence-lost':
+      return [`cannot store the evidence: ${event.detail}`]
+    case 'rollback-started':
+      return [event.to === undefined ? 'removing what this release started' : `rolling back to release ${event.to}`]
+    case 'chain-kept':
+      return [`${event.component} ${event.reason}`]
+    case 'plan-started':
+      return event.warnings.map((text) => `warning: ${text}`)
+    case 'operation-finished':
+      return (event.left ?? []).map((text) => `warning: ${text}`)
+    default:
+      return []
+  }
+}
+
+function addOperation(phase: PhaseView, event: OperationEvent): void {
+  const name = event.component
+  const waiting: ComponentView = { name, state: 'waiting', doing: '', facts: new Map(), running: new Set() }
+  const component = phase.components.get(name) ?? waiting
+  phase.components.set(name, component)
+  if ('facts' in event && event.facts) component.facts.set(event.facts.kind, event.facts)
   switch (event.type) {
     case 'operation-started':
-      return { ...view, state: 'running', doing: event.reason, running: running.add(event.operation) }
+      component.running.add(event.operation)
+      component.state = 'running'
+      component.doing = event.reason
+      return
     case 'operation-progress':
-      return { ...view, doing: event.verdict.reason, facts: withFacts(view, event.facts) }
+      component.doing = event.verdict.reason
+      return
     case 'operation-finished':
-      running.delete(event.operation)
-      return {
-        ...view,
-        running,
-        state: running.size === 0 && view.state !== 'failed' ? 'done' : view.state,
-        facts: withFacts(view, event.facts),
-      }
-    case 'operation-failed':
-      running.delete(event.operation)
-      return { ...view, running, state: 'failed', doing: event.failure.detail }
-    case 'operation-stopped':
-      running.delete(event.operation)
-      return { ...view, running, state: view.state === 'failed' ? 'failed' : 'stopped', doing: event.detail }
+      component.running.delete(event.operation)
+      if (component.running.size === 0) end(component, 'done')
+      return
+    default:
+      component.running.delete(event.operation)
+      component.doing = event.type === 'operation-failed' ? event.failure.detail : event.detail
+      // A phase ends when one of its operations fails or is stopped.
+      phase.tookMs ??= Math.max(0, event.atMs - phase.startedAtMs)
+      for (const view of [component, phase]) end(view, event.type === 'operation-failed' ? 'failed' : 'stopped')
   }
 }
 
-function withFacts(view: ComponentView, facts: GateFacts | undefined): ComponentView['facts'] {
-  return facts === undefined ? view.facts : new Map(view.facts).set(facts.kind, facts)
-}
-
-function withPhase(
-  view: RolloutView,
-  event: { readonly stage: Stage; readonly phase: string; readonly atMs: number },
-  change: (phase: PhaseView) => PhaseView,
-): RolloutView {
-  const phases = view.stages.get(event.stage) ?? new Map<string, PhaseView>()
-  const phase: PhaseView = phases.get(event.phase) ?? {
-    name: event.phase,
-    state: 'waiting',
-    startedAtMs: event.atMs,
-    components: new Map(),
-  }
-  const stages = new Map(view.stages).set(event.stage, new Map(phases).set(event.phase, change(phase)))
-  return { ...view, stages }
-}
-
-function note(view: RolloutView, text: string): RolloutView {
-  return { ...view, notes: [...view.notes, text] }
+/** What has failed stays failed, whatever ends afterwards. */
+function end(view: ComponentView | PhaseView, state: ViewState): void {
+  if (view.state !== 'failed') view.state = state
 }
