@@ -10,23 +10,17 @@ import { hasLedger, openNodeLedger } from './node-ledger.ts'
 
 /** Offline operations on the data directory of a node. */
 
-/** The head of the chain after an import, and the numbers of new and of known blocks. */
-export interface ImportResult {
-  readonly genesisHash: string
-  readonly height: number
-  readonly hash: string
-  readonly imported: number
-  readonly known: number
-}
-
-/** Imports an RLP chain file into a data directory, which is created if `genesisFile` is given. */
+/**
+ * Imports an RLP chain file into a data directory, which is created if `genesisFile` is given. Returns the head of the
+ * chain, and the numbers of new and of known blocks.
+ */
 export async function importChain(options: {
   readonly dataDir: string
   readonly genesisFile: string | undefined
   readonly file: string
   readonly signal: AbortSignal
   readonly onBlock?: (height: bigint) => void
-}): Promise<ImportResult> {
+}) {
   const { dataDir, genesisFile } = options
   const isNew = !(await hasLedger(dataDir))
   if (isNew && genesisFile === undefined) throw noChain(dataDir)
@@ -57,7 +51,7 @@ export async function exportChain(options: {
   readonly signal: AbortSignal
 }): Promise<{ readonly from: number; readonly to: number }> {
   const { dataDir, file, signal } = options
-  await requireLedger(dataDir)
+  if (!(await hasLedger(dataDir))) throw noChain(dataDir)
   await using ledger = await openNodeLedger({ dataDir, clock: Date.now })
   const head = Number(ledger.head.header.number)
   const { from = 0, to = head } = options
@@ -87,7 +81,7 @@ interface CheckOptions {
 /** Verifies a data directory. With `repair`, recovers the database and removes the blocks from the first damage on. */
 export async function checkDataDirectory(options: CheckOptions): Promise<DirectoryCheck> {
   const { dataDir, repair } = options
-  await requireLedger(dataDir)
+  if (!(await hasLedger(dataDir))) throw noChain(dataDir)
   try {
     return await checkLedger(options)
   } catch (error) {
@@ -105,10 +99,6 @@ async function checkLedger({ dataDir, repair, signal }: CheckOptions): Promise<D
   const repaired = repair && damage.length > 0 && wholeTo !== undefined
   if (repaired) await cutChain(stored.store, wholeTo)
   return { ...check, repaired }
-}
-
-async function requireLedger(dataDir: string): Promise<void> {
-  if (!(await hasLedger(dataDir))) throw noChain(dataDir)
 }
 
 function noChain(dataDir: string): CodedError {

@@ -21,12 +21,12 @@ import { programProcesses, programWorkload } from './program.ts'
  * `RENDER_NO_LOCAL_FORM` for a component that the checks of a local environment refuse.
  */
 export function renderProcesses(options: { readonly stack: Stack }): Rendered {
-  const { components } = withJobs(withValidators(options.stack))
-  const ordered = Object.entries(components).toSorted(
+  const stack = withJobs(withValidators(options.stack))
+  const ordered = Object.entries(stack.components).toSorted(
     ([a, one], [b, other]) => phases.indexOf(one.phase) - phases.indexOf(other.phase) || (a < b ? -1 : 1),
   )
   const rendered = ordered.map(([name, component]) => {
-    const { body, workload } = formOf(name, component, components, options.stack.portOffset)
+    const { body, workload } = formOf(name, component, stack)
     const id = idOf(name)
     const needs = component.needs.map(idOf).toSorted()
     return {
@@ -45,12 +45,7 @@ interface Form {
   readonly workload: Omit<Workload, 'component' | 'resource'>
 }
 
-function formOf(
-  name: string,
-  component: Component,
-  components: Stack['components'],
-  portOffset: number | undefined,
-): Form {
+function formOf(name: string, component: Component, { components, portOffset }: Stack): Form {
   switch (component.kind) {
     case 'chain':
       return {

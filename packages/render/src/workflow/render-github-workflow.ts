@@ -164,28 +164,15 @@ function removeImages({ on, env, jobs }: GithubWorkflow): void {
   }
 }
 
-/** An image that a pipeline builds, with defaults for everything that the description omits. */
-interface BuiltImage {
-  readonly name: string
-  readonly repository: string
-  readonly context: string
-  readonly file: string
-  /** If empty, the last stage. */
-  readonly target: string
-  /** Comma-separated. */
-  readonly platforms: string
-  /** By environment that uses the image: the components whose own image it is, as opposed to that of a sidecar. */
-  readonly runs: Readonly<Record<string, readonly string[]>>
-}
-
-/** The images of a description that at least one environment in `stacks` runs. */
-function builtImages(ci: Ci, stacks: readonly Stack[]): readonly BuiltImage[] {
+/** The images of a description that at least one environment in `stacks` runs, with defaults for all that it omits. */
+function builtImages(ci: Ci, stacks: readonly Stack[]) {
   return Object.entries(ci.images)
     .map(([name, { context, file, target = '', platforms }]) => ({
       name,
       repository: `${ci.registry}/${name}`,
       context,
       file: file ?? (context === '.' ? 'Dockerfile' : `${context}/Dockerfile`),
+      // If empty, the last stage.
       target,
       platforms: platforms.join(','),
       runs: runsOf(`${ci.registry}/${name}`, stacks),
@@ -194,7 +181,8 @@ function builtImages(ci: Ci, stacks: readonly Stack[]): readonly BuiltImage[] {
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
 }
 
-function runsOf(repository: string, stacks: readonly Stack[]): BuiltImage['runs'] {
+/** By environment that uses the image: the components whose own image it is, as opposed to that of a sidecar. */
+function runsOf(repository: string, stacks: readonly Stack[]): Record<string, string[]> {
   const isBuilt = (image: string) => imageRepository(image) === repository
   const runs = stacks.flatMap(({ environment, components }) => {
     if (!Object.values(components).some((component) => imagesOf(component).some(({ image }) => isBuilt(image))))

@@ -17,14 +17,10 @@ export function withComponents(options: {
   readonly exists?: ((path: string) => boolean) | undefined
 }): Stack {
   const { stack, images = {}, directory = '.', exists = () => true } = options
-  const { name, environment, elsewhere, target, tier } = stack
   const present = imagesIn(stack)
   const { components, findings } = resolveComponents({
-    stack: name,
-    environment,
-    elsewhere,
-    target,
-    tier,
+    ...stack,
+    stack: stack.name,
     images,
     // Images and programs that the release already runs were checked when it was deployed.
     mayLackDigest: (image) => present.has(image),
@@ -34,7 +30,7 @@ export function withComponents(options: {
   })
   const errors = findings.filter(({ severity }) => severity !== 'warning')
   if (errors.length === 0) return { ...stack, components }
-  const file = `release of ${name}`
+  const file = `release of ${stack.name}`
   throw invalidStack(
     errors.map(({ path, at: _, ...finding }) => ({ severity: 'error', file, path: formatPath(path), ...finding })),
   )
@@ -71,7 +67,7 @@ export function pinImages(options: {
   readonly directory?: string
   readonly exists?: (path: string) => boolean
 }): Stack {
-  const { stack, references, directory = '.', exists } = options
+  const { stack, references, directory, exists } = options
   if (references.length === 0) return stack
   const named = [...imagesIn(stack)]
   const images = references.flatMap((reference) => {

@@ -85,8 +85,7 @@ function placeOf(before: unknown, base: readonly string[], environment: string |
   const kind = String(valueAt(before, [...base.slice(0, 2), 'kind']))
   const isOverridden = valueAt(before, [...overrides, 'kinds', kind, ...base.slice(2)]) !== undefined
   const override = [...overrides, ...base]
-  const environments = valueAt(before, ['environments'])
-  const others = Object.keys(isRecord(environments) ? environments : {}).some((name) => name !== environment)
+  const others = Object.keys(recordAt(before, ['environments'])).some((name) => name !== environment)
   return valueAt(before, override) !== undefined || isOverridden || others ? override : base
 }
 
@@ -103,13 +102,6 @@ function unsupported(reason: string, cause?: unknown): CodedError {
   })
 }
 
-interface Put {
-  readonly text: string
-  readonly document: Document.Parsed
-  readonly place: readonly string[]
-  readonly value: unknown
-}
-
 /**
  * Sets the value at `place` to that in `wanted`, the complete values of the document, and keeps the rest of the text as
  * written. A value there that comes from an alias or a merge key is written out.
@@ -120,13 +112,12 @@ function putValue(text: string, place: readonly string[], wanted: unknown): stri
   const paths = place.map((_, position) => place.slice(0, position + 1))
   const shared = paths.find((path) => isAlias(document.getIn(path, true)))
   if (shared !== undefined) return replace(text, document.getIn(shared, true), valueAt(wanted, shared))
-  if (value === undefined) return withoutInherited({ text, document, place, wanted })
-  return splice({ text, document, place, value }) ?? rewritten({ text, document, place, value })
+  if (value === undefined) return withoutInherited(text, document, place, wanted)
+  return splice(text, document, place, value) ?? rewritten(document, place, value)
 }
 
 /** Expands a merge key that brings in an unwanted value at `place`. */
-function withoutInherited(options: Omit<Put, 'value'> & { readonly wanted: unknown }): string {
-  const { text, document, place, wanted } = options
+function withoutInherited(text: string, document: Document.Parsed, place: readonly string[], wanted: unknown): string {
   for (let depth = place.length - 1; depth >= 0; depth -= 1) {
     const path = place.slice(0, depth)
     const map: unknown = document.getIn(path, true)
@@ -139,7 +130,7 @@ function withoutInherited(options: Omit<Put, 'value'> & { readonly wanted: unkno
   return text
 }
 
-function splice({ text, document, place, value }: Put): string | undefined {
+function splice(text: string, document: Document.Parsed, place: readonly string[], value: unknown): string | undefined {
   const present: unknown = document.getIn(place, true)
   if (isScalar(present) && !isCollection(value)) return replace(text, present, value)
   if (isSeq(present) && present.range && Array.isArray(value)) {
@@ -148,10 +139,10 @@ function splice({ text, document, place, value }: Put): string | undefined {
     const indent = columnOf(text, present.range[0])
     return insertBelow({ text, above: present, indent, lines: added.map((item) => `- ${flowText(item)}`) })
   }
-  const depth = present === undefined ? deepestMap(document, place) : undefined
-  const map = depth === undefined ? undefined : (document.getIn(place.slice(0, depth)) as YAMLMap)
-  if (depth === undefined || map === undefined) return undefined
-  const nested = place.slice(depth).reduceRight<unknown>((inner, key) => ({ [key]: inner }), value)
+  const depth = place.findLastIndex((_, taken) => isMap(document.getIn(place.slice(0, taken))))
+  if (present !== undefined || depth < 0) return undefined
+  const map = document.getIn(place.slice(0, depth)) as YAMLMap
+  const nested = withValue({}, place.slice(depth), value)
   // Strip the surrounding braces.
   if (map.flow) return insertInside(text, map, flowText(nested).slice(2, -2))
   const first = map.items[0]?.key
@@ -161,7 +152,7 @@ function splice({ text, document, place, value }: Put): string | undefined {
 }
 
 /** Serialises the whole document again, if its text cannot be edited in place. */
-function rewritten({ document, place, value }: Put): string {
+function rewritten(document: Document.Parsed, place: readonly string[], value: unknown): string {
   document.setIn(place, document.createNode(value))
   return document.toString({ lineWidth: 0 })
 }
@@ -170,11 +161,6 @@ function replace(text: string, node: unknown, value: unknown): string {
   const range = isNode(node) ? node.range : undefined
   if (!range) return text
   return text.slice(0, range[0]) + (isCollection(value) ? flowText(value) : inlineText(value)) + text.slice(range[1])
-}
-
-function deepestMap(document: Document.Parsed, place: readonly string[]): number | undefined {
-  const depths = place.map((_, taken) => taken)
-  return depths.findLast((depth) => isMap(document.getIn(place.slice(0, depth))))
 }
 
 /** Appends to a flow collection, `[…]` or `{…}`. */

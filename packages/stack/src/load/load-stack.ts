@@ -55,7 +55,7 @@ export async function loadStack(
   if (!source.readable) return { ok: false, problems: inFileOrder(source.problems) }
   const unnamed = options.unnamed === 'first' ? environmentNames(source.value)[0] : undefined
   const environment = options.environment ?? unnamed ?? defaultEnvironment
-  const { stack, problems } = assemble({ source, environment, ...surroundings(options) })
+  const { stack, problems } = assemble(source, environment, options)
   return stack === undefined ? { ok: false, problems } : { ok: true, stack, warnings: problems }
 }
 
@@ -66,7 +66,7 @@ export async function loadStack(
 export async function loadEveryStack(options: LoadOptions): Promise<LoadedStacks> {
   const source = await readSource(options)
   if (!source.readable) return { ok: false, problems: inFileOrder(source.problems) }
-  const { stacks, ci, problems } = assembleAll({ source, ...surroundings(options) })
+  const { stacks, ci, problems } = assembleAll(source, options)
   return problems.some(isError) ? { ok: false, problems } : { ok: true, stacks, ci, warnings: problems }
 }
 
@@ -77,10 +77,9 @@ export async function checkStack(
   const source = await readSource(options)
   if (!source.readable) return { environments: [], problems: inFileOrder(source.problems) }
   const { environment } = options
-  const around = surroundings(options)
   if (environment === undefined)
-    return { environments: environmentNames(source.value), problems: assembleAll({ source, ...around }).problems }
-  return { environments: [environment], problems: assemble({ source, environment, ...around }).problems }
+    return { environments: environmentNames(source.value), problems: assembleAll(source, options).problems }
+  return { environments: [environment], problems: assemble(source, environment, options).problems }
 }
 
 /** The clusters that an environment of a description spans; empty if it has a single place, or is not readable. */
@@ -91,7 +90,7 @@ export async function clustersIn(options: LoadOptions, environment: string): Pro
 
 async function readSource(options: LoadOptions): Promise<Source> {
   const { path, readFile, signal } = options
-  if (/^\.[cm]?[jt]s$/.test(extname(path))) return moduleSource(path, path)
+  if (/^\.[cm]?[jt]s$/.test(extname(path))) return moduleSource(path)
   const file = path === '-' ? 'standard input' : path
   try {
     const source = yamlSource({ file, text: await readFile(path, signal === undefined ? {} : { signal }) })
@@ -124,27 +123,12 @@ function otherFormat({ file, value, readable }: Source): Problem | undefined {
   }
 }
 
-/** The location of the files that a description refers to. */
-interface Surroundings {
-  readonly directory: string
-  readonly exists: (path: string) => boolean
-}
-
-function surroundings({ path, exists = () => true }: LoadOptions): Surroundings {
-  return { directory: dirname(path), exists }
-}
-
 /** The description without its components, which are validated after their overrides are merged. */
 const frameSchema = descriptionSchema.extend({ components: z.record(nameSchema, z.unknown()) })
 
 /** The stack of every environment, and the problems that only show across all environments. */
-function assembleAll(options: Surroundings & { readonly source: Source }): {
-  readonly stacks: readonly Stack[]
-  readonly ci: Ci | undefined
-  readonly problems: readonly Problem[]
-} {
-  const { source } = options
-  const assembled = environmentNames(source.value).map((environment) => assemble({ ...options, environment }))
+function assembleAll(source: Source, options: LoadOptions) {
+  const assembled = environmentNames(source.value).map((environment) => assemble(source, environment, options))
   const problems = inFileOrder(assembled.flatMap((environment) => environment.problems))
   if (problems.some(isError)) return { stacks: [], ci: undefined, problems }
   const stacks = assembled.flatMap(({ stack }) => stack ?? [])
@@ -153,16 +137,13 @@ function assembleAll(options: Surroundings & { readonly source: Source }): {
   return { stacks, ci, problems: inFileOrder([...problems, ...unbuilt]) }
 }
 
-function assemble(options: Surroundings & { readonly source: Source; readonly environment: string }): {
-  readonly stack?: Stack
-  readonly problems: readonly Problem[]
-} {
-  const { source, directory, exists } = options
-  const place = placeOf(options.environment)
+/** The stack of the place named `placeName`, unless one of its problems is an error. */
+function assemble(source: Source, placeName: string, options: LoadOptions) {
+  const place = placeOf(placeName)
   const { environment, cluster } = place
   const outside = misplacedComponents(source.value)
   const frame = outside.length > 0 ? outside : schemaFindings(frameSchema, source.value, [])
-  const written = environmentNames(source.value).includes(options.environment)
+  const written = environmentNames(source.value).includes(placeName)
     ? (valueAt(source.value, ['environments', environment]) ?? { target: 'local' })
     : undefined
   const merged = environmentComponents(source.value, place)
@@ -181,8 +162,8 @@ function assemble(options: Surroundings & { readonly source: Source; readonly en
     images: settings?.images ?? {},
     mayLackDigest: (image) => built.has(imageRepository(image)),
     components: merged.components,
-    directory,
-    exists,
+    directory: dirname(options.path),
+    exists: options.exists ?? (() => true),
   })
   let stack: Stack | undefined
   if (settings !== undefined && target !== undefined) {
@@ -194,14 +175,14 @@ function assemble(options: Surroundings & { readonly source: Source; readonly en
     ...source.problems,
     ...[
       ...frame,
-      ...environmentFindings(source.value, options.environment),
+      ...environmentFindings(source.value, placeName),
       ...overridePaths(place).flatMap((path) => overrideFindings(source.value, path)),
       ...[...findings, ...(stack ? clusterFindings(source.value, stack) : [])].map((finding) =>
         finding.path[0] === 'components' ? { ...finding, path: merged.placeOf(finding.path) } : finding,
       ),
     ].map((finding) => problemOf(finding, source)),
   ])
-  return stack === undefined || problems.some(isError) ? { problems } : { stack, problems }
+  return { stack: problems.some(isError) ? undefined : stack, problems }
 }
 
 /** Reports components at the top of the description. */
@@ -214,7 +195,7 @@ function misplacedComponents(description: unknown): readonly StackFinding[] {
 
 function problemOf(finding: StackFinding, source: Source): Problem {
   const { path, at, ...rest } = finding
-  return { severity: 'error', file: source.file, ...source.locate({ path, at }), path: formatPath(path), ...rest }
+  return { severity: 'error', file: source.file, ...source.locate?.({ path, at }), path: formatPath(path), ...rest }
 }
 
 /** Repositories of the images that the pipeline builds, read from the raw description. */

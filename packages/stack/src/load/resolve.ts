@@ -28,7 +28,7 @@ const localRateLimitPerSecond = 100_000
 
 /** The raw components of one environment, with overrides merged. */
 interface UnresolvedSystem extends Omit<System, 'elsewhere' | 'names' | 'disabled' | 'drafts'> {
-  readonly elsewhere: Elsewhere | undefined
+  readonly elsewhere?: Elsewhere | undefined
   /** Replacements of images, by reference or prefix. */
   readonly images: Readonly<Record<string, string>>
   readonly components: Readonly<Record<string, unknown>>
@@ -44,7 +44,7 @@ interface Resolution {
 
 /** Applies defaults to the components of one environment and runs all schema and semantic checks at once. */
 export function resolveComponents(unresolved: UnresolvedSystem): Resolution {
-  const { stack, environment, elsewhere = {}, target, tier, images, mayLackDigest, directory } = unresolved
+  const { elsewhere = {}, target, images, directory } = unresolved
   const exists = (path: string) => unresolved.exists(resolve(directory, path))
   const findings: StackFinding[] = []
   const drafts = new Map<string, Draft>()
@@ -63,18 +63,7 @@ export function resolveComponents(unresolved: UnresolvedSystem): Resolution {
     else drafts.set(name, draft)
   }
   const names = new Set(Object.keys(unresolved.components))
-  const system: System = {
-    stack,
-    environment,
-    elsewhere,
-    target,
-    tier,
-    mayLackDigest,
-    exists,
-    names,
-    disabled,
-    drafts,
-  }
+  const system: System = { ...unresolved, elsewhere, exists, names, disabled, drafts }
   findings.push(...checkSystem(system))
   const complete = findings.every(({ severity }) => severity === 'warning') ? [...drafts] : []
   return {
@@ -198,11 +187,10 @@ function replaceImages<T extends object>(component: T, images: Readonly<Record<s
 function replacementOf(image: string, images: Readonly<Record<string, string>>): string {
   const exact = images[image]
   if (exact !== undefined) return exact.startsWith('@') ? `${image}${exact}` : exact
-  const beginnings = Object.keys(images)
-    .filter((pattern) => pattern.endsWith('*') && image.startsWith(pattern.slice(0, -1)))
-    .toSorted((a, b) => b.length - a.length)
-  const pattern = beginnings[0]
-  const replacement = pattern === undefined ? undefined : images[pattern]
-  if (pattern === undefined || replacement === undefined) return image
+  const [longest] = Object.entries(images)
+    .filter(([pattern]) => pattern.endsWith('*') && image.startsWith(pattern.slice(0, -1)))
+    .toSorted(([a], [b]) => b.length - a.length)
+  if (longest === undefined) return image
+  const [pattern, replacement] = longest
   return replacement.replace('*', image.slice(pattern.length - 1))
 }

@@ -1,5 +1,4 @@
 import {
-  type ModelBody,
   type ModelsBody,
   modelSchema,
   modelsSchema,
@@ -8,11 +7,12 @@ import {
 } from '@windlass/detect/model-schemas'
 import { CodedError } from '@windlass/errors/coded-error'
 import { systemClock } from '@windlass/rollout/clock'
-import { type CommandContext, type CommandResult, done } from '../command.ts'
+import { type CommandContext, type CommandResult, done, type Execute } from '../command.ts'
 import { type AskDetector, type DetectorFlags, withDetector } from '../release/call-detector.ts'
 import { tableLines } from '../reporters/text-layout.ts'
 
 const path = '/api/v1/models'
+const modelPath = (id: string) => `${path}/${encodeURIComponent(id)}`
 const lookEveryMs = 1_000
 
 type ModelKind = 'isolation-forest' | 'boosted-trees'
@@ -28,69 +28,59 @@ interface TrainFlags extends DetectorFlags {
   readonly timeout: number
 }
 
-/** Lists the models of the running detector. */
-export function listModels(flags: DetectorFlags, context: CommandContext): Promise<CommandResult> {
-  return withDetector(flags, context, async (ask) => {
-    const listed = await readModels(ask)
-    return done(listed, modelLines(listed))
-  })
+/** A command that asks the running detector. */
+function asking<Flags extends DetectorFlags>(
+  task: (ask: AskDetector, flags: Flags, context: CommandContext) => Promise<CommandResult>,
+): Execute<Flags> {
+  return (flags, context) => withDetector(flags, context, (ask) => task(ask, flags, context))
 }
+
+/** Lists the models of the running detector. */
+export const listModels = asking(async (ask) => {
+  const listed = await readModels(ask)
+  return done(listed, modelLines(listed))
+})
 
 /** Asks for a new model and waits until it is trained. */
-export function trainModel({ kind, timeout, ...flags }: TrainFlags, context: CommandContext): Promise<CommandResult> {
-  return withDetector(flags, context, async (ask) => {
-    const { requestedAtMs } = await ask({ method: 'POST', path, body: { kind }, answer: trainingSchema })
-    const deadline = performance.now() + timeout * 1_000
-    let missing = ''
-    while (performance.now() < deadline) {
-      const { models, training } = await readModels(ask)
-      if (training?.problem !== undefined)
-        throw new CodedError('WINDLASS_NOT_TRAINED', training.problem, {
-          hint: 'Try again once the detector has seen more transactions or labels.',
-        })
-      const trained = models.find((model) => 'trainedAtMs' in model && model.trainedAtMs >= requestedAtMs)
-      if (trained !== undefined && training === undefined) return done(trained, [trainedLine(trained)])
-      missing = training?.waitsFor === undefined ? '' : `. The detector waits for ${training.waitsFor}`
-      await systemClock.sleep({ ms: lookEveryMs, signal: context.interruption.drain })
-    }
-    throw new CodedError('WINDLASS_NOT_TRAINED', `No model was trained within ${timeout} s${missing}.`, {
-      hint: 'The detector trains it as soon as it reads transactions; `windlass models list` shows it then.',
-    })
+export const trainModel = asking<TrainFlags>(async (ask, { kind, timeout }, context) => {
+  const { requestedAtMs } = await ask({ method: 'POST', path, body: { kind }, answer: trainingSchema })
+  const deadline = performance.now() + timeout * 1_000
+  let missing = ''
+  while (performance.now() < deadline) {
+    const { models, training } = await readModels(ask)
+    if (training?.problem !== undefined)
+      throw new CodedError('WINDLASS_NOT_TRAINED', training.problem, {
+        hint: 'Try again once the detector has seen more transactions or labels.',
+      })
+    const trained = models.find((model) => 'trainedAtMs' in model && model.trainedAtMs >= requestedAtMs)
+    if (trained !== undefined && training === undefined) return done(trained, [trainedLine(trained)])
+    missing = training?.waitsFor === undefined ? '' : `. The detector waits for ${training.waitsFor}`
+    await systemClock.sleep({ ms: lookEveryMs, signal: context.interruption.drain })
+  }
+  throw new CodedError('WINDLASS_NOT_TRAINED', `No model was trained within ${timeout} s${missing}.`, {
+    hint: 'The detector trains it as soon as it reads transactions; `windlass models list` shows it then.',
   })
-}
+})
 
 /** Lets a model score from now on. */
-export function activateModel({ model, ...flags }: ModelFlags, context: CommandContext): Promise<CommandResult> {
-  return withDetector(flags, context, async (ask) =>
-    scoringResult(
-      await ask({ method: 'POST', path: `${path}/${encodeURIComponent(model)}/activate`, answer: modelSchema }),
-    ),
-  )
-}
+export const activateModel = asking<ModelFlags>((ask, { model }) => switchModel(ask, `${modelPath(model)}/activate`))
 
 /** Lets the model before the present one score again. */
-export function rollBackModel(
-  { kind, ...flags }: DetectorFlags & { readonly kind: ModelKind },
-  context: CommandContext,
-): Promise<CommandResult> {
-  return withDetector(flags, context, async (ask) =>
-    scoringResult(await ask({ method: 'POST', path: `${path}/rollback?kind=${kind}`, answer: modelSchema })),
-  )
-}
+export const rollBackModel = asking<DetectorFlags & { readonly kind: ModelKind }>((ask, { kind }) =>
+  switchModel(ask, `${path}/rollback?kind=${kind}`),
+)
 
-export function deleteModel({ model, ...flags }: ModelFlags, context: CommandContext): Promise<CommandResult> {
-  return withDetector(flags, context, async (ask) => {
-    const request = { method: 'DELETE', path: `${path}/${encodeURIComponent(model)}` } as const
-    const removed = await ask({ ...request, answer: removedModelSchema })
-    return done(removed, [`${model} is deleted`])
-  })
-}
+export const deleteModel = asking<ModelFlags>(async (ask, { model }) => {
+  const removed = await ask({ method: 'DELETE', path: modelPath(model), answer: removedModelSchema })
+  return done(removed, [`${model} is deleted`])
+})
 
 function readModels(ask: AskDetector): Promise<ModelsBody> {
   return ask({ method: 'GET', path, answer: modelsSchema })
 }
 
-function scoringResult(model: ModelBody): CommandResult {
+async function switchModel(ask: AskDetector, route: string): Promise<CommandResult> {
+  const model = await ask({ method: 'POST', path: route, answer: modelSchema })
   return done(model, [`${model.id} scores from now on`])
 }
 

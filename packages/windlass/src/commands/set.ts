@@ -6,7 +6,7 @@ import { componentSchemas } from '@windlass/stack/component'
 import type { Stack } from '@windlass/stack/stack'
 import { writeChange } from '@windlass/stack/write-change'
 import { parse } from 'yaml'
-import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
+import { type CommandContext, type CommandResult, type Execute, exitCode, usageError } from '../command.ts'
 import { deployResult } from '../release/deploy-result.ts'
 import { type DeployFlags, deployStack } from '../release/deploy-stack.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
@@ -21,27 +21,18 @@ interface SetOptions extends DeployFlags, RunningFlags {
   readonly write?: string
 }
 
-type SetFlags = Omit<SetOptions, 'changes'> & { readonly component: string }
+/** A command that translates its arguments into changes of one component. */
+type SetCommand<Arguments> = Execute<Omit<SetOptions, 'changes'> & { readonly component: string } & Arguments>
 
-export function setImage(
-  { component, image, ...flags }: SetFlags & { readonly image: string },
-  context: CommandContext,
-): Promise<CommandResult> {
-  return set({ changes: [{ kind: 'image', component, image }], ...flags }, context)
-}
+export const setImage: SetCommand<{ readonly image: string }> = ({ component, image, ...flags }, context) =>
+  set({ changes: [{ kind: 'image', component, image }], ...flags }, context)
 
-export function setReplicas(
-  { component, count, ...flags }: SetFlags & { readonly count: number },
-  context: CommandContext,
-): Promise<CommandResult> {
-  return set({ changes: [{ kind: 'replicas', component, replicas: count }], ...flags }, context)
-}
+export const setReplicas: SetCommand<{ readonly count: number }> = ({ component, count, ...flags }, context) =>
+  set({ changes: [{ kind: 'replicas', component, replicas: count }], ...flags }, context)
 
 /** Sets each `key=value`. */
-export async function setConfig(
-  { component, 'key=value': pairs, ...flags }: SetFlags & { readonly 'key=value': readonly string[] },
-  context: CommandContext,
-): Promise<CommandResult> {
+export const setConfig: SetCommand<{ readonly 'key=value': readonly string[] }> = (options, context) => {
+  const { component, 'key=value': pairs, ...flags } = options
   return set({ changes: pairs.map((pair) => configChange(component, pair)), ...flags }, context)
 }
 

@@ -1,11 +1,10 @@
 import type { Block } from '@ethereumjs/block'
-import type { TypedTransaction } from '@ethereumjs/tx'
 import { intToHex } from '@ethereumjs/util'
 import { z } from 'zod'
 import { bytesToHex } from '../../crypto/bytes-to-hex.ts'
 import { encodeReceiptsForRoot } from '../../ledger/receipt-encoding.ts'
 import { blockMethodPair, findBlock, isPending, type MethodContext, receiptsIn } from '../find-block.ts'
-import { type BlockId, blockIdSchema } from '../json/block-id.ts'
+import { blockIdSchema } from '../json/block-id.ts'
 import { blockJson, headerJson, receiptJson, uncleJson } from '../json/chain-json.ts'
 import { hashBytesSchema, indexSchema, wrongType } from '../json/json-schema.ts'
 import { plainRpcMethod, type RpcMethod, rpcMethod, serverError } from '../server/rpc-method.ts'
@@ -70,29 +69,23 @@ function withoutSeal<Json extends object>(block: Block, json: Json): Json {
 export function rawMethods(context: MethodContext): RpcMethod[] {
   const { ledger, pool } = context
   const shape = { block: blockIdSchema }
+  const encoded = (item?: { serialize(): Uint8Array }) => (item ? bytesToHex(item.serialize()) : '0x')
   /** Without a block, a height gives no bytes and a hash an error, as in go-ethereum. */
-  const blockOf = async (id: BlockId, kind: 'block' | 'header'): Promise<Block | undefined> => {
-    const block = await findBlock(context, id)
-    // go-ethereum lists the bytes of the hash as decimal numbers.
-    if (block === undefined && 'hash' in id) throw serverError(`${kind} #[${id.hash.join(' ')}] not found`)
-    return block
-  }
-  const encoded = (transaction: TypedTransaction | undefined) =>
-    transaction === undefined ? '0x' : bytesToHex(transaction.serialize())
+  const rawMethod = (name: string, summary: string, kind: 'block' | 'header') =>
+    rpcMethod(name, summary, shape, async ({ block: id }) => {
+      const block = await findBlock(context, id)
+      // go-ethereum lists the bytes of the hash as decimal numbers.
+      if (block === undefined && 'hash' in id) throw serverError(`${kind} #[${id.hash.join(' ')}] not found`)
+      return encoded(kind === 'header' ? block?.header : block)
+    })
   const transactionByHash = ['debug_getRawTransaction', 'eth_getRawTransactionByHash'].map((name) =>
     rpcMethod(name, rawSummary, { hash: hashBytesSchema }, async ({ hash }) =>
       encoded((await ledger.transaction(hash))?.transaction ?? pool.get(hash)),
     ),
   )
   return [
-    rpcMethod('debug_getRawHeader', 'A block header in RLP.', shape, async ({ block: id }) => {
-      const block = await blockOf(id, 'header')
-      return block === undefined ? '0x' : bytesToHex(block.header.serialize())
-    }),
-    rpcMethod('debug_getRawBlock', 'A block in RLP.', shape, async ({ block: id }) => {
-      const block = await blockOf(id, 'block')
-      return block === undefined ? '0x' : bytesToHex(block.serialize())
-    }),
+    rawMethod('debug_getRawHeader', 'A block header in RLP.', 'header'),
+    rawMethod('debug_getRawBlock', 'A block in RLP.', 'block'),
     rpcMethod('debug_getRawReceipts', 'The receipts of a block in their consensus encoding.', shape, async (params) => {
       const block = await findBlock(context, params.block)
       const receipts = block && (await receiptsIn(ledger, block))

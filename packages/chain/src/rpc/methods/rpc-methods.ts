@@ -15,10 +15,10 @@ import { flatTraceMethods, traceMethods } from './trace-methods.ts'
 import { transactionMethods } from './transaction-methods.ts'
 
 /** Describes methods in the OpenRPC format, based on the schemas of their parameters. */
-function openRpcDocument(methods: readonly RpcMethod[], version: string) {
+function openRpcDocument(methods: readonly RpcMethod[]) {
   return {
     openrpc: '1.3.2',
-    info: { title: 'Windlass chain node', version },
+    info: { title: 'Windlass chain node', version: manifest.version },
     methods: methods
       .toSorted((a, b) => (a.name < b.name ? -1 : 1))
       .map(({ name, summary, shape }) => ({
@@ -39,20 +39,6 @@ function parameterSchema(schema: z.ZodType): unknown {
   // The document describes the input of the schemas; their output contains bytes and bigints.
   const { $schema: _, ...described } = z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' })
   return described
-}
-
-/** Creates the methods that describe the others. */
-function discoveryMethods(methods: readonly RpcMethod[], version: string): RpcMethod[] {
-  const modules = Object.fromEntries(
-    [...new Set(methods.map(({ name }) => name.split('_', 1)[0]))].map((name) => [name, '1.0']),
-  )
-  const own: RpcMethod[] = [
-    plainRpcMethod('rpc_modules', 'The namespaces of the supported methods.', () => modules),
-    plainRpcMethod('rpc.discover', 'This document: every method with its parameters, in the OpenRPC format.', () =>
-      openRpcDocument([...methods, ...own], version),
-    ),
-  ]
-  return own
 }
 
 /** Creates all JSON-RPC methods of a node. */
@@ -79,5 +65,12 @@ export function rpcMethods(node: RpcContext): RpcMethod[] {
     ...buildingMethods(context),
     ...cliqueMethods(context),
   ]
-  return [...methods, ...discoveryMethods(methods, manifest.version)]
+  const modules = Object.fromEntries(methods.map(({ name }) => [name.split('_', 1)[0], '1.0']))
+  methods.push(
+    plainRpcMethod('rpc_modules', 'The namespaces of the supported methods.', () => modules),
+    plainRpcMethod('rpc.discover', 'This document: every method with its parameters, in the OpenRPC format.', () =>
+      openRpcDocument(methods),
+    ),
+  )
+  return methods
 }

@@ -201,7 +201,7 @@ interface Filter {
   readonly id: string
   readonly client: string
   readonly criteria: LogFilter | undefined
-  events: unknown[]
+  readonly events: unknown[]
   readonly expiry: NodeJS.Timeout
   readonly end: () => void
 }
@@ -263,12 +263,9 @@ export function filterMethods(context: MethodContext): RpcMethod[] {
       { full: z.boolean().default(false) },
       ({ full }, { client }) => add(client, followPendingTransactions(full)),
     ),
-    rpcMethod('eth_getFilterChanges', 'The events of a filter since the last call.', idShape, ({ id }) => {
-      const filter = use(id)
-      const { events } = filter
-      filter.events = []
-      return events
-    }),
+    rpcMethod('eth_getFilterChanges', 'The events of a filter since the last call.', idShape, ({ id }) =>
+      use(id).events.splice(0),
+    ),
     rpcMethod('eth_getFilterLogs', 'All logs that match a filter.', idShape, async ({ id }) => {
       const { criteria } = use(id)
       if (criteria === undefined) throw serverError('filter not found')

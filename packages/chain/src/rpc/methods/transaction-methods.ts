@@ -21,16 +21,8 @@ export async function sendTransaction({ ledger, pool }: RpcContext, bytes: Uint8
 }
 
 /** Sends a transaction and returns its receipt. Throws after a timeout, but the transaction then stays in the pool. */
-async function sendTransactionAndWait(
-  context: RpcContext,
-  options: {
-    readonly bytes: Uint8Array
-    readonly timeoutMs: bigint | undefined
-    readonly signal: AbortSignal | undefined
-  },
-) {
+async function sendAndWait(context: RpcContext, bytes: Uint8Array, timeoutMs = defaultWaitMs, signal?: AbortSignal) {
   const { ledger } = context
-  const { bytes, timeoutMs = defaultWaitMs, signal } = options
   const waitMs = Number(timeoutMs === 0n || timeoutMs > maxWaitMs ? maxWaitMs : timeoutMs)
   const timeout = AbortSignal.timeout(waitMs)
   const included = Promise.withResolvers<void>()
@@ -77,8 +69,7 @@ export function transactionMethods(context: MethodContext): RpcMethod[] {
       'eth_sendRawTransactionSync',
       'Sends a signed transaction and returns its receipt once a block includes it.',
       { ...sent, timeoutMs: timeoutSchema },
-      async ({ transaction, timeoutMs }, caller) =>
-        sendTransactionAndWait(context, { bytes: transaction, timeoutMs, signal: caller.signal }),
+      ({ transaction, timeoutMs }, { signal }) => sendAndWait(context, transaction, timeoutMs, signal),
     ),
     rpcMethod('eth_getTransactionByHash', 'A transaction by hash.', { hash: hashBytesSchema }, async ({ hash }) => {
       const located = await ledger.transaction(hash)
