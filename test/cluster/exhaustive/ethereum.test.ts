@@ -11,6 +11,13 @@ import { applyAll, podsOf } from '../harness/pods.ts'
 /** It says that the cluster can pull `ethereum/client-go:v1.17.10` and Lodestar 1.5.1, installed from npm in /usr/app. */
 const hasImages = process.env['ETHEREUM_IMAGES'] !== undefined
 
+/** The pods that get requests for JSON-RPC. */
+async function servingIn({ namespace }: CommandPlace): Promise<readonly string[]> {
+  const ready = 'jsonpath={range .items[?(@.ports[0].name=="rpc")].endpoints[?(@.conditions.ready==true)]}{.targetRef.name} {end}'
+  const names = await kubectl(namespace, 'get', 'endpointslices', '-l', '!service.kubernetes.io/headless', '-o', ready)
+  return names.split(' ').filter(Boolean).toSorted()
+}
+
 describe.skipIf(!hasImages)('three pairs of go-ethereum and Lodestar (need ETHEREUM_IMAGES)', () => {
   const kept = new AsyncDisposableStack()
   let place: CommandPlace
@@ -47,15 +54,14 @@ describe.skipIf(!hasImages)('three pairs of go-ethereum and Lodestar (need ETHER
     write('--cache=80')
     // The nodes may be up long before the chain begins.
     await place.ends(0, 'deploy', '--accept-stalled-network')
-    await expect.poll(async () => Number((await blockOf('node-2', 'latest')).result?.number)).toBeGreaterThan(1)
     signer = await uidOf('validators-0')
   })
 
   afterAll(() => kept.disposeAsync())
 
   test('start without a crash, although the names of their peers appear one by one', async () => {
-    const pods = (await podsOf(place.namespace)).filter(({ component }) => component === 'node')
-    expect(pods.map(({ restarts }) => restarts)).toEqual([0, 0, 0])
+    await expect.poll(async () => Number((await blockOf('node-2', 'latest')).result?.number)).toBeGreaterThan(1)
+    expect(await run('get', 'pods', '-o', 'jsonpath={..containerStatuses[?(@.name=="node")].restartCount}')).toBe('0 0 0')
   })
 
   test('are updated although one is cut off and another is killed', async () => {
@@ -67,19 +73,18 @@ describe.skipIf(!hasImages)('three pairs of go-ethereum and Lodestar (need ETHER
     const metadata = { name: 'only-names', namespace: place.namespace }
     await applyAll([{ apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata, spec }])
     const [first, second] = [await uidOf('node-0'), await uidOf('node-1')]
-    write('--cache=96')
-    const deploy = place.start(['deploy'])
-    await untilReplaced('node-0', first)
-
     // A policy does not end the connections that exist; a restart of both clients does.
     await run('label', 'pod', 'eth-node-2', 'cut-off=true')
     for (const client of ['beacon', 'node']) await run('exec', 'eth-node-2', '-c', client, '--', 'sh', '-c', 'kill 1')
-    await deploy.line(/1 of 2 other replicas that must serve/)
     await expect
       .poll(async () => (await place.run('health')).stdout, { interval: 5_000 })
       .toContain('eth-node-2 cannot peer')
-    await expect.poll(() => podOf('node-2')).toMatchObject({ ready: false })
-    expect(await uidOf('node-1')).toBe(second)
+    await expect.poll(() => servingIn(place)).toEqual(['eth-node-0', 'eth-node-1'])
+
+    write('--cache=96')
+    const deploy = place.start(['deploy'])
+    await deploy.line(/1 of 2 other replicas that must serve answer; eth-node-2 has 0 of at least 1 peers/)
+    expect([await uidOf('node-0'), await uidOf('node-1')]).toEqual([first, second])
     await run('label', 'pod', 'eth-node-2', 'cut-off-')
 
     await untilReplaced('node-1', second)
@@ -157,7 +162,7 @@ test.skipIf(!hasImages)(
     expect((await place.ends(1, 'health')).stdout).toContain(
       'the execution client has no peers; the consensus client has no peers',
     )
-    expect(await podsOf(place.namespace)).toMatchObject([{ name: 'ethereum-node-0', ready: false }])
+    expect(await servingIn(place)).toEqual([])
     expect(await kubectl(place.namespace, 'logs', 'ethereum-node-0')).toMatch(/self="?enode:\/\/\w+@192\.0\.2\.7:30303/)
     deploy.signal('SIGINT')
     await deploy.ended

@@ -30,10 +30,10 @@ const imports = `import { writeFileSync } from 'node:fs'
 import { getBeaconConfigFromArgs } from './node_modules/@chainsafe/lodestar/lib/config/beaconParams.js'
 import { initDevState } from './node_modules/@lodestar/beacon-node/lib/node/utils/state.js'`
 
-/** Writes a state that stands in for the genesis of mainnet, which Lodestar would download. */
+/** Writes a state that stands in for the genesis of mainnet, which Lodestar would download. It is an hour old. */
 export const writeStandInState = `${imports}
 const { config } = getBeaconConfigFromArgs({ network: 'mainnet' })
-writeFileSync('/tmp/genesis.ssz', initDevState(config, 64, { genesisTime: Math.floor(Date.now() / 1000) }).state.serialize())`
+writeFileSync('/tmp/genesis.ssz', initDevState(config, 64, { genesisTime: Math.floor(Date.now() / 1000) - 3600 }).state.serialize())`
 
 const printNetwork = (aheadSeconds: number) => `${imports}
 import keystores from '@chainsafe/bls-keystore'
