@@ -139,13 +139,41 @@ async function reporting<Result>(
   }
 }
 
-async function passGate(operation: OperationOf<'gate'>, context: OperationContext): Promise<OperationResult> {
+/**
+ * The replacement of a replica that a gate waits for in vain. Until its last pod is replaced, a StatefulSet recreates a
+ * deleted one at the old revision.
+ */
+async function undoneReplacement(
+  { resource, scope }: OperationOf<'gate'>,
+  { facts }: GateReport,
+  context: OperationContext,
+) {
+  if (scope.kind !== 'replicas' || facts?.kind !== 'replicas') return undefined
+  const old = facts.replicas.find(({ state, current }) => state === 'ready' && !current)
+  if (old === undefined) return undefined
+  const { resources } = await context.target.observe({ signal: context.stopSignal })
+  const replica = resources.find(({ id }) => id === resource)?.replicas.find(({ name }) => name === old.name)
+  return context.plan.operations
+    .filter((other) => other.kind === 'replace-replica')
+    .find((other) => other.resource === resource && other.ordinal === replica?.ordinal)
+}
+
+/** `repeats` limits how often the gate has a replica replaced again. */
+async function passGate(
+  operation: OperationOf<'gate'>,
+  context: OperationContext,
+  repeats = 3,
+): Promise<OperationResult> {
   const { target, clock, plan, numbers, stopSignal: signal } = context
   for await (const report of runAnyGate({ target, clock, signal, numbers, rendered: plan.rendered, operation })) {
     if (report.state === 'pass') return { state: 'done', report }
     context.report(report)
     const { state, reason: detail, excuse, condition } = report
     if (state === 'fail') return { state: 'failed', detail, excuse, condition: condition || undefined }
+    const undone = repeats > 0 && (await undoneReplacement(operation, report, context))
+    if (!undone) continue
+    const again = await runReplacement(undone, context)
+    return again.state === 'failed' ? again : passGate(operation, context, repeats - 1)
   }
   signal.throwIfAborted()
   return { state: 'failed', detail: 'the target stopped reporting changes' }
