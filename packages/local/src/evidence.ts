@@ -8,14 +8,8 @@ import { readSetStatuses } from './state/set-status.ts'
 const logLines = 300
 
 /** Everything in a home that explains the state of one component, with secret values masked. */
-export async function evidenceOf(options: {
-  readonly home: Home
-  readonly component: string
-  readonly nowMs: number
-  readonly signal: AbortSignal
-}): Promise<Readonly<Record<string, string>>> {
-  const { home, component } = options
-  const observation = await observeHome(home, options.nowMs, options.signal)
+export async function evidenceOf(home: Home, component: string, signal: AbortSignal): Promise<Record<string, string>> {
+  const observation = await observeHome(home, signal)
   const inComponent = <Item extends { readonly component: string }>(items: readonly Item[]) =>
     items.filter((item) => item.component === component)
   const statuses = inComponent(readSetStatuses(home))

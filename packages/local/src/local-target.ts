@@ -30,8 +30,8 @@ import { resolveSecrets } from './state/secret-files.ts'
 import { type ReplicaStatus, readSetStatuses, type SetStatus } from './state/set-status.ts'
 import { isStateFile } from './state/state-files.ts'
 import { deleteVolumes, stopContainer } from './state/volumes.ts'
-import { forgetSet, type WantedReplica, wantApplied, wantRemoved, wantReplaced, wantRestarted } from './state/want.ts'
-import { Supervision } from './supervision.ts'
+import { forgetSet, wantApplied, wantRemoved, wantReplaced } from './state/want.ts'
+import { createSupervision } from './supervision.ts'
 import { presentSupervisor, type Supervisor } from './supervisor/supervisor-claim.ts'
 import { CpuMeter, surveyHome } from './survey-home.ts'
 
@@ -44,8 +44,6 @@ export interface LocalTargetOptions {
   readonly resolveProgram: (program: string) => string
   /** The command's environment variables: the source of secrets and of the variables that every program needs. */
   readonly environment: Readonly<Record<string, string | undefined>>
-  /** Milliseconds since the epoch. */
-  readonly now?: () => number
   readonly probing?: Partial<Probing>
   /** Size above which the log of a run is rotated. */
   readonly maxLogBytes?: number
@@ -90,19 +88,23 @@ const defaultMaxLogBytes = 10 * 1024 * 1024
  * command.
  */
 export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
-  const { resolveProgram, environment, now = Date.now, maxLogBytes = defaultMaxLogBytes } = options
+  const { resolveProgram, environment, maxLogBytes = defaultMaxLogBytes } = options
   const probing = { ...defaultProbing, ...options.probing }
   const home = homeAt(options.home)
   relocateHome(home)
   const inherited = inheritedFrom(environment)
-  const supervision = new Supervision(home, inherited)
+  const supervision = createSupervision(home, inherited)
   const cpu = new CpuMeter()
   const closed = new AbortController()
   const orClosed = (signal: AbortSignal) => AbortSignal.any([signal, closed.signal])
 
-  const untilStarted = async ({ generation, replica }: WantedReplica, id: string, signal: AbortSignal) => {
+  const replace = async (
+    { id, ordinal, signal }: Parameters<Target['replaceReplica']>[0],
+    how: { restart: boolean },
+  ) => {
+    const { generation, replica } = wantReplaced(home, id, ordinal, how)
     const reached = (status: SetStatus) => {
-      const seen = status.replicas.find(({ ordinal }) => ordinal === replica.ordinal)
+      const seen = status.replicas.find((one) => one.ordinal === ordinal)
       if (status.generation < generation || seen?.revision !== replica.revision) return false
       if (seen.readiness.state === 'failed' && seen.startedAtMs === null) throw notStarted(seen)
       return seen.startedAtMs !== null
@@ -113,10 +115,10 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
   return {
     description: `local (${options.name ?? shortPath(home)})`,
     records: createFileRecords(home),
-    lock: createLeaseLock(home, now),
+    lock: createLeaseLock(home, Date.now),
 
     async observe({ wanted = [], compare = 'all', signal }) {
-      const observation = await observeHome(home, now(), signal)
+      const observation = await observeHome(home, signal)
       const collisions = compare === 'all' ? portCollisions(home, wanted) : []
       return collisions.length === 0 ? observation : { ...observation, collisions }
     },
@@ -126,9 +128,9 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
       return appliedSets(home)
     },
 
-    survey: async ({ parts, signal }) => surveyHome({ home, cpu, nowMs: now(), parts, signal }),
+    survey: (request) => surveyHome(home, cpu, request),
 
-    watch: ({ signal }) => watchHome(home, now, orClosed(signal)),
+    watch: ({ signal }) => watchHome(home, orClosed(signal)),
 
     async prepare(rendered, { missing }) {
       for (const resource of missing === 'refuse' ? rendered.resources : []) {
@@ -167,14 +169,14 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
     // Data directories have no fixed size, so there is nothing to grow.
     growVolumes: async ({ signal }) => signal.throwIfAborted(),
 
-    replaceReplica: ({ id, ordinal, signal }) => untilStarted(wantReplaced(home, id, ordinal), id, signal),
+    replaceReplica: (request) => replace(request, { restart: false }),
 
-    restartReplica: ({ id, ordinal, signal }) => untilStarted(wantRestarted(home, id, ordinal), id, signal),
+    restartReplica: (request) => replace(request, { restart: true }),
 
     async runTask({ id, ordinal, name, text, signal }) {
       const file = join(home.data, name, 'task')
       writeFileAtomic(file, `${text}\n`, { durable: true })
-      await untilStarted(wantRestarted(home, id, ordinal), id, signal)
+      await replace({ id, ordinal, signal }, { restart: true })
       for (;;) {
         const result = readFileIfPresent(`${file}.result`)
         if (result?.startsWith(`${text.split(' ')[0]} `)) return result
@@ -186,7 +188,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
 
     logs: (request) => readLogs(home, { ...request, signal: orClosed(request.signal) }),
 
-    evidence: ({ component, signal }) => evidenceOf({ home, component, nowMs: now(), signal }),
+    evidence: ({ component, signal }) => evidenceOf(home, component, signal),
 
     async supervise({ signal }) {
       signal.throwIfAborted()

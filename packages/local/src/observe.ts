@@ -13,8 +13,9 @@ import { presentSupervisor, type Supervisor } from './supervisor/supervisor-clai
 const worstFirst = ['failed', 'unknown', 'progressing'] as const
 
 /** Observes the processes of a home. If no supervisor runs, it probes the processes itself. */
-export async function observeHome(home: Home, nowMs: number, signal: AbortSignal): Promise<Observation> {
+export async function observeHome(home: Home, signal: AbortSignal): Promise<Observation> {
   signal.throwIfAborted()
+  const nowMs = Date.now()
   const supervisor = presentSupervisor(home)
   const desired = new Map(readDesiredSets(home).map((set) => [set.id, set]))
   const statuses = new Map(readSetStatuses(home).map((status) => [status.id, status]))
@@ -88,10 +89,7 @@ async function observeReplica(view: ReplicaView): Promise<ObservedReplica> {
  * Digest of what a replica runs. If a secret has changed since, the same resource would now start a different process.
  * The revision is then appended to the digest, so that the replica does not count as up to date.
  */
-function digestOf(
-  running: { readonly ordinal: number; readonly digest: string; readonly revision: string } | undefined,
-  desired: DesiredSet | undefined,
-): string {
+function digestOf(running: ReplicaStatus | DesiredReplica | undefined, desired: DesiredSet | undefined): string {
   if (running === undefined) return ''
   const applied = desired?.applied.find((replica) => replica.ordinal === running.ordinal)
   const outdated = applied !== undefined && applied.digest === running.digest && applied.revision !== running.revision
@@ -103,19 +101,18 @@ async function readinessOf(view: ReplicaView): Promise<Readiness> {
   // The status that an earlier supervisor wrote may be outdated.
   if (supervisor === undefined || (status && status.supervisor !== supervisor.number))
     return unsupervisedReadiness(view)
-  const pending: Readiness = {
-    state: 'progressing',
-    reason: 'Pending',
-    detail: 'waiting for the supervisor',
-    sinceMs: nowMs,
-  }
+  const pending = progressing('Pending', 'waiting for the supervisor', nowMs)
   if (seen === undefined) return pending
   const taken = (status?.generation ?? 0) >= (desired?.generation ?? 0)
   if (wanted === undefined) return taken ? seen.readiness : { ...pending, sinceMs: seen.readiness.sinceMs }
   // A finding from before the last change is outdated, unless that change leaves the process alone.
   if (seen.revision === wanted.revision) return taken || seen.readiness.state !== 'failed' ? seen.readiness : pending
   if (seen.readiness.state === 'progressing') return seen.readiness
-  return { state: 'progressing', reason: 'Updating', detail: 'still runs an older revision', sinceMs: nowMs }
+  return progressing('Updating', 'still runs an older revision', nowMs)
+}
+
+function progressing(reason: string, detail: string, sinceMs: number): Readiness {
+  return { state: 'progressing', reason, detail, sinceMs }
 }
 
 /** Readiness of a replica that the current supervisor, if there is one, has not seen yet. */
@@ -125,9 +122,7 @@ async function unsupervisedReadiness(view: ReplicaView): Promise<Readiness> {
   const process = seen?.process ?? null
   if (process !== null && isRunning(process)) return { ...(await askProcess(view, process.pid)), sinceMs }
   if (process === null && seen !== undefined && restsForGood(seen.readiness)) return seen.readiness
-  if (supervisor !== undefined) {
-    return { state: 'progressing', reason: 'Pending', detail: 'waiting for the new supervisor', sinceMs }
-  }
+  if (supervisor !== undefined) return progressing('Pending', 'waiting for the new supervisor', sinceMs)
   const detail = process === null ? 'is not running' : `process ${process.pid} has exited`
   return { state: 'failed', reason: 'Stopped', detail: `${detail}, and no supervisor restarts it`, sinceMs }
 }
@@ -176,12 +171,12 @@ function residentBytes(pid: number): number | undefined {
 const lookMs = 1_000
 
 /** Observations of a home: the current one, then each that differs from the previous one, until `signal` aborts. */
-export async function* watchHome(home: Home, now: () => number, signal: AbortSignal): AsyncGenerator<Observation> {
+export async function* watchHome(home: Home, signal: AbortSignal): AsyncGenerator<Observation> {
   ensureHome(home)
   const directories = [home.desired, home.status, home.supervisor]
   let last = ''
   for await (const _ of directoryChanges(directories, lookMs, signal)) {
-    const observation = await observeHome(home, now(), signal).catch((error: unknown) => {
+    const observation = await observeHome(home, signal).catch((error: unknown) => {
       if (!signal.aborted) throw error
     })
     if (observation === undefined) return

@@ -4,8 +4,7 @@ import { join } from 'node:path'
 import { SuiteContext } from '@windlass/target/conformance-context'
 import { expect, onTestFinished, test } from 'vitest'
 import { localSuite, makeLocalPlace } from '../testing/local-place.ts'
-import { dataDirectoryOf } from './files/data-directory.ts'
-import { homeAt } from './files/home.ts'
+import { dataDirectoryOf, homeAt } from './files/home.ts'
 
 /** A place that runs one replica with data, and the path of another home that does not exist yet. */
 async function runningPlace() {

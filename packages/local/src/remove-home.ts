@@ -18,15 +18,17 @@ const supervisorLookMs = 100
  * Throws `LOCAL_STILL_RUNNING` if something runs.
  */
 export async function removeHome(home: Home, signal: AbortSignal): Promise<void> {
-  signal.throwIfAborted()
-  const { resources } = await observeHome(home, Date.now(), signal)
+  const { resources } = await observeHome(home, signal)
   const running = resources.map((resource) => resource.id)
   if (running.length > 0) {
     throw new CodedError('LOCAL_STILL_RUNNING', `${home.root} still runs ${running.join(', ')}.`, {
       hint: 'Stop it with `windlass down` first.',
     })
   }
-  await supervisorGone(home, signal)
+  // The supervisor ends by itself when nothing is left to supervise.
+  for await (const _ of directoryChanges([home.supervisor], supervisorLookMs, signal))
+    if (presentSupervisor(home) === undefined) break
+  signal.throwIfAborted()
   for (const id of listDocuments(home.volumes, setPrefix)) deleteVolumes(home, id)
   const { root, ...directories } = home
   const clear = (directory: string) => deleteOwn(directory, (path) => path === directory || isStateFile(home, path))
@@ -34,12 +36,4 @@ export async function removeHome(home: Home, signal: AbortSignal): Promise<void>
   pruneProgramFiles(home)
   clear(home.programs)
   if (listFiles(root).length === 0) deleteOwn(root)
-}
-
-/** Waits for the supervisor to end, which it does by itself when nothing is left to supervise. */
-async function supervisorGone(home: Home, signal: AbortSignal): Promise<void> {
-  const changes = directoryChanges([home.supervisor], supervisorLookMs, signal)
-  if (presentSupervisor(home) !== undefined)
-    for await (const _ of changes) if (presentSupervisor(home) === undefined) return
-  signal.throwIfAborted()
 }

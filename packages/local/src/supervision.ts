@@ -14,63 +14,46 @@ const maxStarts = 3
 /** A killed supervisor writes no file, so a waiting command must check whether it still runs. */
 const supervisorLookMs = 200
 
+type Reached = (status: SetStatus, supervisor: Supervisor | undefined) => boolean
+
 /** Connects a command with the supervisor of a home: starts one if none runs, and waits for its results. */
-export class Supervision {
-  readonly #home: Home
-  readonly #inherited: Readonly<Record<string, string>>
-  #starting: ChildProcess | undefined
-
-  constructor(home: Home, inherited: Readonly<Record<string, string>>) {
-    this.#home = home
-    this.#inherited = inherited
-  }
-
-  /**
-   * Waits until the status of a set satisfies `reached`, and keeps a supervisor running until then.
-   *
-   * Rejects with the reason of `signal` when it aborts, and with `LOCAL_SUPERVISOR_FAILED` if no supervisor can be
-   * started.
-   */
-  async until(
-    id: string,
-    reached: (status: SetStatus, supervisor: Supervisor | undefined) => boolean,
-    signal: AbortSignal,
-  ): Promise<void> {
-    ensureHome(this.#home)
-    const directories = [this.#home.status, this.#home.supervisor]
-    let starts = 0
-    for await (const _ of directoryChanges(directories, supervisorLookMs, signal)) {
-      const supervisor = presentSupervisor(this.#home)
-      const status = readSetStatus(this.#home, id)
-      if (status !== undefined && reached(status, supervisor)) return
-      if (supervisor !== undefined || this.#starting !== undefined) continue
-      starts += 1
-      if (starts > maxStarts) throw this.#failure()
-      this.#start()
-    }
-    signal.throwIfAborted()
-  }
-
-  #start(): void {
-    const child = startSupervisor(this.#home, this.#inherited)
-    this.#starting = child
+export function createSupervision(home: Home, inherited: Readonly<Record<string, string>>) {
+  let starting: ChildProcess | undefined
+  const start = (): void => {
+    const child = startSupervisor(home, inherited)
+    starting = child
     const done = () => {
-      if (this.#starting === child) this.#starting = undefined
+      if (starting === child) starting = undefined
     }
-    child.once('exit', done)
-    child.once('error', done)
+    child.once('exit', done).once('error', done)
   }
+  return {
+    /**
+     * Waits until the status of a set satisfies `reached`, and keeps a supervisor running until then.
+     *
+     * Rejects with the reason of `signal` when it aborts, and with `LOCAL_SUPERVISOR_FAILED` if no supervisor can be
+     * started.
+     */
+    async until(id: string, reached: Reached, signal: AbortSignal): Promise<void> {
+      ensureHome(home)
+      let starts = 0
+      for await (const _ of directoryChanges([home.status, home.supervisor], supervisorLookMs, signal)) {
+        const supervisor = presentSupervisor(home)
+        const status = readSetStatus(home, id)
+        if (status !== undefined && reached(status, supervisor)) return
+        if (supervisor !== undefined || starting !== undefined) continue
+        starts += 1
+        if (starts > maxStarts) throw supervisorFailed(supervisorLogOf(home))
+        start()
+      }
+      signal.throwIfAborted()
+    },
+  }
+}
 
-  #failure(): CodedError {
-    const lines = lastLines([supervisorLogOf(this.#home)], 5)
-    return new CodedError(
-      'LOCAL_SUPERVISOR_FAILED',
-      `The supervisor exits immediately after it starts.\n${lines.join('\n')}`,
-      {
-        hint: `Its log is ${supervisorLogOf(this.#home)}.`,
-      },
-    )
-  }
+function supervisorFailed(logPath: string): CodedError {
+  const message = `The supervisor exits immediately after it starts.\n${lastLines([logPath], 5).join('\n')}`
+  return new CodedError('LOCAL_SUPERVISOR_FAILED', message, { hint: `Its log is ${logPath}.` })
 }
 
 const maxSupervisorLogBytes = 1 << 20
@@ -88,12 +71,11 @@ function startSupervisor(home: Home, inherited: Readonly<Record<string, string>>
   if (sizeOf(logPath) > maxSupervisorLogBytes) renameSync(logPath, `${logPath}.1`)
   const log = openSync(logPath, 'a', 0o600)
   try {
-    const stdio = ['ignore', log, log] as const
     const child = spawn(process.execPath, [entry, home.root], {
       cwd: home.root,
       env: { ...inherited },
       detached: true,
-      stdio: [...stdio],
+      stdio: ['ignore', log, log],
     })
     child.unref()
     return child

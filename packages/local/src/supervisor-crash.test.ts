@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { mkdirSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { makeLocalPlace } from '../testing/local-place.ts'
-import { dataDirectoryOf, dataDirectoryVariable } from './files/data-directory.ts'
+import { dataDirectoryOf, dataDirectoryVariable } from './files/home.ts'
 
 const pidOf = (instance: string | undefined): number => Number(instance?.split(' ')[0])
 

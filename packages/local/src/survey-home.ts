@@ -1,7 +1,8 @@
 import { statfsSync } from 'node:fs'
 import { availableParallelism, hostname, totalmem } from 'node:os'
 import { omitEmpty } from '@windlass/contract/omit-empty'
-import type { Amounts, Survey, SurveyPart, VolumeUse } from '@windlass/target/survey'
+import type { Amounts, Survey, VolumeUse } from '@windlass/target/survey'
+import type { Target } from '@windlass/target/target'
 import type { Home } from './files/home.ts'
 import { observeHome } from './observe.ts'
 import { measuredProcess } from './processes/containers.ts'
@@ -12,22 +13,16 @@ import { readSetStatuses } from './state/set-status.ts'
  * Resource usage of the processes of a home, and the file system that contains all of their data. CPU usage is the mean
  * since the last survey with the same meter; the first has none.
  */
-export async function surveyHome(options: {
-  readonly home: Home
-  readonly cpu: CpuMeter
-  readonly nowMs: number
-  readonly parts: readonly SurveyPart[]
-  readonly signal: AbortSignal
-}): Promise<Survey> {
-  const { home, cpu, nowMs, parts, signal } = options
-  const { resources } = await observeHome(home, nowMs, signal)
+export async function surveyHome(home: Home, cpu: CpuMeter, request: Parameters<Target['survey']>[0]): Promise<Survey> {
+  const { parts, signal } = request
+  const { atMs, resources } = await observeHome(home, signal)
   const processes = new Map(
     readSetStatuses(home).flatMap((set) => set.replicas.map(({ name, process }) => [name, process?.pid])),
   )
   const containers = resources.flatMap(({ component, replicas }) =>
     replicas.map(({ name, memoryBytes }) => {
       const pid = processes.get(name)
-      const cpuMillis = pid === undefined ? undefined : cpu.read(measuredProcess(pid), nowMs)
+      const cpuMillis = pid === undefined ? undefined : cpu.read(measuredProcess(pid), atMs)
       const used = omitEmpty<Amounts>({ cpuMillis, memoryBytes })
       return { component, replica: name, container: component, used, requests: {}, limits: {} }
     }),
@@ -35,7 +30,7 @@ export async function surveyHome(options: {
   const allocatable = { cpuMillis: availableParallelism() * 1_000, memoryBytes: totalmem() }
   const machine = { name: hostname(), usable: true, allocatable, takenByOthers: { cpuMillis: 0, memoryBytes: 0 } }
   return {
-    atMs: nowMs,
+    atMs,
     containers: parts.includes('use') ? containers : [],
     volumes: parts.includes('volumes') && resources.length > 0 ? [dataVolume(home)] : [],
     machines: parts.includes('machines') ? [machine] : [],

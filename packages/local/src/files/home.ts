@@ -1,6 +1,7 @@
 import { mkdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { restrictToOwner } from '@windlass/contract/own-files'
+import { variableOfKey } from '@windlass/contract/process-environment'
 
 const directories = [
   'desired',
@@ -74,4 +75,12 @@ export function nameOfFile(file: string): string | undefined {
 
 export function supervisorLogOf(home: Home): string {
   return join(home.logs, 'supervisor.log')
+}
+
+/** The variable that names the directory a process keeps its data in. */
+export const dataDirectoryVariable = variableOfKey('dataDir')
+
+/** Data directory of a component's replica, kept across restarts and releases. */
+export function dataDirectoryOf(home: Home, component: string, ordinal: number): string {
+  return join(home.data, `${component}-${ordinal}`)
 }

@@ -101,11 +101,9 @@ export function readRange(path: string, offset: number, length: number): Buffer 
 
 /** Reads a file from `offset` to its end in parts, including what is written meanwhile. */
 export function* readOn(path: string, offset: number): Generator<Buffer> {
-  for (
-    let at = offset, bytes = readRange(path, at, partBytes);
-    bytes.length > 0;
-    bytes = readRange(path, at, partBytes)
-  ) {
+  for (let at = offset; ; ) {
+    const bytes = readRange(path, at, partBytes)
+    if (bytes.length === 0) return
     at += bytes.length
     yield bytes
   }

@@ -6,23 +6,15 @@ import { readSetStatuses } from '../state/set-status.ts'
 import { compareParts, type LogPart, logPartsOf, logPathOf, readOn, sizeOf } from './log-files.ts'
 import { filesOfRun, lastLines } from './tail-log.ts'
 
-interface LoggedReplica {
-  readonly component: string
-  readonly replica: string
-  readonly ordinal: number
-  readonly run: number
-}
-
 /** Log lines of a home: the last ones of every requested replica, then new ones if `follow` is set. */
 export async function* readLogs(home: Home, options: LogOptions): AsyncGenerator<LogLine> {
   const { tailLines, follow, previous = false, signal } = options
   signal.throwIfAborted()
   const cursors = new Map<string, LogCursor>()
-  for (const logged of loggedReplicas(home, options)) {
-    const { component, replica } = logged
+  for (const { component, replica, run } of loggedReplicas(home, options)) {
     const cursor = new LogCursor({ home, replica, from: 'end' })
     cursors.set(replica, cursor)
-    const files = filesOfRun(home, replica, logged.run, previous)
+    const files = filesOfRun(home, replica, run, previous)
     const tail = lastLines(files, tailLines, previous ? undefined : cursor.offset)
     for (const text of tail) yield { component, replica, text }
   }
@@ -36,20 +28,16 @@ export async function* readLogs(home: Home, options: LogOptions): AsyncGenerator
   }
 }
 
-function loggedReplicas(home: Home, options: Pick<LogOptions, 'component' | 'replica'>): LoggedReplica[] {
-  const replicas = new Map<string, LoggedReplica>()
-  for (const set of [...readDesiredSets(home), ...readSetStatuses(home)]) {
-    for (const replica of set.replicas) {
-      const { name, ordinal } = replica
-      const run = 'run' in replica ? replica.run : 0
-      replicas.set(name, { component: set.component, replica: name, ordinal, run })
+/** The requested replicas that are wanted or have a status, each once. Only a status has the number of the run. */
+function loggedReplicas(home: Home, options: LogOptions) {
+  const logged = new Map<string, { component: string; replica: string; run: number }>()
+  for (const { component, replicas } of [...readDesiredSets(home), ...readSetStatuses(home)])
+    for (const one of replicas) {
+      const isRequested =
+        component === (options.component ?? component) && one.ordinal === (options.replica ?? one.ordinal)
+      if (isRequested) logged.set(one.name, { component, replica: one.name, run: 'run' in one ? one.run : 0 })
     }
-  }
-  return [...replicas.values()].filter(
-    (replica) =>
-      (options.component === undefined || replica.component === options.component) &&
-      (options.replica === undefined || replica.ordinal === options.replica),
-  )
+  return logged.values()
 }
 
 /** Reads new lines of a replica's log, across runs and rotated parts. */

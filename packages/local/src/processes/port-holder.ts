@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import { systemCode } from '@windlass/errors/describe-error'
 import { loopbackRequest } from './loopback-request.ts'
-import { readProc } from './process-identity.ts'
+import { processIds, readProc } from './process-identity.ts'
 
 /** The process that listens on a port. Only Linux reveals which one it is. */
 export interface PortHolder {
@@ -59,8 +59,5 @@ function processOfSocket(inode: string): number | undefined {
     readProc(() => readdirSync(`/proc/${pid}/fd`))?.some(
       (file) => readProc(() => readlinkSync(`/proc/${pid}/fd/${file}`)) === `socket:[${inode}]`,
     )
-  return readdirSync('/proc')
-    .filter((name) => /^\d+$/.test(name))
-    .map(Number)
-    .find(holdsSocket)
+  return processIds().find(holdsSocket)
 }

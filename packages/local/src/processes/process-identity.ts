@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process'
-import { readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { z } from 'zod'
 
 /** Identifies a process permanently; its PID alone may be reused. */
@@ -55,6 +55,11 @@ function startedOnLinux(pid: number): string | undefined {
  */
 function hasEnded(fields: { state: string; threads: number }): boolean {
   return fields.state === 'X' || (fields.state === 'Z' && fields.threads <= 1)
+}
+
+/** All processes; only on Linux. */
+export function processIds(): number[] {
+  return process.platform === 'linux' ? readdirSync('/proc').map(Number).filter(Number.isInteger) : []
 }
 
 /** Process group of a process; only on Linux. */

@@ -1,9 +1,8 @@
-import { readdirSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
 import { type Signer, validatorKeysVariable } from '@windlass/target/ethereum-operations'
-import { dataDirectoryVariable } from '../files/data-directory.ts'
-import { type Home, homeAt } from '../files/home.ts'
-import { groupOf, identifyProcess, type ProcessIdentity } from './process-identity.ts'
+import { dataDirectoryVariable, type Home, homeAt } from '../files/home.ts'
+import { groupOf, identifyProcess, type ProcessIdentity, processIds, readProc } from './process-identity.ts'
 
 /**
  * Processes that were started for `home` but are not on record: a supervisor was killed between starting and recording
@@ -31,10 +30,6 @@ export function findSigners(home: string | undefined): Signer[] {
   })
 }
 
-function processIds(): number[] {
-  return process.platform === 'linux' ? readdirSync('/proc').map(Number).filter(Number.isInteger) : []
-}
-
 /** Root of the home whose data directory a process, or the one that started it, was given; only on Linux. */
 export function homeOfProcess(pid: number): string | undefined {
   const directory = dirname(variableOf(pid, dataDirectoryVariable) ?? '')
@@ -42,11 +37,6 @@ export function homeOfProcess(pid: number): string | undefined {
 }
 
 function variableOf(pid: number, name: string): string | undefined {
-  try {
-    const variables = readFileSync(`/proc/${pid}/environ`, 'utf8').split('\0')
-    return variables.find((variable) => variable.startsWith(`${name}=`))?.slice(name.length + 1)
-  } catch {
-    // The process has ended or belongs to another user.
-    return undefined
-  }
+  const variables = readProc(() => readFileSync(`/proc/${pid}/environ`, 'utf8'))?.split('\0')
+  return variables?.find((variable) => variable.startsWith(`${name}=`))?.slice(name.length + 1)
 }

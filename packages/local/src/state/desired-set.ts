@@ -96,9 +96,7 @@ export function readDesiredSet(home: Home, id: string): DesiredSet | undefined {
 }
 
 export function readDesiredSets(home: Home): DesiredSet[] {
-  return listDocuments(home.desired, setPrefix)
-    .map((id) => readDesiredSet(home, id))
-    .filter((set) => set !== undefined)
+  return listDocuments(home.desired, setPrefix).flatMap((id) => readDesiredSet(home, id) ?? [])
 }
 
 export function writeDesiredSet(home: Home, set: DesiredSet): void {

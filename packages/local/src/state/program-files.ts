@@ -24,12 +24,7 @@ import type { Launch } from './desired-set.ts'
  */
 
 /** What a program of the user is started with. */
-export interface Program {
-  /** Absolute path, or a name on the PATH. */
-  readonly entry: string
-  readonly arguments: readonly string[]
-  readonly directory?: string | undefined
-}
+export type Program = Pick<Launch, 'entry' | 'arguments' | 'directory'>
 
 const isCode = /\.([cm]?[jt]sx?|py|rb|php|sh|pl|lua)$/
 
@@ -141,18 +136,15 @@ function upTo(top: string, directory: string): readonly string[] {
 }
 
 /** The program as it must be started: from its own place, or from the stored files if those have changed since. */
-export function programToRun<Started extends Program>(
-  home: Home,
-  program: Started,
-  content: string | undefined,
-): Started {
+export function programToRun(home: Home, program: Launch): Program {
+  const { content } = program
   if (content === undefined || programContent(program) === content) return program
   const stored = (path: string) => {
     const copy = join(home.programs, content, path)
     return isAbsolute(path) && existsSync(copy) ? copy : path
   }
   const { entry, arguments: words, directory } = program
-  return { ...program, entry: stored(entry), arguments: words.map(stored), directory: directory && stored(directory) }
+  return { entry: stored(entry), arguments: words.map(stored), directory: directory && stored(directory) }
 }
 
 /** Whether the code of a running program, or the directory of its image, has changed since a time. */

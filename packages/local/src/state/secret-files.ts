@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { maskValues } from '@windlass/contract/secret-names'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { ProcessSecret } from '@windlass/target/process-set'
-import { listFiles, readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
+import { listFiles, readFileIfPresent } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
 
 /** A secret with its value, which exists only in memory and in its file. */
@@ -31,33 +31,25 @@ export function resolveSecrets(options: {
   })
 }
 
-function readValue(secret: ProcessSecret, options: Parameters<typeof resolveSecrets>[0]): string {
-  const { source } = secret
+function readValue(secret: ProcessSecret, { component, environment }: Parameters<typeof resolveSecrets>[0]): string {
+  const { name, source } = secret
+  const missing = (from: string, rest: { hint: string; cause?: unknown }) => {
+    const message = `The secret ${name} of ${component} comes from ${from}.`
+    return new CodedError('LOCAL_SECRET_MISSING', message, { ...rest, details: { secret: name, component } })
+  }
   if (source.from === 'literal') return source.value
   if (source.from === 'env') {
-    const value = options.environment[source.variable]
+    const value = environment[source.variable]
     if (value) return value
-    throw missing(secret.name, options.component, `the variable ${source.variable}, which is not set`, {
-      hint: `Set ${source.variable} and run the command again.`,
-    })
+    const hint = `Set ${source.variable} and run the command again.`
+    throw missing(`the variable ${source.variable}, which is not set`, { hint })
   }
   try {
     return readFileSync(source.path, 'utf8')
   } catch (cause) {
-    throw missing(secret.name, options.component, `the file ${source.path}, which cannot be read`, {
-      hint: `Write the value to ${source.path} and run the command again.`,
-      cause,
-    })
+    const hint = `Write the value to ${source.path} and run the command again.`
+    throw missing(`the file ${source.path}, which cannot be read`, { hint, cause })
   }
-}
-
-function missing(name: string, component: string, source: string, rest: { hint: string; cause?: unknown }): CodedError {
-  const message = `The secret ${name} of ${component} comes from ${source}.`
-  return new CodedError('LOCAL_SECRET_MISSING', message, { ...rest, details: { secret: name, component } })
-}
-
-export function writeSecretFiles(secrets: readonly ResolvedSecret[]): void {
-  for (const secret of secrets) writeFileAtomic(secret.path, secret.value, { durable: true })
 }
 
 /** Masks every secret value of the home in a text, so that it can be shown and stored. */

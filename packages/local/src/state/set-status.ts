@@ -73,9 +73,7 @@ export function readSetStatus(home: Home, id: string): SetStatus | undefined {
 }
 
 export function readSetStatuses(home: Home): SetStatus[] {
-  return listDocuments(home.status, setPrefix)
-    .map((id) => readSetStatus(home, id))
-    .filter((status) => status !== undefined)
+  return listDocuments(home.status, setPrefix).flatMap((id) => readSetStatus(home, id) ?? [])
 }
 
 /** Not synced to disk: after a crash of the host none of its processes runs any more. */

@@ -13,7 +13,7 @@ import {
   writeDesiredSet,
 } from './desired-set.ts'
 import { configFileOf, holdReplicas } from './render-desired.ts'
-import { type ResolvedSecret, writeSecretFiles } from './secret-files.ts'
+import type { ResolvedSecret } from './secret-files.ts'
 import { readSetStatus, statusPath } from './set-status.ts'
 import { isStateFile } from './state-files.ts'
 import { claimVolumes, recordContainer } from './volumes.ts'
@@ -38,15 +38,12 @@ export function wantApplied(options: {
   ensureHome(home)
   const before = readDesiredSet(home, id)
   const applied = keepRestarts(options.applied, before)
-  writeSecretFiles(secrets)
+  for (const secret of secrets) writeFileAtomic(secret.path, secret.value, { durable: true })
   const config = configFileOf(home, component, set)
   writeFileAtomic(config.path, config.text, { durable: true })
   const replicas = options.replicas === 'hold' ? holdReplicas(applied, before?.replicas ?? []) : applied
-  claimVolumes(
-    home,
-    id,
-    replicas.map((replica) => replica.launch.dataDirectory),
-  )
+  const directories = replicas.map((replica) => replica.launch.dataDirectory)
+  claimVolumes(home, id, directories)
   for (const { launch } of replicas) if (launch.container) recordContainer(launch.dataDirectory, launch.container)
   const generation = nextGeneration(home, id, before)
   writeDesiredSet(home, {
@@ -61,30 +58,11 @@ export function wantApplied(options: {
   return generation
 }
 
-/** A changed replica, and the generation to wait for. */
-export interface WantedReplica {
-  readonly generation: number
-  readonly replica: DesiredReplica
-}
-
-/** Sets one replica to the applied version. */
-export function wantReplaced(home: Home, id: string, ordinal: number): WantedReplica {
-  return changeReplica(home, id, ordinal, (applied) => applied)
-}
-
-/** Lets one replica start again, at the applied version. */
-export function wantRestarted(home: Home, id: string, ordinal: number): WantedReplica {
-  return changeReplica(home, id, ordinal, (applied) => {
-    return { ...applied, revision: `${applied.revision.replace(/\+.*/, '')}+${Date.now()}` }
-  })
-}
-
-function changeReplica(
-  home: Home,
-  id: string,
-  ordinal: number,
-  change: (applied: DesiredReplica) => DesiredReplica,
-): WantedReplica {
+/**
+ * Sets one replica to the applied version; with `restart` it starts again even if it already runs that. Returns the
+ * replica and the generation to wait for.
+ */
+export function wantReplaced(home: Home, id: string, ordinal: number, { restart }: { readonly restart: boolean }) {
   const before = readDesiredSet(home, id)
   const found = before?.applied.find((candidate) => candidate.ordinal === ordinal)
   if (before === undefined || found === undefined) {
@@ -92,7 +70,7 @@ function changeReplica(
       hint: 'Apply the resource first; `windlass status` shows what is running.',
     })
   }
-  const replica = change(found)
+  const replica = restart ? { ...found, revision: `${found.revision.replace(/\+.*/, '')}+${Date.now()}` } : found
   const generation = nextGeneration(home, id, before)
   const changed = (present: DesiredReplica) => (present.ordinal === ordinal ? replica : present)
   writeDesiredSet(home, {

@@ -1,3 +1,4 @@
+import { giveUpClaim } from '../files/fenced-claim.ts'
 import { ensureHome, homeAt } from '../files/home.ts'
 import type { SupervisorLog } from './replica-runner.ts'
 import { supervise } from './supervise.ts'
@@ -16,7 +17,7 @@ if (claim !== undefined) {
   process.on('SIGHUP', () => {})
   log('supervising', { home: home.root, pid: process.pid })
   await supervise({ home, number: claim.number, log, signal: stop.signal })
-  claim.release()
+  giveUpClaim(home.supervisor, claim.number)
   log(stop.signal.aborted ? 'stop requested' : 'nothing left to supervise', {})
 }
 // Child processes that continue to run would keep the supervisor alive.

@@ -5,10 +5,7 @@ import { type LoopbackReply, loopbackRequest } from '../processes/loopback-reque
 import type { ProcessProbe } from '../state/desired-set.ts'
 
 /** The result of one probe; `silent` if there was no answer to judge. */
-export type ProbeResult =
-  | { readonly state: 'pass' }
-  | { readonly state: 'fail'; readonly detail: string }
-  | { readonly state: 'silent'; readonly detail: string }
+export type ProbeResult = { readonly state: 'pass' } | { readonly state: 'fail' | 'silent'; readonly detail: string }
 
 /** Probes a process once; rejects only when `signal` aborts. */
 export async function probe(options: {
@@ -28,7 +25,8 @@ export async function probe(options: {
     return judge(path, await loopbackRequest({ port, method: 'GET', path, signal }))
   } catch (error) {
     options.signal.throwIfAborted()
-    const why = timeout.aborted ? `no answer within ${options.timeoutMs} ms` : inWords(error)
+    const failure = systemCode(error) === 'ECONNREFUSED' ? 'connection refused' : describeError(error).message
+    const why = timeout.aborted ? `no answer within ${options.timeoutMs} ms` : failure
     return { state: 'silent', detail: `${path || 'a connection'} on port ${port} (${portName}): ${why}` }
   }
 }
@@ -55,8 +53,4 @@ function judge(path: string, reply: LoopbackReply): ProbeResult {
     state: 'fail',
     detail: failureReasons(reply.body) ?? `${path} answers ${reply.status}: ${reply.body.slice(0, 200)}`,
   }
-}
-
-function inWords(error: unknown): string {
-  return systemCode(error) === 'ECONNREFUSED' ? 'connection refused' : describeError(error).message
 }

@@ -3,8 +3,7 @@ import { once } from 'node:events'
 import { chmodSync, closeSync, mkdirSync, openSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import { configFileVariable } from '@windlass/contract/process-environment'
-import { dataDirectoryVariable } from '../files/data-directory.ts'
-import type { Home } from '../files/home.ts'
+import { dataDirectoryVariable, type Home } from '../files/home.ts'
 import { networkOf, removeContainer } from '../processes/containers.ts'
 import { forwardToLoopback } from '../processes/forward-ports.ts'
 import {
@@ -67,7 +66,7 @@ interface Command {
 
 function commandOf(home: Home, launch: Launch): Command {
   if (launch.container) return containerCommand(launch, launch.container)
-  const { entry, arguments: words, directory } = programToRun(home, launch, launch.content)
+  const { entry, arguments: words, directory } = programToRun(home, launch)
   return isNodeProgram(entry)
     ? { program: process.execPath, words: [entry, ...words], directory }
     : { program: entry, words, directory }
@@ -109,14 +108,10 @@ export interface ProcessHandle {
 }
 
 /** Asks a process to end, kills it with its group after `graceMs`, and waits for its end. */
-export async function drainProcess(handle: ProcessHandle, graceMs: number): Promise<EndOfProcess> {
+export function drainProcess(handle: ProcessHandle, graceMs: number): Promise<EndOfProcess> {
   signalProcess(handle.identity, 'SIGTERM')
   const timer = setTimeout(() => killGroup(handle.identity), graceMs)
-  try {
-    return await handle.ended
-  } finally {
-    clearTimeout(timer)
-  }
+  return handle.ended.finally(() => clearTimeout(timer))
 }
 
 const adoptedLookMs = 100

@@ -6,7 +6,7 @@ import { directoryChanges } from '../files/directory-changes.ts'
 import { type Home, setPrefix } from '../files/home.ts'
 import { isRunning, killGroup, signalProcess } from '../processes/process-identity.ts'
 import { findStrays } from '../processes/stray-processes.ts'
-import { type DesiredSet, readDesiredSets } from '../state/desired-set.ts'
+import { readDesiredSets } from '../state/desired-set.ts'
 import { readSetStatus, type SetStatus, statusPath } from '../state/set-status.ts'
 import type { RunnerContext, SupervisorLog } from './replica-runner.ts'
 import { createSetRunner, type SetRunner } from './set-runner.ts'
@@ -29,8 +29,17 @@ export async function supervise(options: {
   const sets = new Map<string, SetRunner>()
   const context: RunnerContext = { home, log, running: () => runningReplicas(sets.values()) }
 
+  const readOrLog = <Result>(read: () => Result, event: string, facts = {}): Result | undefined => {
+    try {
+      return read()
+    } catch (error) {
+      log(event, { ...facts, error: describeError(error) })
+      return undefined
+    }
+  }
   const reconcile = (): void => {
-    const desired = readDesired(home, log)
+    const desired = readOrLog(() => readDesiredSets(home), 'cannot read desired state')
+    // Until it can be read, everything stays as it is.
     if (desired === undefined) return
     for (const { id, component } of desired) {
       if (!sets.has(id)) add({ id, component, supervisor: number, generation: 0, replicas: [] })
@@ -51,40 +60,19 @@ export async function supervise(options: {
     deleteOwn(statusPath(home, id))
   }
 
-  for (const status of readStatuses(home, log)) add(status)
+  // An unreadable status of the previous supervisor is skipped: its processes are treated as strays.
+  for (const id of listDocuments(home.status, setPrefix)) {
+    const status = readOrLog(() => readSetStatus(home, id), 'cannot read status', { set: id })
+    if (status !== undefined) add(status)
+  }
   await stopStrays(home, new Set(context.running().keys()), log)
   for await (const _ of directoryChanges([home.desired], 2_000, signal)) reconcile()
 }
 
-/** The wanted state; `undefined` if it cannot be read now, in which case everything stays as it is. */
-function readDesired(home: Home, log: SupervisorLog): DesiredSet[] | undefined {
-  try {
-    return readDesiredSets(home)
-  } catch (error) {
-    log('cannot read desired state', { error: describeError(error) })
-    return undefined
-  }
-}
-
-/** The status files of the previous supervisor. An unreadable one is skipped: its processes are treated as strays. */
-function readStatuses(home: Home, log: SupervisorLog): SetStatus[] {
-  return listDocuments(home.status, setPrefix).flatMap((id) => {
-    try {
-      return readSetStatus(home, id) ?? []
-    } catch (error) {
-      log('cannot read status', { set: id, error: describeError(error) })
-      return []
-    }
-  })
-}
-
 function runningReplicas(sets: Iterable<SetRunner>): RunningReplicas {
   const running = new Map<number, { name: string; draining: boolean }>()
-  for (const set of sets) {
-    for (const { status, draining } of set.replicas) {
-      if (status.process !== null) running.set(status.process.pid, { name: status.name, draining })
-    }
-  }
+  for (const { status, draining } of [...sets].flatMap((set) => set.replicas))
+    if (status.process !== null) running.set(status.process.pid, { name: status.name, draining })
   return running
 }
 

@@ -1,4 +1,4 @@
-import { giveUpClaim, readClaim, takeClaim } from '../files/fenced-claim.ts'
+import { type Claim, readClaim, takeClaim } from '../files/fenced-claim.ts'
 import type { Home } from '../files/home.ts'
 import { parseUnsynced } from '../files/json-document.ts'
 import {
@@ -27,13 +27,11 @@ function aliveIn(home: Home, text: string): ProcessIdentity | undefined {
 }
 
 /** Makes this process the only supervisor of a home; `undefined` if there already is one. */
-export function claimSupervision(home: Home): { readonly number: number; readonly release: () => void } | undefined {
+export function claimSupervision(home: Home): Claim | undefined {
   for (;;) {
     const previous = readClaim(home.supervisor)
     if (aliveIn(home, previous.text) !== undefined) return undefined
     const claim = takeClaim(home.supervisor, previous, JSON.stringify(identifyProcess(process.pid)))
-    if (claim === undefined) continue
-    const { number } = claim
-    return { number, release: () => giveUpClaim(home.supervisor, number) }
+    if (claim !== undefined) return claim
   }
 }
