@@ -10,12 +10,7 @@ export const localOrigins: readonly string[] = [
   ),
 ]
 
-export interface AllowedCallers {
-  /** Whether a page of this origin may read answers. */
-  allowsOrigin(origin: string): boolean
-  /** Returns why a request must be refused, `undefined` if it may be answered. */
-  refusal(request: Pick<IncomingMessage, 'headers' | 'method'>): CodedError | undefined
-}
+export type AllowedCallers = ReturnType<typeof createAllowedCallers>
 
 /** Names that no stranger can register: those without a dot, and two endings. */
 const localName = /^[^.]+$|\.(localhost|internal)$/i
@@ -38,7 +33,7 @@ export function createAllowedCallers(options: {
   readonly allowedHosts: readonly string[]
   /** Origins of pages. `*` stands for any text without a slash, and alone for all origins. */
   readonly allowedOrigins: readonly string[]
-}): AllowedCallers {
+}) {
   const { host, allowedOrigins } = options
   const allowsAll = allowedOrigins.includes('*')
   const patterns = allowedOrigins.map((origin) => {
@@ -51,8 +46,10 @@ export function createAllowedCallers(options: {
   /** Most requests ask for the same name as the last. */
   let lastAllowed: string | undefined
   return {
+    /** Whether a page of this origin may read answers. */
     allowsOrigin,
-    refusal({ headers, method }) {
+    /** Returns why a request must be refused, `undefined` if it may be answered. */
+    refusal({ headers, method }: Pick<IncomingMessage, 'headers' | 'method'>): CodedError | undefined {
       const { origin, host: asked } = headers
       if (asked !== undefined && asked !== lastAllowed && isLoopback(host)) {
         const name = hostNameOf(`http://${asked}`)

@@ -37,17 +37,10 @@ export function createAddressReader(trustedProxies: readonly string[]) {
   return { isTrusted, addressOf }
 }
 
-/** Limits the request rate of each client, with a burst of one second's worth. */
-export interface RateLimiter {
-  /** Takes `cost` from the budget of `client`, or returns the milliseconds until that much is available. */
-  take(
-    client: string,
-    cost?: number,
-  ): { readonly allowed: true } | { readonly allowed: false; readonly retryAfterMs: number }
-}
+export type RateLimiter = ReturnType<typeof createRateLimiter>
 
 /**
- * A token bucket per client.
+ * Limits the request rate of each client by a token bucket, with a burst of one second's worth.
  *
  * A cost above the burst is taken from a full bucket, which is then in debt, so that a large batch is delayed and not
  * refused for ever.
@@ -58,11 +51,12 @@ export function createRateLimiter(options: {
   readonly now?: () => number
   /** Maximum number of clients that are tracked. */
   readonly maxClients?: number
-}): RateLimiter {
+}) {
   const { perSecond, now = () => performance.now(), maxClients = 10_000 } = options
   const buckets = new Map<string, { tokens: number; atMs: number }>()
   return {
-    take(client, cost = 1) {
+    /** Takes `cost` from the budget of `client`, or returns the milliseconds until that much is available. */
+    take(client: string, cost = 1): { allowed: true } | { allowed: false; retryAfterMs: number } {
       const atMs = now()
       const last = buckets.get(client) ?? { tokens: perSecond, atMs }
       const tokens = Math.min(perSecond, last.tokens + ((atMs - last.atMs) * perSecond) / 1000)

@@ -1,13 +1,17 @@
+import { isRecord, jsonIn } from '@windlass/contract/json-text'
 import { configFileVariable, variableOfKey } from '@windlass/contract/process-environment'
 import { looksSecret } from '@windlass/contract/secret-names'
 import { CodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
 import { z } from 'zod'
 
+type JsonSchema = z.core.JSONSchema.JSONSchema
+type Environment = Readonly<Record<string, string | undefined>>
+
 interface ReadConfigurationOptions<Schema extends z.ZodObject> {
   readonly schema: Schema
   /** The environment variables of the process. */
-  readonly environment: Readonly<Record<string, string | undefined>>
+  readonly environment: Environment
   readonly readFile: (path: string) => Promise<string>
 }
 
@@ -50,9 +54,9 @@ export async function readConfiguration<Schema extends z.ZodObject>(
  * Replaces `$API_KEY_FILE` by the value of that variable in every key that names a file. A target decides where the
  * files of secrets are, and passes their paths in variables. Unset variables stay, and are reported when the file is read.
  */
-function withFiles(value: unknown, environment: ReadConfigurationOptions<z.ZodObject>['environment']): unknown {
+function withFiles(value: unknown, environment: Environment): unknown {
   if (Array.isArray(value)) return value.map((item) => withFiles(item, environment))
-  if (typeof value !== 'object' || value === null) return value
+  if (!isRecord(value)) return value
   const pathOf = (text: string) => (text.startsWith('$') ? environment[text.slice(1)] : undefined) ?? text
   return Object.fromEntries(
     Object.entries(value).map(([key, item]) => [
@@ -83,7 +87,7 @@ async function readConfigurationFile(
   }
   try {
     const value: unknown = JSON.parse(text)
-    if (typeof value === 'object' && value !== null && !Array.isArray(value)) return { values: { ...value } }
+    if (isRecord(value)) return { values: value }
     return unusable('the JSON in the file is not an object')
   } catch (error) {
     // Only the position: the parser's message quotes the text, which may contain a secret.
@@ -92,27 +96,17 @@ async function readConfigurationFile(
   }
 }
 
-function readVariables(
-  jsonSchema: JsonSchema,
-  environment: Readonly<Record<string, string | undefined>>,
-): Readonly<Record<string, unknown>> {
+function readVariables(jsonSchema: JsonSchema, environment: Environment): Readonly<Record<string, unknown>> {
   const values: Record<string, unknown> = {}
   for (const [key, property] of Object.entries(jsonSchema.properties ?? {})) {
     const text = environment[variableOfKey(key)]
     if (text === undefined) continue
-    const takenAsIs = typeof property === 'object' && property.type === 'string'
-    values[key] = takenAsIs ? text : jsonOrText(text)
+    const isText = typeof property === 'object' && property.type === 'string'
+    const json = isText ? undefined : jsonIn(text)
+    // Text that is not JSON is left for the schema to reject, because the schema knows what is allowed instead.
+    values[key] = json === undefined ? text : json
   }
   return values
-}
-
-/** Text that is not JSON is left for the schema to reject, because the schema knows what is allowed instead. */
-function jsonOrText(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return text
-  }
 }
 
 /** One problem in a configuration. Contains no value that looks like a secret. */
@@ -142,7 +136,7 @@ function problemsOf(options: {
   const { issue, input, jsonSchema, sourceOf } = options
   const path = issue.path.map(String)
   if (issue.code === 'unrecognized_keys') {
-    const known = Object.keys(schemaAt(jsonSchema, path)?.properties ?? {})
+    const known = Object.keys(valueAt(jsonSchema, ['properties', ...path.flatMap((key) => [key, 'properties'])]) ?? {})
     return issue.keys.map((key) => ({
       key: [...path, key].join('.'),
       given: 'unknown key',
@@ -170,21 +164,6 @@ function givenText(path: readonly string[], value: unknown): string {
 }
 
 const userInfo = /\/\/[^/@\s]+@/g
-
-/** The part of JSON Schema that is used here. */
-interface JsonSchema {
-  readonly type?: unknown
-  readonly properties?: Readonly<Record<string, JsonSchema | boolean>>
-}
-
-function schemaAt(schema: JsonSchema, path: readonly string[]): JsonSchema | undefined {
-  let found: JsonSchema | undefined = schema
-  for (const key of path) {
-    const next: JsonSchema | boolean | undefined = found?.properties?.[key]
-    found = typeof next === 'object' ? next : undefined
-  }
-  return found
-}
 
 function valueAt(input: unknown, path: readonly string[]): unknown {
   let value = input

@@ -5,15 +5,8 @@ import type { Metrics } from './metrics.ts'
 
 type Checks = () => readonly HealthCheck[] | Promise<readonly HealthCheck[]>
 
-/** The checks of each probe; a probe without checks passes as soon as the process answers. */
-interface HealthRoutes {
-  readonly live: Checks
-  readonly ready: Checks
-  readonly startup: Checks
-}
-
-/** Adds the health endpoints of the contract. */
-export function addHealthRoutes(app: FastifyInstance, routes: HealthRoutes): void {
+/** Adds the health endpoints of the contract. A probe without checks passes as soon as the process answers. */
+export function addHealthRoutes(app: FastifyInstance, routes: Record<'live' | 'ready' | 'startup', Checks>): void {
   for (const probe of ['live', 'ready', 'startup'] as const) {
     app.get(healthPaths[probe], { config: { unlimited: true } }, async (_request, reply) => {
       const report = await healthReport(routes[probe])

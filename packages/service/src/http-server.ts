@@ -15,7 +15,7 @@ import { type AllowedCallers, createAllowedCallers } from './allowed-callers.ts'
 import type { ApiRole } from './api-keys.ts'
 import { clientOf, createAddressReader, createRateLimiter, type RateLimiter } from './clients.ts'
 import { Connections } from './connections.ts'
-import type { RouteDescription } from './openapi.ts'
+import type { HttpErrorBody, RouteDescription } from './openapi.ts'
 
 declare module 'fastify' {
   interface FastifyContextConfig {
@@ -267,13 +267,6 @@ function listenError({ error, host, port }: { error: unknown; host: string; port
     cause: error,
     details: { host, port },
   })
-}
-
-/** The body of every error response. */
-interface HttpErrorBody {
-  readonly code: string
-  readonly message: string
-  readonly hint?: string
 }
 
 /**

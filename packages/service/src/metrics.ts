@@ -6,27 +6,20 @@ type Arguments<Label extends string, Rest extends unknown[]> = [Label] extends [
   ? Rest
   : [labels: Readonly<Record<Label, string | number>>, ...rest: Rest]
 
-interface CounterOf<Label extends string> {
-  inc(...values: Arguments<Label, [value?: number]>): void
+/** The methods of a metric, by its type. */
+interface Methods<Label extends string> {
+  counter: { inc(...values: Arguments<Label, [value?: number]>): void }
+  gauge: {
+    set(...values: Arguments<Label, [value: number]>): void
+    inc(...values: Arguments<Label, [value?: number]>): void
+    dec(...values: Arguments<Label, [value?: number]>): void
+    /** Removes all label values, so that those of objects that no longer exist are not exported. */
+    reset(): void
+  }
+  histogram: { observe(...values: Arguments<Label, [value: number]>): void }
 }
 
-interface GaugeOf<Label extends string> {
-  set(...values: Arguments<Label, [value: number]>): void
-  inc(...values: Arguments<Label, [value?: number]>): void
-  dec(...values: Arguments<Label, [value?: number]>): void
-  /** Removes all label values, so that those of objects that no longer exist are not exported. */
-  reset(): void
-}
-
-interface HistogramOf<Label extends string> {
-  observe(...values: Arguments<Label, [value: number]>): void
-}
-
-type MetricOf<M extends Metric> = M['type'] extends 'counter'
-  ? CounterOf<M['labels'][number]>
-  : M['type'] extends 'gauge'
-    ? GaugeOf<M['labels'][number]>
-    : HistogramOf<M['labels'][number]>
+type MetricOf<M extends Metric> = Methods<M['labels'][number]>[M['type']]
 
 /** The metrics of one process. */
 export interface Metrics<Catalogue extends MetricCatalogue = MetricCatalogue> {

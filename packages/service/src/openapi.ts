@@ -51,7 +51,9 @@ function operationOf(description: RouteDescription, { config }: RouteOptions): O
   }
 }
 
+/** The body of every error response. */
 const errorSchema = z.object({ code: z.string(), message: z.string(), hint: z.string().optional() })
+export type HttpErrorBody = z.infer<typeof errorSchema>
 
 function parametersOf(schema: z.ZodObject | undefined, place: 'path' | 'query'): Operation[] {
   return Object.entries(schema?.shape ?? {}).map(([name, field]) => ({

@@ -1,4 +1,4 @@
-import { open, rename } from 'node:fs/promises'
+import { open, rename, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 
 /** The steps of which a write consists, each of which a process can die before, during or after. */
@@ -11,11 +11,7 @@ export interface DurableFiles {
 }
 
 export const diskFiles: DurableFiles = {
-  async writeSynced(path, content, mode) {
-    await using file = await open(path, 'w', mode)
-    await file.writeFile(content)
-    await file.sync()
-  },
+  writeSynced: (path, content, mode) => writeFile(path, content, { mode, flush: true }),
   rename,
   async syncDirectory(path) {
     await using directory = await open(path, 'r')
