@@ -1,4 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises'
+import { createWakeup } from '@windlass/contract/wakeup'
 import { describeError } from '@windlass/errors/describe-error'
 import type { DashboardSource } from './answers.ts'
 import type { DashboardState, SectionName } from './dashboard-state.ts'
@@ -19,7 +20,8 @@ export class LiveSections {
   readonly #signal: AbortSignal
   /** The last message of each section. */
   readonly #messages = new Map<string, string>()
-  readonly #followers = new Set<Follower>()
+  /** `news` are the sections that a follower has not been sent yet. */
+  readonly #followers = new Set<{ readonly news: Set<string>; readonly wake: () => void }>()
   /** Refreshes that are under way. */
   readonly #refreshes = new Map<SectionName, Promise<void>>()
   /** Counts the readings. */
@@ -40,10 +42,11 @@ export class LiveSections {
    */
   async *follow(signal: AbortSignal): AsyncGenerator<string> {
     if (this.#reading === undefined && performance.now() - this.#lastReadMs > freshMs) this.#messages.clear()
-    const follower: Follower = { news: new Set(this.#messages.keys()), wake: () => undefined }
+    const ended = AbortSignal.any([signal, this.#signal])
+    const { wake, wait } = createWakeup(ended)
+    const follower = { news: new Set(this.#messages.keys()), wake }
     this.#followers.add(follower)
     this.#reading ??= this.#read()
-    const ended = AbortSignal.any([signal, this.#signal])
     try {
       yield 'retry: 1000\n\n'
       while (!ended.aborted) {
@@ -52,7 +55,7 @@ export class LiveSections {
         // The reader's clock may be wrong.
         yield `event: time\ndata: ${Date.now()}\n\n`
         for (const name of names) yield `data: ${this.#messages.get(name)}\n\n`
-        await somethingNew(follower, ended)
+        await wait(heartbeatMs)
       }
     } finally {
       this.#followers.delete(follower)
@@ -115,19 +118,6 @@ export class LiveSections {
       follower.wake()
     }
   }
-}
-
-interface Follower {
-  /** Sections that it has not been sent yet. */
-  readonly news: Set<string>
-  wake: () => void
-}
-
-/** Waits for news, at most for the time of a heartbeat. */
-async function somethingNew(follower: Follower, signal: AbortSignal): Promise<void> {
-  const woken = new AbortController()
-  follower.wake = () => woken.abort()
-  if (follower.news.size === 0) await aborted(AbortSignal.any([signal, woken.signal]), heartbeatMs)
 }
 
 /** Resolves when `signal` aborts, at the latest after `ms`. */

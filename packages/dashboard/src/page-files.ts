@@ -28,10 +28,6 @@ async function bundlePage(): Promise<PageFiles> {
   const read = (name: string) => readFile(new URL(name, page), 'utf8')
   const charts = createRequire(import.meta.url).resolve('uplot/dist/uPlot.min.css')
   const styles = await Promise.all([readFile(charts, 'utf8'), ...['frame.css', 'tables.css', 'views.css'].map(read)])
-  return { html: await read('index.html'), css: styles.join(''), ...(await bundleScript()) }
-}
-
-async function bundleScript(): Promise<Pick<PageFiles, 'script' | 'modules'>> {
   const { rolldown } = await import('rolldown')
   await using bundle = await rolldown({
     input: fileURLToPath(new URL('main.tsx', page)),
@@ -41,5 +37,5 @@ async function bundleScript(): Promise<Pick<PageFiles, 'script' | 'modules'>> {
   })
   const { output } = await bundle.generate({ format: 'esm', minify: true, codeSplitting: false })
   const [{ code, moduleIds }] = output
-  return { script: code, modules: moduleIds }
+  return { html: await read('index.html'), css: styles.join(''), script: code, modules: moduleIds }
 }

@@ -1,5 +1,5 @@
 import { useEffect } from 'preact/hooks'
-import type { Headline } from './overview/headline.ts'
+import type { Headline } from './parts/mark.tsx'
 
 const colors = { good: '#2e9e5b', warn: '#e08a00', bad: '#d93025', busy: '#2f7de1', idle: '#8795a1' } as const
 

@@ -36,7 +36,7 @@ export async function searchChain(options: {
   let unused: Found | undefined
   for (const [component, { nodes }] of chains)
     for (const node of nodes) {
-      const one = await look(askerOf(target, node, signal), component)
+      const one = await look({ ask: askerOf(target, node, signal), component })
       if (one === undefined) continue
       // Every chain has every address: the one where it was used is meant.
       if (one.kind !== 'address' || one.address.transactions.length > 0 || one.address.balanceWei !== '0') return one
@@ -48,35 +48,33 @@ export async function searchChain(options: {
   return { kind: 'nothing', reason: `No node knows ${text}. It may be on another chain, or not be mined yet.` }
 }
 
-type Look = (ask: Ask, component: string) => Promise<Found | undefined>
+/** A node to ask, and its chain. */
+type AskedNode = { readonly ask: Ask; readonly component: string }
+type Look = (node: AskedNode) => Promise<Found | undefined>
 
 function lookFor(text: string, histories: AddressHistories): Look | undefined {
-  if (/^0x[0-9a-f]{40}$/.test(text)) return addressLook(text, histories)
+  if (/^0x[0-9a-f]{40}$/.test(text)) return (node) => findAddress(node, text, histories)
   if (/^0x[0-9a-f]{64}$/.test(text))
-    return async (...on) => (await blockLook('eth_getBlockByHash', text)(...on)) ?? transactionLook(text)(...on)
+    return async (node) => (await findBlock(node, 'eth_getBlockByHash', text)) ?? findTransaction(node, text)
   const digits = text.replaceAll(/[,_\s]/g, '')
   const isHeight = /^(\d{1,15}|0x[0-9a-f]{1,12})$/.test(digits)
-  return isHeight ? blockLook('eth_getBlockByNumber', `0x${Number(digits).toString(16)}`) : undefined
+  return isHeight ? (node) => findBlock(node, 'eth_getBlockByNumber', `0x${Number(digits).toString(16)}`) : undefined
 }
 
-function blockLook(method: string, key: string): Look {
-  return async (ask, component) => {
-    const { data: block } = blockSchema.safeParse((await ask([method, key, true]))[0])
-    return block && { kind: 'block', component, block }
-  }
+async function findBlock({ ask, component }: AskedNode, method: string, key: string): Promise<Found | undefined> {
+  const { data: block } = blockSchema.safeParse((await ask([method, key, true]))[0])
+  return block && { kind: 'block', component, block }
 }
 
-function transactionLook(hash: string): Look {
-  return async (ask, component) => {
-    const answers = await ask(['eth_getTransactionByHash', hash], ['eth_getTransactionReceipt', hash])
-    const { data: found } = transactionSchema.safeParse(answers[0])
-    if (found === undefined) return undefined
-    const { data: run } = receiptSchema.safeParse(answers[1])
-    const [block] = found.height === null ? [] : await ask(...blocksFrom(found.height, 1, false))
-    const receipt = run && { ...run, reason: run.isSuccessful ? undefined : await failureReason(ask, hash) }
-    const transaction = { ...found, receipt, atMs: summarySchema.safeParse(block).data?.atMs }
-    return { kind: 'transaction', component, transaction }
-  }
+async function findTransaction({ ask, component }: AskedNode, hash: string): Promise<Found | undefined> {
+  const answers = await ask(['eth_getTransactionByHash', hash], ['eth_getTransactionReceipt', hash])
+  const { data: found } = transactionSchema.safeParse(answers[0])
+  if (found === undefined) return undefined
+  const { data: run } = receiptSchema.safeParse(answers[1])
+  const [block] = found.height === null ? [] : await ask(...blocksFrom(found.height, 1, false))
+  const receipt = run && { ...run, reason: run.isSuccessful ? undefined : await failureReason(ask, hash) }
+  const transaction = { ...found, receipt, atMs: summarySchema.safeParse(block).data?.atMs }
+  return { kind: 'transaction', component, transaction }
 }
 
 /** The outermost call of a transaction, as the call tracer reports it. */
@@ -91,16 +89,14 @@ async function failureReason(ask: Ask, hash: string): Promise<string | undefined
 
 const accountSchema = z.tuple([countSchema, digitsSchema, countSchema.catch(0), z.string().catch('0x')])
 
-function addressLook(address: string, histories: AddressHistories): Look {
-  return async (ask, component) => {
-    const calls = ['eth_getBalance', 'eth_getTransactionCount', 'eth_getCode'].map(
-      (one) => [one, address, 'latest'] as const,
-    )
-    const { data } = accountSchema.safeParse(await ask(['eth_blockNumber'], ...calls))
-    if (data === undefined) return undefined
-    const [toHeight, balanceWei, sentTransactions, code] = data
-    const history = await histories.read({ ask, chain: component, address, toHeight })
-    const detail: AddressDetail = { address, balanceWei, sentTransactions, isContract: code !== '0x', ...history }
-    return { kind: 'address', component, address: detail }
-  }
+async function findAddress(node: AskedNode, address: string, histories: AddressHistories): Promise<Found | undefined> {
+  const { ask, component } = node
+  const methods = ['eth_getBalance', 'eth_getTransactionCount', 'eth_getCode']
+  const calls = methods.map((method) => [method, address, 'latest'] as const)
+  const { data } = accountSchema.safeParse(await ask(['eth_blockNumber'], ...calls))
+  if (data === undefined) return undefined
+  const [toHeight, balanceWei, sentTransactions, code] = data
+  const history = await histories.read({ ask, chain: component, address, toHeight })
+  const detail: AddressDetail = { address, balanceWei, sentTransactions, isContract: code !== '0x', ...history }
+  return { kind: 'address', component, address: detail }
 }

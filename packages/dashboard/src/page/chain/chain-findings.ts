@@ -1,7 +1,7 @@
 import type { BlockSummary } from '../../chain-records.ts'
 import type { Chain, ChainNode } from '../../dashboard-state.ts'
 import { useLive } from '../live-state.ts'
-import type { Tone } from '../parts/mark.tsx'
+import type { Headline } from '../parts/mark.tsx'
 import { useNow } from '../parts/now.ts'
 import { countText, durationText, listText, numberText } from '../words.ts'
 
@@ -12,11 +12,6 @@ const ordinaryForkBlocks = 2
 /** Block times vary: only a pause of this many of them is a stall. */
 const stallBlocks = 15
 
-interface ChainFindings {
-  readonly tone: Tone
-  readonly sentence: string
-}
-
 /**
  * The problems of a chain in words, the worst first; if there are none, that its nodes agree. While a release is made,
  * its nodes start and fall behind as planned: that is no alarm.
@@ -24,7 +19,7 @@ interface ChainFindings {
 export function chainFindings(
   chain: Chain,
   { nowMs, isChanging }: { readonly nowMs: number; readonly isChanging: boolean },
-): ChainFindings {
+): Headline {
   const { nodes, advancedAtMs, blockTimeSeconds } = chain
   const heights = nodes.flatMap(({ height }) => height ?? [])
   if (heights.length === 0)
@@ -113,7 +108,7 @@ export function replacementOf(
 }
 
 /** Follows the findings about a chain as time passes. Without a connection, it stands still. */
-export function useChainFindings(chain: Chain): ChainFindings {
+export function useChainFindings(chain: Chain): Headline {
   const { state, lostAtMs } = useLive()
   const nowMs = useNow()
   return chainFindings(chain, { nowMs: lostAtMs ?? nowMs, isChanging: state.rollout?.state === 'running' })

@@ -1,14 +1,9 @@
 import type { Overview, Rollout } from '../../dashboard-state.ts'
 import { chainFindings } from '../chain/chain-findings.ts'
 import type { Live } from '../live-state.ts'
-import type { Tone } from '../parts/mark.tsx'
+import type { Headline } from '../parts/mark.tsx'
 import { countText, listText } from '../words.ts'
 import { readyReplicas } from './component-rows.tsx'
-
-export interface Headline {
-  readonly tone: Tone
-  readonly sentence: string
-}
 
 /** The state of the release in one sentence. */
 export function headlineOf({ state: { overview, rollout, chains = [] }, heardAtMs = 0 }: Live): Headline {

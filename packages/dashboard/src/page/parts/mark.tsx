@@ -10,6 +10,7 @@ const signs = {
 } as const
 
 export type Tone = keyof typeof signs
+export type Headline = { readonly tone: Tone; readonly sentence: string }
 
 /** A state as a coloured sign, which can also be recognised by its shape. */
 export function Mark({ tone, label }: { readonly tone: Tone; readonly label?: string }) {

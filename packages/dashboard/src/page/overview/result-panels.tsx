@@ -1,0 +1,44 @@
+import type { VNode } from 'preact'
+import { useAnswer } from '../ask.ts'
+import { Ago } from '../parts/ago.tsx'
+import { MarkedItem } from '../parts/mark.tsx'
+import { useNow } from '../parts/now.ts'
+import { Panel } from '../parts/panel.tsx'
+
+const clustersEveryMs = 10_000
+const drillsEveryMs = 30_000
+
+/** All clusters of the environment; nothing if it has a single place. */
+export function ClustersPanel() {
+  const turn = Math.floor(useNow() / clustersEveryMs)
+  const asked = useAnswer('clusters', {}, (answer) => (answer?.length === 0 ? undefined : `${turn}`))
+  const items = (asked.state === 'answered' ? asked.answer : []).map(({ name, isGood, text, url }) => (
+    <MarkedItem key={name} tone={isGood ? 'good' : 'bad'} name={name}>
+      {text} {url !== undefined && <a href={url}>Open {name}</a>}
+    </MarkedItem>
+  ))
+  const about = 'The release spans these clusters. The rest of this page shows one of them.'
+  return <ResultPanel title="Clusters" about={about} items={items} />
+}
+
+/** The last restore drill of each component; nothing if there was none. */
+export function DrillsPanel() {
+  const turn = Math.floor(useNow() / drillsEveryMs)
+  const asked = useAnswer('drills', {}, () => `${turn}`)
+  const items = (asked.state === 'answered' ? asked.answer : []).map(({ component, atMs, isGood, text }) => (
+    <MarkedItem key={component} tone={isGood ? 'good' : 'bad'} name={component}>
+      {text} · <Ago atMs={atMs} />
+    </MarkedItem>
+  ))
+  const about = 'A drill restores the latest backup beside the system, to prove that it can.'
+  return <ResultPanel title="Restore drills" about={about} items={items} />
+}
+
+function ResultPanel({ title, about, items }: { title: string; about: string; items: readonly VNode[] }) {
+  if (items.length === 0) return null
+  return (
+    <Panel title={title} class="wide" about={about}>
+      <ul class="reasons">{items}</ul>
+    </Panel>
+  )
+}
