@@ -10,7 +10,7 @@ export interface DashboardState {
   /** The newest release while it is made, and after that how it ended; `null` if there is none. */
   readonly rollout: Rollout | null
   readonly chains: readonly Chain[]
-  readonly detectors: readonly Detector[]
+  readonly detectors: readonly DetectorState[]
   /** The latest first. */
   readonly releases: readonly ReleaseRow[]
   /** The last action that was started from the page; `null` if there was none. */
@@ -181,7 +181,7 @@ export interface ScoringRate {
   readonly transactionsPerSecond: number
 }
 
-export interface Detector extends Pick<StreamStatus, 'model' | 'transactionsScored'> {
+export interface DetectorState extends Pick<StreamStatus, 'model' | 'transactionsScored'> {
   readonly component: string
   /** Why it could not be asked; the rest is from before, or empty. */
   readonly silence?: string
@@ -193,12 +193,12 @@ export interface Detector extends Pick<StreamStatus, 'model' | 'transactionsScor
   readonly alertsToday: number
   readonly totalAlerts: number
   /** The latest first. */
-  readonly alerts: readonly Alert[]
+  readonly alerts: readonly ShownAlert[]
   /** Why they could not be read. */
   readonly alertsProblem?: string | undefined
 }
 
-export interface Alert {
+export interface ShownAlert {
   readonly hash: string
   readonly severity: 'low' | 'medium' | 'high' | 'critical'
   readonly explanation: string

@@ -1,6 +1,6 @@
 import type { DashboardSource } from '../src/answers.ts'
 import type { BlockDetail, BlockSummary, TransactionRow } from '../src/chain-records.ts'
-import type { Alert, Component, DashboardState } from '../src/dashboard-state.ts'
+import type { Component, DashboardState, ShownAlert } from '../src/dashboard-state.ts'
 
 const startMs = Date.now()
 
@@ -208,7 +208,7 @@ function chain({ nodes, transactions }: Amounts): DashboardState['chains'][numbe
   }
 }
 
-function alert(index: number): Alert {
+function alert(index: number): ShownAlert {
   const severities = ['medium', 'high', 'low', 'critical'] as const
   return {
     hash: hashOf(`alert ${index}`),

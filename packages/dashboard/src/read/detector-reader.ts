@@ -3,7 +3,7 @@ import { describeError } from '@windlass/errors/describe-error'
 import type { Release } from '@windlass/rollout/release'
 import type { CallRequest } from '@windlass/target/target'
 import { z } from 'zod'
-import type { Detector, ScoringRate } from '../dashboard-state.ts'
+import type { DetectorState, ScoringRate } from '../dashboard-state.ts'
 import { describedStack } from './release-log.ts'
 
 /** The most alerts that the detector lists at once. */
@@ -41,13 +41,13 @@ export type AskDetector = (component: string, request: CallRequest, signal: Abor
 export class DetectorReader {
   readonly #ask: AskDetector
   /** The last answer of each detector, and when it came. */
-  readonly #last = new Map<string, { readonly answer: Detector; readonly atMs: number }>()
+  readonly #last = new Map<string, { readonly answer: DetectorState; readonly atMs: number }>()
 
   constructor(ask: AskDetector) {
     this.#ask = ask
   }
 
-  read(release: Release | undefined, signal: AbortSignal): Promise<readonly Detector[]> {
+  read(release: Release | undefined, signal: AbortSignal): Promise<readonly DetectorState[]> {
     const described = Object.entries(describedStack(release)?.components ?? {})
     return Promise.all(
       described.flatMap(([name, one]) =>
@@ -84,7 +84,7 @@ export class DetectorReader {
         atMs: scoredAtMs,
         label: alert.label?.label ?? verdicts.get(alert.hash),
       }))
-      const answer: Detector = {
+      const answer: DetectorState = {
         component,
         model,
         sources,
@@ -105,7 +105,11 @@ export class DetectorReader {
   }
 }
 
-function ratesAfter({ rates, transactionsScored }: Detector, tookMs: number, scored: number): readonly ScoringRate[] {
+function ratesAfter(
+  { rates, transactionsScored }: DetectorState,
+  tookMs: number,
+  scored: number,
+): readonly ScoringRate[] {
   // Since a restart the detector counts from 0 again.
   if (scored < transactionsScored) return rates
   const perSecond = ((scored - transactionsScored) * 1_000) / Math.max(1, tookMs)

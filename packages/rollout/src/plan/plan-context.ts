@@ -41,7 +41,7 @@ interface EarlierReleases {
   readonly failedBefore?: FailedBefore
 }
 
-export interface PlanPolicy {
+interface PlanPolicy {
   /**
    * `all` also gates unchanged resources: to verify a release that follows an unfinished one, or a rollback. `none`
    * gates only jobs: replicas that are replaced one by one still wait for the quorum, but the result is not checked.

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import type { Alert } from '../../dashboard-state.ts'
+import type { ShownAlert } from '../../dashboard-state.ts'
 import { ask, type Refusal, useAnswer } from '../ask.ts'
 import { newestBlocks } from '../chain/chain-findings.ts'
 import { AddressFacts } from '../chain/found-panel.tsx'
@@ -11,7 +11,7 @@ import { Refused, Waiting } from '../parts/waiting.tsx'
 import { amountText, countText } from '../words.ts'
 
 /** The transaction of an alert, the history of its addresses, and the buttons that label it. */
-export function AlertDetail({ alert, component }: { readonly alert: Alert; readonly component: string }) {
+export function AlertDetail({ alert, component }: { readonly alert: ShownAlert; readonly component: string }) {
   const { hash, from, to, valueWei, detector, score, source, addresses = [], nextStep } = alert
   const { chains = [] } = useLive().state
   // A detector may follow public chains too, so only the nodes can tell whether the transaction is on one of ours.
@@ -59,7 +59,7 @@ export function AlertDetail({ alert, component }: { readonly alert: Alert; reado
 const shownAlerts = 5
 
 /** Further alerts about the same addresses. */
-function OtherAlerts({ alert, component }: { readonly alert: Alert; readonly component: string }) {
+function OtherAlerts({ alert, component }: { readonly alert: ShownAlert; readonly component: string }) {
   const { detectors = [] } = useLive().state
   const { alerts = [] } = detectors.find((detector) => detector.component === component) ?? {}
   const involved = [alert.from, alert.to]
@@ -103,7 +103,7 @@ function AddressHistory(options: { readonly title: string; readonly address: str
   )
 }
 
-function Verdict({ alert, component }: { readonly alert: Alert; readonly component: string }) {
+function Verdict({ alert, component }: { readonly alert: ShownAlert; readonly component: string }) {
   const { hash, label } = alert
   const allowsChanges = useLive().state.overview?.allowsChanges === true
   const [refusal, setRefusal] = useState<Refusal>()

@@ -1,16 +1,21 @@
 import { useMemo, useState } from 'preact/hooks'
-import type { Alert } from '../../dashboard-state.ts'
+import type { ShownAlert } from '../../dashboard-state.ts'
 import { Ago } from '../parts/ago.tsx'
 import type { Tone } from '../parts/mark.tsx'
 import { AlertDetail } from './alert-detail.tsx'
 
-const tones: Readonly<Record<Alert['severity'], Tone>> = { low: 'idle', medium: 'warn', high: 'bad', critical: 'bad' }
+const tones: Readonly<Record<ShownAlert['severity'], Tone>> = {
+  low: 'idle',
+  medium: 'warn',
+  high: 'bad',
+  critical: 'bad',
+}
 /** A browser would break the line after the ellipsis. */
 const shortenedHash = /(0x[0-9a-f]+…[0-9a-f]+)/
 const verdicts = { attack: 'confirmed', benign: 'dismissed' } as const
 
 /** One alert in a sentence; opened, with the addresses involved and the question whether it is an attack. */
-export function AlertItem({ alert, component }: { readonly alert: Alert; readonly component: string }) {
+export function AlertItem({ alert, component }: { readonly alert: ShownAlert; readonly component: string }) {
   const [isOpen, setOpen] = useState(false)
   return useMemo(() => {
     const { severity, explanation, atMs, label } = alert

@@ -1,6 +1,6 @@
 import { Fragment } from 'preact'
 import { useState } from 'preact/hooks'
-import type { Alert, Detector } from '../../dashboard-state.ts'
+import type { DetectorState, ShownAlert } from '../../dashboard-state.ts'
 import { useLive } from '../live-state.ts'
 import { Ago } from '../parts/ago.tsx'
 import { LineChart } from '../parts/line-chart.tsx'
@@ -36,7 +36,7 @@ const averagedRates = 20
 
 const lagText = (lag: number | undefined, noun: string) => (lag === undefined ? undefined : countText(lag, noun))
 
-function DetectorPanels({ detector }: { readonly detector: Detector }) {
+function DetectorPanels({ detector }: { readonly detector: DetectorState }) {
   const { component, model, sources, transactionsScored, rates, alertsPerDay, alertsToday } = detector
   const latest = rates.slice(-averagedRates)
   const rate =
@@ -99,12 +99,12 @@ const pageSize = 50
 const filters = { open: 'to be judged', settled: 'judged', all: 'all' } as const
 type Filter = keyof typeof filters
 
-function AlertsPanel({ detector }: { readonly detector: Detector }) {
+function AlertsPanel({ detector }: { readonly detector: DetectorState }) {
   const { component, alerts, alertsProblem, totalAlerts } = detector
   const isOnly = useLive().state.detectors?.length === 1
   const [filter, setFilter] = useState<Filter>('open')
   const [most, setMost] = useState(pageSize)
-  const isShown = ({ label }: Alert) => filter === 'all' || (label === undefined) === (filter === 'open')
+  const isShown = ({ label }: ShownAlert) => filter === 'all' || (label === undefined) === (filter === 'open')
   const shown = alerts.filter(isShown)
   return (
     <Panel

@@ -1,4 +1,4 @@
-import type { Chain, Detector } from '../../dashboard-state.ts'
+import type { Chain, DetectorState } from '../../dashboard-state.ts'
 import { BlockGrid } from '../chain/block-grid.tsx'
 import { useChainFindings } from '../chain/chain-findings.ts'
 import { AlertItem } from '../detector/alert-item.tsx'
@@ -44,7 +44,7 @@ export function OverviewView() {
   )
 }
 
-function AlertsPanel({ detector, isOnly }: { readonly detector: Detector; readonly isOnly: boolean }) {
+function AlertsPanel({ detector, isOnly }: { readonly detector: DetectorState; readonly isOnly: boolean }) {
   const { component, alerts, silence, alertsProblem: problem = silence } = detector
   const isStarting = useLive().state.overview?.isChanging === true && problem !== undefined && problem === silence
   return (
