@@ -156,6 +156,8 @@ export interface ChainProgress {
 
 export interface NodeProgress {
   readonly height: number
+  /** Slots since the head of its consensus client; 0 if it has none. */
+  readonly distanceSlots: number
   /** Time when the node's head last rose; if it never did, when the node first answered. */
   readonly advancedAtMs: number
   /** Best head of the network at that time. */

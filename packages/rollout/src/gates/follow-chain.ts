@@ -12,6 +12,9 @@ import { compareChains } from './same-hash.ts'
 /** Longest time between two snapshots that counts completely: nodes that do not answer delay the next one. */
 const maxGapMs = 15_000
 
+/** A smaller distance also falls and rises with empty slots. */
+const replaySlots = 8
+
 /** Updates the progress with the facts of one more snapshot. */
 export function followChain(options: {
   readonly before: ChainProgress | undefined
@@ -52,7 +55,10 @@ function followNode(options: {
 }): NodeProgress {
   const { known, node, facts, spec, bestHeight, nowMs } = options
   const { height } = node.status
-  const rose = known === undefined || height > known.height
+  const distanceSlots = node.status.beacon?.distanceSlots ?? 0
+  // After a kill or a restore, a consensus client replays blocks that its execution client has: the height stands still.
+  const replays = distanceSlots > replaySlots && distanceSlots < (known?.distanceSlots ?? 0)
+  const rose = known === undefined || height > known.height || replays
   const lonely = node.status.peers.length < spec.minPeers
   const answering = answeringNodes(facts)
   // A node is not at fault for missing peers if the others have yet to start.
@@ -62,6 +68,7 @@ function followNode(options: {
   const since = (holds: boolean, from: number | undefined) => (holds ? (from ?? nowMs) : undefined)
   return {
     height,
+    distanceSlots,
     advancedAtMs: rose ? nowMs : known.advancedAtMs,
     bestHeightThen: rose ? bestHeight : known.bestHeightThen,
     inStepHeight: inStep ? Math.min(known?.inStepHeight ?? height, height) : known?.inStepHeight,

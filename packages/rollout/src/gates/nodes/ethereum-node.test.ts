@@ -161,6 +161,14 @@ describe('a node of go-ethereum and Lodestar', () => {
     expect(verdict).toMatchObject({ state: 'waiting', reason: expect.stringContaining('24 blocks behind') })
   })
 
+  it.each([
+    { slotsPerSecond: 2, state: 'waiting' },
+    { slotsPerSecond: 0, state: 'fail' },
+  ])('whose consensus client replays $slotsPerSecond slots a second: $state', async ({ slotsPerSecond, state }) => {
+    const moments = (at: number) => three(220 + at / 3, { height: 157, distance: 224 - slotsPerSecond * at })
+    expect(await judge([0, 15, 30, 45, 60].map((at) => [at, moments(at)] as const))).toMatchObject({ state })
+  })
+
   it('fails while it builds a chain of its own, although it has its peers and hardly lags', async () => {
     const cutOff = (height: number, own: number) => three(height, { height: own, ownFrom: 12 })
     expect(
