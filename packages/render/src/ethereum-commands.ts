@@ -28,8 +28,8 @@ export function networkFiles(configMap: string | undefined) {
 
 /** The named ports of both clients, those for callers first. */
 export function ethereumPorts({ ports: { rpc, ws, metrics, p2p }, beacon: { ports } }: EthereumChain) {
-  const { engine, api: beacon, p2p: peers, metrics: ofBeacon } = ports
-  return { rpc, ws, beacon, p2p, 'beacon-p2p': peers, engine, metrics, 'beacon-metrics': ofBeacon }
+  const { engine, api: beacon, p2p: peers, metrics: beaconMetrics } = ports
+  return { rpc, ws, beacon, p2p, 'beacon-p2p': peers, engine, metrics, 'beacon-metrics': beaconMetrics }
 }
 
 /**

@@ -99,7 +99,7 @@ function forkedHeights() {
 function ethereumRow({ chains }: Subjects, bounds: PanelBounds): Row {
   const byPod = (metric: string) => [query(`max by (pod) (${select({ name: metric }, inPods)})`, named)]
   const clients = [...new Set(chains.flatMap(({ component }) => executionMetrics[component.client] ?? []))]
-  const ofExecution = [
+  const executionPanels = [
     timeseries('Height', 'Newest block of each execution client.', {
       queries: clients.flatMap(({ height }) => byPod(height)),
     }),
@@ -118,7 +118,7 @@ function ethereumRow({ chains }: Subjects, bounds: PanelBounds): Row {
         queries: byPod('beacon_finalized_epoch'),
       }),
       timeseries('Peers', 'Peers of each consensus client.', { bounds: bounds.peers, queries: byPod('libp2p_peers') }),
-      ...(clients.length > 0 ? ofExecution : []),
+      ...(clients.length > 0 ? executionPanels : []),
     ],
   }
 }

@@ -64,7 +64,7 @@ export function nodeFindings(chain: ObservedChain, suspects: readonly number[] =
   }
   const isSuspect = ({ ordinal }: NodeFacts) => Number(suspects.includes(ordinal))
   const unseen = facts.nodes.filter((node) => node.state === 'silent' && node.isUnseen)
-  const ofNodes = facts.nodes
+  const perNode = facts.nodes
     .filter((node) => !unseen.includes(node))
     .toSorted((a, b) => isSuspect(b) - isSuspect(a))
     .flatMap((node): readonly Finding[] => {
@@ -73,7 +73,7 @@ export function nodeFindings(chain: ObservedChain, suspects: readonly number[] =
     })
   return [
     ...(conflict ? [forkFinding(chain, conflict)] : []),
-    ...ofNodes,
+    ...perNode,
     ...unseenFindings(component, unseen),
     ...finalityFindings(chain),
     ...(facts.uncompared

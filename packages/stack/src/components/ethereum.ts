@@ -172,8 +172,8 @@ export function checkClients(chain: Fields, context: z.RefinementCtx): void {
 /** Defaults that follow from the clients and the network of a component as written; undefined if it has no such client. */
 export function ethereumDefaults(written: Fields, isLocal: boolean): Fields | undefined {
   const { kind, client: name } = written
-  const ofValidator = kind === 'validator' && validatorClients[name as keyof typeof validatorClients]
-  if (ofValidator) return { image: ofValidator.image, run: isLocal ? [ofValidator.program] : undefined }
+  const validator = kind === 'validator' && validatorClients[name as keyof typeof validatorClients]
+  if (validator) return { image: validator.image, run: isLocal ? [validator.program] : undefined }
   const client = kind === 'chain' && executionClients[name as keyof typeof executionClients]
   if (!client) return undefined
   const beacon = (written['beacon'] ?? {}) as Fields

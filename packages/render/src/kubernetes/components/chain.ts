@@ -62,7 +62,7 @@ export function chainObjects(context: ComponentContext<'chain'>): ComponentObjec
     workload: {
       resource: resourceId(set),
       ...chainWorkload(chain, nodesElsewhere),
-      ...(chain.autoscaling && { maxReplicas: chain.autoscaling.maxReplicas }),
+      maxReplicas: chain.autoscaling?.maxReplicas,
     },
   }
 }
@@ -109,7 +109,7 @@ function nodePods(context: ComponentContext<'chain'>, storage: ComponentStorage)
     return {
       ...chain.config,
       consensus: chain.consensus,
-      ...(chain.genesis && { genesis: chain.genesis }),
+      genesis: chain.genesis,
       dataDir: dataDirectory,
       listenHost: '0.0.0.0',
       p2pPort: chain.ports.p2p,

@@ -94,17 +94,17 @@ export function ethereumPods(context: ComponentContext<'chain'>, chain: Ethereum
     beside({ ...client, name: 'prepare', args: ['-c', prepareNode, name, ...files, ...prune] }, ['sh']),
     ...(execution.init ? [beside({ ...client, name: 'genesis', args: execution.init }, pod.command)] : []),
   ]
-  const ofBeacon = startOf(consensus, { command: beacon.command, addresses, hosts })
+  const beaconStart = startOf(consensus, { command: beacon.command, addresses, hosts })
   const partner = beside(
     {
       name: 'beacon',
       image,
-      args: ofBeacon.args,
+      args: beaconStart.args,
       env: [...placeVariables, ...plainVariables(beacon.env)],
       probes: probeActions({ probes: {}, ports: { beacon: ports.beacon } }),
       resources: beacon.resources,
     },
-    ofBeacon.command,
+    beaconStart.command,
   )
   const peers = hosts.map((host) => `${host}:${ports.beacon}/${ports['beacon-p2p']}`)
   const introducer = beside({ name: 'peers', image, args: joinPeers(peers), env: placeVariables }, ['node'])

@@ -43,12 +43,15 @@ export async function unknownFork(options: Parameters<AskNode>[0], nowMs: number
   const times = epochs.map((epoch) => genesis.data.genesis_time + epoch * SLOTS_PER_EPOCH * SECONDS_PER_SLOT)
   // A fork without a date has the largest epoch there is.
   const ahead = (time = never) => (time * 1000 > nowMs && time < 2 ** 40 ? time : never)
-  const ofConsensus = Math.min(...times.map(ahead))
+  const consensusSeconds = Math.min(...times.map(ahead))
   const config = configSchema.safeParse(rules.results[0]).data
-  const ofExecution = ahead(config?.next?.activationTime)
-  if (ofConsensus === ofExecution) return undefined
-  const date = new Date(1000 * Math.min(ofConsensus, ofExecution)).toISOString().slice(0, 16).replace('T', ' ')
-  const [old, other] = ofConsensus < ofExecution ? ['execution', 'consensus'] : ['consensus', 'execution']
+  const executionSeconds = ahead(config?.next?.activationTime)
+  if (consensusSeconds === executionSeconds) return undefined
+  const date = new Date(1000 * Math.min(consensusSeconds, executionSeconds))
+    .toISOString()
+    .slice(0, 16)
+    .replace('T', ' ')
+  const [old, other] = consensusSeconds < executionSeconds ? ['execution', 'consensus'] : ['consensus', 'execution']
   const lacks = config ? 'does not know' : 'is too old to say whether it knows'
   return `the ${old} client of ${options.name} ${lacks} the fork of ${date} UTC, which its ${other} client knows`
 }
