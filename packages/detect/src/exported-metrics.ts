@@ -7,12 +7,17 @@ import { sizeOf } from './store/anomaly-store.ts'
 
 /** Updates the forecasts and the number of anomalies at each scrape. Without Redis, that number keeps its last value. */
 export function exportState({ metric, onScrape }: DetectorMetrics, detector: Detector): void {
-  const gauges = { 'block-time': metric.blockTime, volume: metric.transactionVolume, fees: metric.gasPrice }
+  type Sample = [labels: { readonly source: string; readonly value: string }, value: number]
+  const setters = {
+    'block-time': (...sample: Sample) => metric.blockTime.set(...sample),
+    volume: (...sample: Sample) => metric.transactionVolume.set(...sample),
+    fees: (...sample: Sample) => metric.gasPrice.set(...sample),
+  }
   onScrape(async () => {
     for (const source of detector.sources)
       for (const { series, value: latest, expected } of detector.forecastsOf(source))
         for (const [value, number] of Object.entries({ latest, ...expected }))
-          gauges[series].set({ source: source.name, value }, number)
+          setters[series]({ source: source.name, value }, number)
     const size = await sizeOf(detector.scorer.anomalies)
     if (size !== null) metric.anomalyBufferSize.set(size)
   })

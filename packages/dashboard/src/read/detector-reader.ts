@@ -56,7 +56,7 @@ export class DetectorReader {
     )
   }
 
-  async #detectorOf(component: string, alertsPerDay: number, signal: AbortSignal): Promise<Detector> {
+  async #detectorOf(component: string, alertsPerDay: number, signal: AbortSignal): Promise<DetectorState> {
     const get = (path: string) => this.#ask(component, { method: 'GET', path }, signal)
     const last = this.#last.get(component)
     const nothing = {

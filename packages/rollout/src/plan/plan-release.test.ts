@@ -293,7 +293,7 @@ describe('planning', () => {
       intent,
       earlier: { previous: { resources: [previous], workloads } },
     })
-    expect(operations.flatMap((step) => (step.kind === 'replace-replica' ? [step.ordinal] : []))).toEqual([0, 1])
+    expect(operations.flatMap((step) => (step.kind === 'replace-replica' ? [step.ordinal] : []))).toEqual([1, 0])
     expect(operations.find(({ kind }) => kind === 'apply')).toMatchObject({ replicas: 'hold', safety: 'reversible' })
   })
 

@@ -35,7 +35,9 @@ export function planRollingUpdate(options: {
   const { serving, stale, failed } = comparison
   if (serving.length === 0) return { kind: 'start-together', replace: failed }
 
-  const pending = [...stale, ...failed].toSorted((a, b) => a - b)
+  // Like Kubernetes, begin with the last replica of a database: the first one is usually its primary.
+  const direction = workload.rolling.kind === 'in-turn' ? -1 : 1
+  const pending = [...stale, ...failed].toSorted((a, b) => direction * (a - b))
   const healthy = pending.filter((ordinal) => serving.includes(ordinal))
   const broken = pending.filter((ordinal) => !serving.includes(ordinal))
   const quorumServes = serving.length >= quorum
