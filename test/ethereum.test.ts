@@ -60,7 +60,7 @@ test('one node is pruned or synced again, unless the others would lose their quo
   expect([failed.exitCode, failed.stderr]).toEqual([1, expect.stringContaining('--history.chain flag is required')])
 
   writeStack(place, { config: { readiness: { minPeers: 2 } } })
-  await place.run(['deploy', '--no-rollback', '--timeout', '1'])
+  await place.done(['deploy', '--wait', 'false'])
   const refused = await place.run(['resync', 'node-0', '--yes'])
   expect(refused.stderr).toMatch(/would lose its quorum: 0 of the other nodes serve; node-1 has 1 of at least 2 peers/)
   expect(logOf('node-0')).toBe('started\n')

@@ -52,7 +52,10 @@ function wantedFindings(resource: Resource, release: ObservedRelease): readonly 
   const { id, component, digest } = resource
   const observed = observation.resources.find((candidate) => candidate.id === id)
   if (observed === undefined && observation.hidden?.some((start) => id.startsWith(start))) return []
-  if (observed === undefined) return [{ cause: 'missing', state: 'unhealthy', component, facts: `${id} is not there` }]
+  // Everything serves without a quota, and a release may have lifted it.
+  const stateIfMissing = id.includes('/ResourceQuota/') ? 'degraded' : 'unhealthy'
+  if (observed === undefined)
+    return [{ cause: 'missing', state: stateIfMissing, component, facts: `${id} is not there` }]
   const workload = rendered.workloads.find((candidate) => candidate.resource === id)
   const outdated = workload
     ? observed.replicas

@@ -1,4 +1,3 @@
-import { counted } from '@windlass/rollout/describe-plan'
 import { checkStack } from '@windlass/stack/load-stack'
 import { describeProblem, isError } from '@windlass/stack/problem'
 import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
@@ -28,4 +27,8 @@ export async function check(
     data: { file, environments, problems },
     lines: problems.length === 0 ? [verdict] : [...problems.map(describeProblem), '', verdict],
   }
+}
+
+function counted(count: number, noun: string): string {
+  return count === 1 ? `1 ${noun}` : `${count} ${noun}s`
 }

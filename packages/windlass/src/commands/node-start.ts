@@ -1,6 +1,7 @@
 import { resolve } from 'node:path'
 import type { EmbeddedNode, NodeStatus } from '@windlass/chain/run-node'
 import { logText } from '@windlass/contract/log-text'
+import { omitEmpty } from '@windlass/contract/omit-empty'
 import { systemClock } from '@windlass/rollout/clock'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { untilAborted } from '../interruption.ts'
@@ -42,11 +43,13 @@ export async function nodeStart(flags: NodeStartFlags, context: CommandContext):
 /** The variables that the node reads its settings from: those of this process, and the flags. */
 function variablesOf(flags: NodeStartFlags, { directory, environment }: CommandContext) {
   const { dataDir, config, genesis, peer } = flags
-  const variables: NodeJS.ProcessEnv = { ...environment, WINDLASS_DATA_DIR: resolve(directory, dataDir) }
-  if (config !== undefined) variables['WINDLASS_CONFIG_FILE'] = resolve(directory, config)
-  if (genesis !== undefined) variables['WINDLASS_GENESIS_FILE'] = resolve(directory, genesis)
-  if (peer !== undefined) variables['WINDLASS_BOOTSTRAP_PEERS'] = JSON.stringify(peer)
-  return variables
+  const flagged = omitEmpty<NodeJS.ProcessEnv>({
+    WINDLASS_DATA_DIR: resolve(directory, dataDir),
+    WINDLASS_CONFIG_FILE: config && resolve(directory, config),
+    WINDLASS_GENESIS_FILE: genesis && resolve(directory, genesis),
+    WINDLASS_BOOTSTRAP_PEERS: peer && JSON.stringify(peer),
+  })
+  return { ...environment, ...flagged }
 }
 
 async function showProgress(options: {
