@@ -32,7 +32,8 @@ export function startOf(client: ClientCommand, { command, addresses, hosts: [hos
 const bootnodes = '--bootnodes='
 
 /** A client exits if the name of a peer has no address. That peer finds this node when it starts. Its own name resolves soon. */
-const withKnownPeers = (peers: readonly string[]) => `known=
+const withKnownPeers = (peers: readonly string[]) => `trap exit TERM
+known=
 until [ "$known" ]; do
   sleep 1
   for peer in ${peers.join(' ')}; do
@@ -45,9 +46,9 @@ exec "$@" "${bootnodes}\${known#,}"`
 
 /** Images of clients have either wget or Bash. */
 const isSynced = String.raw`path=/eth/v1/node/syncing
-said=$(wget -qO- "http://127.0.0.1:$0$path" 2>/dev/null ||
+reply=$(wget -qO- "http://127.0.0.1:$0$path" 2>/dev/null ||
   bash -c "exec 3<>/dev/tcp/127.0.0.1/$0; printf 'GET $path HTTP/1.0\r\nHost: localhost\r\n\r\n' >&3; cat <&3")
-echo "$said" | grep -Eq '"is_syncing" *: *false' && ! echo "$said" | grep -Eq '"(is_optimistic|el_offline)" *: *true'`
+echo "$reply" | grep -Eq '"is_syncing" *: *false' && ! echo "$reply" | grep -Eq '"(is_optimistic|el_offline)" *: *true'`
 
 /**
  * A probe that passes while the consensus client at this port is in sync, and its execution client has verified the head.
