@@ -14,7 +14,7 @@ test('a chain returns from the archive that `windlass node backup` wrote, and it
     ...small,
     kind: 'chain',
     image: await registryImage('node'),
-    consensus: { blockTimeSeconds: 2 },
+    consensus: { blockTimeSeconds: 2, initialDifficultyHexDigits: 3 },
     config: { mining: { maxHashesPerSecond: 2000 } },
     backup: { method: 'archive', image: await registryImage('windlass'), args: ['node', 'backup'], size: '1Gi' },
   }

@@ -40,7 +40,7 @@ test('the nodes of two clusters form one chain, deployed one cluster after the o
               resources: { requests: { cpu: '20m', memory: '256Mi' }, limits: { cpu: '1', memory: '1Gi' } },
               // Both clusters are in one network here, where policies see the port of the pods.
               loadBalancers: { publicP2pPort: 8545 },
-              consensus: { blockTimeSeconds: 2 },
+              consensus: { blockTimeSeconds: 2, initialDifficultyHexDigits: 3 },
               config: { mining: { maxHashesPerSecond: 2000 } },
             },
           },
