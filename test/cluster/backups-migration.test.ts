@@ -1,19 +1,9 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { CommandPlace } from './harness/command-place.ts'
 import { kubectl } from './harness/kubectl.ts'
+import { postgres, resources } from './harness/postgres.ts'
 
-const resources = { requests: { cpu: '10m', memory: '64Mi' }, limits: { cpu: '1', memory: '512Mi' } }
-const db = {
-  kind: 'database',
-  image: 'postgres:15',
-  dataPath: '/var/lib/postgresql/data',
-  ports: { sql: 5432 },
-  env: { POSTGRES_PASSWORD: 'for-tests' },
-  pod: { user: 999 },
-  storage: { size: '1Gi', reclaim: 'Delete' },
-  resources,
-  backup: { method: 'snapshot', image: 'backup-tools:1' },
-}
+const db = { ...postgres, backup: { method: 'snapshot', image: 'backup-tools:1' } }
 
 const migration = (statement: string) => ({
   ...{ kind: 'job', image: 'postgres:15', needs: ['db'], retries: 0, resources, env: { PGPASSWORD: 'for-tests' } },

@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { apiServer } from './harness/api-server.ts'
 import { CommandPlace } from './harness/command-place.ts'
 import { kubectl } from './harness/kubectl.ts'
+import { postgres } from './harness/postgres.ts'
 
 const psql = ['psql', '-h', '/tmp', '-U', 'postgres']
 
@@ -14,14 +15,7 @@ describe('the rows of a database', () => {
 
   beforeAll(async () => {
     const db = {
-      kind: 'database',
-      image: 'postgres:15',
-      dataPath: '/var/lib/postgresql/data',
-      ports: { sql: 5432 },
-      env: { POSTGRES_PASSWORD: 'for-tests' },
-      pod: { user: 999 },
-      storage: { size: '1Gi', reclaim: 'Delete' },
-      resources: { requests: { cpu: '10m', memory: '64Mi' }, limits: { cpu: '1', memory: '512Mi' } },
+      ...postgres,
       backup: {
         method: 'snapshot',
         image: 'backup-tools:1',

@@ -1,7 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { kubectl } from '../harness/kubectl.ts'
+import { postgres, resources } from '../harness/postgres.ts'
 import { registryImage } from '../harness/registry-image.ts'
-import { mirror, postgres, resources, twoRegions } from '../harness/two-regions.ts'
+import { mirror, twoRegions } from '../harness/two-regions.ts'
 
 const tools = 'backup-tools:1'
 

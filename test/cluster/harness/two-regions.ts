@@ -7,21 +7,9 @@ import { expect } from 'vitest'
 import { parse } from 'yaml'
 import { RunningCommand } from '../../harness/running-command.ts'
 import { kubectl } from './kubectl.ts'
+import { psql } from './postgres.ts'
 
-export const psql = ['psql', '-h', '/tmp', '-U', 'postgres', '-Atc']
-export const resources = { requests: { cpu: '10m', memory: '64Mi' }, limits: { cpu: '1', memory: '512Mi' } }
 export const mirror = ['--mirror', `*=http://${process.env['REGISTRY']}`]
-
-export const postgres = {
-  kind: 'database',
-  image: 'postgres:15',
-  dataPath: '/var/lib/postgresql/data',
-  ports: { sql: 5432 },
-  env: { POSTGRES_PASSWORD: 'for-tests' },
-  pod: { user: 999 },
-  storage: { size: '1Gi', reclaim: 'Delete' },
-  resources,
-}
 
 /** The stack `shop`, with two namespaces that stand for the clusters `eu` and `us`, and a third one for the place outside. */
 export function twoRegions() {

@@ -22,7 +22,7 @@ export async function tightQuota(
   const isLower = Object.entries(next ?? {}).some(([name, limit]) => {
     const before = present?.[name]
     // Without a quota, as after a release that was interrupted, pods may use anything.
-    return before === undefined || quantityOf(`${limit}`) < quantityOf(`${before}`)
+    return before === undefined || quantityOf(limit) < quantityOf(before)
   })
   if (isLower) return quota.id
   if (running.every(({ id }) => wanted.some((resource) => resource.id === id))) return undefined

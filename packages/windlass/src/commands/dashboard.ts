@@ -3,7 +3,7 @@ import { healthOf } from '@windlass/rollout/health'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { untilAborted } from '../interruption.ts'
 import { authorizationOf, type DetectorFlags } from '../release/call-detector.ts'
-import { askClusters, type Clusters } from '../release/clusters.ts'
+import { askClusters, type Clusters, type DescribedCluster } from '../release/clusters.ts'
 import { compareClusters } from '../release/compare-clusters.ts'
 import { openRunningTarget } from '../release/running-release.ts'
 import { clustersOf } from '../release/stack-file.ts'
@@ -25,7 +25,7 @@ export async function dashboard(options: DashboardFlags, context: CommandContext
   const names = await clustersOf(options, context)
   await using opened = new AsyncDisposableStack()
   const urls = new Map<string | undefined, string>()
-  const all: Parameters<typeof askClusters>[0][number][] = []
+  const all: DescribedCluster[] = []
   for (const name of names.length === 0 ? [undefined] : names) {
     const running = { file, env: name === undefined ? env : `${env}/${name}` }
     const stack =

@@ -16,15 +16,15 @@ async function startChains(options: Parameters<typeof deploy>[0], context: Comma
   const { file, env: environment = '', dryRun, wait, component } = options
   if (dryRun || wait === false || component !== undefined) return
   await using clusters = await openClusters({ file, environment }, context)
+  const chains = dependentChains(clusters.answering[0]?.stack)
+  if (chains.length === 0 || clusters.silent.size > 0) return
   const signal = context.interruption.drain
   const histories = await Promise.all(
     clusters.answering.map(({ target }) =>
       readRecentReleases({ records: target.records, signal }).catch(() => undefined),
     ),
   )
-  const isVerified = histories.some((releases) => releases === undefined || currentRelease(releases) !== undefined)
-  const chains = dependentChains(clusters.answering[0]?.stack)
-  if (isVerified || clusters.silent.size > 0 || chains.length === 0) return
+  if (histories.some((releases) => releases === undefined || currentRelease(releases) !== undefined)) return
   context.terminal.stderr.write(`${chains.join(', ')} first starts in all clusters: no single one has a quorum\n`)
   for (const { name, stack } of clusters.answering) {
     const present = chains.filter((chain) => stack.components[chain] !== undefined)

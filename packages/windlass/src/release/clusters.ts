@@ -40,6 +40,11 @@ export interface Cluster {
   readonly roles: Roles | undefined
 }
 
+/** A cluster that has not been asked yet. */
+export interface DescribedCluster extends Pick<Cluster, 'name' | 'stack'> {
+  readonly open: () => Promise<OpenedTarget>
+}
+
 /** The clusters of an environment. */
 export interface Clusters {
   readonly answering: readonly Cluster[]
@@ -55,7 +60,7 @@ export async function openClusters(
   context: CommandContext,
 ): Promise<Clusters & AsyncDisposable> {
   const opened = new AsyncDisposableStack()
-  const all = []
+  const all: DescribedCluster[] = []
   for (const name of await clustersOf({ file, env: environment }, context)) {
     const { stack } = await loadWanted({ file, env: `${environment}/${name}` }, context)
     all.push({ name, stack, open: async () => opened.use(await openTarget(stack, context)) })
@@ -65,10 +70,7 @@ export async function openClusters(
 }
 
 /** Asks all clusters at once for their records. */
-export async function askClusters(
-  all: readonly (Pick<Cluster, 'name' | 'stack'> & { readonly open: () => Promise<OpenedTarget> })[],
-  signal: AbortSignal,
-): Promise<Clusters> {
+export async function askClusters(all: readonly DescribedCluster[], signal: AbortSignal): Promise<Clusters> {
   const silent = new Map<string, string>()
   const limit = AbortSignal.timeout(answerMs)
   const asked = all.map(async ({ name, stack, open }): Promise<readonly Cluster[]> => {

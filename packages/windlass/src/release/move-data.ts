@@ -34,10 +34,11 @@ export async function fence(
   // A Service stays until its component stops: a later one may call it to the end.
   const first = running.filter(({ id, component }) => !isSaved(component) || id.includes('/CronJob/'))
   await Promise.all(first.map(({ id }) => stop(id)))
-  for (const backedUp of last ? clientsFirst(last.stack, saved) : []) {
+  if (last === undefined) return
+  for (const backedUp of clientsFirst(last.stack, saved)) {
     const { component } = backedUp
     say(`${name}: taking the last backup of ${component}`)
-    if (last) await takeBackup(last.place, backedUp, { signal })
+    await takeBackup(last.place, backedUp, { signal })
     await Promise.all(running.filter((seen) => seen.component === component).map(({ id }) => stop(id)))
   }
 }
@@ -64,7 +65,8 @@ export async function markedCluster({ place, copied }: ActiveForm, signal: Abort
 
 /**
  * Marks the copies, so that no other cluster starts or backs up their components any more. With `restore`, then fills
- * the volumes of this cluster from them, and waits for its replication; a call with the same `startedAtMs` continues an interrupted one.
+ * the volumes of this cluster from them, and waits for its replication. A call with the same `startedAtMs` continues an
+ * interrupted one.
  */
 export async function takeOver(
   next: ActiveForm,

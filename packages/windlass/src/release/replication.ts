@@ -21,7 +21,8 @@ export function checkReplication(standby: ActiveForm, signal: AbortSignal): Prom
       }
       const outcome = await readLagMs(standby, component, signal).then(judge, (error: unknown) => {
         signal.throwIfAborted()
-        return fails(describeError(error).message, describeError(error).hint)
+        const { message, hint } = describeError(error)
+        return fails(message, hint)
       })
       return { id: 'replication', title: component, component, ...outcome }
     },
