@@ -111,8 +111,8 @@ export default defineConfig({
           include: ['test/cluster/exhaustive/*.test.ts'],
           ...onCluster,
           ...onTwoCores,
-          // Many of them start one command after the other, which takes more CPU time than waiting for pods.
-          maxWorkers: 2,
+          // Most of the time they wait for pods.
+          maxWorkers: 4,
           sequence: { groupOrder: 1 },
         },
       },

@@ -80,6 +80,8 @@ await delay(startDelayMs)
 if (crashesAtStart()) crash()
 for (const port of ports) {
   const server = createServer((request, response) => void answer(request, response, { name, version, condition }))
+  // As long as our own servers. After Node's five seconds, a client that was held up would send on a closed connection.
+  server.keepAliveTimeout = 72_000
   servers.push(server)
   await new Promise<void>((resolve) => server.listen(port, resolve))
   log('listening', { address: server.address() })

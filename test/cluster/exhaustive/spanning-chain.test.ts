@@ -7,9 +7,16 @@ import { parse } from 'yaml'
 import { RunningCommand } from '../../harness/running-command.ts'
 import { apiServer } from '../harness/api-server.ts'
 import { registryImage } from '../harness/registry-image.ts'
+import { standInService } from '../harness/stand-in-components.ts'
 
-interface Rows {
-  readonly clusters: Readonly<Record<string, { readonly rows: readonly { height?: number; peers?: number }[] }>>
+interface Status {
+  readonly clusters: Readonly<Record<string, { readonly rows: readonly Row[] }>>
+}
+
+interface Row {
+  readonly component: string
+  readonly height?: number
+  readonly peers?: number
 }
 
 /** Two namespaces stand for two clusters, and a Service in each for the record that external-dns creates. */
@@ -28,11 +35,15 @@ test('the nodes of two clusters form one chain, deployed one cluster after the o
   })
   const description = {
     name: 'ledger',
-    components: { node: { kind: 'chain', image: await registryImage('node') } },
+    components: {
+      relay: { ...standInService, image: await registryImage('stand-in') },
+      node: { kind: 'chain', image: await registryImage('node'), needs: ['relay'] },
+    },
     environments: {
       test: {
         target: { kubernetes: { namespace: 'ledger' } },
-        clusters: { eu: clusterOf('eu', 2), us: clusterOf('us', 1) },
+        // The first has no quorum alone.
+        clusters: { us: clusterOf('us', 1), eu: clusterOf('eu', 2) },
         overrides: {
           components: {
             node: {
@@ -65,14 +76,14 @@ test('the nodes of two clusters form one chain, deployed one cluster after the o
 
   const deployed = await run('deploy', 'stack.json')
   expect(deployed.exitCode, `${deployed.stdout}\n${deployed.stderr}`).toBe(0)
+  expect(deployed.stderr).toContain('node first starts in all clusters')
   expect(deployed.stdout).toContain('test: all clusters succeeded')
-  const status = async () => JSON.parse((await run('status', '--file', 'stack.json', '--json')).stdout) as Rows
-  await expect
-    .poll(async () => (await status()).clusters['us']?.rows.map(({ peers }) => peers))
-    .toEqual([expect.toSatisfy((peers: number) => peers > 0)])
-  const { clusters } = await status()
-  const heights = Object.values(clusters).flatMap(({ rows }) => rows.map(({ height = 0 }) => height))
-  expect(heights).toHaveLength(3)
+  const nodes = async () => {
+    const { clusters } = JSON.parse((await run('status', '--file', 'stack.json', '--json')).stdout) as Status
+    return Object.values(clusters).flatMap(({ rows }) => rows.filter(({ component }) => component === 'node'))
+  }
+  await expect.poll(async () => (await nodes()).map(({ peers = 0 }) => peers > 0)).toEqual([true, true, true])
+  const heights = (await nodes()).map(({ height = 0 }) => height)
   // One chain: nodes that had none of each other's blocks would have started at zero in the second cluster.
   expect(Math.max(...heights) - Math.min(...heights)).toBeLessThan(5)
 })

@@ -1,36 +1,48 @@
 import { currentRelease, readRecentReleases } from '@windlass/rollout/history'
 import type { Stack } from '@windlass/stack/stack'
-import type { CommandContext } from '../command.ts'
+import type { CommandContext, CommandResult } from '../command.ts'
 import { openClusters } from '../release/clusters.ts'
 import { onEveryCluster } from '../release/every-cluster.ts'
+import { clustersOf } from '../release/stack-file.ts'
 import { deploy } from './deploy.ts'
 
+type Options = Parameters<typeof deploy>[0]
+
 /** Deploys to one cluster after the other, each verified before the next. */
-export const deployClusters = onEveryCluster(deploy, { isChanging: true, prepare: startChains })
+export async function deployClusters(options: Options, context: CommandContext): Promise<CommandResult> {
+  return (await startChains(options, context)) ?? (await onEveryCluster(deploy, { isChanging: true })(options, context))
+}
 
 /**
  * A chain that has most of its nodes in other clusters cannot be verified in the first one alone. Until any cluster
- * has a verified release, its nodes are first started in all of them.
+ * has a verified release, its nodes are first started in all of them, with what they need. Returns a start that failed.
  */
-async function startChains(options: Parameters<typeof deploy>[0], context: CommandContext): Promise<void> {
+async function startChains(options: Options, context: CommandContext): Promise<CommandResult | undefined> {
   const { file, env: environment = '', dryRun, wait, component } = options
-  if (dryRun || wait === false || component !== undefined) return
+  if (dryRun || wait === false || component !== undefined) return undefined
+  if ((await clustersOf(options, context)).length === 0) return undefined
   await using clusters = await openClusters({ file, environment }, context)
   const chains = dependentChains(clusters.answering[0]?.stack)
-  if (chains.length === 0 || clusters.silent.size > 0) return
+  if (chains.length === 0 || clusters.silent.size > 0) return undefined
   const signal = context.interruption.drain
   const histories = await Promise.all(
     clusters.answering.map(({ target }) =>
       readRecentReleases({ records: target.records, signal }).catch(() => undefined),
     ),
   )
-  if (histories.some((releases) => releases === undefined || currentRelease(releases) !== undefined)) return
+  if (histories.some((releases) => releases === undefined || currentRelease(releases) !== undefined)) return undefined
   context.terminal.stderr.write(`${chains.join(', ')} first starts in all clusters: no single one has a quorum\n`)
   for (const { name, stack } of clusters.answering) {
-    const present = chains.filter((chain) => stack.components[chain] !== undefined)
-    if (present.length > 0)
-      await deploy({ ...options, env: `${environment}/${name}`, component: present, wait: false }, context)
+    const first = new Set(chains.filter((chain) => stack.components[chain] !== undefined))
+    for (const waiting of first) for (const needed of stack.components[waiting]?.needs ?? []) first.add(needed)
+    if (first.size === 0) continue
+    const result = await deploy(
+      { ...options, env: `${environment}/${name}`, component: [...first], wait: false },
+      context,
+    )
+    if (result.exitCode !== 0) return { ...result, data: { clusters: { [name]: result.data } } }
   }
+  return undefined
 }
 
 function dependentChains(stack: Stack | undefined): readonly string[] {

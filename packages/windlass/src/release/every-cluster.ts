@@ -10,8 +10,6 @@ interface Across<Options> {
   readonly isChanging?: boolean
   /** The clusters are compared at the end, and this is the exit code if they disagree. */
   readonly apart?: ExitCode
-  /** Runs before the first cluster. */
-  readonly prepare?: (options: Options, context: CommandContext) => Promise<void>
   /** The clusters to work on, if not all. */
   readonly choose?: (options: Options, context: CommandContext) => Promise<readonly string[]>
   /** Makes one report of the data of all clusters that have answered; undefined keeps one for each. */
@@ -21,7 +19,7 @@ interface Across<Options> {
 /** Lets a command work on an environment that spans several clusters: on one after the other. `--env production/eu` names one. */
 export function onEveryCluster<Options extends RunningFlags>(
   execute: Execute<Options>,
-  { isChanging, apart, prepare, choose, join }: Across<Options> = {},
+  { isChanging, apart, choose, join }: Across<Options> = {},
 ): Execute<Options> {
   return async (options, context) => {
     const { env: environment } = options
@@ -29,7 +27,6 @@ export function onEveryCluster<Options extends RunningFlags>(
     const signal = interruption.drain
     const clusters = await clustersOf(options, context)
     if (environment === undefined || clusters.length === 0) return await execute(options, context)
-    await prepare?.(options, context)
     const report = join?.(options)
     const results = new Map<string, CommandResult>()
     for (const cluster of (await choose?.(options, context)) ?? clusters) {
