@@ -67,3 +67,14 @@ test('the more of the budget is overdrawn, the stronger evidence of routine atta
   expect([3, 2, 1].map((rank) => isAlert(rank, 3_600))).toEqual([false, false, true])
   expect(isAlert(3, 3_600, false)).toBe(true)
 })
+
+test('on a busy chain, more matches of a rare kind are accepted', () => {
+  const isTwelfthAccepted = (transactionsPerMinute: number) => {
+    const budget = new AlertBudget({ state: new State(), alertsPerDay })
+    const decide = (second: number, rank?: number) =>
+      budget.decide({ suspicion: 0, rank, isReported: () => false, atSeconds: 1_700_000_000 + second })
+    for (let index = 0; index < 180 * transactionsPerMinute; index++) decide((60 * index) / transactionsPerMinute)
+    return decide(180 * 60, 12).isAlert
+  }
+  expect([30, 240].map(isTwelfthAccepted)).toEqual([false, true])
+})

@@ -30,6 +30,11 @@ const reserve = 1
 const coincidences = 2
 /** Share of the budget for each kind of attack that is routine on the chain. */
 const routineShare = 0.5
+/**
+ * A chain is busy if the budget covers less than this share of its transactions. Matches of a rare kind grow with the
+ * traffic, so their share grows with its square root.
+ */
+const quietShare = 0.001
 
 /**
  * At the start, every address is new to the detector and evidence is unreliable. The suspicion required to overdraw the
@@ -114,7 +119,9 @@ export class AlertBudget {
     // The more of the overdraft is used, the stronger routine evidence must be.
     const unused = Math.min(1, Math.max(0, 1 - (1 - due) / maxOverdraft))
     const isTheft = harm >= leastTheft
-    const accepted = tolerated + (isTheft ? theftFactor : isRoutine ? routineShare : 1) * accrued
+    const share = this.#budgetedShare()
+    const rareShare = Math.min(theftFactor, Math.sqrt(Math.max(1, quietShare / share)))
+    const accepted = tolerated + (isTheft ? theftFactor : isRoutine ? routineShare : rareShare) * accrued
     const lowestRank = 1 + (isRoutine && !isTheft ? unused * accepted : accepted)
     // Weak matches grow with the traffic and use up the budget. Conclusive evidence competes only with its like.
     const isConclusive = conclusiveRank !== undefined && conclusiveRank <= routineShare * accrued
@@ -124,7 +131,6 @@ export class AlertBudget {
     // Suspected thefts grow with the traffic. They displace what is routine or merely unusual, but no rare attack.
     const allowed = isTheft || isConclusive ? Number.POSITIVE_INFINITY : maxOverdraft + (isRoutine ? 0 : thefts)
     const overdraft = isKnownAttack && !isWeak ? allowed : 0
-    const share = this.#budgetedShare()
     const isRare =
       isKnownAttack ||
       (due >= 1 + reserve && tail <= Math.min(maxAnomalyShare, share * eagerness ** (due - 1 - reserve)))

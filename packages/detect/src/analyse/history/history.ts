@@ -92,7 +92,15 @@ export class History {
 
   /** An account takes 0.3 KB, and a pair of addresses 0.2 KB. */
   constructor(state: State, accounts: number, pairs: number) {
-    this.#accounts = new RecordTable({ state, name: 'accounts', records: accounts, fields: accountFields })
+    // A theft shows against what a wallet paid before. More traffic must displace other accounts first.
+    const importantFields = [accountField.rowAmount]
+    this.#accounts = new RecordTable({
+      state,
+      name: 'accounts',
+      records: accounts,
+      fields: accountFields,
+      importantFields,
+    })
     const groupOfKey: GroupOfKey = (head, tail, start, end) => groupOf({ head, tail }, { head: start, tail: end })
     // Thieves exploit what a wallet paid and approved. More traffic must displace other relations first.
     const rules = { groupOfKey, importantFields: [pairField.paid, pairField.approvedAt] }
