@@ -137,6 +137,16 @@ describe('the chain gate', () => {
     expect(judge([...looks.slice(0, 1), ...reorganised])).toMatchObject({ state: 'pass' })
   })
 
+  it('gives a node on a much shorter branch the time to fetch the other one', () => {
+    const behind = (height: number) => [
+      answering(0, { height: 56, chain: 'b', forkHeight: 40 }),
+      ...three([height, height, height]).slice(1),
+    ]
+    const looks = [recorded(0, behind(100)), recorded(second(9), behind(104))]
+    expect(judge(looks)).toMatchObject({ state: 'waiting' })
+    expect(judge([...looks, recorded(second(40), behind(120))])).toMatchObject({ state: 'fail' })
+  })
+
   it('ignores two competing blocks at one height', () => {
     const race = [answering(0, { height: 102, chain: 'b', forkHeight: 102 }), ...three([102, 102, 102]).slice(1)]
     expect(judge([recorded(0, three([100, 100, 100])), recorded(second(20), race)])).toMatchObject({ state: 'pass' })

@@ -79,7 +79,10 @@ export function judgeSameHash(options: {
     .toSorted((a, b) => Number(suspects.includes(b.ordinal)) - Number(suspects.includes(a.ordinal)))
   for (const node of judged) {
     const since = progress.nodes.get(node.ordinal)?.divergingSinceMs
-    if (since === undefined || progress.watchedMs - since < chainSpanMs('reorganise', spec)) continue
+    // A node that is far behind must first fetch the other branch, and stands still meanwhile.
+    const isBehind = (progress.bestHeight ?? 0) - node.status.height > spec.maxLagBlocks
+    const allowedMs = chainSpanMs(isBehind ? 'standstill' : 'reorganise', spec)
+    if (since === undefined || progress.watchedMs - since < allowedMs) continue
     const height = Math.max(0, Math.min(...nodes.map((other) => other.status.height)) - forkDepthBlocks(node))
     return {
       state: 'fail',
