@@ -89,6 +89,14 @@ describe('the chain gate', () => {
     })
   })
 
+  it('does not count the time of a restart against a node', () => {
+    const starting = (best: number) => [answering(0, { height: 90, peers: 0 }), ...three([best, best, best]).slice(1)]
+    const away = recorded(second(15), [silent(0), ...starting(108).slice(1)])
+    const looks = [recorded(0, starting(100)), away, recorded(second(30), starting(115))]
+    expect(judge(looks)).toMatchObject({ state: 'waiting' })
+    expect(judge([...looks, recorded(second(60), starting(130))])).toMatchObject({ state: 'fail' })
+  })
+
   it('fails for a node without peers after some time, with its own explanation', () => {
     const lonely = (height: number) => [
       answering(0, { height: 100, peers: 0, notReady: ['dialled 2 addresses, none answered'] }),

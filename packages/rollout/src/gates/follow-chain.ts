@@ -31,7 +31,8 @@ export function followChain(options: {
   const nodes = new Map(before?.nodes)
   for (const node of answering) {
     const known = before?.nodes.get(node.ordinal)
-    nodes.set(node.ordinal, followNode({ known, node, facts, spec, nowMs, bestHeight: bestHeight ?? 0 }))
+    const isBack = before?.silentSinceMs.has(node.ordinal) ?? false
+    nodes.set(node.ordinal, followNode({ known, isBack, node, facts, spec, nowMs, bestHeight: bestHeight ?? 0 }))
   }
   return {
     latest: facts,
@@ -47,25 +48,30 @@ export function followChain(options: {
 
 function followNode(options: {
   readonly known: NodeProgress | undefined
+  /** It did not answer before. It may have restarted, so its time limits begin again. */
+  readonly isBack: boolean
   readonly node: AnsweringNode
   readonly facts: ChainFacts
   readonly spec: ChainGateSpec
   readonly bestHeight: number
   readonly nowMs: number
 }): NodeProgress {
-  const { known, node, facts, spec, bestHeight, nowMs } = options
+  const { known, isBack, node, facts, spec, bestHeight, nowMs } = options
   const { height } = node.status
   const distanceSlots = node.status.beacon?.distanceSlots ?? 0
   // After a kill or a restore, a consensus client replays blocks that its execution client has: the height stands still.
   const replays = distanceSlots > replaySlots && distanceSlots < (known?.distanceSlots ?? 0)
-  const rose = known === undefined || height > known.height || replays
+  const rose = known === undefined || isBack || height > known.height || replays
   const lonely = node.status.peers.length < spec.minPeers
   const answering = answeringNodes(facts)
   // A node is not at fault for missing peers if the others have yet to start.
   const hasCompany = answering.length > spec.minPeers || seeksStrangers(facts, spec)
   const comparison = compareChains(node, answering)
   const inStep = bestHeight - height <= spec.maxLagBlocks && comparison === 'agrees'
-  const since = (holds: boolean, from: number | undefined) => (holds ? (from ?? nowMs) : undefined)
+  const since = (holds: boolean, from: number | undefined) => {
+    if (!holds) return undefined
+    return isBack ? nowMs : (from ?? nowMs)
+  }
   return {
     height,
     distanceSlots,
