@@ -36,7 +36,7 @@ test('the nodes of two clusters form one chain, deployed one cluster after the o
   const description = {
     name: 'ledger',
     components: {
-      relay: { ...standInService, image: await registryImage('stand-in') },
+      relay: { ...standInService, phase: 'core', image: await registryImage('stand-in') },
       node: { kind: 'chain', image: await registryImage('node'), needs: ['relay'] },
     },
     environments: {
