@@ -87,9 +87,10 @@ export class CommandPlace implements AsyncDisposable {
     const file = ['plan', 'preflight', 'deploy', 'go-live'].includes(command)
       ? ['stack.json']
       : ['--file', 'stack.json']
+    const ownWords = words.includes('--') ? words.indexOf('--') : words.length
     const command_ = new RunningCommand({
       directory: this.#directory,
-      arguments: [...words, ...file, '--env', 'test'],
+      arguments: words.toSpliced(ownWords, 0, ...file, '--env', 'test'),
       ...surroundings,
       maxRunMs,
     })
