@@ -64,7 +64,7 @@ describe.skipIf(!hasImages)(
     afterAll(() => kept.disposeAsync())
 
     test('start without a crash, although the names of their peers appear one by one', async () => {
-      await expect.poll(async () => Number((await blockOf('node-2', 'latest')).result?.number)).toBeGreaterThan(1)
+      await expect.poll(async () => Number((await blockOf('node-2', 'latest')).result?.number)).toBeGreaterThan(4)
       expect(await run('get', 'pods', '-o', 'jsonpath={..containerStatuses[?(@.name=="node")].restartCount}')).toBe(
         '0 0 0',
       )
