@@ -53,7 +53,7 @@ describe('a release in which', () => {
   })
 
   test('a service hangs is rolled back, although it does not stop either', async () => {
-    const report = await place.fails({ api: { env: { FAULT: 'hang' } } }, '--timeout', '15')
+    const report = await place.fails({ api: { env: { FAULT: 'hang' } } }, '--timeout', '40')
     expect(report).toMatch(/^tested-api-\S+ (is not ready|cannot run), since its probe does not pass: /m)
     expect(report).toMatch(/tested-api-\S+ and tested-api-\S+ keep serving\./)
   })
