@@ -95,6 +95,8 @@ describe('the chain gate', () => {
     const looks = [recorded(0, starting(100)), away, recorded(second(30), starting(115))]
     expect(judge(looks)).toMatchObject({ state: 'waiting' })
     expect(judge([...looks, recorded(second(60), starting(130))])).toMatchObject({ state: 'fail' })
+    const late = [recorded(0, starting(100)), { ...away, atMs: second(12) }, recorded(second(16), starting(108))]
+    expect(judge([...late, recorded(second(21), starting(110))])).toMatchObject({ state: 'fail' })
   })
 
   it('fails for a node without peers after some time, with its own explanation', () => {

@@ -12,6 +12,9 @@ import { compareChains } from './same-hash.ts'
 /** Longest time between two snapshots that counts completely: nodes that do not answer delay the next one. */
 const maxGapMs = 15_000
 
+/** A node that was silent for this long may have restarted. A shorter silence is only a late answer. */
+const restartMs = 10_000
+
 /** A smaller distance also falls and rises with empty slots. */
 const replaySlots = 8
 
@@ -31,7 +34,7 @@ export function followChain(options: {
   const nodes = new Map(before?.nodes)
   for (const node of answering) {
     const known = before?.nodes.get(node.ordinal)
-    const isBack = before?.silentSinceMs.has(node.ordinal) ?? false
+    const isBack = nowMs - (before?.silentSinceMs.get(node.ordinal) ?? nowMs) >= restartMs
     nodes.set(node.ordinal, followNode({ known, isBack, node, facts, spec, nowMs, bestHeight: bestHeight ?? 0 }))
   }
   return {
@@ -48,7 +51,7 @@ export function followChain(options: {
 
 function followNode(options: {
   readonly known: NodeProgress | undefined
-  /** It did not answer before. It may have restarted, so its time limits begin again. */
+  /** It may have restarted, so its time limits begin again. */
   readonly isBack: boolean
   readonly node: AnsweringNode
   readonly facts: ChainFacts
