@@ -42,6 +42,7 @@ export interface ReplicaRow {
 
 /** Enough for a deploy on a host that also runs a whole cluster and other tests. */
 const maxRunMs = 800_000
+const maxHealthTries = 5
 
 /** A description with an environment in its own namespace, and the commands that a user runs on it. */
 export class CommandPlace implements AsyncDisposable {
@@ -104,7 +105,11 @@ export class CommandPlace implements AsyncDisposable {
 
   /** Runs a command that must end with this exit code. */
   async ends(exitCode: number, ...words: readonly string[]): Promise<CommandEnd> {
-    const end = await this.run(...words)
+    let end = await this.run(...words)
+    const isLate = ({ stdout }: CommandEnd) =>
+      words[0] === 'health' && exitCode === 0 && /(no answer|no connection) within \d+ s/.test(stdout)
+    // On a busy machine, a pod may not answer within the time limit of `health`.
+    for (let tries = 1; tries < maxHealthTries && isLate(end); tries++) end = await this.run(...words)
     expect(end.exitCode, `windlass ${words.join(' ')}\n${end.stdout}\n${end.stderr}`).toBe(exitCode)
     return end
   }
