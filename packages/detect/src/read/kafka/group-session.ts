@@ -139,9 +139,10 @@ export class GroupSession implements AsyncDisposable {
   async findCaughtUp(): Promise<ReadonlySet<number>> {
     const { stream } = this.#membership
     if (stream.readableLength > 0) return new Set()
+    // What arrives during the request is fetched, but not read.
+    const read = new Map(stream.offsetsToFetch)
     const ends = await this.#findOffsets()
-    const isAtEnd = (partition: number) =>
-      (stream.offsetsToFetch.get(`${this.#topic}:${partition}`) ?? -1n) >= (ends[partition] ?? 0n)
+    const isAtEnd = (partition: number) => (read.get(`${this.#topic}:${partition}`) ?? -1n) >= (ends[partition] ?? 0n)
     return new Set(this.partitions.filter(isAtEnd))
   }
 

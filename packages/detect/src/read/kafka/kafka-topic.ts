@@ -122,14 +122,15 @@ export class KafkaTopic implements BatchSource {
       const deleted = await session.countDeleted(order.takeGaps())
       if (deleted > 0) this.#noteGap(`Kafka deleted ${deleted} messages before they were read`)
       const { partitions } = session
-      const caughtUp = order.isWaitingFor(partitions) ? await session.findCaughtUp() : new Set<number>()
-      const next = () => order.take({ partitions, caughtUp, isQuiet: messages.length === 0 })
+      const isQuiet = messages.length === 0
+      const caughtUp = order.isWaitingFor(partitions, isQuiet) ? await session.findCaughtUp() : new Set<number>()
+      const next = () => order.take({ partitions, caughtUp, isQuiet })
       for (let read = next(); read.length > 0; read = next())
         for (const part of chainParts(read, start, chain)) {
           uncommitted.add(part)
           yield this.#batchOf(session, uncommitted, part)
         }
-      if (messages.length === 0 && !uncommitted.isEmpty) yield this.#batchOf(session, uncommitted)
+      if (isQuiet && !uncommitted.isEmpty) yield this.#batchOf(session, uncommitted)
     }
   }
 

@@ -22,7 +22,7 @@ test('returns messages in the same order, whichever partition is read faster', (
         blocks.toSorted((left, right) => left - right).map((block, offset) => messageOf(partition, offset, block)),
       )
       const all = queues.flat().length
-      const readIn = (choose: () => number) => {
+      const readIn = (choose: () => number, isSlow = false) => {
         const order = new MessageOrder()
         const rest = queues.map((queue) => [...queue])
         const taken: ReadMessage[] = []
@@ -34,7 +34,7 @@ test('returns messages in the same order, whichever partition is read faster', (
           order.add(next)
           // Delivered again after a rebalance.
           order.add(next)
-          taken.push(...order.take({ partitions, caughtUp: caughtUp(), isQuiet: false }))
+          taken.push(...order.take({ partitions, caughtUp: caughtUp(), isQuiet: isSlow }))
         }
         return [...taken, ...order.take({ partitions, caughtUp: caughtUp(), isQuiet: true })]
       }
@@ -42,6 +42,8 @@ test('returns messages in the same order, whichever partition is read faster', (
       const inTurns = readIn(() => turn++ % partitions.length)
       expect(inTurns).toHaveLength(all)
       expect(readIn(() => choices.next().value as number)).toEqual(inTurns)
+      // A broker that pauses after each message.
+      expect(readIn(() => choices.next().value as number, true)).toEqual(inTurns)
     }),
   )
 })

@@ -15,7 +15,8 @@ const maxTaken = 1_000
  * Merges the messages of all partitions in block order, whichever partition is read faster.
  *
  * The messages of each partition keep their order, so one offset per partition describes the position. A block is
- * released once a later one has started, or when no message has arrived for a while.
+ * released once a later one has started, or when no message has arrived for a while. Silence alone releases nothing
+ * while a partition has unread messages: the broker may only be slow.
  */
 export class MessageOrder {
   readonly #queues = new Map<number, { messages: ReadMessage[]; first: number }>()
@@ -51,15 +52,14 @@ export class MessageOrder {
     return gaps
   }
 
-  /**
-   * Returns whether a later block has started, but partitions without buffered messages may still hold earlier ones.
-   */
-  isWaitingFor(partitions: readonly number[]): boolean {
+  /** Returns whether a block could be released, but partitions may still hold messages that come before its own. */
+  isWaitingFor(partitions: readonly number[], isQuiet: boolean): boolean {
+    if (isQuiet) return this.#buffered > 0
     const heads = partitions.map((partition) => this.#headOf(partition))
     return heads.includes(undefined) && heads.some((head) => head !== undefined && blockOf(head) < this.#newestBlock)
   }
 
-  /** Removes and returns the messages of complete blocks, in order. If `isQuiet`, all blocks count as complete. */
+  /** Removes and returns the messages of complete blocks, in order. If `isQuiet`, the newest block counts too. */
   take(options: {
     readonly partitions: readonly number[]
     /** Partitions that have been read to the end. */
@@ -69,7 +69,7 @@ export class MessageOrder {
     const { partitions, caughtUp, isQuiet } = options
     const taken: ReadMessage[] = []
     while (taken.length < maxTaken) {
-      const isForced = isQuiet || this.#buffered > maxBuffered
+      const isForced = this.#buffered > maxBuffered
       let first: ReadMessage | undefined
       for (const partition of partitions) {
         const head = this.#headOf(partition)
@@ -77,7 +77,7 @@ export class MessageOrder {
           if (!isForced && !caughtUp.has(partition)) return taken
         } else if (first === undefined || blockOf(head) < blockOf(first)) first = head
       }
-      if (first === undefined || (!isForced && blockOf(first) >= this.#newestBlock)) return taken
+      if (first === undefined || (!isForced && !isQuiet && blockOf(first) >= this.#newestBlock)) return taken
       // Take the rest of the block from this partition first: the other partitions hold no earlier block.
       const { partition } = first.message
       const block = blockOf(first)
