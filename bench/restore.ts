@@ -114,5 +114,7 @@ async function alone(directory: string, command: string): Promise<void> {
   }
   const list = { apiVersion: 'v1', kind: 'List', items: [claim(name), pod] }
   await kubectl('apply', '-n', namespace, '-f', await manifest(directory, name, list))
-  await kubectl('wait', '-n', namespace, '--timeout=600s', '--for=jsonpath={.status.phase}=Succeeded', `pod/${name}`)
+  // Like Windlass, it does not wait for the phase of the pod.
+  const ended = '--for=jsonpath={.status.containerStatuses[0].state.terminated.exitCode}=0'
+  await kubectl('wait', '-n', namespace, '--timeout=600s', ended, `pod/${name}`)
 }

@@ -57,11 +57,16 @@ export async function runPod(place: Place, run: PodRun): Promise<string> {
     signal.throwIfAborted()
     return undefined
   })
-  const ended = begun && hasRun(begun) ? await until((pod) => !pod || hasEnded(pod), signal) : undefined
+  // The phase of a pod follows the end of its program about a second later.
+  const exitCodeOf = ({ status }: Live<IPod>) =>
+    status?.containerStatuses?.find(({ name }) => name === run.template.spec?.containers[0]?.name)?.state?.terminated
+      ?.exitCode
+  const isOver = (pod: Live<IPod> | undefined) => !pod || hasEnded(pod) || exitCodeOf(pod) !== undefined
+  const ended = begun && hasRun(begun) ? await until(isOver, signal) : undefined
   const log = { method: 'GET', path: `${path}/${name}/log`, accept: '*/*', answers: [400, 404], signal } as const
   const output = ended ? String((await connection.request(log)).body) : ''
-  await requestDeletion(connection, `${path}/${name}`, {}, { signal })
-  if (ended?.status?.phase === 'Succeeded') return output
+  await requestDeletion(connection, `${path}/${name}`, ended ? { gracePeriodSeconds: 0 } : {}, { signal })
+  if (ended && exitCodeOf(ended) === 0) return output
   const reason =
     output.trim().split('\n').slice(-5).join('\n') || (begun ? readinessOf(begun).detail : 'it did not start')
   throw new CodedError('CLUSTER_BACKUP_POD_FAILED', `The pod ${name} failed: ${reason}`, {
