@@ -32,7 +32,7 @@ const coincidences = 2
 const routineShare = 0.5
 /**
  * A chain is busy if the budget covers less than this share of its transactions. Matches of a rare kind grow with the
- * traffic, so their share grows with its square root.
+ * traffic, so their share grows with its square root, but never beyond that of thefts, which matter more.
  */
 const quietShare = 0.001
 

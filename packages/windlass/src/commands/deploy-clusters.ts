@@ -3,7 +3,6 @@ import type { Stack } from '@windlass/stack/stack'
 import type { CommandContext, CommandResult } from '../command.ts'
 import { openClusters } from '../release/clusters.ts'
 import { onEveryCluster } from '../release/every-cluster.ts'
-import { clustersOf } from '../release/stack-file.ts'
 import { deploy } from './deploy.ts'
 
 type Options = Parameters<typeof deploy>[0]
@@ -18,9 +17,8 @@ export async function deployClusters(options: Options, context: CommandContext):
  * has a verified release, its nodes are first started in all of them, with what they need. Returns a start that failed.
  */
 async function startChains(options: Options, context: CommandContext): Promise<CommandResult | undefined> {
-  const { file, env: environment = '', dryRun, wait, component } = options
-  if (dryRun || wait === false || component !== undefined) return undefined
-  if ((await clustersOf(options, context)).length === 0) return undefined
+  const { file, env: environment, dryRun, wait, component } = options
+  if (environment === undefined || dryRun || wait === false || component !== undefined) return undefined
   await using clusters = await openClusters({ file, environment }, context)
   const chains = dependentChains(clusters.answering[0]?.stack)
   if (chains.length === 0 || clusters.silent.size > 0) return undefined
