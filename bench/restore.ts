@@ -12,7 +12,8 @@ import { type Benchmark, programOf } from './measure/version.ts'
 export const usesFixedPorts = true
 
 const namespace = 'windlass-bench-restore'
-const mebibytes = 512
+/** The plan of a restore from a copy takes seconds, whatever the size. */
+const mebibytes = 3072
 const run = promisify(execFile)
 const kubectl = async (...words: readonly string[]) => (await run('kubectl', words)).stdout.trim()
 
@@ -52,7 +53,7 @@ function stackOf(context: string) {
       kind: 'database',
       image: 'node:24-bookworm-slim',
       ports: { any: 9000 },
-      storage: { size: '2Gi', reclaim: 'Delete' },
+      storage: { size: '4Gi', reclaim: 'Delete' },
     },
     pod: { command: ['node', '-e', "require('node:net').createServer().listen(9000)"] },
     resources: { requests: { cpu: '10m', memory: '16Mi' }, limits: { cpu: '1', memory: '1Gi' } },
@@ -69,7 +70,7 @@ function stackOf(context: string) {
 }
 
 function claim(name: string) {
-  const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '2Gi' } } }
+  const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '4Gi' } } }
   return { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name }, spec }
 }
 
