@@ -57,16 +57,12 @@ export async function runPod(place: Place, run: PodRun): Promise<string> {
     signal.throwIfAborted()
     return undefined
   })
-  // The phase of a pod follows the end of its program about a second later.
-  const exitCodeOf = ({ status }: Live<IPod>) =>
-    status?.containerStatuses?.find(({ name }) => name === run.template.spec?.containers[0]?.name)?.state?.terminated
-      ?.exitCode
-  const isOver = (pod: Live<IPod> | undefined) => !pod || hasEnded(pod) || exitCodeOf(pod) !== undefined
+  const isOver = (pod: Live<IPod> | undefined) => !pod || hasEnded(pod) || exitCodeOf(run, pod) !== undefined
   const ended = begun && hasRun(begun) ? await until(isOver, signal) : undefined
   const log = { method: 'GET', path: `${path}/${name}/log`, accept: '*/*', answers: [400, 404], signal } as const
   const output = ended ? String((await connection.request(log)).body) : ''
   await requestDeletion(connection, `${path}/${name}`, ended ? { gracePeriodSeconds: 0 } : {}, { signal })
-  if (ended && exitCodeOf(ended) === 0) return output
+  if (ended && exitCodeOf(run, ended) === 0) return output
   const reason =
     output.trim().split('\n').slice(-5).join('\n') || (begun ? readinessOf(begun).detail : 'it did not start')
   throw new CodedError('CLUSTER_BACKUP_POD_FAILED', `The pod ${name} failed: ${reason}`, {
@@ -78,6 +74,12 @@ export async function runPod(place: Place, run: PodRun): Promise<string> {
 function hasRun({ status }: Live<IPod>): boolean {
   const states = status?.containerStatuses ?? []
   return status?.phase !== 'Pending' || states.some(({ state }) => state?.running ?? state?.terminated)
+}
+
+/** Known about a second before the phase of the pod says that it has ended. */
+function exitCodeOf({ template }: PodRun, { status }: Live<IPod>): number | undefined {
+  const main = status?.containerStatuses?.find(({ name }) => name === template.spec?.containers[0]?.name)
+  return main?.state?.terminated?.exitCode
 }
 
 function podOf({ name, template, command, args, data, node }: PodRun) {
