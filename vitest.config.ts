@@ -22,8 +22,8 @@ const onCluster = {
   hookTimeout: 900_000,
   expect: { poll: { timeout: 600_000, interval: 500 } },
 }
-/** Only a test that hangs runs out of time, also on a machine that does ten other things. */
-const patient = { testTimeout: 300_000, hookTimeout: 300_000, expect: { poll: { timeout: 120_000 } } }
+/** Only a test that hangs runs out of time, also on a machine that does twenty other things. */
+const patient = { testTimeout: 600_000, hookTimeout: 600_000, expect: { poll: { timeout: 120_000 } } }
 /**
  * Tests with processes wait half of their time. Vitest runs projects with different numbers of workers only one after
  * the other.

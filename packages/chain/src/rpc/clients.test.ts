@@ -33,7 +33,7 @@ describe.each(['HTTP', 'WebSocket'])('over %s', (transport) => {
       ...{ id: 1337, name: 'test', nativeCurrency: { name: 'Ether', symbol: 'ETH', decimals: 18 } },
       rpcUrls: { default: { http: [url] } },
     })
-    const connection = transport === 'HTTP' ? http(url) : webSocket(url)
+    const connection = transport === 'HTTP' ? http(url) : webSocket(url, { reconnect: false })
     const client = createPublicClient({ chain, transport: connection, pollingInterval: 50 })
     const wallet = createWalletClient({ chain, transport: connection, account: privateKeyToAccount(keyOf(0)) })
     const deployed = await client.waitForTransactionReceipt({ hash: await wallet.deployContract({ abi, bytecode }) })

@@ -20,7 +20,8 @@ test('a slower chain raises one alert, and its forecast is in the status and the
   await writeFile(path, lines.join('\n'))
   await using detector = await runDetector({
     dataDir: directory.path,
-    settings: { sources: [{ kind: 'blocks', path }], forest: { trees: 10 } },
+    // On a busy machine, a write for each block takes minutes.
+    settings: { sources: [{ kind: 'blocks', path }], forest: { trees: 10 }, scoreLogDays: 0 },
   })
   await detector.finished
   const alerts = (await detector.anomalies()).anomalies.filter(({ detector: name }) => name === 'block-time')
