@@ -70,9 +70,9 @@ function run(line: string, options: Surroundings): string {
   return execFileSync('sh', ['-c', line], { ...options, encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] })
 }
 
-/** Starts the stack, waits for its gates, and ends it as Ctrl-C does. */
+/** Starts the stack, waits for its gates, and ends it as Ctrl-C does. Other tests may run beside it and take ports. */
 async function upAndDown(command: string, options: Surroundings): Promise<void> {
-  const child = spawn('sh', ['-c', `${command} up`], {
+  const child = spawn('sh', ['-c', `${command} up --free-ports`], {
     ...options,
     detached: true,
     stdio: ['ignore', 'pipe', 'inherit'],

@@ -3,9 +3,12 @@ import { createSocket, type Socket } from 'node:dgram'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 
-/** Below the ephemeral port range: the system could give a port from there to any connection. */
-const lowest = 15_000
-const highest = 32_000
+/**
+ * Below 30303, which the shipped stacks use, and below the ephemeral port range: the system could give a port from there
+ * to any connection.
+ */
+const lowest = 13_000
+const highest = 30_000
 const blockSize = 50
 /** The block from which ports are given: the next one, and the end of the block. */
 let next = 0

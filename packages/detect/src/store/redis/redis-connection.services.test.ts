@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { freePort } from '@windlass/contract/testing/free-ports'
 import { Redis } from 'ioredis'
 import { beforeEach, expect, test, vi } from 'vitest'
 import { anomaly } from '../../../testing/anomaly.ts'
@@ -94,9 +95,11 @@ test('finds the new master, with the stored anomalies, when the old one crashes'
 
 test('refuses a cluster of several masters at the start', async ({ skip }) => {
   skip(noRedisServer !== undefined, noRedisServer)
-  const start = () => startRedis(['cluster-enabled yes', 'save ""'])
-  await using first = await start()
-  await using second = await start()
+  // By default a server takes the port 10,000 above its own, which may be in use.
+  const start = (busPort: number) => startRedis(['cluster-enabled yes', `cluster-port ${busPort}`, 'save ""'])
+  const firstBusPort = await freePort()
+  await using first = await start(firstBusPort)
+  await using second = await start(await freePort())
   for (const [server, slots] of [
     [first, [0, 8_191]],
     [second, [8_192, 16_383]],
@@ -104,7 +107,7 @@ test('refuses a cluster of several masters at the start', async ({ skip }) => {
     await using redis = new AsyncDisposableStack()
     const client = redis.adopt(new Redis(server.url), (opened) => opened.disconnect())
     await client.cluster('ADDSLOTSRANGE', ...slots)
-    await client.cluster('MEET', '127.0.0.1', new URL(first.url).port)
+    await client.cluster('MEET', '127.0.0.1', new URL(first.url).port, firstBusPort)
   }
   const open = async () => {
     const config = { url: first.url, keyPrefix: '' }
