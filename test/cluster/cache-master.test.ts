@@ -43,7 +43,8 @@ describe('a cache with three replicas', () => {
   test('accepts writes at its master, also after a failover', async () => {
     expect(await Promise.all(Array.from({ length: 6 }, written))).toEqual(Array(6).fill('+OK'))
     expect(await master()).toMatch(/^tested-cache-0\./)
-    await sentinel('failover')
+    // A Sentinel asks the master for its replicas every 10 s, and refuses a failover until it knows one.
+    await expect.poll(() => sentinel('failover')).toBe('OK')
     await expect.poll(master).not.toMatch(/^tested-cache-0\./)
     await expect.poll(() => Promise.all(Array.from({ length: 6 }, written))).toEqual(Array(6).fill('+OK'))
   })
