@@ -577,7 +577,7 @@ subjects:
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: lucid-mongodb-backup-config-9e0d98cd
+  name: lucid-mongodb-backup-config-a3c374b1
   namespace: lucid
   labels:
     app.kubernetes.io/name: mongodb-backup
@@ -615,9 +615,19 @@ data:
     }
   take-snapshots: |
     set -eu
+    until_snapshots() {
+      for _ in $(seq 60); do
+        reason=$(kubectl wait --for=jsonpath="$1" --timeout=15s $taken 2>&1) && return
+        error=$(kubectl get $taken -o jsonpath='{..error.message}' || true)
+        # Other errors may pass. Snapshots without a class hold nothing, and would count among those that are kept.
+        case $error in *"snapshot class"* | *SnapshotClass*) kubectl delete --wait=false $taken; break ;; esac
+      done
+      echo "The snapshots are not usable: ${error:-$reason}" | tee /dev/termination-log
+      return 1
+    }
     taken=$(kubectl create --validate=false -f /etc/windlass/snapshots.json -o name)
     # A snapshot that does not become usable is a backup that failed.
-    kubectl wait --for=jsonpath='{.status.readyToUse}'=true --timeout=15m $taken
+    until_snapshots '{.status.readyToUse}=true'
     kubectl get volumesnapshots -l app.kubernetes.io/name=mongodb-backup,app.kubernetes.io/instance=lucid --sort-by=.metadata.creationTimestamp -o name |
       head -n -28 | xargs -r kubectl delete
 ---
@@ -703,7 +713,7 @@ spec:
               sizeLimit: 256Mi
           - name: config
             configMap:
-              name: lucid-mongodb-backup-config-9e0d98cd
+              name: lucid-mongodb-backup-config-a3c374b1
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

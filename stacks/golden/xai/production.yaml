@@ -800,7 +800,7 @@ subjects:
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: xai-blockchain-node-backup-config-5b1a5f57
+  name: xai-blockchain-node-backup-config-3e4e5e38
   namespace: xai-blockchain
   labels:
     app.kubernetes.io/name: node-backup
@@ -878,9 +878,19 @@ data:
     }
   take-snapshots: |
     set -eu
+    until_snapshots() {
+      for _ in $(seq 60); do
+        reason=$(kubectl wait --for=jsonpath="$1" --timeout=15s $taken 2>&1) && return
+        error=$(kubectl get $taken -o jsonpath='{..error.message}' || true)
+        # Other errors may pass. Snapshots without a class hold nothing, and would count among those that are kept.
+        case $error in *"snapshot class"* | *SnapshotClass*) kubectl delete --wait=false $taken; break ;; esac
+      done
+      echo "The snapshots are not usable: ${error:-$reason}" | tee /dev/termination-log
+      return 1
+    }
     taken=$(kubectl create --validate=false -f /etc/windlass/snapshots.json -o name)
     # A snapshot that does not become usable is a backup that failed.
-    kubectl wait --for=jsonpath='{.status.readyToUse}'=true --timeout=15m $taken
+    until_snapshots '{.status.readyToUse}=true'
     kubectl get volumesnapshots -l app.kubernetes.io/name=node-backup,app.kubernetes.io/instance=xai-blockchain --sort-by=.metadata.creationTimestamp -o name |
       head -n -84 | xargs -r kubectl delete
 ---
@@ -966,7 +976,7 @@ spec:
               sizeLimit: 256Mi
           - name: config
             configMap:
-              name: xai-blockchain-node-backup-config-5b1a5f57
+              name: xai-blockchain-node-backup-config-3e4e5e38
 ---
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler

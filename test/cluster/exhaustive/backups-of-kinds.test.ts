@@ -68,14 +68,25 @@ test('a cache with replicas returns with its keys, on every replica', async () =
 })
 
 test('a backup that cannot work is reported beforehand, and does not cost the others theirs', async () => {
-  const files = { ...small, kind: 'database', image: await registryImage('stand-in'), ports: { http: 8080 } }
-  const broken = { ...files, backup: { ...snapshots, snapshotClass: 'missing', before: ['false'] } }
+  const pod = { command: ['node', '-e', "require('node:net').createServer().listen(9000)"] }
+  const files = { ...small, kind: 'database', image: 'node:24-bookworm-slim', ports: { any: 9000 }, pod }
+  const locking = { before: ['touch', '/data/locked'], after: ['mv', '/data/locked', '/data/released'] }
+  const broken = { ...files, backup: { ...snapshots, snapshotClass: 'missing', ...locking } }
   const components = { broken, saved: { ...files, backup: snapshots } }
   await using place = await CommandPlace.make({ stack: { components } })
   await place.ends(0, 'deploy')
   const { stdout } = await place.run('preflight', ...mirror)
   expect(stdout).toContain('The cluster has no VolumeSnapshotClass missing')
-  expect((await place.ends(1, 'backup')).stderr).toMatch(/saved was backed up.*tested-broken-backup-\w+ failed/s)
+  const { stderr } = await place.ends(1, 'backup')
+  expect(stderr).toMatch(/saved was backed up.*tested-broken-backup-\w+ failed.*not usable.*missing/s)
+  expect(await kubectl(place.namespace, 'exec', 'tested-broken-0', '--', 'ls', '/data')).toContain('released')
+  expect(await place.names('/apis/snapshot.storage.k8s.io/v1', 'volumesnapshots')).toEqual([
+    expect.stringMatching(/^data-tested-saved-0-/),
+  ])
+
+  place.write({ broken: { backup: { ...snapshots, before: ['false'] } } })
+  await place.ends(0, 'deploy')
+  expect((await place.ends(1, 'backup')).stderr).toMatch(/tested-broken-backup-\w+ failed.*exit code 1/s)
 })
 
 test('data without a backup is named by preflight, and go-live wants its loss confirmed', async () => {

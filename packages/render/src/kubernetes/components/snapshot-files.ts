@@ -25,7 +25,19 @@ export function scriptRights({ method, copies, before, after }: ScriptedBackup):
   )
 }
 
-const readyTimeout = '15m'
+/** A shell function that waits up to 15 minutes for a condition of the snapshots in `taken`, and fails with the cause. */
+const untilSnapshots = [
+  'until_snapshots() {',
+  '  for _ in $(seq 60); do',
+  '    reason=$(kubectl wait --for=jsonpath="$1" --timeout=15s $taken 2>&1) && return',
+  `    error=$(kubectl get $taken -o jsonpath='{..error.message}' || true)`,
+  '    # Other errors may pass. Snapshots without a class hold nothing, and would count among those that are kept.',
+  '    case $error in *"snapshot class"* | *SnapshotClass*) kubectl delete --wait=false $taken; break ;; esac',
+  '  done',
+  `  echo "The snapshots are not usable: \${error:-$reason}" | tee /dev/termination-log`,
+  '  return 1',
+  '}',
+]
 
 /**
  * The script that backs up the volume of each replica, and the snapshot objects that it creates. Surplus old snapshots
@@ -56,16 +68,17 @@ export function scriptFiles(options: {
   const isCalled = backup.before !== undefined || backup.after !== undefined
   const taken = [
     `taken=$(kubectl create --validate=false -f ${configDirectory}/snapshots.json -o name)`,
-    ...(isCalled ? [`kubectl wait --for=jsonpath='{.status.creationTime}' --timeout=${readyTimeout} $taken`] : []),
+    ...(isCalled ? ["until_snapshots '{.status.creationTime}'"] : []),
   ]
   return {
     'snapshots.json': jsonFile({ apiVersion: 'v1', kind: 'List', items }),
     'take-snapshots': lines(
       'set -eu',
+      ...untilSnapshots,
       ...copies,
       ...between(call, backup, taken),
       '# A snapshot that does not become usable is a backup that failed.',
-      `kubectl wait --for=jsonpath='{.status.readyToUse}'=true --timeout=${readyTimeout} $taken`,
+      "until_snapshots '{.status.readyToUse}=true'",
       ...(copies.length === 0 ? [] : copySnapshots),
       `kubectl get volumesnapshots -l ${labels.join(',')} --sort-by=.metadata.creationTimestamp -o name |`,
       `  head -n -${backup.keep * replicas} | xargs -r kubectl delete`,
