@@ -216,10 +216,10 @@ class PrecompileThread {
   async #run(request: PrecompileRequest, maxCpuMs: number) {
     this.#worker ??= await startWorker()
     const worker = this.#worker
-    const before = await worker.cpuUsage()
     // Only an idle thread lets the process end.
     worker.ref()
     try {
+      const before = await worker.cpuUsage()
       const answer = once(worker, 'message')
       worker.postMessage(request)
       for (;;) {

@@ -7,13 +7,13 @@ import type { Metrics } from '@windlass/service/metrics'
 import type { RpcContext } from '../rpc/find-block.ts'
 import { rpcMethods } from '../rpc/methods/rpc-methods.ts'
 import { createJsonRpc } from '../rpc/server/json-rpc.ts'
-import { acceptRpcConnections, addRpcRoutes, maxRequestBytes } from '../rpc/server/rpc-routes.ts'
+import { acceptRpcConnections, addRpcRoutes, answerLoadBalancers, maxRequestBytes } from '../rpc/server/rpc-routes.ts'
 import { countCalls } from './feed-metrics.ts'
 import type { ProgramSettings } from './program-settings.ts'
 
 const maxWebSocketConnections = 1_000
 
-/** Serves JSON-RPC over HTTP on one port and over WebSocket on another. */
+/** Serves JSON-RPC over HTTP on one port, and over WebSocket on that and another. */
 export async function serveJsonRpc(options: {
   readonly config: ProgramSettings
   readonly context: RpcContext
@@ -45,14 +45,14 @@ export async function serveJsonRpc(options: {
   const webSocket = opened.use(
     createHttpServer({ ...common, port: config.wsPort, maxConnections: maxWebSocketConnections }),
   )
-  const connections = opened.use(
-    acceptRpcConnections({
-      server: webSocket,
-      rpc: createJsonRpc(methods, countCalls(metrics, 'WebSocket'), onFailure),
-      limitLoopback,
-    }),
+  const rpc = createJsonRpc(methods, countCalls(metrics, 'WebSocket'), onFailure)
+  const accepting = [http, webSocket].map((server) => {
+    answerLoadBalancers(server)
+    return opened.use(acceptRpcConnections({ server, rpc, limitLoopback }))
+  })
+  metrics.onScrape(async () =>
+    metrics.metric.webSocketConnections.set(accepting.reduce((sum, { connections }) => sum + connections, 0)),
   )
-  metrics.onScrape(async () => metrics.metric.webSocketConnections.set(connections.connections))
 
   const addresses = { http: await http.listen({ signal }), webSocket: await webSocket.listen({ signal }) }
   const running = opened.move()

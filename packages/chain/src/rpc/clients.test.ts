@@ -1,4 +1,14 @@
-import { Contract, ContractFactory, JsonRpcProvider, verifyMessage, Wallet, WebSocketProvider } from 'ethers'
+import { request } from 'node:http'
+import { text } from 'node:stream/consumers'
+import {
+  Contract,
+  ContractFactory,
+  JsonRpcProvider,
+  verifyMessage,
+  verifyTypedData,
+  Wallet,
+  WebSocketProvider,
+} from 'ethers'
 import { createPublicClient, createWalletClient, defineChain, http, webSocket } from 'viem'
 import { privateKeyToAccount } from 'viem/accounts'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -115,4 +125,38 @@ describe.each(['HTTP', 'WebSocket'])('over %s', (transport) => {
     expect(block).toBeTypeOf('bigint')
     web3.provider?.disconnect()
   })
+})
+
+test('signs typed data over a WebSocket on the port for HTTP', async () => {
+  const provider = new WebSocketProvider(node.rpc.url.replace('http://', 'ws://'))
+  const signer = await provider.getSigner()
+  const domain = { name: 'Token', version: '1', chainId: 1337, verifyingContract: signer.address }
+  const types = {
+    Permit: [
+      { name: 'amounts', type: 'Amount[]' },
+      { name: 'note', type: 'bytes' },
+    ],
+    Amount: [
+      { name: 'value', type: 'uint256' },
+      { name: 'change', type: 'int8' },
+      { name: 'owner', type: 'address' },
+    ],
+  }
+  const permit = { amounts: [{ value: 2n ** 255n, change: -3, owner: signer.address }], note: '0x1234' }
+  expect(verifyTypedData(domain, types, permit, await signer.signTypedData(domain, types, permit))).toBe(signer.address)
+  const incomplete = { types, domain, primaryType: 'Permit', message: {} }
+  await expect(provider.send('eth_signTypedData_v4', [signer.address, incomplete])).rejects.toThrow(
+    'invalid typed data',
+  )
+  await expect(provider.send('eth_signTypedData_v4', [signer.address, '{'])).rejects.toThrow('is not JSON')
+  await provider.destroy()
+})
+
+test('answers a request that offers an upgrade to HTTP/2', async () => {
+  const headers = { 'content-type': 'application/json', connection: 'Upgrade', upgrade: 'h2c' }
+  const body = JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'eth_chainId' })
+  const answer = new Promise((resolve) => {
+    request(node.rpc.url, { method: 'POST', headers }, (response) => resolve(text(response))).end(body)
+  })
+  expect(await answer).toContain('"result":"0x539"')
 })

@@ -25,6 +25,7 @@ import {
   lowerPrefix,
   wrongType,
 } from '../json/json-schema.ts'
+import { signTypedData, typedDataSchema } from '../json/typed-data.ts'
 import {
   invalidParams,
   plainRpcMethod,
@@ -213,6 +214,12 @@ export function heldAccountMethods(context: MethodContext): RpcMethod[] {
       'Signs a message for an account in eth_accounts.',
       { data: dataSchema, address: addressBytesSchema },
       ({ address, data }) => signMessage(address, data),
+    ),
+    rpcMethod(
+      'eth_signTypedData_v4',
+      'Signs structured data (EIP-712) for an account in eth_accounts.',
+      { address: addressBytesSchema, data: typedDataSchema },
+      ({ address, data }) => signTypedData(data, keyOf(address)),
     ),
   ]
 }

@@ -19,13 +19,12 @@ interface RpcRoutesOptions {
   readonly limitLoopback: boolean
 }
 
-/** Serves JSON-RPC at `POST /`, and load balancers that ask `GET /`. Each call of a batch counts towards the rate limit. */
+/** Serves JSON-RPC at `POST /`. Each call of a batch counts towards the rate limit. */
 export function addRpcRoutes(options: RpcRoutesOptions): void {
   const { server, rpc } = options
   const { app } = server
   // The JSON-RPC layer parses the text, because invalid JSON requires a JSON-RPC error.
   app.addContentTypeParser(jsonTypes, { parseAs: 'string' }, (_request, body, done) => done(null, body))
-  answerLoadBalancers(server)
   app.post<{ Body: string | undefined }>('/', { config: { unlimited: true } }, async (request, reply) => {
     const { cost, answer } = rpc.read(request.body ?? '')
     const retryAfterMs = waitOf(options, request.ip, cost)
@@ -39,7 +38,8 @@ export function addRpcRoutes(options: RpcRoutesOptions): void {
   })
 }
 
-function answerLoadBalancers({ app }: HttpServer): void {
+/** Answers load balancers, which ask `GET /`. */
+export function answerLoadBalancers({ app }: HttpServer): void {
   app.get('/', { config: { unlimited: true } }, async () => '')
 }
 
@@ -47,7 +47,11 @@ function answerLoadBalancers({ app }: HttpServer): void {
 export function acceptRpcConnections(options: RpcRoutesOptions): WebSocketRoutes {
   const { server, rpc } = options
   const callers = new WeakMap<object, Caller>()
-  answerLoadBalancers(server)
+  // Java and curl offer an upgrade to HTTP/2 with an ordinary request, which must get an ordinary answer.
+  Object.assign(server.app.server, {
+    shouldUpgradeCallback: ({ headers }: { headers: { upgrade?: string } }) =>
+      headers.upgrade?.toLowerCase() === 'websocket',
+  })
   return acceptWebSockets({
     server,
     maxUnsentBytes,
