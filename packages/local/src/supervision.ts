@@ -1,11 +1,11 @@
 import { type ChildProcess, spawn } from 'node:child_process'
-import { closeSync, openSync, renameSync } from 'node:fs'
+import { closeSync, openSync } from 'node:fs'
 import { extname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { CodedError } from '@windlass/errors/coded-error'
 import { directoryChanges } from './files/directory-changes.ts'
 import { ensureHome, type Home, supervisorLogOf } from './files/home.ts'
-import { sizeOf } from './logs/log-files.ts'
+import { limitSupervisorLog } from './logs/log-files.ts'
 import { lastLines } from './logs/tail-log.ts'
 import { readSetStatus, type SetStatus } from './state/set-status.ts'
 import { presentSupervisor, type Supervisor } from './supervisor/supervisor-claim.ts'
@@ -56,8 +56,6 @@ function supervisorFailed(logPath: string): CodedError {
   return new CodedError('LOCAL_SUPERVISOR_FAILED', message, { hint: `Its log is ${logPath}.` })
 }
 
-const maxSupervisorLogBytes = 1 << 20
-
 /** The program of the supervisor, compiled if this file is. */
 const entry = fileURLToPath(new URL(`./supervisor/main${extname(import.meta.filename)}`, import.meta.url))
 
@@ -67,9 +65,8 @@ const entry = fileURLToPath(new URL(`./supervisor/main${extname(import.meta.file
  * `inherited` is its whole environment.
  */
 function startSupervisor(home: Home, inherited: Readonly<Record<string, string>>): ChildProcess {
-  const logPath = supervisorLogOf(home)
-  if (sizeOf(logPath) > maxSupervisorLogBytes) renameSync(logPath, `${logPath}.1`)
-  const log = openSync(logPath, 'a', 0o600)
+  limitSupervisorLog(home)
+  const log = openSync(supervisorLogOf(home), 'a', 0o600)
   try {
     const child = spawn(process.execPath, [entry, home.root], {
       cwd: home.root,

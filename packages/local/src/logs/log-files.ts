@@ -11,7 +11,7 @@ import {
 import { join } from 'node:path'
 import { deleteOwn } from '@windlass/contract/own-files'
 import { ifPresent, listFiles } from '../files/atomic-file.ts'
-import type { Home } from '../files/home.ts'
+import { type Home, supervisorLogOf } from '../files/home.ts'
 
 /** Finished files kept per replica, besides the current one. */
 const keptParts = 3
@@ -72,6 +72,17 @@ export function rotateBySize(home: Home, replica: string, run: number, maxBytes:
   // Rename last: a reader that sees the part knows that the current file has restarted from zero.
   renameSync(copy, part)
   dropOldParts(home, replica)
+}
+
+/** Keeps only the end of the supervisor's log, as `supervisor.log.1`, once it exceeds 1 MiB. */
+export function limitSupervisorLog(home: Home): void {
+  const live = supervisorLogOf(home)
+  const sizeBytes = sizeOf(live)
+  if (sizeBytes <= partBytes) return
+  const end = readRange(live, sizeBytes - partBytes, partBytes)
+  // First, so that a full disk has room for the copy.
+  truncateSync(live)
+  writeFileSync(`${live}.1`, end.subarray(end.indexOf('\n') + 1), { mode: 0o600 })
 }
 
 function nextPart(home: Home, replica: string, run: number): string {

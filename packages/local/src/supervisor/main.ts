@@ -1,5 +1,7 @@
+import { writeSync } from 'node:fs'
 import { giveUpClaim } from '../files/fenced-claim.ts'
 import { ensureHome, homeAt } from '../files/home.ts'
+import { limitSupervisorLog } from '../logs/log-files.ts'
 import type { SupervisorLog } from './replica-runner.ts'
 import { supervise } from './supervise.ts'
 import { claimSupervision } from './supervisor-claim.ts'
@@ -10,8 +12,14 @@ const home = homeAt(process.argv[2] ?? '.')
 ensureHome(home)
 const claim = claimSupervision(home)
 if (claim !== undefined) {
-  const log: SupervisorLog = (event, facts) =>
-    process.stdout.write(`${JSON.stringify({ time: new Date().toISOString(), event, ...facts })}\n`)
+  const log: SupervisorLog = (event, facts) => {
+    try {
+      limitSupervisorLog(home)
+      writeSync(1, `${JSON.stringify({ time: new Date().toISOString(), event, ...facts })}\n`)
+    } catch {
+      // On a full disk the supervision continues without its log.
+    }
+  }
   const stop = new AbortController()
   process.on('SIGTERM', () => stop.abort())
   process.on('SIGHUP', () => {})
