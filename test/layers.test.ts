@@ -33,7 +33,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   local: ['.', 'supervisor', 'logs', 'state', 'processes', 'files'],
   render: ['workflow', 'kubernetes', 'dashboards', 'processes', 'promql', 'object', '.'],
   'render/kubernetes': ['.', 'kustomize', 'network', 'components', 'ingress', 'monitoring', 'objects', 'pods'],
-  rollout: ['.', 'deploy', 'findings', 'releases', 'run', 'traffic', 'gates', 'capacity', 'plan'],
+  rollout: ['.', 'actions', 'deploy', 'findings', 'releases', 'run', 'traffic', 'gates', 'capacity', 'plan'],
   service: ['.'],
   stack: ['change', 'load', 'checks', '.', 'components'],
   target: ['.'],

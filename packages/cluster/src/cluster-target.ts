@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import { CodedError } from '@windlass/errors/coded-error'
-import type { NodeTask, Signer } from '@windlass/target/ethereum-operations'
+import type { Signer } from '@windlass/target/ethereum-operations'
 import type { PodChoice, Rendered, Resource } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import type { IPod } from 'kubernetes-models/v1'
@@ -20,7 +20,7 @@ import { applyResource } from './change/apply/apply-resource.ts'
 import { expandClaims } from './change/apply/claim-sizes.ts'
 import { listSigners, runTask } from './change/ethereum-operations.ts'
 import { removeResource } from './change/remove/remove-resource.ts'
-import { replacePod, Turns } from './change/replace/replace-replica.ts'
+import { replacePod, restartPod, Turns } from './change/replace/replace-replica.ts'
 import { Mirror } from './observe/mirror.ts'
 import { appliedObjects, observePlace } from './observe/observe-place.ts'
 import { PodCaller } from './pods/call/pod-caller.ts'
@@ -71,7 +71,6 @@ export interface ClusterTarget extends Target, Disposable {
   /** Deletes what is left after everything was removed with its data: the history and the inventory of kinds. */
   forget(options: { readonly signal: AbortSignal }): Promise<void>
   signers(signal: AbortSignal): Promise<readonly Signer[]>
-  runTask(task: NodeTask): Promise<string>
   /** Forwards a port of this host to a port of a ready replica; see `forwardPort`. */
   forward(options: ForwardOptions): AsyncIterable<ForwardEvent>
 }
@@ -140,6 +139,9 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
     growVolumes: (request) => expandClaims(context, request),
     async replaceReplica(request) {
       await replacePod(context, request).finally(() => mirror.renew(parseResourceId(request.id).kind))
+    },
+    async restartReplica(request) {
+      await restartPod(context, request).finally(() => mirror.renew(parseResourceId(request.id).kind))
     },
     signers: (signal) => listSigners(place, signal),
     runTask: (task) => runTask(place, task),

@@ -124,6 +124,14 @@ export class SimulatedTarget implements Target {
   replaceReplica: Target['replaceReplica'] = ({ id, ordinal, signal }) =>
     this.#change('replaceReplica', signal, () => this.#world.replace(id, ordinal))
 
+  restartReplica: Target['restartReplica'] = ({ id, ordinal, signal }) =>
+    this.#change('restartReplica', signal, () => this.#world.replace(id, ordinal))
+
+  runTask: Target['runTask'] = async ({ id, ordinal, text, signal }) => {
+    await this.#change('runTask', signal, () => this.#world.replace(id, ordinal))
+    return `${text.split(' ')[0]} 0\n`
+  }
+
   call: Target['call'] = (options) => this.#call('call', () => this.#world.call(options))
 
   async *logs(): AsyncIterable<never> {}

@@ -1,4 +1,5 @@
 import type { FieldOwner } from './difference.ts'
+import type { NodeTask } from './ethereum-operations.ts'
 import type { ReferenceAddress } from './gate-spec.ts'
 import type { Observation } from './observation.ts'
 import type { AppliedResource, PodChoice, Resource } from './resource.ts'
@@ -86,6 +87,19 @@ export interface Target {
     readonly ordinal: number
     readonly signal: AbortSignal
   }): Promise<void>
+
+  /**
+   * Drains and stops the replica `name`, and returns when its successor has started in the same revision. A job runs again.
+   */
+  restartReplica(options: {
+    readonly id: string
+    readonly ordinal: number
+    readonly name: string
+    readonly signal: AbortSignal
+  }): Promise<void>
+
+  /** Restarts an Ethereum node with a task, and returns its result: the task's first word, exit code and last lines. */
+  runTask(task: NodeTask): Promise<string>
 
   call(options: CallOptions): Promise<CallReply>
 

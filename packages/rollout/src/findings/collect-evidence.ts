@@ -1,8 +1,8 @@
 import { describeError } from '@windlass/errors/describe-error'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
+import type { RunnablePlan } from '../plan/action-operation.ts'
 import { type TargetContext, withDeadline } from '../plan/clock.ts'
-import type { Plan } from '../plan/plan.ts'
 import type { Failure, RolloutEvent } from '../run/rollout-event.ts'
 import { type ObservedChain, observeChains } from './chain-findings.ts'
 import { type Diagnosis, type DiagnosisInput, diagnoseFailure } from './diagnose-failure.ts'
@@ -20,7 +20,9 @@ export async function collectEvidence(
   options: TargetContext & {
     readonly release: number
     readonly file: string | undefined
-    readonly plan: Plan
+    /** What has failed, if that is not the release itself. */
+    readonly subject?: string
+    readonly plan: RunnablePlan
     readonly failure: Failure
     readonly events: readonly RolloutEvent[]
   },
@@ -54,7 +56,13 @@ export async function collectEvidence(
 
   const input = { failure, rendered: plan.rendered, observation, chains: chains ?? [] }
   const diagnosis = diagnoseFailure(input)
-  const paragraph = failureParagraph({ release, operations: plan.operations, diagnosis, input })
+  const paragraph = failureParagraph({
+    release,
+    subject: options.subject,
+    operations: plan.operations,
+    diagnosis,
+    input,
+  })
   const evidence: Evidence = {
     release,
     file,
@@ -118,7 +126,7 @@ export interface Evidence {
   /** The diagnosis, with the point where the rollout stopped and the replicas that still served. */
   readonly paragraph: string
   /** The planned operations, with their differences. */
-  readonly operations: Plan['operations']
+  readonly operations: RunnablePlan['operations']
   readonly events: readonly RolloutEvent[]
   readonly observation?: Observation | undefined
   readonly chains: readonly ObservedChain[]

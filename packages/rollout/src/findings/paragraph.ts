@@ -28,13 +28,15 @@ export type Aftermath =
  */
 export function failureParagraph(options: {
   readonly release: number
+  /** What has stopped, if that is not the release itself. */
+  readonly subject?: string | undefined
   /** The steps of the release. */
   readonly operations: readonly Pick<Operation, 'id' | 'reason'>[]
   readonly diagnosis: Diagnosis
   readonly input: DiagnosisInput
   readonly aftermath?: Aftermath | undefined
 }): string {
-  const { release, operations, diagnosis, input, aftermath } = options
+  const { release, subject = `Release ${release}`, operations, diagnosis, input, aftermath } = options
   const { operation, cause, detail, hint } = input.failure
   const step = operations.find(({ id }) => id === operation)
   const where = step ? ` at the step "${step.reason}"` : ''
@@ -44,7 +46,7 @@ export function failureParagraph(options: {
   const decisive = errorLine(lines)
   const paragraph = [
     sentence(decisive === undefined ? reason : `${reason}: ${decisive}`),
-    `Release ${release} stopped${where}${late}.`,
+    `${subject} stopped${where}${late}.`,
     servingSentence(diagnosis, input),
     aftermath ? aftermathSentence(aftermath) : '',
     hint ?? '',

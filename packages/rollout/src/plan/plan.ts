@@ -51,7 +51,7 @@ const gateScopeSchema = z.discriminatedUnion('kind', [
 
 const fieldOwnerSchema: z.ZodType<FieldOwner> = z.strictObject({ owner: z.string(), field: z.string() })
 
-const operationFields = {
+export const operationFields = {
   id: z.string(),
   component: z.string(),
   /** Id of the resource it changes or judges. */

@@ -3,12 +3,11 @@ import type { Clock } from '../plan/clock.ts'
 import type { OperationJournal } from '../run/run-plan.ts'
 import { type JournalEntry, recordName } from './release.ts'
 
-interface JournalOptions {
+type JournalOptions = {
   readonly records: RecordStore
   readonly clock: Clock
   readonly signal: AbortSignal
-  readonly release: number
-}
+} & ({ readonly release: number } | { readonly record: string })
 
 /**
  * Records the start and end of operations, in a small record of its own.
@@ -47,7 +46,9 @@ export class Journal implements OperationJournal {
   }
 
   async #write(): Promise<void> {
-    const { records, signal, release } = this.#options
-    await records.write({ name: recordName('journal', release), value: [...this.#entries], signal })
+    const options = this.#options
+    const { records, signal } = options
+    const name = 'record' in options ? options.record : recordName('journal', options.release)
+    await records.write({ name, value: [...this.#entries], signal })
   }
 }

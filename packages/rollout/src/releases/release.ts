@@ -49,7 +49,7 @@ export const releaseSchema = z.strictObject({
 })
 
 export const journalEntrySchema = z.strictObject({
-  stage: z.enum(['release', 'rollback', 'removal', 'verification']),
+  stage: z.enum(['release', 'rollback', 'removal', 'verification', 'action']),
   operation: z.string(),
   startedAtMs: z.number(),
   finishedAtMs: z.number().optional(),

@@ -1,6 +1,7 @@
 import type { Rendered } from '@windlass/target/resource'
 import { upgradeHorizonBlocks } from '../gates/chain-times.ts'
-import type { Operation, OperationOf } from '../plan/plan.ts'
+import type { AnyOperation } from '../plan/action-operation.ts'
+import type { OperationOf } from '../plan/plan.ts'
 
 /** Time limits of operations by kind; longer if the description says that replicas need more time. */
 export interface Deadlines {
@@ -21,12 +22,14 @@ export const defaultDeadlines: Deadlines = {
 }
 
 const chainGateBlocks = 40
+/** Work on data takes as long as the data needs. */
+const dataWorkMs = 7 * 86_400_000
 
 /**
  * Time limit of one operation. The readiness of a chain's nodes depends on its blocks, so its readiness gate gets as
  * much time as its chain gate.
  */
-export function deadlineMs(operation: Operation, rendered: Rendered, deadlines: Deadlines): number {
+export function deadlineMs(operation: AnyOperation, rendered: Rendered, deadlines: Deadlines): number {
   const { resource: id } = operation
   const workload = rendered.workloads.find(({ resource, trial }) => resource === id || trial?.resource === id)
   const turnoverMs = workload?.turnoverMs ?? 0
@@ -35,6 +38,8 @@ export function deadlineMs(operation: Operation, rendered: Rendered, deadlines: 
       return deadlines.applyMs
     case 'replace-replica':
       return Math.max(deadlines.replaceMs, turnoverMs)
+    case 'restart-replica':
+      return operation.task ? dataWorkMs : Math.max(deadlines.replaceMs, turnoverMs)
     case 'remove':
     case 'grow-volumes':
       return deadlines.removeMs

@@ -1,5 +1,6 @@
 import type { Observation, ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import type { Verdict } from '../gates/verdict.ts'
+import type { AnyOperation } from '../plan/action-operation.ts'
 import type { Operation } from '../plan/plan.ts'
 import { runAnyGate } from '../traffic/trial-gates.ts'
 import { replacementDecisions, type WaitContext } from './replacement-decision.ts'
@@ -23,7 +24,7 @@ export async function* operationWaits(operation: Operation, context: WaitContext
 }
 
 /** An operation that changes something: everything but a gate. */
-export type ChangeOperation = Exclude<Operation, { kind: 'gate' }>
+export type ChangeOperation = Exclude<AnyOperation, { kind: 'gate' }>
 
 /** Yields what a change in progress waits for, each time it differs, until `signal` aborts. */
 export async function* changeWaits(operation: ChangeOperation, context: WaitContext): AsyncGenerator<Verdict> {
@@ -47,6 +48,10 @@ function reasonIn(operation: ChangeOperation, { resources }: Observation, { plan
       const wanted = plan.rendered.resources.find((resource) => resource.id === id)?.digest
       if (replica.readiness.state !== 'ready') return stateOf(replica.name, replica)
       return `${replica.name} ${replica.digest === wanted ? 'has started' : 'still runs another revision'}`
+    }
+    case 'restart-replica': {
+      const replica = observed?.replicas.find(({ name }) => name === operation.name)
+      return replica ? stateOf(replica.name, replica) : `the successor of ${operation.name} has not started yet`
     }
     case 'remove':
       return endingOf(id, observed)

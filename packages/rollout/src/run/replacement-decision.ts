@@ -1,14 +1,16 @@
 import type { Observation, ObservedReplica } from '@windlass/target/observation'
 import { collectChainFacts, type NodeFacts } from '../gates/chain-facts.ts'
 import { whyNotServing } from '../gates/chain-problems.ts'
+import type { AnyOperationOf, RunnablePlan } from '../plan/action-operation.ts'
 import type { TargetContext } from '../plan/clock.ts'
-import type { OperationOf, Plan } from '../plan/plan.ts'
 import { replicaCount } from '../plan/replica-state.ts'
 
 /** What is needed to see what an operation waits for. */
 export interface WaitContext extends TargetContext {
-  readonly plan: Pick<Plan, 'rendered' | 'operations'>
+  readonly plan: Pick<RunnablePlan, 'rendered' | 'operations'>
 }
+
+type Replacement = AnyOperationOf<'replace-replica' | 'restart-replica'>
 
 type ReplacementDecision =
   | { readonly state: 'go' }
@@ -18,7 +20,7 @@ type ReplacementDecision =
 
 /** Yields what the replacement of a replica waits for, and at last whether it may begin. Changes nothing. */
 export async function* replacementDecisions(
-  operation: OperationOf<'replace-replica'>,
+  operation: Replacement,
   context: WaitContext,
 ): AsyncGenerator<ReplacementDecision> {
   const { target, clock, signal } = context
@@ -55,7 +57,7 @@ type ObservedDecision =
  * there is nothing to do.
  */
 function mayReplace(options: {
-  readonly operation: OperationOf<'replace-replica'>
+  readonly operation: Replacement
   readonly observation: Observation
   readonly plan: WaitContext['plan']
 }): ObservedDecision {
@@ -63,7 +65,7 @@ function mayReplace(options: {
   const wanted = plan.rendered.resources.find((resource) => resource.id === operation.resource)?.digest
   const observed = observation.resources.find((resource) => resource.id === operation.resource)
   const replica = observed?.replicas.find((candidate) => candidate.ordinal === operation.ordinal)
-  if (replica?.digest === wanted && replica?.readiness.state === 'ready')
+  if (operation.kind === 'replace-replica' && replica?.digest === wanted && replica?.readiness.state === 'ready')
     return { state: 'unneeded', reason: `${replica.name} already runs the new revision` }
   if (replica?.readiness.state !== 'ready' && replica?.readiness.state !== 'unknown') return { state: 'go', relied: [] }
 
@@ -84,7 +86,7 @@ function mayReplace(options: {
  * Replicas that the same step replaces first. They do not count as ready, so that two replicas that recovered after
  * planning are not replaced at once.
  */
-function leavingBefore(operation: OperationOf<'replace-replica'>, plan: WaitContext['plan']): ReadonlySet<number> {
+function leavingBefore(operation: Replacement, plan: WaitContext['plan']): ReadonlySet<number> {
   const { resource, ordinal, after } = operation
   return new Set(
     plan.operations
@@ -100,7 +102,7 @@ function leavingBefore(operation: OperationOf<'replace-replica'>, plan: WaitCont
  */
 async function silenceAmong(
   options: WaitContext & {
-    readonly operation: OperationOf<'replace-replica'>
+    readonly operation: Replacement
     /** Replicas that the target reports as ready. */
     readonly replicas: readonly ObservedReplica[]
   },

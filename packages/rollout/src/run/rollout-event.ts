@@ -1,9 +1,10 @@
 import { z } from 'zod'
 import type { GateFacts, Verdict } from '../gates/verdict.ts'
-import type { Intent, Operation } from '../plan/plan.ts'
+import type { AnyOperation } from '../plan/action-operation.ts'
+import type { Intent } from '../plan/plan.ts'
 
 /** The plan that is being run. */
-export type Stage = 'release' | 'rollback' | 'removal' | 'verification'
+export type Stage = 'release' | 'rollback' | 'removal' | 'verification' | 'action'
 
 interface Timed {
   readonly atMs: number
@@ -12,7 +13,7 @@ interface Timed {
 interface OperationEvent extends Timed {
   readonly stage: Stage
   readonly operation: string
-  readonly kind: Operation['kind']
+  readonly kind: AnyOperation['kind']
   readonly component: string
   readonly phase: string
 }

@@ -1,14 +1,15 @@
 import type { Resource } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import type { GateReport, Verdict } from '../gates/verdict.ts'
+import type { AnyOperation, AnyOperationOf, RunnablePlan } from '../plan/action-operation.ts'
 import type { Clock } from '../plan/clock.ts'
-import type { Operation, OperationOf, Plan } from '../plan/plan.ts'
+import type { OperationOf } from '../plan/plan.ts'
 import { type ReleaseNumbers, runAnyGate } from '../traffic/trial-gates.ts'
 import { type ChangeOperation, changeWaits } from './operation-waits.ts'
 import { replacementDecisions } from './replacement-decision.ts'
 
 export interface OperationContext {
-  readonly plan: Plan
+  readonly plan: RunnablePlan
   readonly numbers?: ReleaseNumbers | undefined
   readonly target: Target
   readonly clock: Clock
@@ -34,11 +35,12 @@ export type OperationResult =
   | ({ readonly state: 'failed'; readonly detail: string } & Pick<GateReport, 'excuse' | 'condition'>)
 
 /** Runs one operation. Throws what the target throws, and the reason of a signal that aborted. */
-export async function runOperation(operation: Operation, context: OperationContext): Promise<OperationResult> {
+export async function runOperation(operation: AnyOperation, context: OperationContext): Promise<OperationResult> {
   switch (operation.kind) {
     case 'apply':
       return runApply(operation, context)
     case 'replace-replica':
+    case 'restart-replica':
       return runReplacement(operation, context)
     case 'remove': {
       const { resource: id, volumes, replicas, givesBack: restores } = operation
@@ -92,7 +94,7 @@ async function quorumTakenByApply(resource: Resource, context: OperationContext)
 }
 
 async function runReplacement(
-  operation: OperationOf<'replace-replica'>,
+  operation: AnyOperationOf<'replace-replica' | 'restart-replica'>,
   context: OperationContext,
 ): Promise<OperationResult> {
   const { target, stopSignal, abandonSignal: signal } = context
@@ -104,11 +106,30 @@ async function runReplacement(
     }
     if (decision.state === 'fail') return { state: 'failed', detail: decision.reason }
     if (decision.state === 'unneeded') return { state: 'skipped', reason: decision.reason }
+    if (operation.kind === 'restart-replica') return runRestart(operation, context)
     await reporting(operation, context, target.replaceReplica({ id, ordinal, signal }))
     return { state: 'done' }
   }
   stopSignal.throwIfAborted()
   return { state: 'failed', detail: 'the target stopped reporting changes' }
+}
+
+async function runRestart(
+  operation: AnyOperationOf<'restart-replica'>,
+  context: OperationContext,
+): Promise<OperationResult> {
+  const { target, abandonSignal: signal } = context
+  const { resource: id, ordinal, name, task } = operation
+  if (task === undefined) {
+    await reporting(operation, context, target.restartReplica({ id, ordinal, name, signal }))
+    return { state: 'done' }
+  }
+  const text = [task.id, ...task.words].join(' ')
+  // The node goes on with its task without this command, which need not wait for it when it is interrupted.
+  const work = target.runTask({ id, ordinal, name, text, signal: context.stopSignal })
+  const [end, ...output] = (await reporting(operation, context, work)).split('\n')
+  if (end === `${task.id} 0`) return { state: 'done' }
+  return { state: 'failed', detail: `Cannot ${task.words[0]} ${name}, which starts again: ${output.join('\n').trim()}` }
 }
 
 /** A change that takes longer than this is reported with what it waits for. */

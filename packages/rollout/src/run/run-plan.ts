@@ -1,7 +1,7 @@
 import { describeError } from '@windlass/errors/describe-error'
 import type { Target } from '@windlass/target/target'
+import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { type Clock, withDeadline } from '../plan/clock.ts'
-import type { Operation, Plan } from '../plan/plan.ts'
 import type { ReleaseNumbers } from '../traffic/trial-gates.ts'
 import { type Deadlines, deadlineMs, defaultDeadlines } from './deadlines.ts'
 import type { Emit, Failure, Stage } from './rollout-event.ts'
@@ -17,7 +17,7 @@ export interface OperationJournal {
 }
 
 export interface RunPlanOptions {
-  readonly plan: Plan
+  readonly plan: RunnablePlan
   /** Only a plan that has them can try new versions. */
   readonly numbers?: ReleaseNumbers
   readonly stage: Stage
@@ -69,7 +69,7 @@ class PlanRun {
   readonly #phases: PhaseTracker
   readonly #finished = new Set<string>()
   /** Operations that have not started, in order. */
-  readonly #pending: Set<Operation>
+  readonly #pending: Set<AnyOperation>
   readonly #running = new Set<string>()
   /**
    * Resolves when any running operation ends. One promise for all: a new `Promise.race` each time would keep every race
@@ -87,7 +87,7 @@ class PlanRun {
   readonly #left = new Map<string, readonly string[]>()
   #failure: Failure | undefined
   /** The condition that each started operation waited for last. */
-  readonly #waits = new Map<Operation, string>()
+  readonly #waits = new Map<AnyOperation, string>()
   /** Resolves when the end of the last finished change is recorded; earlier ones are recorded by then. */
   #endWritten: Promise<void> = Promise.resolve()
 
@@ -118,11 +118,11 @@ class PlanRun {
     return this.#left.size === 0 ? { state: 'completed' } : { state: 'completed', left: this.#left }
   }
 
-  #ready(): Operation[] {
+  #ready(): AnyOperation[] {
     return [...this.#pending].filter(({ after }) => after.every((before) => this.#finished.has(before)))
   }
 
-  #begin(operation: Operation, halted: AbortSignal): void {
+  #begin(operation: AnyOperation, halted: AbortSignal): void {
     this.#pending.delete(operation)
     this.#running.add(operation.id)
     this.#perform(operation, halted)
@@ -133,7 +133,7 @@ class PlanRun {
       )
   }
 
-  async #perform(operation: Operation, halted: AbortSignal): Promise<void> {
+  async #perform(operation: AnyOperation, halted: AbortSignal): Promise<void> {
     const { emit, clock } = this.#options
     const startedAtMs = clock.nowMs()
     const tookMs = () => clock.nowMs() - startedAtMs
@@ -160,7 +160,7 @@ class PlanRun {
   }
 
   /** The first failure counts; others are only reported. */
-  #fail(operation: Operation, tookMs: number, found: Found): void {
+  #fail(operation: AnyOperation, tookMs: number, found: Found): void {
     const failure = { ...subjectOf(operation), ...found, atMs: this.#options.clock.nowMs() }
     this.#failure ??= failure
     if (this.#options.onFailure === 'go-on') this.#giveUp(operation)
@@ -169,7 +169,7 @@ class PlanRun {
   }
 
   /** Drops what is left to do for the resource of a failed operation; other resources do not wait for it any more. */
-  #giveUp(failed: Operation): void {
+  #giveUp(failed: AnyOperation): void {
     const dropped = [...this.#pending].filter(({ resource }) => resource === failed.resource)
     for (const operation of [failed, ...dropped]) {
       this.#pending.delete(operation)
@@ -177,7 +177,7 @@ class PlanRun {
     }
   }
 
-  async #doWithinTime(operation: Operation, halted: AbortSignal): Promise<Outcome> {
+  async #doWithinTime(operation: AnyOperation, halted: AbortSignal): Promise<Outcome> {
     const { plan, clock, emit, deadlines, lost = this.#never } = this.#options
     const covered = this.#coveredLater(operation)
     if (covered) return { state: 'skipped', reason: covered }
@@ -237,7 +237,7 @@ class PlanRun {
    * Whether a deletion may finish after the run: a release is complete without it, unless the resource is to be
    * recreated.
    */
-  #mayGoLater({ kind, resource }: Operation): boolean {
+  #mayGoLater({ kind, resource }: AnyOperation): boolean {
     const { plan, stage } = this.#options
     const isCreatedAgain = plan.operations.some((other) => other.kind === 'apply' && other.resource === resource)
     return kind === 'remove' && stage !== 'removal' && !isCreatedAgain
@@ -248,14 +248,14 @@ class PlanRun {
    * but waiting for replicas to stop or start ends when the time limit for the whole plan expires: the rollback
    * determines their state.
    */
-  #cutShortBy({ kind }: Operation, { halted, lost }: Readonly<Record<'halted' | 'lost', AbortSignal>>): AbortSignal {
+  #cutShortBy({ kind }: AnyOperation, { halted, lost }: Readonly<Record<'halted' | 'lost', AbortSignal>>): AbortSignal {
     if (kind === 'gate') return halted
-    const waits = kind === 'replace-replica' || kind === 'remove'
+    const waits = kind === 'replace-replica' || kind === 'restart-replica' || kind === 'remove'
     return waits ? AbortSignal.any([lost, this.#expired.signal]) : lost
   }
 
   /** A gate is skipped if its replicas needed no replacement and a later gate of the resource judges them too. */
-  #coveredLater(operation: Operation): string | undefined {
+  #coveredLater(operation: AnyOperation): string | undefined {
     if (operation.kind !== 'gate' || operation.scope.kind !== 'replicas') return undefined
     const { moved } = operation.scope
     if (!moved.every((ordinal) => this.#untouched.has(`${operation.resource}:${ordinal}`))) return undefined
@@ -269,7 +269,7 @@ class PlanRun {
    * A change starts once its start is recorded; in a rollback, also if it cannot be recorded. No operation waits for its
    * end to be recorded. Gates change nothing and are not recorded.
    */
-  async #record(operation: Operation, state: 'started' | 'finished'): Promise<void> {
+  async #record(operation: AnyOperation, state: 'started' | 'finished'): Promise<void> {
     const { journal, stage } = this.#options
     if (journal === undefined || operation.kind === 'gate') return
     const recorded = journal.record({ stage, operation: operation.id, state })
@@ -277,7 +277,7 @@ class PlanRun {
     else await (stage === 'rollback' ? recorded.catch(() => undefined) : recorded)
   }
 
-  #event({ id, kind, component, phase }: Operation) {
+  #event({ id, kind, component, phase }: AnyOperation) {
     const { stage, clock } = this.#options
     return { stage, operation: id, kind, component, phase, atMs: clock.nowMs() }
   }
@@ -300,7 +300,7 @@ class PlanRun {
 
   /** Blames the operation that is waiting; of several, the one that has waited longest. */
   #expire(timeoutMs: number): void {
-    const isRunning = ({ id }: Operation) => this.#running.has(id)
+    const isRunning = ({ id }: AnyOperation) => this.#running.has(id)
     const [waiting] = [...this.#waits].filter(([operation]) => isRunning(operation))
     const operation = waiting?.[0] ?? this.#options.plan.operations.find(isRunning)
     const blamed = operation ? subjectOf(operation) : { ordinals: [] }
@@ -331,14 +331,14 @@ function readyNow(facts: OperationProgress['facts']): number {
 }
 
 /** What an operation changes or judges, as a failure names it. */
-function subjectOf(operation: Operation): Pick<Failure, 'operation' | 'component' | 'resource' | 'ordinals'> {
+function subjectOf(operation: AnyOperation): Pick<Failure, 'operation' | 'component' | 'resource' | 'ordinals'> {
   const { id, component, resource } = operation
   const moved = operation.kind === 'gate' && operation.scope.kind === 'replicas' ? [...operation.scope.moved] : []
   return {
     operation: id,
     component,
     resource,
-    ordinals: operation.kind === 'replace-replica' ? [operation.ordinal] : moved,
+    ordinals: 'ordinal' in operation ? [operation.ordinal] : moved,
   }
 }
 
@@ -354,7 +354,7 @@ export class PhaseTracker {
     this.#left = new Map([...byPhase].map(([phase, operations]) => [phase, operations.length]))
   }
 
-  started({ phase }: Operation): void {
+  started({ phase }: AnyOperation): void {
     if (this.#startedAtMs.has(phase)) return
     const { clock, emit, stage } = this.#options
     const atMs = clock.nowMs()
@@ -362,7 +362,7 @@ export class PhaseTracker {
     emit({ type: 'phase-started', stage, phase, atMs })
   }
 
-  finished({ phase }: Operation): void {
+  finished({ phase }: AnyOperation): void {
     const left = (this.#left.get(phase) ?? 0) - 1
     this.#left.set(phase, left)
     if (left > 0) return

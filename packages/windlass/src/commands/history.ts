@@ -1,3 +1,4 @@
+import { type Action, readAction, readActions } from '@windlass/rollout/action-history'
 import {
   type DamagedRecord,
   intentText,
@@ -15,25 +16,29 @@ import { openRunningTarget, type RunningFlags } from '../release/running-release
 import { durationText } from '../reporters/duration-text.ts'
 import { tableLines } from '../reporters/text-layout.ts'
 
+type ActionSummary = Omit<Action, 'operations'>
+
 interface ListedHistory {
   readonly releases: readonly ReleaseSummary[]
+  readonly actions?: readonly ActionSummary[]
   readonly damaged?: readonly { readonly reason: string }[]
 }
 
 /** Lists the stored releases, shows one in full, or deletes old ones. */
 export const history = onEveryCluster(historyOfTarget, {
-  join: ({ release, prune }) => ((release ?? prune) === undefined ? joinedLines : undefined),
+  join: ({ release, action, prune }) => ((release ?? action ?? prune) === undefined ? joinedLines : undefined),
 })
 
 function joinedLines(clusters: ReadonlyMap<string, ListedHistory>): readonly string[] {
   return [
     ...jointHistoryLines(new Map([...clusters].map(([name, { releases }]) => [name, releases]))),
+    ...[...clusters].flatMap(([name, { actions = [] }]) => actionTable(actions, `ACTION IN ${name}`)),
     ...[...clusters].flatMap(([name, { damaged = [] }]) => damaged.map(({ reason }) => `warning: ${name}: ${reason}`)),
   ]
 }
 
 async function historyOfTarget(
-  options: RunningFlags & { readonly release: number | undefined; readonly prune?: number },
+  options: RunningFlags & { readonly release: number | undefined; readonly action?: number; readonly prune?: number },
   context: CommandContext,
 ): Promise<CommandResult> {
   await using target = await openRunningTarget(options, context, 'history')
@@ -42,6 +47,10 @@ async function historyOfTarget(
   if (options.prune !== undefined) {
     const pruned = await pruneReleases({ records, signal, keep: options.prune })
     return done({ pruned }, [`deleted ${pruned.length} releases`])
+  }
+  if (options.action !== undefined) {
+    const found = await readAction({ records, signal }, options.action)
+    return done(found, actionLines(found.action))
   }
   if (options.release !== undefined) {
     const found = await readRelease({ records, signal, number: options.release })
@@ -53,10 +62,12 @@ async function historyOfTarget(
   }
   const { releases, damaged } = await readHistory({ records, signal })
   const rows = releases.map((release) => releaseSummary(release, releases))
+  const actions = (await readActions({ records, signal })).map(({ operations: _, ...summary }) => summary)
   return done(
     {
       target: target.description,
       releases: rows,
+      actions: actions.length > 0 ? actions : undefined,
       damaged: damaged.length > 0 ? damaged.map(({ record, error }) => ({ record, reason: error.message })) : undefined,
     },
     [
@@ -73,9 +84,33 @@ async function historyOfTarget(
               row.by,
             ]),
           ])),
+      ...actionTable(actions),
       ...damagedLines(damaged),
     ],
   )
+}
+
+function actionTable(actions: readonly ActionSummary[], heading = 'ACTION'): readonly string[] {
+  if (actions.length === 0) return []
+  const rows = actions.map(({ number, status, createdAtMs, finishedAtMs, what, by }) => [
+    String(number),
+    status,
+    new Date(createdAtMs).toISOString(),
+    finishedAtMs === undefined ? '-' : durationText(finishedAtMs - createdAtMs),
+    what,
+    by,
+  ])
+  return ['', ...tableLines([[heading, 'STATUS', 'WHEN', 'TOOK', 'WHAT', 'BY'], ...rows])]
+}
+
+function actionLines({ number, status, what, by, createdAtMs, paragraph, operations }: Action): readonly string[] {
+  return [
+    `action ${number}: ${status}`,
+    `created ${new Date(createdAtMs).toISOString()} by ${by}: ${what}`,
+    ...(paragraph === undefined ? [] : ['', paragraph]),
+    '',
+    ...operations.map((operation) => `  ${operation.kind} ${operation.component}: ${operation.reason}`),
+  ]
 }
 
 function damagedLines(damaged: readonly DamagedRecord[]): readonly string[] {

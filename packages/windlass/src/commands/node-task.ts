@@ -2,20 +2,29 @@ import { randomUUID } from 'node:crypto'
 import { CodedError } from '@windlass/errors/coded-error'
 import { collectChainFacts } from '@windlass/rollout/chain-facts'
 import { whyNotServing } from '@windlass/rollout/chain-problems'
-import { expectedRelease, readRecentReleases } from '@windlass/rollout/history'
-import { withLock } from '@windlass/rollout/with-lock'
+import { systemClock } from '@windlass/rollout/clock'
+import { expectedRelease } from '@windlass/rollout/history'
+import { planNodeTask } from '@windlass/rollout/plan-restart'
+import { type ActionFacts, runAction } from '@windlass/rollout/run-action'
 import { parseStack } from '@windlass/stack/stack'
-import { type Execute, exitCode, usageError } from '../command.ts'
+import type { ChainGateSpec } from '@windlass/target/gate-spec'
+import type { ObservedReplica } from '@windlass/target/observation'
+import type { Rendered, Resource, Workload } from '@windlass/target/resource'
+import type { Target } from '@windlass/target/target'
+import { type Execute, usageError } from '../command.ts'
+import { undoneResult } from '../release/action-result.ts'
 import { agrees } from '../release/agrees.ts'
 import { procedureOf } from '../release/procedure.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
-import { selection } from './logs.ts'
+import { stepReporter } from '../reporters/choose-reporter.ts'
+import { replicaSelection } from './restart.ts'
 import { verifyRunning } from './verify.ts'
 
 interface TaskFlags extends RunningFlags {
   readonly replica: string
   readonly arguments?: readonly string[]
   readonly acceptQuorumLoss: boolean
+  readonly dryRun: boolean
   readonly yes: boolean
 }
 
@@ -26,50 +35,70 @@ const tasks = {
 
 /** Stops one Ethereum node while the others have their quorum, resyncs or prunes it, and runs the gates. */
 export function nodeTask(kind: keyof typeof tasks): Execute<TaskFlags> {
-  const { clients, effect } = tasks[kind]
+  const { effect } = tasks[kind]
   return async (options, context) => {
     await using target = await openRunningTarget(options, context, kind, options.replica)
-    const procedure = procedureOf(kind, target, context, { emit: () => undefined })
-    const task = async (lost: AbortSignal) => {
-      const signal = AbortSignal.any([lost, procedure.signal])
-      const { resources } = await target.observe({ signal })
-      // In a cluster, `node-1` also names the pod `STACK-node-1`.
-      const { name = options.replica } =
-        resources.flatMap((resource) =>
-          resource.replicas.filter((one) => `${resource.component}-${one.ordinal}` === options.replica),
-        )[0] ?? {}
-      const { component = '', replica: ordinal } = selection(name, resources)
-      const release = expectedRelease(await readRecentReleases({ records: target.records, signal }))
-      const workload = release?.rendered.workloads.find((candidate) => candidate.component === component)
-      const spec = workload?.gates.find((gate) => gate.kind === 'chain')
-      const chain = release?.description ? parseStack(release.description).components[component] : undefined
-      if (ordinal === undefined || !workload || !spec || chain?.kind !== 'chain' || !clients.includes(chain.client))
-        throw usageError(
-          `Cannot ${kind} ${options.replica}.`,
-          `Name one replica of a chain with ${clients.join(', ')}.`,
-        )
-      if (!(await agrees(`Stop ${options.replica} and ${effect}?`, options.yes, context))) return false
-      const replicas = resources.find(({ id }) => id === workload.resource)?.replicas ?? []
-      const facts = await collectChainFacts({ ...procedure, signal, component, spec, replicas })
-      const others = facts.nodes.filter((node) => node.ordinal !== ordinal)
-      const problems = others.flatMap((node) => whyNotServing(node, facts, spec) ?? [])
-      const serving = others.length - problems.length
-      if (serving < Math.min(spec.quorum, workload.replicas - 1) && !options.acceptQuorumLoss) {
-        const message = [`${component} would lose its quorum: ${serving} of the other nodes serve`, ...problems]
-        const hint = 'Nothing was changed. Wait for the other nodes, or pass --accept-quorum-loss.'
-        throw new CodedError('WINDLASS_QUORUM', `${message.join('; ')}.`, { hint })
-      }
-      const id = randomUUID()
-      const text = [id, kind, ...(options.arguments ?? [])].join(' ')
-      context.terminal.stderr.write(`${options.replica}: stopping it to ${effect}\n`)
-      const result = await target.runTask({ id: workload.resource, ordinal, name, text, signal })
-      if (result.startsWith(`${id} 0\n`)) return true
-      const output = result.split('\n').slice(1).join('\n').trim()
-      throw new CodedError('WINDLASS_TASK_FAILED', `Cannot ${kind} ${options.replica}, which starts again: ${output}`, {
-        hint: 'The whole output is task.log in its data directory. Arguments for the client follow `--`.',
+    using reporter = stepReporter(context)
+    const result = await runAction(procedureOf(kind, target, context, reporter), {
+      what: `${kind} ${options.replica}`,
+      isDryRun: options.dryRun,
+      async plan(facts) {
+        const node = chooseNode(kind, options.replica, facts)
+        if (!options.acceptQuorumLoss) await requireQuorum(node, target, facts.signal)
+        const task = { id: randomUUID(), words: [kind, ...(options.arguments ?? [])] }
+        return planNodeTask({ ...node, task, effect })
+      },
+      agrees: () => agrees(`Stop ${options.replica} and ${effect}?`, options.yes, context),
+    })
+    const failure = result.state === 'failed' ? result.action.failure : undefined
+    if (failure !== undefined)
+      throw new CodedError('WINDLASS_TASK_FAILED', failure.detail, {
+        hint:
+          failure.hint ?? 'The whole output is task.log in its data directory. Arguments for the client follow `--`.',
       })
-    }
-    if (await withLock({ ...procedure, task })) return await verifyRunning(target, context)
-    return { exitCode: exitCode.failed, data: { state: 'declined' }, lines: ['nothing was changed'] }
+    return undoneResult(result, target) ?? (await verifyRunning(target, context))
   }
+}
+
+interface ChosenNode {
+  readonly rendered: Rendered
+  readonly resource: Resource
+  readonly workload: Workload
+  readonly spec: ChainGateSpec
+  readonly replica: ObservedReplica
+  readonly others: readonly ObservedReplica[]
+}
+
+/** Throws `WINDLASS_USAGE` unless `name` is one node with a client that can do the task. */
+function chooseNode(kind: keyof typeof tasks, name: string, { releases, observation }: ActionFacts): ChosenNode {
+  const { clients } = tasks[kind]
+  const { component = '', replica: ordinal } = replicaSelection(name, observation.resources)
+  const release = expectedRelease(releases)
+  const workload = release?.rendered.workloads.find((candidate) => candidate.component === component)
+  const resource = release?.rendered.resources.find(({ id }) => id === workload?.resource)
+  const spec = workload?.gates.find((gate) => gate.kind === 'chain')
+  const chain = release?.description ? parseStack(release.description).components[component] : undefined
+  const replicas = observation.resources.find(({ id }) => id === resource?.id)?.replicas ?? []
+  const replica = replicas.find((candidate) => candidate.ordinal === ordinal)
+  const isAble = chain?.kind === 'chain' && clients.includes(chain.client)
+  if (!release || !workload || !resource || !spec || !replica || !isAble)
+    throw usageError(`Cannot ${kind} ${name}.`, `Name one replica of a chain with ${clients.join(', ')}.`)
+  const others = replicas.filter((other) => other !== replica)
+  return { rendered: release.rendered, resource, workload, spec, replica, others }
+}
+
+/** Asks the other nodes whether they serve: Ethereum's clients count as ready while they are cut off. */
+async function requireQuorum(node: ChosenNode, target: Target, signal: AbortSignal): Promise<void> {
+  const { workload, spec, replica, others } = node
+  const { component } = workload
+  const replicas = [...others, replica]
+  const facts = await collectChainFacts({ target, clock: systemClock, signal, component, spec, replicas })
+  const asked = facts.nodes.filter(({ ordinal }) => ordinal !== replica.ordinal)
+  const problems = asked.flatMap((other) => whyNotServing(other, facts, spec) ?? [])
+  const serving = asked.length - problems.length
+  if (serving >= Math.min(spec.quorum, workload.replicas - 1)) return
+  const message = [`${component} would lose its quorum: ${serving} of the other nodes serve`, ...problems]
+  throw new CodedError('WINDLASS_QUORUM', `${message.join('; ')}.`, {
+    hint: 'Nothing was changed. Wait for the other nodes, or pass --accept-quorum-loss.',
+  })
 }

@@ -1,29 +1,48 @@
-import { type CommandContext, type CommandResult, done, exitCode, usageError } from '../command.ts'
+import { appliedRendered } from '@windlass/rollout/applied-rendered'
+import { planRestart } from '@windlass/rollout/plan-restart'
+import { runAction } from '@windlass/rollout/run-action'
+import type { ObservedResource } from '@windlass/target/observation'
+import { type CommandContext, type CommandResult, done } from '../command.ts'
+import { undoneResult } from '../release/action-result.ts'
+import { procedureOf } from '../release/procedure.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
+import { chooseReporter } from '../reporters/choose-reporter.ts'
 import { selection } from './logs.ts'
-import { verifyRunning } from './verify.ts'
 
-/** Restarts replicas one after the other, each only after the release has passed its gates again. */
-export async function restart(
-  options: RunningFlags & { readonly component: string | undefined },
-  context: CommandContext,
-): Promise<CommandResult> {
-  const words = options.component ? ['restart', options.component] : ['restart']
+interface RestartFlags extends RunningFlags {
+  readonly component: string | undefined
+  readonly dryRun: boolean
+  readonly acceptQuorumLoss: boolean
+}
+
+/** Restarts replicas one after the other, each only after the one before has passed its gates. */
+export async function restart(options: RestartFlags, context: CommandContext): Promise<CommandResult> {
+  const { component: name, dryRun: isDryRun, acceptQuorumLoss } = options
+  const words = name ? ['restart', name] : ['restart']
   await using target = await openRunningTarget(options, context, ...words)
-  if (target.restartReplica === undefined)
-    throw usageError('`restart` is for releases on this machine.', 'On a cluster, delete a pod to restart it.')
-  const signal = context.interruption.drain
-  const { resources } = await target.observe({ signal })
-  const { component, replica } = selection(options.component, resources)
-  const restarted: string[] = []
-  for (const { id, component: owner, replicas } of resources)
-    for (const { name, ordinal } of replicas) {
-      if ((component !== undefined && owner !== component) || (replica !== undefined && ordinal !== replica)) continue
-      await target.restartReplica({ id, ordinal, signal })
-      const verified = await verifyRunning(target, context)
-      if (verified.exitCode !== exitCode.done) return verified
-      restarted.push(name)
-    }
+  using reporter = await chooseReporter(context)
+  const result = await runAction(procedureOf('restart', target, context, reporter), {
+    what: words.join(' '),
+    isDryRun,
+    plan(facts) {
+      const { observation } = facts
+      const chosen = replicaSelection(name, observation.resources)
+      return planRestart({ rendered: appliedRendered(facts), observation, acceptQuorumLoss, ...chosen })
+    },
+  })
+  const restarted = result.plan.operations.flatMap((one) => (one.kind === 'restart-replica' ? one.name : []))
   const summary = restarted.length === 0 ? 'Nothing is running.' : `restarted ${restarted.join(', ')}`
-  return done({ target: target.description, restarted }, [summary])
+  return undoneResult(result, target) ?? done({ target: target.description, restarted }, [summary])
+}
+
+/** The component or replica that `name` means. In a cluster, `node-1` also names the pod `STACK-node-1`. */
+export function replicaSelection(
+  name: string | undefined,
+  resources: readonly ObservedResource[],
+): { readonly component?: string | undefined; readonly replica?: number | undefined } {
+  const [short] = resources.flatMap(({ component, replicas }) =>
+    replicas.filter(({ ordinal }) => `${component}-${ordinal}` === name),
+  )
+  const isComponent = resources.some(({ component }) => component === name)
+  return selection(isComponent ? name : (short?.name ?? name), resources)
 }

@@ -40,7 +40,9 @@ export function addChangingCommands(program: Command, run: Run): void {
 
   running(program.command('restart'))
     .argument('[component]', 'only this component, or one replica of it: node, node-0')
-    .description('restart programs on this machine, one replica at a time')
+    .option('--dry-run', 'only show the plan', false)
+    .option('--accept-quorum-loss', 'stop a node even if too few others serve', false)
+    .description('restart replicas, one at a time and each verified by its gates')
     .action(run(async () => (await import('../commands/restart.ts')).restart))
 
   const set = program.command('set').description('change one setting of the last release in a new release')

@@ -8,6 +8,7 @@ export function addNodeCommands(program: Command, run: Run): void {
     running(program.command(name))
       .argument('<replica>', 'one node of Ethereum: node-1')
       .option('--accept-quorum-loss', 'stop it even if too few others serve', false)
+      .option('--dry-run', 'only show the plan', false)
       .option('--yes', 'do not ask for confirmation', false)
       .action(run(async () => (await import('../commands/node-task.ts')).nodeTask(name)))
   task('resync').description('delete the chain of one Ethereum node, and let it sync again')

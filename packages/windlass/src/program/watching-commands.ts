@@ -58,6 +58,7 @@ export function addWatchingCommands(program: Command, run: Run): void {
 
   running(program.command('history'))
     .argument('[release]', 'release number, to show its details', wholeNumber)
+    .option('--action <number>', 'show the details of a restart, a restore or another action', wholeNumber)
     .option('--prune <count>', 'keep only this many past releases, and delete the others', wholeNumber)
     .description('list releases, show one, or delete old ones')
     .action(run(async () => (await import('../commands/history.ts')).history))

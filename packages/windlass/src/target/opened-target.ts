@@ -2,7 +2,6 @@ import type { Capabilities } from '@windlass/cluster/capabilities'
 import type { ClusterTarget } from '@windlass/cluster/cluster-target'
 import type { Connection } from '@windlass/cluster/connection'
 import type { ForwardEvent, ForwardOptions } from '@windlass/cluster/forward-port'
-import type { LocalTarget } from '@windlass/local/local-target'
 import type { Deadlines } from '@windlass/rollout/deadlines'
 import type { Stack } from '@windlass/stack/stack'
 import type { Rendered } from '@windlass/target/resource'
@@ -32,9 +31,6 @@ export interface OpenedTarget extends Target, AsyncDisposable {
   readonly forward?: (options: ForwardOptions) => AsyncIterable<ForwardEvent>
   /** What a Helm chart can ask about the cluster; only for clusters. */
   readonly capabilities?: (signal: AbortSignal) => Promise<Capabilities>
-  /** Stops a replica and starts it again; only on this machine. */
-  readonly restartReplica?: LocalTarget['restartReplica']
-  readonly runTask: LocalTarget['runTask']
   /** The validators in a cluster. */
   readonly signers?: ClusterTarget['signers']
   /** The namespace that the release runs in; only for clusters. */

@@ -53,6 +53,24 @@ export async function replacePod(
   })
 }
 
+/** Deletes one pod, and returns once its successor has started. A Job runs again. */
+export async function restartPod(
+  { place, kinds, now }: ReplaceContext,
+  { id, ordinal, name: podName, signal }: Parameters<Target['restartReplica']>[0],
+): Promise<void> {
+  const { apiVersion, kind, name } = parseResourceId(id)
+  const served = await kinds.require({ apiVersion, kind, signal })
+  const { connection, namespace } = place
+  const { body } = await connection.request({ method: 'GET', path: objectPath(served, namespace, name), signal })
+  const restartBudget = restartBudgetOf(body as LiveObject)
+  const request = { connection, namespace, name, ordinal, restartBudget, now, signal }
+  if (kind === 'Job') return runJobAgain(request, body as LiveJob)
+  const pods = await listObjects<LivePod>({ ...podsCollectionOf(request, body as Workload), connection, signal })
+  const pod = pods.find(({ metadata }) => metadata.name === podName)
+  // A pod that is gone has been replaced by its controller.
+  if (pod !== undefined) await deleteForSuccessor(request, body as Workload, { pod, pods })
+}
+
 /** A workload with interchangeable pods: a Deployment or a DaemonSet. */
 type Workload = Parameters<typeof podsCollectionOf>[1]
 
@@ -68,6 +86,17 @@ async function replaceByDeletion(request: ReplaceRequest, workload: Workload): P
     })
   }
   if (isReady(pod)) return
+  await deleteForSuccessor(request, workload, { pod, pods })
+}
+
+/** Deletes one of the pods of a workload, and waits until a new one has started. */
+async function deleteForSuccessor(
+  request: ReplaceRequest,
+  workload: Workload,
+  { pod, pods }: { readonly pod: LivePod; readonly pods: readonly LivePod[] },
+): Promise<void> {
+  const { connection, signal } = request
+  const collection = podsCollectionOf(request, workload)
   const before = new Set(pods.map(({ metadata }) => metadata.uid))
   await deletePod(request, pod)
   for await (const { objects } of informer<LivePod>({ connection, collection, signal })) {

@@ -39,7 +39,7 @@ export async function servePage(options: {
 }): Promise<ServedPage> {
   const { target, stack, flags, authorization, port, context } = options
   const signal = context.interruption.drain
-  const isLocal = target.restartReplica !== undefined
+  const isLocal = target.place === undefined
   const words = (command: string, file?: string) => {
     const isAboutFile = command === 'plan' || command === 'deploy'
     const own = isAboutFile ? flags.described : flags.running

@@ -1,0 +1,141 @@
+import { CodedError } from '@windlass/errors/coded-error'
+import type { Observation, ObservedReplica, ObservedResource } from '@windlass/target/observation'
+import type { Rendered, Resource, Workload } from '@windlass/target/resource'
+import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
+import { gateOperations } from '../plan/gate-operations.ts'
+import type { GateScope } from '../plan/plan.ts'
+import { operationOn, type PlanContext, planContext } from '../plan/plan-context.ts'
+import { orderResources } from '../plan/resource-order.ts'
+import { membersOf, quorumWhileStopping } from './quorum.ts'
+
+export interface RestartOptions {
+  readonly rendered: Rendered
+  readonly observation: Observation
+  /** All components if omitted. */
+  readonly component?: string | undefined
+  /** Ordinal of the only replica to restart. */
+  readonly replica?: number | undefined
+  readonly acceptQuorumLoss?: boolean | undefined
+}
+
+/** Kinds from manifests and charts whose controller starts a stopped replica again. */
+const restartedKinds = /^apps\/v1\/(Deployment|StatefulSet|DaemonSet)\//
+
+/**
+ * Plans a restart. Pure.
+ *
+ * Components restart in the order of a deploy, so a job runs before the service that needs it. Replicas that do not serve
+ * come first and together, because they may need each other. The others follow one at a time, each after the gates of
+ * the one before. Throws `ROLLOUT_QUORUM`, and `ROLLOUT_UNFINISHED` for a replica of another release.
+ */
+export function planRestart(options: RestartOptions): RunnablePlan {
+  const { rendered, observation, component } = options
+  const context = planContext({ rendered, observation, intent: { kind: 'deploy' } })
+  const operations: AnyOperation[] = []
+  let after: readonly string[] = []
+  for (const resource of orderResources(rendered.resources)) {
+    const observed = context.observed.get(resource.id)
+    const workload = rendered.workloads.find((candidate) => candidate.resource === resource.id)
+    if (observed === undefined || (component ?? resource.component) !== resource.component) continue
+    if (workload === undefined && !restartedKinds.test(resource.id)) continue
+    for (const step of restartSteps({ context, resource, workload, observed }, options)) {
+      operations.push(...step.map((operation) => ({ ...operation, after: [...after] })))
+      after = step.map(({ id }) => id)
+    }
+  }
+  return { rendered, operations, warnings: context.warnings }
+}
+
+interface Restarted {
+  readonly context: PlanContext
+  readonly resource: Resource
+  readonly workload: Workload | undefined
+  readonly observed: ObservedResource
+}
+
+/** The operations for one resource; those of a step run at the same time. */
+function restartSteps(restarted: Restarted, { replica, acceptQuorumLoss }: RestartOptions): AnyOperation[][] {
+  const { context, resource, workload, observed } = restarted
+  const chosen = observed.replicas.filter(({ ordinal }) => (replica ?? ordinal) === ordinal)
+  refuseOtherRevision(resource, chosen)
+  const members = membersOf(workload, observed)
+  const serving = new Set(members.filter(({ serves }) => serves).map(({ ordinal }) => ordinal))
+  const healthy = chosen.filter(({ ordinal }) => serving.has(ordinal))
+  const broken = chosen.filter(({ ordinal }) => !serving.has(ordinal))
+  if (healthy.length > 0 && members.length === 1 && workload?.rolling.kind !== 'once')
+    context.warnings.push(`${resource.component} has one replica and is unavailable while it restarts.`)
+  // Like a deploy, begin with the last replica of a database: the first one is usually its primary.
+  const inTurn = workload?.rolling.kind === 'in-turn' ? healthy.toReversed() : healthy
+  const waves = [broken, ...inTurn.map((one) => [one])].filter((wave) => wave.length > 0)
+
+  return waves.flatMap((wave) => {
+    const moved = wave.map(({ ordinal }) => ordinal)
+    const now = members.map((member) => ({ ...member, serves: serving.has(member.ordinal) }))
+    const quorum = acceptQuorumLoss ? 0 : quorumWhileStopping(workload, now, moved)
+    for (const ordinal of moved) serving.add(ordinal)
+    const scope: GateScope = hasFixedOrdinals(workload)
+      ? { kind: 'replicas', ordinals: [...serving].toSorted((a, b) => a - b), moved }
+      : { kind: 'component' }
+    // A restart may be the remedy for a chain that produces no blocks, so only its last gate requires them.
+    const stalledNetwork = wave === waves.at(-1) ? 'fail' : 'accept'
+    const gates = gateOperations({ context, resource, workload, after: [] }, scope).map(
+      (gate) => ({ ...gate, id: `${gate.id}:after-${moved.join('+')}`, stalledNetwork }) as AnyOperation,
+    )
+    return [wave.map((one) => restartOperation(resource, one, quorum)), gates]
+  })
+}
+
+/** The replicas of a Deployment are numbered by their age, so a restart changes their ordinals. */
+function hasFixedOrdinals(workload: Workload | undefined): boolean {
+  return workload?.rolling.kind === 'one-at-a-time' || workload?.rolling.kind === 'in-turn'
+}
+
+function restartOperation(resource: Resource, { ordinal, name }: ObservedReplica, quorum: number): AnyOperation {
+  const id = `restart:${resource.id}:${ordinal}`
+  return {
+    id,
+    kind: 'restart-replica',
+    ...operationOn(resource, []),
+    reason: `${name} restarts`,
+    ordinal,
+    name,
+    quorum,
+  }
+}
+
+/** A replica that an unfinished release has changed, or has not changed yet, might start in either revision. */
+function refuseOtherRevision(resource: Resource, replicas: readonly ObservedReplica[]): void {
+  const other = replicas.find(({ digest }) => digest !== resource.digest)
+  if (other === undefined) return
+  throw new CodedError('ROLLOUT_UNFINISHED', `${other.name} runs another revision than the last release describes.`, {
+    hint: 'Nothing was changed. Deploy again or roll back first.',
+  })
+}
+
+/**
+ * Plans to stop one Ethereum node, let it resync or prune, and start it again. Pure. It has no gates, because a sync
+ * takes up to a day, in which the lock must be free.
+ */
+export function planNodeTask(options: {
+  readonly rendered: Rendered
+  readonly resource: Resource
+  readonly replica: Pick<ObservedReplica, 'ordinal' | 'name'>
+  readonly task: { readonly id: string; readonly words: readonly string[] }
+  /** What the node does, in words: `delete old blocks of its chain`. */
+  readonly effect: string
+}): RunnablePlan {
+  const { rendered, resource, replica, task, effect } = options
+  const { ordinal, name } = replica
+  const operation: AnyOperation = {
+    id: `restart:${resource.id}:${ordinal}`,
+    kind: 'restart-replica',
+    ...operationOn(resource, []),
+    reason: `${name} stops to ${effect}`,
+    safety: 'irreversible',
+    ordinal,
+    name,
+    quorum: 0,
+    task: { id: task.id, words: [...task.words] },
+  }
+  return { rendered, operations: [operation], warnings: [] }
+}

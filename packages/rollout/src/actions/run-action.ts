@@ -1,0 +1,108 @@
+import type { Observation } from '@windlass/target/observation'
+import type { ProcedureOptions } from '../deploy/release-context.ts'
+import { collectEvidence } from '../findings/collect-evidence.ts'
+import type { RunnablePlan } from '../plan/action-operation.ts'
+import {
+  type Action,
+  actionRecordName,
+  nextActionNumber,
+  readActions,
+  writeAction,
+} from '../releases/action-history.ts'
+import { expectedRelease, readRecentReleases } from '../releases/history.ts'
+import { Journal } from '../releases/journal.ts'
+import type { Release } from '../releases/release.ts'
+import { withLock } from '../releases/with-lock.ts'
+import type { Failure, RolloutEvent } from '../run/rollout-event.ts'
+import { runPlan } from '../run/run-plan.ts'
+
+export type ActionContext = Omit<ProcedureOptions, 'environment'>
+
+/** What an action is planned from. */
+export interface ActionFacts {
+  /** The recent history, oldest first. */
+  readonly releases: readonly Release[]
+  readonly observation: Observation
+  readonly signal: AbortSignal
+}
+
+export interface WantedAction {
+  /** The command in words: `restart node-1`. */
+  readonly what: string
+  /** Makes the plan, and throws if the action must not start. Changes nothing. */
+  readonly plan: (facts: ActionFacts) => RunnablePlan | Promise<RunnablePlan>
+  /** Asks the user whether the plan may run. */
+  readonly agrees?: ((plan: RunnablePlan) => Promise<boolean>) | undefined
+  /** Only plans, without the lock. */
+  readonly isDryRun?: boolean | undefined
+}
+
+export type ActionResult =
+  | { readonly state: 'planned' | 'declined' | 'unchanged'; readonly plan: RunnablePlan }
+  | { readonly state: 'done' | 'failed' | 'interrupted'; readonly plan: RunnablePlan; readonly action: Action }
+
+/**
+ * Changes what runs without making a release: takes the lock, plans, records the plan, runs it, and keeps the evidence of
+ * a failure. Throws `ROLLOUT_LOCKED` and the errors of the planner, with nothing changed.
+ */
+export async function runAction(context: ActionContext, wanted: WantedAction): Promise<ActionResult> {
+  if (wanted.isDryRun) return { state: 'planned', plan: await wanted.plan(await readFacts(context)) }
+  return withLock({ ...context, task: (lost) => runLockedAction(context, wanted, lost) })
+}
+
+async function runLockedAction(context: ActionContext, wanted: WantedAction, lost: AbortSignal): Promise<ActionResult> {
+  const { target, clock, holder: by } = context
+  const facts = await readFacts({ ...context, signal: AbortSignal.any([context.signal, lost]) })
+  const plan = await wanted.plan(facts)
+  if (plan.operations.length === 0) return { state: 'unchanged', plan }
+  if (wanted.agrees && !(await wanted.agrees(plan))) return { state: 'declined', plan }
+
+  const stored = { records: target.records, signal: lost }
+  // This command holds the lock, so the commands of these were killed.
+  for (const killed of (await readActions(stored)).filter(({ status }) => status === 'running'))
+    await writeAction(stored, { ...killed, status: 'interrupted' })
+  const started: Action = {
+    version: 1,
+    number: await nextActionNumber(stored),
+    status: 'running',
+    what: wanted.what,
+    release: expectedRelease(facts.releases)?.number,
+    by,
+    createdAtMs: clock.nowMs(),
+    operations: [...plan.operations],
+  }
+  await writeAction(stored, started)
+
+  const events: RolloutEvent[] = []
+  const emit = (event: RolloutEvent) => {
+    events.push(event)
+    context.emit(event)
+  }
+  const journal = new Journal({ ...stored, clock, record: actionRecordName('journal', started.number) })
+  const ran = await runPlan({ ...context, plan, stage: 'action', lost, emit, journal })
+  lost.throwIfAborted()
+  const state = ran.state === 'completed' ? 'done' : ran.state
+  const explained =
+    ran.state === 'failed' ? await explain({ ...context, signal: lost }, started, { ...ran, plan, events }) : started
+  const action: Action = { ...explained, status: state, finishedAtMs: clock.nowMs() }
+  await writeAction(stored, action)
+  return { state, plan, action }
+}
+
+async function readFacts({ target, signal }: ActionContext): Promise<ActionFacts> {
+  const releases = await readRecentReleases({ records: target.records, signal })
+  return { releases, observation: await target.observe({ signal }), signal }
+}
+
+/** Stores the evidence of a failure, and adds its explanation to the action. */
+async function explain(
+  context: ActionContext,
+  action: Action,
+  run: { readonly plan: RunnablePlan; readonly failure: Failure; readonly events: readonly RolloutEvent[] },
+): Promise<Action> {
+  const { target, signal } = context
+  const { release = 0, what, number } = action
+  const { evidence } = await collectEvidence({ ...context, ...run, release, subject: `\`${what}\``, file: undefined })
+  await target.records.write({ name: actionRecordName('evidence', number), value: evidence, signal })
+  return { ...action, failure: run.failure, paragraph: evidence.paragraph }
+}

@@ -1,0 +1,83 @@
+import { CodedError, isCodedError } from '@windlass/errors/coded-error'
+import type { RecordStore } from '@windlass/target/target'
+import { z } from 'zod'
+import { anyOperationSchema } from '../plan/action-operation.ts'
+import { failureSchema } from '../run/rollout-event.ts'
+import { releaseNumber } from './release.ts'
+
+/** A change that leaves the release as it is, such as a restart or a restore. Actions have numbers of their own. */
+const actionSchema = z.object({
+  version: z.literal(1),
+  number: z.int().min(1),
+  /** `running`: in progress, or its command was killed. */
+  status: z.enum(['running', 'done', 'failed', 'interrupted']),
+  /** The command in words: `restart node-1`. */
+  what: z.string(),
+  /** The release that ran meanwhile. */
+  release: z.int().optional(),
+  by: z.string(),
+  createdAtMs: z.number(),
+  finishedAtMs: z.number().optional(),
+  /** The plan, stored before the first change. */
+  operations: z.array(anyOperationSchema),
+  failure: failureSchema.optional(),
+  /** What happened and why; set if it failed. */
+  paragraph: z.string().optional(),
+})
+
+export type Action = z.infer<typeof actionSchema>
+
+interface Stored {
+  readonly records: RecordStore
+  readonly signal: AbortSignal
+}
+
+const keptActions = 20
+const prefix = 'action-record-'
+
+export function actionRecordName(kind: 'record' | 'journal' | 'evidence', number: number): string {
+  return `action-${kind}-${String(number).padStart(6, '0')}`
+}
+
+/** The stored actions, oldest first. Nothing depends on them, so one that cannot be read is left out. */
+export async function readActions({ records, signal }: Stored): Promise<readonly Action[]> {
+  const names = (await records.list({ prefix, signal })).toSorted()
+  const read = async (name: string) => {
+    try {
+      return actionSchema.safeParse(await records.read({ name, signal })).data ?? []
+    } catch (error) {
+      if (isCodedError(error, 'CLUSTER_RECORD_DAMAGED') || isCodedError(error, 'LOCAL_STATE_UNREADABLE')) return []
+      throw error
+    }
+  }
+  return (await Promise.all(names.map(read))).flat()
+}
+
+/** One action with its journal and evidence; throws `ROLLOUT_RELEASE_UNKNOWN` if it is not stored. */
+export async function readAction(
+  stored: Stored,
+  number: number,
+): Promise<{ readonly action: Action; readonly journal: unknown; readonly evidence: unknown }> {
+  const { records, signal } = stored
+  const actions = await readActions(stored)
+  const action = actions.find((candidate) => candidate.number === number)
+  if (action === undefined)
+    throw new CodedError('ROLLOUT_RELEASE_UNKNOWN', `The history has no action ${number}.`, {
+      hint: actions.length > 0 ? `It has ${actions.map((other) => other.number).join(', ')}.` : 'It has no actions.',
+    })
+  const read = (kind: 'journal' | 'evidence') => records.read({ name: actionRecordName(kind, number), signal })
+  return { action, journal: (await read('journal')) ?? [], evidence: await read('evidence') }
+}
+
+export function writeAction({ records, signal }: Stored, action: Action): Promise<void> {
+  return records.write({ name: actionRecordName('record', action.number), value: action, signal })
+}
+
+/** Deletes the oldest actions to make room for another one, and returns its number. */
+export async function nextActionNumber({ records, signal }: Stored): Promise<number> {
+  const numbers = (await records.list({ prefix, signal })).toSorted().map(releaseNumber)
+  for (const number of numbers.slice(0, 1 - keptActions))
+    for (const kind of ['journal', 'evidence', 'record'] as const)
+      await records.remove({ name: actionRecordName(kind, number), signal })
+  return (numbers.at(-1) ?? 0) + 1
+}

@@ -1,0 +1,45 @@
+import type { RunnablePlan } from '@windlass/rollout/action-operation'
+import type { ActionResult } from '@windlass/rollout/run-action'
+import { type CommandResult, done, exitCode } from '../command.ts'
+import type { OpenedTarget } from '../target/opened-target.ts'
+
+/** The result of a command whose action was only planned, or did not succeed; `undefined` if it is done. */
+export function undoneResult(
+  result: ActionResult,
+  target: Pick<OpenedTarget, 'description'>,
+): CommandResult | undefined {
+  const { state, plan } = result
+  const data = { target: target.description, state }
+  switch (result.state) {
+    case 'done':
+    case 'unchanged':
+      return undefined
+    case 'planned':
+      return done({ ...data, operations: plan.operations, warnings: plan.warnings }, actionPlanLines(plan))
+    case 'declined':
+      return { exitCode: exitCode.failed, data, lines: ['nothing was changed'] }
+    case 'interrupted': {
+      const lines = [`\`${result.action.what}\` was interrupted; run it again to finish it`]
+      return { exitCode: exitCode.interrupted, data: { ...data, action: result.action.number }, lines }
+    }
+    case 'failed': {
+      const { number, what, release, failure, paragraph = '' } = result.action
+      return {
+        exitCode: exitCode.failed,
+        data: { ...data, release, action: number, failure, paragraph },
+        lines: [`\`${what}\` failed`, '', paragraph, '', `evidence: windlass history --action ${number} --json`],
+      }
+    }
+  }
+}
+
+/** The steps of an action in the order in which they run. */
+function actionPlanLines({ operations, warnings }: RunnablePlan): readonly string[] {
+  if (operations.length === 0) return ['Nothing to do.']
+  return [
+    ...warnings.map((warning) => `warning: ${warning}`),
+    ...operations.map(({ kind, reason, safety }) =>
+      kind === 'gate' ? `  ? ${reason}` : `↻ ${reason}${safety === 'reversible' ? '' : ` [${safety}]`}`,
+    ),
+  ]
+}
