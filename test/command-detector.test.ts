@@ -57,7 +57,9 @@ describe('a detector that requires API keys', () => {
     const [first] = await suggestions()
     const hash = first?.hash ?? ''
     await asked('labels', 'add', hash, 'benign', '--note', 'payroll', '--author', 'accounts', '--expires', '30')
-    expect((await asked('labels', 'list')).stdout).toMatch(new RegExp(`^${hash} +benign .* accounts.* payroll$`, 'm'))
+    expect((await asked('labels', 'list')).stdout).toMatch(
+      new RegExp(`^${hash} +benign +\\S+Z +\\S+Z +accounts.* payroll$`, 'm'),
+    )
     expect(await suggestions()).not.toContainEqual(expect.objectContaining({ hash }))
     await asked('labels', 'remove', hash)
     expect(await suggestions()).toContainEqual(expect.objectContaining({ hash }))

@@ -2,6 +2,7 @@ import { basename } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { detectorSettingsSchema } from '@windlass/contract/detector-config'
+import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { Pipeline } from '../analyse/pipeline.ts'
 import { scoreTransactions } from '../models/model.ts'
 import { trainModel } from '../models/train-model.ts'
@@ -77,13 +78,8 @@ export async function evaluate(options: EvaluateOptions): Promise<Evaluation> {
     if (report !== undefined) return { kind: 'labelled', data, seeds: seeds.length, ...report }
   }
 
-  const background: FeatureSubject[] = []
-  let isCut = false
-  for await (const { block } of new BlockFiles({ path: path ?? mainnet2017, name: data }).blocks({ signal })) {
-    background.push(...subjectsOf(block))
-    isCut = background.length >= maxTransactions
-    if (isCut) break
-  }
+  const background = await readTransactions(path ?? mainnet2017, signal)
+  const isCut = background.length >= maxTransactions
   const subjects = background.slice(0, background.length >> 1)
   const model = { id: 'isolation-forest', ...trainModel({ subjects, settings: forestSettings, trainedAtMs: 0 }) }
   const runs = (budgetFactors.length + 2) * (seeds.length + 1)
@@ -125,6 +121,23 @@ export async function evaluate(options: EvaluateOptions): Promise<Evaluation> {
     ordinary,
     curve: reports.map(({ budget, report }) => ({ alertsPerDay: budget, found: foundShare(report) })),
   }
+}
+
+/** Reads the first transactions of a file that has no label column with a common name. */
+async function readTransactions(path: string, signal: AbortSignal): Promise<FeatureSubject[]> {
+  const subjects: FeatureSubject[] = []
+  try {
+    for await (const { block } of new BlockFiles({ path, name: basename(path) }).blocks({ signal })) {
+      subjects.push(...subjectsOf(block))
+      if (subjects.length >= maxTransactions) break
+    }
+  } catch (cause) {
+    if (!isCodedError(cause) || subjects.length > 0) throw cause
+    throw new CodedError(cause.code, cause.message, {
+      hint: `No label column was found, so the file was read as transactions. If it has labels, name their column with --label. ${cause.hint}`,
+    })
+  }
+  return subjects
 }
 
 /** Adds the context from the block to each transaction, as in the training data. */

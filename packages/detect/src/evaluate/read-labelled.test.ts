@@ -82,3 +82,27 @@ test.each([
     message: expect.stringMatching(message),
   })
 })
+
+/** Reads 40 transactions, of which the latest comes first. */
+async function readTransactions(cellsOf: (row: number) => { date: string; gasPrice: string; fee: string }) {
+  await using directory = await temporaryDirectory()
+  const path = join(directory.path, 'labelled.csv')
+  const rows = Array.from({ length: 40 }, (_, row) => [...Object.values(cellsOf(row)), 21_000, 40 - row, row % 2])
+  await writeFile(path, ['date,gas_price,cost,gas,value,class', ...rows].join('\n'))
+  return await readLabelled(path, undefined)
+}
+
+test.each(['', 'n/a'])('a transaction with the gas price "%s" is left out, with a note', async (gasPrice) => {
+  const read = await readTransactions((row) => ({ date: '2024-01-31', gasPrice: row === 3 ? gasPrice : '7', fee: '1' }))
+  expect([read?.transactions?.length, read?.labels.length]).toEqual([39, 39])
+  expect(read?.notes).toContainEqual(expect.stringMatching(/gas price are left out: 1, first .*labelled\.csv/))
+})
+
+test.each(['YEAR/01/31', '31 Jan YEAR', 'January 31 YEAR'])('reads dollars, and sorts by %s', async (date) => {
+  const read = await readTransactions((row) => ({
+    date: date.replace('YEAR', `${2_024 - row}`),
+    gasPrice: '7',
+    fee: `$${1_620 + row}.25`,
+  }))
+  expect(read?.values[read.names.indexOf('cost')]).toBe(1_659.25)
+})

@@ -31,7 +31,11 @@ const numberForms = {
   '.': /^[-+]?(?:[1-9]\d{0,2}(?:,\d{3})+|\d*)(?:\.\d*)?(?:e[-+]?\d+)?$/i,
   ',': /^[-+]?(?:[1-9]\d{0,2}(?:\.\d{3})+|\d*)(?:,\d*)?(?:e[-+]?\d+)?$/i,
 } as const
+const currency = /^([-+]?)[$€£¥]\s*|\s*[$€£¥]$/
 const thousands = /(?<=\d)[ '’\u00a0\u202f](?=\d{3})/g
+
+/** Dates whose day cannot be taken for the month: the year comes first, or the month has a name. */
+const clearDate = /^\d{4}[-/.]\d\d?[-/.]\d\d?|^\d\d?[ -][a-z]{3,9}\.?[ -]\d{4}|^[a-z]{3,9}\.? \d\d?,? \d{4}/i
 
 type Cells = Record<string, unknown>
 
@@ -95,6 +99,8 @@ function toRows(records: readonly Cells[], origins: readonly string[], labelName
   const notes: string[] = []
   const leftOut = columns.filter((name) => !names.includes(name))
   if (leftOut.length > 0) notes.push(`not used as features: ${leftOut.join(', ')}`)
+  const texts = leftOut.filter((name) => !isExcluded(name))
+  if (texts.length > 0) notes.push(`most cells are not numbers in: ${texts.join(', ')}`)
   const artefacts = names.filter((name) => isArtefact(records, labels, name))
   for (const name of artefacts) notes.push(`rows with ${name} 0 are left out: only one class has them`)
   const time = columns.find((name) => /time|date/i.test(name))
@@ -104,15 +110,23 @@ function toRows(records: readonly Cells[], origins: readonly string[], labelName
     notes.push(`the rows keep their order, because ${time} is not always a number or a date like 2017-03-06`)
   const kept = [...records.keys()].filter((row) => artefacts.every((name) => Number(records[row]?.[name]) !== 0))
   if (hasTimes) kept.sort((one, other) => (times[one] as number) - (times[other] as number))
+  const subjects = kept.map((row, position) => transactionOf(records[row] ?? {}, position))
+  const incomplete = kept.filter((_, position) => subjects[position] === undefined)
+  const areTransactions = incomplete.length < kept.length / 2
+  if (areTransactions && incomplete.length > 0)
+    notes.push(
+      `rows without a whole amount, gas limit or gas price are left out: ${incomplete.length}, first ${origins[incomplete[0] ?? 0]}`,
+    )
+  const used = areTransactions ? kept.filter((_, position) => subjects[position] !== undefined) : kept
   const values = Float32Array.from(
-    kept.flatMap((row) => names.map((name) => Number(records[row]?.[name] ?? Number.NaN))),
+    used.flatMap((row) => names.map((name) => Number(records[row]?.[name] ?? Number.NaN))),
   )
   const rows = { values, features: names.length }
   return {
     ...fillMissing(rows, mediansOf(rows)),
     names,
-    labels: kept.map((row) => labels[row] === true),
-    transactions: transactionsOf(kept.map((row) => records[row] ?? {})),
+    labels: used.map((row) => labels[row] === true),
+    transactions: areTransactions ? subjects.filter((subject) => subject !== undefined) : undefined,
     notes,
   }
 }
@@ -163,7 +177,7 @@ function normaliseNumbers(records: readonly Cells[], origins: readonly string[],
 }
 
 function textOf(cell: string): string {
-  return cell.trim().replace(thousands, '')
+  return cell.trim().replace(currency, '$1').replace(thousands, '')
 }
 
 function isExcluded(name: string): boolean {
@@ -184,7 +198,8 @@ function isArtefact(records: readonly Cells[], labels: readonly boolean[], name:
 
 function timeOf(value: unknown): number {
   const seconds = Number(value ?? Number.NaN)
-  return Number.isNaN(seconds) && /^\d{4}-\d\d-\d\d/.test(String(value)) ? Date.parse(String(value)) : seconds
+  const text = String(value).trim()
+  return Number.isNaN(seconds) && clearDate.test(text) ? Date.parse(text) : seconds
 }
 
 function labelOf(value: unknown, origin: string): boolean {
@@ -195,35 +210,31 @@ function labelOf(value: unknown, origin: string): boolean {
 }
 
 /**
- * Converts rows to transactions, in order, for the detector. Returns `undefined` if they have no amount, gas limit or gas
- * price. A row without addresses becomes a payment between two new addresses.
+ * Converts a row to a transaction for the detector. Returns `undefined` if it has no amount, gas limit or gas price. A
+ * row without addresses becomes a payment between two new addresses.
  */
-function transactionsOf(records: readonly Cells[]): FeatureSubject[] | undefined {
-  const subjects: FeatureSubject[] = []
-  for (const [row, record] of records.entries()) {
-    const form = plainForm(record, { seenAtSeconds: 0 })
-    const fields: Partial<Record<TransactionField, unknown>> = form.kind === 'transaction' ? form.fields : {}
-    const [value, gas, gasPrice, time] = [fields.value, fields.gas, fields.gasPrice, fields.timestamp].map((field) =>
-      /^(?:\d{1,77}|0x[0-9a-f]{1,64})$/i.test(String(field)) ? BigInt(String(field)) : undefined,
-    )
-    if (value === undefined || gas === undefined || gasPrice === undefined) return undefined
-    const unique = (text: string) => `0x${createHash('sha256').update(`${text} ${row}`).digest('hex')}`
-    const addressOf = (field: unknown, name: string) =>
-      /^0x[0-9a-f]{40}$/i.test(String(field)) ? String(field).toLowerCase() : unique(name).slice(0, 42)
-    subjects.push({
-      transaction: {
-        hash: unique('hash'),
-        from: addressOf(fields.from, 'from'),
-        to: addressOf(fields.to, 'to'),
-        valueWei: value,
-        gas,
-        gasPriceWei: gasPrice,
-        blockNumber: time ?? BigInt(row),
-        timestampSeconds: time ?? BigInt(row),
-      },
-    })
+function transactionOf(record: Cells, row: number): FeatureSubject | undefined {
+  const form = plainForm(record, { seenAtSeconds: 0 })
+  const fields: Partial<Record<TransactionField, unknown>> = form.kind === 'transaction' ? form.fields : {}
+  const [value, gas, gasPrice, time] = [fields.value, fields.gas, fields.gasPrice, fields.timestamp].map((field) =>
+    /^(?:\d{1,77}|0x[0-9a-f]{1,64})$/i.test(String(field)) ? BigInt(String(field)) : undefined,
+  )
+  if (value === undefined || gas === undefined || gasPrice === undefined) return undefined
+  const unique = (text: string) => `0x${createHash('sha256').update(`${text} ${row}`).digest('hex')}`
+  const addressOf = (field: unknown, name: string) =>
+    /^0x[0-9a-f]{40}$/i.test(String(field)) ? String(field).toLowerCase() : unique(name).slice(0, 42)
+  return {
+    transaction: {
+      hash: unique('hash'),
+      from: addressOf(fields.from, 'from'),
+      to: addressOf(fields.to, 'to'),
+      valueWei: value,
+      gas,
+      gasPriceWei: gasPrice,
+      blockNumber: time ?? BigInt(row),
+      timestampSeconds: time ?? BigInt(row),
+    },
   }
-  return subjects
 }
 
 export function unreadable(

@@ -62,7 +62,7 @@ export function addRoutes(options: AddRoutesOptions): void {
   addPredictRoutes(app, model, predictions)
   addAnomalyRoutes(app, { anomalies, labels, find })
   addModelRoutes(app, model, now)
-  addLabelRoutes(app, { anomalies, labels, find }, apiKeys)
+  addLabelRoutes(app, { anomalies, labels, find }, { apiKeys, now })
   addAlertStreamRoute(app, anomalies, options.signal)
 }
 

@@ -86,6 +86,8 @@ test('a label is stored with its transaction, and labelled transactions are no l
     transaction: { value: '399999700000000000000' },
   })
   expect((await label({ hash: `0x${'0'.repeat(64)}`, label: 'attack' })).status).toBe(404)
+  const inSeconds = await label({ hash, label: 'attack', expiresAtMs: 2_000_000_000 })
+  expect([inSeconds.status, await inSeconds.text()]).toEqual([400, expect.stringContaining('in milliseconds')])
   const suggested = async () => {
     const reply = await request('/api/v1/labels/suggestions?limit=100', { role: 'reader' })
     return ((await reply.json()) as { transactions: { hash: string }[] }).transactions.map((one) => one.hash)

@@ -7,7 +7,7 @@ import { labelRequestSchema, labelSchema, labelsSchema, suggestionsSchema } from
 import { jsonOf } from '../store/scored-transaction.ts'
 import { suggestLabels } from '../store/suggest-labels.ts'
 import type { ScoredStores } from './anomaly-routes.ts'
-import { parseRequest, route, type ServerApp } from './requests.ts'
+import { badRequest, parseRequest, route, type ServerApp } from './requests.ts'
 
 const params = z.object({ hash: hashSchema })
 const limit = (maximum: number, usual: number) => z.coerce.number().int().min(1).max(maximum).default(usual)
@@ -32,10 +32,12 @@ const suggested = route('reader', 'Suggests which transactions to label next', {
 export function addLabelRoutes(
   app: ServerApp,
   { anomalies, labels, find }: ScoredStores,
-  apiKeys: readonly ApiKey[],
+  { apiKeys, now }: { readonly apiKeys: readonly ApiKey[]; readonly now: () => number },
 ): void {
   app.post('/api/v1/labels', labelled, async (request) => {
     const { author, ...label } = parseRequest(labelRequestSchema, request.body)
+    if (label.expiresAtMs !== undefined && label.expiresAtMs <= now())
+      throw badRequest(`expiresAtMs: ${label.expiresAtMs} is in the past; expected a Unix time in milliseconds`)
     const transaction = await find(label.hash)
     if (transaction === undefined)
       throw new CodedError('DETECT_TRANSACTION_UNKNOWN', `${label.hash} was not scored recently`, {

@@ -1,4 +1,5 @@
 import { labelSchema, labelsSchema, suggestionsSchema } from '@windlass/detect/label-schemas'
+import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { type DetectorFlags, withDetector } from '../release/call-detector.ts'
 import { tableLines } from '../reporters/text-layout.ts'
@@ -15,14 +16,15 @@ export function listLabels(flags: DetectorFlags, context: CommandContext): Promi
       const earlier = await ask({ method: 'GET', path: `${path}?limit=${pageSize}&skip=${skip}`, answer: labelsSchema })
       labels = [...earlier.labels, ...labels]
     }
-    const rows = labels.map(({ hash, label, labelledAtMs, author = '-', note = '' }) => [
+    const rows = labels.map(({ hash, label, labelledAtMs, expiresAtMs, author = '-', note = '' }) => [
       hash,
       label,
       new Date(labelledAtMs).toISOString(),
+      expiresAtMs === undefined ? 'never' : new Date(expiresAtMs).toISOString(),
       author,
       note,
     ])
-    const [header = '', ...listed] = tableLines([['TRANSACTION', 'LABEL', 'WHEN', 'BY', 'NOTE'], ...rows])
+    const [header = '', ...listed] = tableLines([['TRANSACTION', 'LABEL', 'WHEN', 'EXPIRES', 'BY', 'NOTE'], ...rows])
     const learned = listed.flatMap((line, row) => [line, `  ${labels[row]?.lesson ?? ''}`.trimEnd()])
     const lines = rows.length === 0 ? ['no labels yet'] : [header, ...learned]
     return done({ labels }, lines)
@@ -45,7 +47,9 @@ export function addLabel(
   return withDetector(flags, context, async (ask) => {
     const expiresAtMs = expires && Math.round(Date.now() + expires * dayMs)
     const body = { hash, label, note, author, expiresAtMs }
-    const added = await ask({ method: 'POST', path, body, answer: labelSchema })
+    const added = await ask({ method: 'POST', path, body, answer: labelSchema }).catch(
+      explainOlder('--author or --expires'),
+    )
     return done(added, [`${hash} is labelled ${label}`])
   })
 }
@@ -56,7 +60,8 @@ export function removeLabel(
   context: CommandContext,
 ): Promise<CommandResult> {
   return withDetector(flags, context, async (ask) => {
-    const data = await ask({ method: 'DELETE', path: `${path}/${encodeURIComponent(hash)}`, answer: labelSchema })
+    const request = { method: 'DELETE', path: `${path}/${encodeURIComponent(hash)}`, answer: labelSchema } as const
+    const data = await ask(request).catch(explainOlder('how to remove labels'))
     return done(data, [`${hash} has no label any more`])
   })
 }
@@ -75,4 +80,15 @@ export function suggestLabels(
     ])
     return done({ transactions }, lines.length === 0 ? ['nothing to label: no alert without a label is listed'] : lines)
   })
+}
+
+/** A detector of an earlier version refuses the fields and routes that it does not know. */
+function explainOlder(unknown: string): (error: unknown) => never {
+  return (error) => {
+    if (!isCodedError(error) || !/Unrecognized key|There is no route/.test(error.message)) throw error
+    throw new CodedError(error.code, `The running detector is of an earlier version, which does not know ${unknown}.`, {
+      hint: 'Restart it with this version: `windlass down`, then `windlass up`; on a cluster, deploy its new image. Its labels are kept.',
+      cause: error,
+    })
+  }
 }
