@@ -39,7 +39,7 @@ export const detectorSourceSchema = z.discriminatedUnion('kind', [
   z.strictObject({
     kind: z.literal('kafka'),
     brokers: z
-      .array(z.string().regex(/^[^\s:]+:\d+$/, 'a broker: host:port'))
+      .array(z.string().regex(/^([^\s:]+|\[[0-9a-fA-F:.]+\]):\d+$/, 'a broker: host:port'))
       .min(1)
       .describe('Brokers to contact first, each as host:port'),
     topic: z.string().min(1).default('blockchain-transactions').describe('Messages are transactions in JSON'),

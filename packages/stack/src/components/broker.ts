@@ -26,7 +26,7 @@ export const brokerSchema = z
       .default('brokers')
       .describe('Brokers of the stack, brokers managed by the Strimzi operator, or existing external brokers'),
     bootstrap: z
-      .array(z.string().regex(/^[^\s:]+:\d+$/, 'expected host:port'))
+      .array(z.string().regex(/^([^\s:]+|\[[0-9a-fA-F:.]+\]):\d+$/, 'expected host:port'))
       .default([])
       .describe('Addresses of external brokers'),
     tls: z.boolean().default(false).describe('Whether connections to external brokers are encrypted'),

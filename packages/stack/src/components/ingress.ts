@@ -25,7 +25,10 @@ const domainSchema = z
 
 const originSchema = z
   .string()
-  .regex(/^(\*|[a-z][a-z0-9+.-]*:\/\/[a-z0-9*.-]+(:\d+)?)$/, 'expected an origin: https://wallet.example.com')
+  .regex(
+    /^(\*|[a-z][a-z0-9+.-]*:\/\/([a-z0-9*.-]+|\[[0-9a-f:]+\])(:\d+)?)$/,
+    'expected an origin: https://wallet.example.com',
+  )
 
 export const ingressSchema = z
   .strictObject({

@@ -2,8 +2,9 @@ import { systemClock } from '@windlass/rollout/clock'
 import { expectedRelease, readRecentReleases } from '@windlass/rollout/history'
 import type { ComponentOf } from '@windlass/stack/component'
 import type { Stack } from '@windlass/stack/stack'
+import { yamlText } from '@windlass/stack/yaml-text'
 import type { Result } from 'autocannon'
-import { parse } from 'yaml'
+import { parseDocument } from 'yaml'
 import { z } from 'zod'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
 import { recordConfirmations } from '../release/confirmations.ts'
@@ -131,7 +132,14 @@ function testedEntry({ components, environment }: Stack) {
 }
 
 async function requestsIn(file: string): Promise<readonly Request[]> {
-  const parsed = requestsSchema.safeParse(parse(await stackFiles.readFile(file, {})))
+  const document = parseDocument(yamlText(await stackFiles.readFile(file, {})))
+  const [syntaxError] = document.errors
+  if (syntaxError)
+    throw usageError(
+      `${file} is neither JSON nor YAML: ${syntaxError.message.split('\n')[0]?.replace(/:$/, '')}.`,
+      'Correct it there. A comment begins with #, not with //.',
+    )
+  const parsed = requestsSchema.safeParse(document.toJS())
   if (parsed.success) return parsed.data
   throw usageError(
     `${file} is no list of requests: ${z.prettifyError(parsed.error)}`,

@@ -64,6 +64,9 @@ export function createProgram(host: NodeJS.Process): { run(): Promise<ExitCode> 
         terminal: processTerminal({ color: global.color, streams: host }),
         interruption,
       }
+      // An environment is one of a stack file.
+      if (options.env !== undefined && command.options.some(({ long }) => long === '--file'))
+        options.file ??= (await import('../release/stack-file.ts')).stackFileHere(context)
       // Exit only after the other listeners have stopped the processes that would be left behind.
       interruption.force.addEventListener('abort', () => setImmediate(() => host.exit(exitCode.interrupted)))
       code = await runCommand(context, async () => (await load())(options, context))

@@ -24,6 +24,13 @@ test('the programs among the hooks of an install are no objects of the chart; ot
   expect(hooks.map(({ metadata }) => metadata.name)).toEqual(['migrate'])
 })
 
+test('a hook may have a generated name', () => {
+  const hook = (events: string) =>
+    `---\napiVersion: v1\nkind: Pod\nmetadata: { generateName: try-, annotations: { helm.sh/hook: ${events} } }\n`
+  expect(chartObjectsIn(hook('test'))).toEqual({ objects: [], hooks: [] })
+  expect(chartObjectsIn(hook('pre-install')).hooks.map(({ metadata }) => metadata.name)).toEqual(['try'])
+})
+
 describe('a password that a chart generates', () => {
   const chart = (password: string, { image = 'store:1', user = 'app' } = {}): readonly ChartObject[] => [
     { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'store' }, data: { password, user } },

@@ -28,13 +28,29 @@ export interface RenderedChart {
 export function chartObjectsIn(output: string): RenderedChart {
   const objects = parseKubernetesYaml(output)
     .flatMap((document) => listSchema.safeParse(document).data?.items ?? [document])
-    .map((object) => objectSchema.parse(object))
+    .map((object) => objectSchema.parse(withName(object)))
     .filter((object) => {
       const events = hookEventsOf(object)
       return events.length === 0 || events.some((event) => /^(pre|post)-(install|upgrade)$/.test(event))
     })
   const isHook = (object: ChartObject) => programKinds.has(object.kind) && hookEventsOf(object).length > 0
   return { objects: objects.filter((object) => !isHook(object)), hooks: objects.filter(isHook) }
+}
+
+const generatedSchema = z.looseObject({
+  metadata: z.looseObject({
+    name: z.undefined().optional(),
+    generateName: z.string(),
+    annotations: z.looseObject({ 'helm.sh/hook': z.string() }),
+  }),
+})
+
+/** A hook may leave its name to the API server. Here it gets the start of that name, to which its Job adds a hash. */
+function withName(object: unknown): unknown {
+  const { data } = generatedSchema.safeParse(object)
+  if (data === undefined) return object
+  const { generateName, ...metadata } = data.metadata
+  return { ...data, metadata: { ...metadata, name: generateName.replace(/-$/, '') } }
 }
 
 const programKinds: ReadonlySet<string> = new Set(['Job', 'Pod'])

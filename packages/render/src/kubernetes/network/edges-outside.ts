@@ -110,20 +110,27 @@ function hostEdges(options: {
   readonly why: string
 }): readonly Edge[] {
   const { from, hosts, title, why } = options
+  const sixPorts = new Set(hosts.filter(({ host }) => host.startsWith('[')).map(({ port }) => port))
+  // Only for hosts that are written as IPv6 addresses. The second block is the metadata service of AWS.
+  const to = { kind: 'addresses', cidr: '::/0', except: ['fe80::/10', 'fd00:ec2::/32'] } as const
+  const six = sixPorts.size === 0 ? [] : [{ from, to, ports: tcp(...sixPorts), why }]
   const addresses = hosts.map(({ host, port }) => ({
     port,
     namespace: /^[^.]+\.([^.]+)\.svc(\.|$)/.exec(host)?.[1],
   }))
   const byNamespace = Map.groupBy(addresses, ({ namespace }) => namespace)
-  return [...byNamespace].map(([namespace, group]) => ({
-    from,
-    to:
-      namespace === undefined
-        ? { kind: 'addresses', cidr: everyAddress, except: [linkLocalBlock] }
-        : { kind: 'foreign', title, namespace, labels: {} },
-    ports: tcp(...new Set(group.map(({ port }) => port))),
-    why,
-  }))
+  const others = [...byNamespace].map(
+    ([namespace, group]): Edge => ({
+      from,
+      to:
+        namespace === undefined
+          ? { kind: 'addresses', cidr: everyAddress, except: [linkLocalBlock] }
+          : { kind: 'foreign', title, namespace, labels: {} },
+      ports: tcp(...new Set(group.map(({ port }) => port))),
+      why,
+    }),
+  )
+  return [...others, ...six]
 }
 
 /**
