@@ -30,7 +30,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   dashboard: ['read', 'page', '.'],
   detect: ['.', 'evaluate', 'publish', 'analyse', 'models', 'store', 'read'],
   errors: ['.'],
-  local: ['.', 'supervisor', 'logs', 'state', 'processes', 'files'],
+  local: ['.', 'supervisor', 'code', 'logs', 'state', 'processes', 'files'],
   render: ['workflow', 'kubernetes', 'dashboards', 'processes', 'promql', 'object', '.'],
   'render/kubernetes': ['.', 'kustomize', 'network', 'components', 'ingress', 'monitoring', 'objects', 'pods'],
   rollout: ['.', 'actions', 'deploy', 'findings', 'releases', 'run', 'traffic', 'gates', 'capacity', 'plan'],

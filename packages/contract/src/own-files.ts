@@ -1,4 +1,4 @@
-import { chmodSync, readdirSync, rmdirSync, rmSync, statSync } from 'node:fs'
+import { chmodSync, lstatSync, readdirSync, rmdirSync, rmSync, statSync, unlinkSync } from 'node:fs'
 import { join } from 'node:path'
 
 /**
@@ -21,6 +21,17 @@ export function deleteOwn(path: string, isOurs: (path: string) => boolean = () =
     else rmSync(path, { force: true })
   } catch (error) {
     if (!isDirectory || !staying.has((error as NodeJS.ErrnoException).code ?? '')) throw error
+  }
+}
+
+/** Deletes exactly one name that Windlass created: a file, a link but not what is behind it, or an empty directory. */
+export function deleteOwnEntry(path: string): void {
+  const stats = lstatSync(path, { throwIfNoEntry: false })
+  try {
+    if (stats?.isDirectory()) rmdirSync(path)
+    else if (stats) unlinkSync(path)
+  } catch (error) {
+    if (!staying.has((error as NodeJS.ErrnoException).code ?? '')) throw error
   }
 }
 

@@ -2,10 +2,10 @@ import { join } from 'node:path'
 import { deleteOwn } from '@windlass/contract/own-files'
 import type { RecordStore } from '@windlass/target/target'
 import { z } from 'zod'
+import { pruneCode } from './code/code-store.ts'
 import { listDocuments, syncDirectory, writeFileAtomic } from './files/atomic-file.ts'
 import { ensureHome, fileOfName, type Home } from './files/home.ts'
 import { readDocument } from './files/json-document.ts'
-import { pruneProgramFiles } from './state/program-files.ts'
 
 /** Stores records as files; a write is on disk when it returns. */
 export function createFileRecords(home: Home): RecordStore {
@@ -28,7 +28,7 @@ export function createFileRecords(home: Home): RecordStore {
       signal.throwIfAborted()
       ensureHome(home)
       deleteOwn(pathOf(name))
-      if (name.startsWith('release-')) pruneProgramFiles(home)
+      if (name.startsWith('release-')) pruneCode(home)
       syncDirectory(home.records)
     },
   }

@@ -9,28 +9,31 @@ import type { Collision } from '@windlass/target/observation'
 import type { Rendered, Resource } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import { callProcess } from './call-process.ts'
+import { hashFile } from './code/file-facts.ts'
+import { codeNotes } from './code-advice.ts'
 import { evidenceOf } from './evidence.ts'
 import { createFileRecords } from './file-records.ts'
 import { readFileIfPresent, writeFileAtomic } from './files/atomic-file.ts'
 import { type Home, homeAt } from './files/home.ts'
 import { createLeaseLock } from './lease-lock.ts'
-import { readLogs } from './logs/read-logs.ts'
+import { keptLogs, readLogs } from './logs/read-logs.ts'
 import { observeHome, watchHome } from './observe.ts'
-import { findContainerRuntime } from './processes/containers.ts'
+import type { CodeOptions } from './prepare-code.ts'
+import { adviceOn, type PreparedRelease, prepareRelease, recordApplied, storeRelease } from './prepared-release.ts'
+import { findContainerRuntime } from './processes/container-runtime.ts'
+import { killAll } from './processes/process-group.ts'
 import { killGroup } from './processes/process-identity.ts'
 import { findStrays } from './processes/stray-processes.ts'
 import { relocateHome } from './relocate-home.ts'
 import { removeHome } from './remove-home.ts'
 import { appliedSets } from './state/applied-sets.ts'
 import { type Probing, readDesiredSets } from './state/desired-set.ts'
-import { prepareResource, programOf } from './state/prepare-resources.ts'
-import { hasChangedSince, storeProgram } from './state/program-files.ts'
 import { processSetOf, renderReplicas } from './state/render-desired.ts'
 import { resolveSecrets } from './state/secret-files.ts'
 import { type ReplicaStatus, readSetStatuses, type SetStatus } from './state/set-status.ts'
 import { isStateFile } from './state/state-files.ts'
 import { deleteVolumes, stopContainer } from './state/volumes.ts'
-import { forgetSet, wantApplied, wantRemoved, wantReplaced } from './state/want.ts'
+import { forgetSet, wantApplied, wantOrdered, wantRemoved, wantReplaced } from './state/want.ts'
 import { createSupervision } from './supervision.ts'
 import { presentSupervisor, type Supervisor } from './supervisor/supervisor-claim.ts'
 import { CpuMeter, surveyHome } from './survey-home.ts'
@@ -60,9 +63,21 @@ export interface LocalTarget extends Target, AsyncDisposable {
    * Adds the content of programs and images to a release, before it is planned. Throws `LOCAL_SECRET_MISSING` if a secret
    * has no value, unless a missing one may keep the value that runs.
    */
-  prepare(rendered: Rendered, options: { readonly missing: 'refuse' | 'keep' }): Promise<Rendered>
-  /** Whether code of the programs that run has changed since a time. */
-  hasChangedSince(atMs: number): boolean
+  prepare(
+    rendered: Rendered,
+    options: { readonly missing: 'refuse' | 'keep'; readonly code?: CodeOptions | undefined },
+  ): Promise<Rendered>
+  /** The replicas that have a log, also those that no longer run. */
+  keptLogs(): readonly { readonly component: string; readonly name: string; readonly ordinal: number }[]
+  /** Which files of the release that was prepared last are not deployed. */
+  remarks(): readonly string[]
+  /** What a user would not expect about the code and data of programs. Paths are relative to a directory. */
+  notes(directory: string): readonly string[]
+  /**
+   * Begins to compare with the stack file as it is now. The returned function resolves once that has changed, or the code of the
+   * release that was prepared last.
+   */
+  watchCode(stackFile: string | undefined): Promise<(signal: AbortSignal) => Promise<void>>
   /** Stops a replica and starts it again, as it is. */
   readonly restartReplica: Target['replaceReplica']
   /** Restarts an Ethereum node with a task, and returns its result: the task's first word, exit code and last lines. */
@@ -98,10 +113,37 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
   const closed = new AbortController()
   const orClosed = (signal: AbortSignal) => AbortSignal.any([signal, closed.signal])
 
+  let prepared: PreparedRelease | undefined
+  let takenOver: Promise<void> | undefined
+
+  const supervise = async (signal: AbortSignal) => {
+    for (const { id } of readDesiredSets(home).filter((set) => set.replicas.length > 0)) {
+      const reached = (status: SetStatus, supervisor?: Supervisor) =>
+        status.supervisor === supervisor?.number && status.replicas.every((one) => one.readiness.reason !== 'Adopted')
+      await supervision.until(id, reached, orClosed(signal))
+    }
+  }
+
+  /** Comes before the first change: stores the prepared code, and replaces a supervisor of an earlier version. */
+  const takeOver = (signal: AbortSignal) => {
+    const run = async () => {
+      if (prepared) await storeRelease(home, prepared)
+      const wasOutdated = await supervision.endOutdated(orClosed(signal))
+      wantOrdered(home, prepared?.resources ?? [])
+      if (wasOutdated) await supervise(signal)
+    }
+    takenOver ??= run().catch((error: unknown) => {
+      takenOver = undefined
+      throw error
+    })
+    return takenOver
+  }
+
   const replace = async (
     { id, ordinal, signal }: Parameters<Target['replaceReplica']>[0],
     how: { restart: boolean },
   ) => {
+    await takeOver(signal)
     const { generation, replica } = wantReplaced(home, id, ordinal, how)
     const reached = (status: SetStatus) => {
       const seen = status.replicas.find((one) => one.ordinal === ordinal)
@@ -119,8 +161,10 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
 
     async observe({ wanted = [], compare = 'all', signal }) {
       const observation = await observeHome(home, signal)
-      const collisions = compare === 'all' ? portCollisions(home, wanted) : []
-      return collisions.length === 0 ? observation : { ...observation, collisions }
+      if (compare !== 'all' || wanted.length === 0) return observation
+      const collisions = portCollisions(home, wanted)
+      const { fileChanges, advice } = await adviceOn(home, wanted, prepared)
+      return { ...observation, collisions: collisions.length > 0 ? collisions : undefined, fileChanges, advice }
     },
 
     async applied({ signal }) {
@@ -132,13 +176,19 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
 
     watch: ({ signal }) => watchHome(home, orClosed(signal)),
 
-    async prepare(rendered, { missing }) {
+    async prepare(rendered, { missing, code = { services: [], excluded: [] } }) {
       for (const resource of missing === 'refuse' ? rendered.resources : []) {
         const { component } = resource
         resolveSecrets({ home, component, secrets: processSetOf(resource).secrets, environment })
       }
-      return { ...rendered, resources: rendered.resources.map((resource) => prepareResource(home, resource)) }
+      prepared = await prepareRelease({ home, resources: rendered.resources, code, environment })
+      takenOver = undefined
+      return { ...rendered, resources: prepared.resources }
     },
+
+    remarks: () => prepared?.remarks ?? [],
+
+    notes: (directory) => codeNotes(home, directory),
 
     async apply({ resource, replicas, signal }) {
       signal.throwIfAborted()
@@ -146,8 +196,9 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
       const set = processSetOf(resource)
       const runtime = set.container && findContainerRuntime(`${component} is a container`)
       const entry = set.container ? set.program : resolveProgram(set.program)
-      if (set.content !== undefined) storeProgram(home, programOf(set), set.content)
       const secrets = resolveSecrets({ home, component, secrets: set.secrets, environment })
+      await takeOver(signal)
+      recordApplied(home, resource)
       const applied = renderReplicas({ home, resource, set, entry, secrets, probing, maxLogBytes, runtime })
       const generation = wantApplied({ home, resource, set, secrets, applied, replicas, inherited })
       const reached = (status: SetStatus) => status.generation >= generation
@@ -156,6 +207,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
 
     async remove({ id, volumes, signal }) {
       signal.throwIfAborted()
+      await takeOver(signal)
       const generation = wantRemoved(home, id)
       if (generation !== undefined) {
         const reached = (status: SetStatus) => status.generation >= generation && status.replicas.length === 0
@@ -188,18 +240,21 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
 
     logs: (request) => readLogs(home, { ...request, signal: orClosed(request.signal) }),
 
+    keptLogs: () => keptLogs(home),
+
     evidence: ({ component, signal }) => evidenceOf(home, component, signal),
 
     async supervise({ signal }) {
       signal.throwIfAborted()
-      for (const { id } of readDesiredSets(home).filter((set) => set.replicas.length > 0)) {
-        const reached = (status: SetStatus, supervisor?: Supervisor) => status.supervisor === supervisor?.number
-        await supervision.until(id, reached, orClosed(signal))
-      }
+      await takeOver(signal)
+      await supervise(signal)
     },
 
-    hasChangedSince: (atMs) =>
-      readDesiredSets(home).some(({ applied: [first] }) => first !== undefined && hasChangedSince(first.launch, atMs)),
+    async watchCode(path) {
+      const { untilCodeChanges } = await import('./watch-code.ts')
+      const stackFile = path === undefined ? undefined : { path, hash: await hashFile(path).catch(() => undefined) }
+      return (signal) => untilCodeChanges({ home, seen: prepared?.seen, stackFile, signal: orClosed(signal) })
+    },
 
     kill: () => killHome(home),
 
@@ -216,7 +271,8 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
 }
 
 function notStarted(seen: ReplicaStatus): CodedError {
-  return new CodedError('LOCAL_REPLICA_NOT_STARTED', `${seen.name} could not be started: ${seen.readiness.detail}`, {
+  const detail = seen.readiness.detail.replace(/^could not be started: /, '')
+  return new CodedError('LOCAL_REPLICA_NOT_STARTED', `${seen.name} could not be started: ${detail}`, {
     hint: 'Correct the cause, or roll back to the previous release.',
     details: { reason: seen.readiness.reason },
   })
@@ -248,7 +304,7 @@ function killHome(home: Home): void {
   if (supervisor !== undefined) killGroup(supervisor.process)
   deleteOwn(home.desired, (path) => isStateFile(home, path))
   for (const { process, name } of readSetStatuses(home).flatMap((status) => status.replicas)) {
-    if (process !== null) killGroup(process)
+    if (process !== null) killAll({ leader: process, dataDirectory: undefined })
     stopContainer(home, name)
   }
   for (const stray of findStrays(home, new Set())) killGroup(stray)

@@ -24,8 +24,12 @@ export async function observeHome(home: Home, signal: AbortSignal): Promise<Obse
     ids.map((id) => observeSet({ desired: desired.get(id), status: statuses.get(id), supervisor, nowMs, signal })),
   )
   const resources = observed.filter(({ replicas }) => replicas.length > 0)
-  return { atMs: nowMs, resources, warnings: supervisor !== undefined || resources.length === 0 ? [] : [unsupervised] }
+  if (supervisor !== undefined || resources.length === 0) return { atMs: nowMs, resources, warnings: [] }
+  const runs = resources.some(({ replicas }) => replicas.some(({ readiness }) => readiness.reason === 'Unsupervised'))
+  return { atMs: nowMs, resources, warnings: [runs ? unsupervised : allStopped] }
 }
+
+const allStopped = 'Everything has stopped, as after a reboot: run `windlass up`.'
 
 const unsupervised =
   'The supervisor is not running: processes continue to run, but are not probed or restarted. ' +

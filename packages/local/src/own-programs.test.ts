@@ -33,7 +33,8 @@ function resourceOf(component: string, set: Partial<ProcessSet>, ports: Readonly
 }
 
 async function prepared({ target }: LocalPlace, resource: Resource): Promise<Resource> {
-  const { resources } = await target.prepare({ resources: [resource], workloads: [] }, { missing: 'refuse' })
+  const code = { services: [resource.component], excluded: [] }
+  const { resources } = await target.prepare({ resources: [resource], workloads: [] }, { missing: 'refuse', code })
   return resources[0] as Resource
 }
 

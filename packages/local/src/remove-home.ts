@@ -1,10 +1,12 @@
 import { deleteOwn } from '@windlass/contract/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
+import { deleteCodeStore } from './code/code-store.ts'
+import { closeRunDirectory, replicasInRunDirectories } from './code/run-directory.ts'
+import { WrittenFiles } from './code/written-files.ts'
 import { listDocuments, listFiles } from './files/atomic-file.ts'
 import { directoryChanges } from './files/directory-changes.ts'
 import { type Home, setPrefix } from './files/home.ts'
 import { observeHome } from './observe.ts'
-import { pruneProgramFiles } from './state/program-files.ts'
 import { isStateFile } from './state/state-files.ts'
 import { deleteVolumes } from './state/volumes.ts'
 import { presentSupervisor } from './supervisor/supervisor-claim.ts'
@@ -29,11 +31,13 @@ export async function removeHome(home: Home, signal: AbortSignal): Promise<void>
   for await (const _ of directoryChanges([home.supervisor], supervisorLookMs, signal))
     if (presentSupervisor(home) === undefined) break
   signal.throwIfAborted()
+  for (const replica of replicasInRunDirectories(home))
+    closeRunDirectory(home, replica, { written: new WrittenFiles(home) })
   for (const id of listDocuments(home.volumes, setPrefix)) deleteVolumes(home, id)
   const { root, ...directories } = home
   const clear = (directory: string) => deleteOwn(directory, (path) => path === directory || isStateFile(home, path))
   for (const directory of Object.values(directories)) clear(directory)
-  pruneProgramFiles(home)
+  deleteCodeStore(home)
   clear(home.programs)
   if (listFiles(root).length === 0) deleteOwn(root)
 }

@@ -33,6 +33,7 @@ test('a process gets the path of a secret file, and only the allowed variables o
     'FIXTURE_PORT',
     'NODE_COMPILE_CACHE',
     'PATH',
+    'PYTHONUNBUFFERED',
     'TZ',
     'WINDLASS_CONFIG_FILE',
     'WINDLASS_DATA_DIR',

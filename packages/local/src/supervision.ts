@@ -7,8 +7,9 @@ import { directoryChanges } from './files/directory-changes.ts'
 import { ensureHome, type Home, supervisorLogOf } from './files/home.ts'
 import { limitSupervisorLog } from './logs/log-files.ts'
 import { lastLines } from './logs/tail-log.ts'
-import { readSetStatus, type SetStatus } from './state/set-status.ts'
-import { presentSupervisor, type Supervisor } from './supervisor/supervisor-claim.ts'
+import { isRunning, signalProcess } from './processes/process-identity.ts'
+import { readSetStatus, readSetStatuses, type SetStatus } from './state/set-status.ts'
+import { presentSupervisor, type Supervisor, supervisorVersion } from './supervisor/supervisor-claim.ts'
 
 const maxStarts = 3
 /** A killed supervisor writes no file, so a waiting command must check whether it still runs. */
@@ -28,6 +29,23 @@ export function createSupervision(home: Home, inherited: Readonly<Record<string,
     child.once('exit', done).once('error', done)
   }
   return {
+    /**
+     * Ends a supervisor of an earlier version, which would refuse the wanted state of this one; the next one adopts its
+     * processes. Returns whether there was one.
+     */
+    async endOutdated(signal: AbortSignal): Promise<boolean> {
+      const outdated = presentSupervisor(home)
+      if (outdated === undefined || outdated.version >= supervisorVersion) return false
+      for await (const _ of directoryChanges([home.status, home.supervisor], supervisorLookMs, signal)) {
+        if (!isRunning(outdated.process)) return true
+        // Only its parent learns whether a job has succeeded.
+        const replicas = readSetStatuses(home).flatMap((set) => set.replicas)
+        if (replicas.every(({ readiness }) => readiness.reason !== 'Running'))
+          signalProcess(outdated.process, 'SIGTERM')
+      }
+      throw signal.reason
+    },
+
     /**
      * Waits until the status of a set satisfies `reached`, and keeps a supervisor running until then.
      *

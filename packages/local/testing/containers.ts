@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import type { TestContext } from 'vitest'
-import { findContainerRuntime } from '../src/processes/containers.ts'
+import { findContainerRuntime } from '../src/processes/container-runtime.ts'
 
 /**
  * Returns the first of these images that this machine has and can run. Otherwise it skips the test with the reason, or fails it

@@ -2,6 +2,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { z } from 'zod'
 import { componentSchema } from './component.ts'
 import { nameSchema } from './components/name.ts'
+import { localPodSchema } from './components/pod.ts'
 import {
   failoverSchema,
   meshSchema,
@@ -40,10 +41,13 @@ export const stackSchema = z.strictObject({
   timeouts: timeoutsSchema.optional(),
   /** By how much `up --free-ports` has moved the ports of the components. */
   portOffset: z.int().optional(),
+  /** On a local target, by component: the settings of `pod` that the file sets. */
+  localPods: z.record(nameSchema, localPodSchema).optional(),
   components: z.record(nameSchema, componentSchema),
 })
 
 export type Stack = z.infer<typeof stackSchema>
+export type LocalPods = NonNullable<Stack['localPods']>
 export type Elsewhere = z.infer<typeof elsewhereSchema>
 
 /** Parses the stored stack of a release. Throws `STACK_RECORD_INVALID` if it is invalid. */

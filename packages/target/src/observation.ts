@@ -15,9 +15,20 @@ export interface Observation {
   /** The requested resources that applying would change; omitted if the target cannot tell. */
   readonly differences?: readonly ResourceDifference[]
   /** Existing resources that a requested one can only replace, because both use the same port of this machine. */
-  readonly collisions?: readonly Collision[]
+  readonly collisions?: readonly Collision[] | undefined
   /** Id of a requested quota that has no room for new replicas while the present ones still run. */
   readonly tightQuota?: string | undefined
+  /** By the id of a requested resource: the files of its program that applying it would change. */
+  readonly fileChanges?: Readonly<Record<string, readonly FileChange[]>> | undefined
+  /** Warnings for a plan with the requested resources that only the target can give. */
+  readonly advice?: readonly string[] | undefined
+}
+
+/** A file in two versions; `from` or `to` is omitted where it does not exist. */
+export interface FileChange {
+  readonly path: string
+  readonly from?: string | undefined
+  readonly to?: string | undefined
 }
 
 /** Two resources of which only one can run at a time. */

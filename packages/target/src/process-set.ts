@@ -1,6 +1,6 @@
 import { z } from 'zod'
 
-/** A probe of a process: `GET path` of a named port, 2xx passes. */
+/** A probe of a process: `GET path` of a named port, 2xx and 3xx pass. */
 export const processProbeSchema = z.strictObject({ port: z.string(), path: z.string() })
 
 export const processReplicaSchema = z.strictObject({
@@ -44,6 +44,8 @@ export const processSetSchema = z.strictObject({
   environment: z.record(z.string(), z.string()).default({}),
   /** Working directory of a program of the user; its data directory if omitted. */
   directory: z.string().optional(),
+  /** The user's choice of the files that are its code. */
+  files: z.array(z.string()).optional(),
   /** Digest of the program's files; the local target sets it, so that changed code is a change of the resource. */
   content: z.string().optional(),
   /** Runs `program` in a container. */
@@ -57,6 +59,9 @@ export const processSetSchema = z.strictObject({
       dataPath: z.string(),
       /** Ports of this machine that it calls as `host.docker.internal`. */
       calls: z.array(z.int().min(1).max(65535)),
+      /** Replace the user and the entry point of the image. */
+      user: z.int().min(1).optional(),
+      command: z.array(z.string()).optional(),
     })
     .optional(),
   secrets: z.array(processSecretSchema).default([]),

@@ -29,7 +29,12 @@ const directories = [
  * | `data/<component>-<ordinal>/` | processes | data of a replica; kept unless volumes are to be deleted |
  * | `volumes/<id>.json` | commands | all data directories that a process set has ever had |
  * | `config/<component>-<hash>.json` | commands | configuration file of a process |
- * | `programs/<hash>/` | commands | files of the user's programs, as a release was deployed with them |
+ * | `volumes/<replica>.finished` | supervisor | the revision of a job that has completed |
+ * | `programs/files/<hash>` | commands | one version of one file of the user's programs |
+ * | `programs/manifests/`, `programs/latest.json` | commands | the files of each version of a program, and the latest versions |
+ * | `programs/written.json` | supervisor | the user's files that programs write |
+ * | `programs/run/<replica>/` | supervisor | where a replica runs while its own directory holds other code |
+ * | `programs/kept/`, `programs/<hash>/` | processes | data that may exist nowhere else; the second is of format 3 |
  * | `secrets/<name>-<hash>` | commands | value of a secret, 0600 |
  * | `logs/<replica>.log` | processes | output of the current run |
  * | `logs/<replica>.log.<run>.<part>` | supervisor | earlier runs, and earlier parts of a run with much output |

@@ -1,4 +1,5 @@
 import type { LogLine, LogOptions } from '@windlass/target/target'
+import { listFiles } from '../files/atomic-file.ts'
 import { directoryChanges } from '../files/directory-changes.ts'
 import type { Home } from '../files/home.ts'
 import { readDesiredSets } from '../state/desired-set.ts'
@@ -37,7 +38,19 @@ function loggedReplicas(home: Home, options: LogOptions) {
         component === (options.component ?? component) && one.ordinal === (options.replica ?? one.ordinal)
       if (isRequested) logged.set(one.name, { component, replica: one.name, run: 'run' in one ? one.run : 0 })
     }
+  for (const { component, name, ordinal } of keptLogs(home)) {
+    if (logged.has(name) || component !== options.component || ordinal !== (options.replica ?? ordinal)) continue
+    logged.set(name, { component, replica: name, run: (logPartsOf(home, name).at(-1)?.run ?? 0) + 1 })
+  }
   return logged.values()
+}
+
+/** The replicas that have a log, also those that no longer run. */
+export function keptLogs(home: Home): readonly { component: string; name: string; ordinal: number }[] {
+  return listFiles(home.logs).flatMap((file) => {
+    const [, name, component, ordinal] = /^((.+)-(\d+))\.log$/.exec(file) ?? []
+    return name && component ? [{ component, name, ordinal: Number(ordinal) }] : []
+  })
 }
 
 /** Reads new lines of a replica's log, across runs and rotated parts. */

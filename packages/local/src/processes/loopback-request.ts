@@ -1,9 +1,11 @@
+import { systemCode } from '@windlass/errors/describe-error'
+
 // An `import` would also evaluate all of `fetch`, which costs every command a tenth of a second of CPU.
 const { Agent, request } = process.getBuiltinModule('node:http')
 
 const kept = new Agent({ keepAlive: true })
 
-/** One HTTP request to a port of 127.0.0.1. */
+/** One HTTP request to a port on loopback. */
 export interface LoopbackRequest {
   readonly port: number
   readonly method: string
@@ -29,19 +31,34 @@ export async function loopbackRequest(options: LoopbackRequest): Promise<Loopbac
   const agent = isRepeatable ? kept : false
   signal.throwIfAborted()
   try {
-    return await new Promise<LoopbackReply>((resolve, reject) => {
-      const outgoing = request({ host: '127.0.0.1', port, method, path, headers, agent, signal }, (reply) => {
-        const chunks: Buffer[] = []
-        reply.on('data', (chunk: Buffer) => chunks.push(chunk))
-        reply.on('error', reject)
-        reply.on('end', () => resolve({ status: reply.statusCode ?? 0, body: Buffer.concat(chunks).toString('utf8') }))
-      })
-      outgoing.on('error', reject)
-      outgoing.end(body)
-    })
+    return await onLoopback(
+      (host) =>
+        new Promise<LoopbackReply>((resolve, reject) => {
+          const outgoing = request({ host, port, method, path, headers, agent, signal }, (reply) => {
+            const chunks: Buffer[] = []
+            reply.on('data', (chunk: Buffer) => chunks.push(chunk))
+            reply.on('error', reject)
+            reply.on('end', () =>
+              resolve({ status: reply.statusCode ?? 0, body: Buffer.concat(chunks).toString('utf8') }),
+            )
+          })
+          outgoing.on('error', reject)
+          outgoing.end(body)
+        }),
+    )
   } catch (error) {
     signal.throwIfAborted()
     if (isRepeatable) return loopbackRequest({ ...options, isRepeatable: false })
     throw error
+  }
+}
+
+/** Connects to 127.0.0.1, and to ::1 if nothing listens there: that is all that `localhost` means to some programs. */
+export async function onLoopback<Result>(connect: (host: string) => Promise<Result>): Promise<Result> {
+  try {
+    return await connect('127.0.0.1')
+  } catch (error) {
+    if (systemCode(error) !== 'ECONNREFUSED') throw error
+    return connect('::1').catch(() => Promise.reject(error))
   }
 }

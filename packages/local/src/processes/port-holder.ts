@@ -13,7 +13,7 @@ export interface PortHolder {
 /** Finds the process that listens on `port` of the loopback interface; `undefined` if the port is free. */
 export async function findPortHolder(port: number): Promise<PortHolder | undefined> {
   if (process.platform !== 'linux') return (await answers(port)) ? {} : undefined
-  const socket = listeningSocketOf(port)
+  const socket = listeningAddresses(port).find(({ scope }) => scope !== 'other')?.inode
   if (socket === undefined) return undefined
   const pid = processOfSocket(socket)
   if (pid === undefined) return {}
@@ -35,23 +35,30 @@ async function answers(port: number): Promise<boolean> {
 
 const listenState = '0A'
 
-/** Inode of the socket that listens on a port of 127.0.0.1, directly or through a wildcard address. */
-function listeningSocketOf(port: number): string | undefined {
-  const hexPort = port.toString(16).toUpperCase().padStart(4, '0')
-  for (const table of ['/proc/net/tcp', '/proc/net/tcp6']) {
-    // A host without IPv6 has no table for it.
-    for (const row of readProc(() => readFileSync(table, 'utf8').split('\n').slice(1)) ?? []) {
-      const [, local = '', , state, , , , , , inode] = row.trim().split(/\s+/)
-      const [address = '', localPort] = local.split(':')
-      if (state === listenState && localPort === hexPort && coversLoopback(address)) return inode
-    }
-  }
-  return undefined
+/** A socket that listens: on loopback, on all addresses, or on another one. */
+interface ListeningAddress {
+  readonly inode: string
+  readonly scope: 'loopback' | 'all' | 'other'
 }
 
-/** Addresses are in the byte order of the host: 127.0.0.1 ends in 7F if that is little-endian. */
-function coversLoopback(address: string): boolean {
-  return /^0+$/.test(address) || address.endsWith('7F') || address === '7F000001'
+/** The sockets that listen on a port, in the network of this process or of the one with the directory `proc`; only on Linux. */
+export function listeningAddresses(port: number, proc = '/proc'): ListeningAddress[] {
+  const hexPort = port.toString(16).toUpperCase().padStart(4, '0')
+  // A host without IPv6 has no table for it.
+  const rows = ['tcp', 'tcp6'].flatMap(
+    (table) => readProc(() => readFileSync(`${proc}/net/${table}`, 'utf8').split('\n')) ?? [],
+  )
+  return rows.flatMap((row) => {
+    const [, local = '', , state, , , , , , inode = ''] = row.trim().split(/\s+/)
+    const [address = '', localPort] = local.split(':')
+    return state === listenState && localPort === hexPort ? [{ inode, scope: scopeOf(address) }] : []
+  })
+}
+
+/** Addresses are in the byte order of the host: if that is little-endian, 127.0.0.1 ends in 7F and ::1 in 01000000. */
+function scopeOf(address: string): ListeningAddress['scope'] {
+  if (/^0+$/.test(address)) return 'all'
+  return /7F$|^7F000001$|^0{24}(01000000|00000001)$/.test(address) ? 'loopback' : 'other'
 }
 
 function processOfSocket(inode: string): number | undefined {

@@ -32,7 +32,12 @@ export function killGroup(identity: ProcessIdentity): boolean {
   return isRunning(identity) && (sendSignal(-identity.pid, 'SIGKILL') || sendSignal(identity.pid, 'SIGKILL'))
 }
 
-function sendSignal(pid: number, signal: NodeJS.Signals): boolean {
+/** Sends a signal to a process group; false if it is empty. Signal 0 only asks. */
+export function signalGroup(group: number, signal: NodeJS.Signals | 0): boolean {
+  return sendSignal(-group, signal)
+}
+
+function sendSignal(pid: number, signal: NodeJS.Signals | 0): boolean {
   try {
     return process.kill(pid, signal)
   } catch {
@@ -42,11 +47,20 @@ function sendSignal(pid: number, signal: NodeJS.Signals): boolean {
 
 let bootId: string | undefined
 
+function thisBoot(): string {
+  bootId ??= readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()
+  return bootId
+}
+
+/** Whether a process was started since the machine booted, as far as its identity tells. */
+export function isOfThisBoot({ started }: ProcessIdentity): boolean {
+  return process.platform !== 'linux' || !started.includes('/') || started.startsWith(`${thisBoot()}/`)
+}
+
 function startedOnLinux(pid: number): string | undefined {
   const fields = statOf(pid)
   if (fields === undefined || hasEnded(fields)) return undefined
-  bootId ??= readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()
-  return `${bootId}/${fields.startTicks}`
+  return `${thisBoot()}/${fields.startTicks}`
 }
 
 /**
@@ -77,10 +91,33 @@ export function cpuTimeMs(pid: number): number | undefined {
 
 /** Adds up a measure of a process and of all that it has started; `undefined` if it has ended, or not on Linux. */
 export function sumOfTree(pid: number, measure: (pid: number) => number): number | undefined {
-  return readProc(() => {
-    const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean)
-    return children.reduce((sum, child) => sum + (sumOfTree(Number(child), measure) ?? 0), measure(pid))
-  })
+  return readProc(() => childrenOf(pid).reduce((sum, child) => sum + (sumOfTree(child, measure) ?? 0), measure(pid)))
+}
+
+function childrenOf(pid: number): number[] {
+  return readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean).map(Number)
+}
+
+/** What processes have written: characters, to anything, and bytes of the file pages that they have changed. */
+export interface WriteCounts {
+  readonly chars: number
+  readonly pageBytes: number
+}
+
+/** The sums of these processes and of all that they have started; `undefined` if the system does not count for the first. */
+export function writeCounts(pids: readonly number[]): WriteCounts | undefined {
+  const all = new Set(pids)
+  const sums = { chars: 0, pageBytes: 0 }
+  for (const pid of all) {
+    const counts = /^wchar: (\d+)$[\s\S]*^write_bytes: (\d+)$/m.exec(
+      readProc(() => readFileSync(`/proc/${pid}/io`, 'utf8')) ?? '',
+    )
+    if (counts === null && pid === pids[0]) return undefined
+    sums.chars += Number(counts?.[1] ?? 0)
+    sums.pageBytes += Number(counts?.[2] ?? 0)
+    for (const child of readProc(() => childrenOf(pid)) ?? []) all.add(child)
+  }
+  return sums
 }
 
 /** Reads from `/proc`; `undefined` if the process has ended or belongs to another user, or if the system has no such file. */

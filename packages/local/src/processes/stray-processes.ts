@@ -24,7 +24,7 @@ export function findSigners(home: string | undefined): Signer[] {
     const keys = variableOf(pid, validatorKeysVariable)?.split(' ')
     const root = keys && homeOfProcess(pid)
     if (keys === undefined || root === undefined) return []
-    const replica = basename(variableOf(pid, dataDirectoryVariable) ?? '')
+    const replica = basename(dataDirectoryOfProcess(pid) ?? '')
     const component = home && root === homeAt(home).root ? replica.replace(/-\d+$/, '') : undefined
     return { name: `${replica} in ${root}`, component, keys }
   })
@@ -32,8 +32,13 @@ export function findSigners(home: string | undefined): Signer[] {
 
 /** Root of the home whose data directory a process, or the one that started it, was given; only on Linux. */
 export function homeOfProcess(pid: number): string | undefined {
-  const directory = dirname(variableOf(pid, dataDirectoryVariable) ?? '')
+  const directory = dirname(dataDirectoryOfProcess(pid) ?? '')
   return basename(directory) === 'data' ? dirname(directory) : undefined
+}
+
+/** The data directory that a process, or the one that started it, was given; only on Linux. */
+export function dataDirectoryOfProcess(pid: number): string | undefined {
+  return variableOf(pid, dataDirectoryVariable)
 }
 
 function variableOf(pid: number, name: string): string | undefined {

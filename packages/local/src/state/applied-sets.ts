@@ -17,6 +17,7 @@ export function appliedSets(home: Home): readonly AppliedResource[] {
 
 function appliedSet({ id, component, digest, applied }: DesiredSet, { launch, care }: DesiredReplica): AppliedResource {
   const { container } = launch
+  const { ports, dataPath, calls, user, command } = container ?? {}
   const body = processSetSchema.parse({
     kind: 'processes',
     program: launch.entry,
@@ -24,7 +25,7 @@ function appliedSet({ id, component, digest, applied }: DesiredSet, { launch, ca
     config: configOf(launch),
     directory: launch.directory,
     content: launch.content,
-    container: container && { ports: container.ports, dataPath: container.dataPath, calls: container.calls },
+    container: container && { ports, dataPath, calls, user, command },
     secrets: Object.entries(launch.secretFiles).map(([name, path]) => {
       const fileVariable = Object.entries(launch.environment).find(([, value]) => value === path)?.[0]
       return { name, fileVariable, source: { from: 'file', path } }

@@ -1,6 +1,7 @@
 import { join } from 'node:path'
 import { digestOf } from '@windlass/target/canonical-json'
 import { type processProbeSchema, processSetSchema } from '@windlass/target/process-set'
+import { phases } from '@windlass/target/resource'
 import { z } from 'zod'
 import { listDocuments, readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
 import { fileOfName, type Home, setPrefix } from '../files/home.ts'
@@ -65,6 +66,8 @@ const desiredSetSchema = z.strictObject({
   component: z.string(),
   /** Digest of the last applied resource; empty if it has been removed since. */
   digest: z.string(),
+  /** The ids of the sets that it needs, and its phase: after a power loss the supervisor starts it in that order. */
+  order: z.strictObject({ needs: z.array(z.string()), phase: z.enum(phases) }).optional(),
   /** Increases with every write, so that the supervisor can report which version it has read. */
   generation: z.int().min(1),
   /** Variables of the command that every process inherits. */
@@ -84,6 +87,11 @@ export type ProcessProbe = z.infer<typeof processProbeSchema>
 export type Care = z.infer<typeof careSchema>
 export type DesiredReplica = z.infer<typeof desiredReplicaSchema>
 export type DesiredSet = z.infer<typeof desiredSetSchema>
+
+/** Whether a process is a program of the user on this machine, which may write among the user's files. */
+export function isOwnProgram({ container, directory, content }: Launch): boolean {
+  return container === undefined && (directory !== undefined || content !== undefined)
+}
 
 const pathOf = (home: Home, id: string) => join(home.desired, fileOfName(id))
 

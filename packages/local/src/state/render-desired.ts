@@ -5,7 +5,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { type ProcessReplica, type ProcessSet, processSetSchema } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
 import { dataDirectoryOf, dataDirectoryVariable, type Home } from '../files/home.ts'
-import type { ContainerRuntime } from '../processes/containers.ts'
+import type { ContainerRuntime } from '../processes/container-runtime.ts'
 import { type DesiredReplica, type Launch, type Probing, revisionOf } from './desired-set.ts'
 import type { ResolvedSecret } from './secret-files.ts'
 import { containerOf } from './volumes.ts'
@@ -57,11 +57,12 @@ export function renderReplicas(options: {
   const care = { probes, probing, restart, stopGraceMs, maxLogBytes }
   return set.replicas.map((replica: ProcessReplica) => {
     const dataDirectory = dataDirectoryOf(home, resource.component, replica.ordinal)
-    const environment = { ...shared, ...replica.environment, [dataDirectoryVariable]: dataDirectory }
-    const known = { ...environment, [dataDirectoryVariable]: container?.dataPath ?? dataDirectory }
+    const written = { ...shared, ...replica.environment, [dataDirectoryVariable]: container?.dataPath ?? dataDirectory }
+    const known = expanded(written, new Set(Object.keys(set.environment)))
+    const environment = { ...known, [dataDirectoryVariable]: dataDirectory }
     const launch = {
       entry,
-      arguments: set.arguments.map((word) => withVariables(word, known)),
+      arguments: set.arguments.map((word) => withVariables(word, (name) => known[name])),
       environment,
       ports: replica.ports,
       dataDirectory,
@@ -75,9 +76,18 @@ export function renderReplicas(options: {
   })
 }
 
+/** Replaces `$(NAME)` in the variables that the user has set, by any other variable, whichever comes first. */
+function expanded(variables: Readonly<Record<string, string>>, own: ReadonlySet<string>): Record<string, string> {
+  const lookUp = (name: string, through: readonly string[]): string | undefined => {
+    const value = Object.hasOwn(variables, name) && !through.includes(name) ? variables[name] : undefined
+    return value && own.has(name) ? withVariables(value, (other) => lookUp(other, [...through, name])) : value
+  }
+  return Object.fromEntries(Object.keys(variables).map((name) => [name, lookUp(name, []) ?? '']))
+}
+
 /** Replaces `$(NAME)` as Kubernetes does: unknown names stay, and `$$(NAME)` stands for the text `$(NAME)`. */
-function withVariables(word: string, variables: Readonly<Record<string, string>>): string {
-  return word.replace(/(\$?)\$\((\w+)\)/g, (text, dollar, name) => (dollar ? text.slice(1) : (variables[name] ?? text)))
+function withVariables(word: string, lookUp: (name: string) => string | undefined): string {
+  return word.replace(/(\$?)\$\((\w+)\)/g, (text, dollar, name) => (dollar ? text.slice(1) : (lookUp(name) ?? text)))
 }
 
 /** Whether Node.js runs this file; any other program is started itself. */
@@ -87,13 +97,13 @@ export function isNodeProgram(entry: string): boolean {
 
 function containerIn(
   dataDirectory: string,
-  { ports, dataPath, calls }: NonNullable<ProcessSet['container']>,
+  { ports, dataPath, calls, user, command }: NonNullable<ProcessSet['container']>,
   runtime: ContainerRuntime,
 ): Launch['container'] {
   const present = containerOf(dataDirectory)
   const name =
     present?.runtime === runtime ? present.name : `windlass-${basename(dataDirectory)}-${randomUUID().slice(0, 8)}`
-  return { ports, dataPath, calls, runtime, name }
+  return { ports, dataPath, calls, user, command, runtime, name }
 }
 
 /**

@@ -5,7 +5,9 @@ import { z } from 'zod'
 import { writeFileAtomic } from '../files/atomic-file.ts'
 import { fileOfName, type Home } from '../files/home.ts'
 import { readDocument } from '../files/json-document.ts'
-import { askRuntime, containerSchema, removeContainer } from '../processes/containers.ts'
+import { askRuntime } from '../processes/container-runtime.ts'
+import { containerSchema, removeContainer } from '../processes/containers.ts'
+import { forgetFinished } from './finished-jobs.ts'
 
 const containerRecordSchema = containerSchema.extend({ directory: z.string() })
 const containerRecord = 'container.json'
@@ -49,6 +51,7 @@ export function deleteVolumes(home: Home, id: string): void {
   for (const directory of directories) {
     const container = containerOf(directory)
     if (container) askRuntime(container.runtime, ['volume', 'rm', '--force', container.name])
+    forgetFinished(home, basename(directory))
     deleteOwn(directory)
   }
   const replicas = new Set(directories.map((directory) => basename(directory)))

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { deleteOwn } from '@windlass/contract/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
@@ -12,6 +13,7 @@ import {
   readDesiredSets,
   writeDesiredSet,
 } from './desired-set.ts'
+import { forgetJobsNeeding } from './finished-jobs.ts'
 import { configFileOf, holdReplicas } from './render-desired.ts'
 import type { ResolvedSecret } from './secret-files.ts'
 import { readSetStatus, statusPath } from './set-status.ts'
@@ -43,6 +45,7 @@ export function wantApplied(options: {
   writeFileAtomic(config.path, config.text, { durable: true })
   const replicas = options.replicas === 'hold' ? holdReplicas(applied, before?.replicas ?? []) : applied
   const directories = replicas.map((replica) => replica.launch.dataDirectory)
+  if (!directories.some(existsSync)) forgetJobsNeeding(home, id)
   claimVolumes(home, id, directories)
   for (const { launch } of replicas) if (launch.container) recordContainer(launch.dataDirectory, launch.container)
   const generation = nextGeneration(home, id, before)
@@ -50,6 +53,7 @@ export function wantApplied(options: {
     id,
     component,
     digest,
+    order: orderOf(resource),
     generation,
     inherited,
     applied: [...applied],
@@ -80,6 +84,18 @@ export function wantReplaced(home: Home, id: string, ordinal: number, { restart 
     replicas: before.replicas.map(changed),
   })
   return { generation, replica }
+}
+
+/** Gives the sets of an earlier version of Windlass their order, without a change that restarts anything. */
+export function wantOrdered(home: Home, resources: readonly Resource[]): void {
+  for (const resource of resources) {
+    const set = readDesiredSet(home, resource.id)
+    if (set && set.order === undefined) writeDesiredSet(home, { ...set, order: orderOf(resource) })
+  }
+}
+
+function orderOf({ needs, phase }: Resource): DesiredSet['order'] {
+  return { needs: [...needs], phase }
 }
 
 /** Applying the same again does not undo a restart. */

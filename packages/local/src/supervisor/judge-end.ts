@@ -9,6 +9,9 @@ export interface EndJudgement {
   readonly restMs: number
 }
 
+export const completed = { state: 'ready', reason: 'Completed', detail: 'completed with exit code 0' } as const
+
+const endedWellHint = ' (a service must stay in the foreground, also when its input is closed, as it is here)'
 const firstRestMs = 250
 const longestRestMs = 30_000
 
@@ -25,11 +28,11 @@ export function judgeEnd(options: {
 }): EndJudgement {
   const { exits, exit, unwell } = options
   const { policy, budget, windowMs } = options.restart
-  if (policy === 'on-failure' && exit.code === 0) {
-    const finding = { state: 'ready', reason: 'Completed', detail: 'completed with exit code 0' } as const
-    return { finding, restMs: Number.POSITIVE_INFINITY }
-  }
-  const what = unwell === undefined ? endInWords(exit) : `was stopped because ${unwell}`
+  if (policy === 'on-failure' && exit.code === 0) return { finding: completed, restMs: Number.POSITIVE_INFINITY }
+  const what =
+    unwell === undefined
+      ? `${endInWords(exit)}${exit.code === 0 ? endedWellHint : ''}`
+      : `was stopped because ${unwell}`
   const count = exits.filter((past) => past.endedAtMs > exit.endedAtMs - windowMs).length
   if (count > budget) {
     const times = count === 1 ? 'once' : `${count} times`
@@ -49,7 +52,7 @@ const passing: readonly string[] = ['PortTaken', 'StartFailed']
 
 /** Whether a replica that does not run stays stopped until the next deploy. */
 export function restsForGood(readiness: Pick<Readiness, 'state' | 'reason'>): boolean {
-  return readiness.reason === 'Completed' || (readiness.state === 'failed' && !passing.includes(readiness.reason))
+  return readiness.reason === completed.reason || (readiness.state === 'failed' && !passing.includes(readiness.reason))
 }
 
 /** How a run ended: `exited with code 1`. */

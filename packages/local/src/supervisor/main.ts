@@ -2,12 +2,14 @@ import { writeSync } from 'node:fs'
 import { giveUpClaim } from '../files/fenced-claim.ts'
 import { ensureHome, homeAt } from '../files/home.ts'
 import { limitSupervisorLog } from '../logs/log-files.ts'
-import type { SupervisorLog } from './replica-runner.ts'
+import type { SupervisorLog } from './runner-context.ts'
 import { supervise } from './supervise.ts'
-import { claimSupervision } from './supervisor-claim.ts'
+import { checkSignal, claimSupervision } from './supervisor-claim.ts'
 
 // The program of the supervisor. Its only argument is the directory that it manages; its output is its log.
 
+// Until `supervise` listens, a request to record written files must not end the process.
+process.on(checkSignal, () => {})
 const home = homeAt(process.argv[2] ?? '.')
 ensureHome(home)
 const claim = claimSupervision(home)

@@ -1,7 +1,7 @@
 import { connect } from 'node:net'
 import { failureReasons } from '@windlass/contract/health'
 import { describeError, systemCode } from '@windlass/errors/describe-error'
-import { type LoopbackReply, loopbackRequest } from '../processes/loopback-request.ts'
+import { type LoopbackReply, loopbackRequest, onLoopback } from '../processes/loopback-request.ts'
 import type { ProcessProbe } from '../state/desired-set.ts'
 
 /** The result of one probe; `silent` if there was no answer to judge. */
@@ -21,7 +21,7 @@ export async function probe(options: {
   const timeout = AbortSignal.timeout(options.timeoutMs)
   try {
     const signal = AbortSignal.any([options.signal, timeout])
-    if (path === '') return await probeConnection(port, signal)
+    if (path === '') return await onLoopback((host) => probeConnection(host, port, signal))
     return judge(path, await loopbackRequest({ port, method: 'GET', path, signal }))
   } catch (error) {
     options.signal.throwIfAborted()
@@ -34,9 +34,9 @@ export async function probe(options: {
 /** A connection that stays open for a moment: the ports of a container accept some before its program listens. */
 const openMs = 100
 
-function probeConnection(port: number, signal: AbortSignal): Promise<ProbeResult> {
+function probeConnection(host: string, port: number, signal: AbortSignal): Promise<ProbeResult> {
   return new Promise((resolve, reject) => {
-    const socket = connect({ port, host: '127.0.0.1', signal })
+    const socket = connect({ port, host, signal })
     const end = (result: ProbeResult) => {
       resolve(result)
       socket.destroy()
@@ -48,9 +48,11 @@ function probeConnection(port: number, signal: AbortSignal): Promise<ProbeResult
 }
 
 function judge(path: string, reply: LoopbackReply): ProbeResult {
-  if (reply.status >= 200 && reply.status < 300) return { state: 'pass' }
+  // As on Kubernetes, a redirect passes.
+  if (reply.status >= 200 && reply.status < 400) return { state: 'pass' }
   return {
     state: 'fail',
-    detail: failureReasons(reply.body) ?? `${path} answers ${reply.status}: ${reply.body.slice(0, 200)}`,
+    detail:
+      failureReasons(reply.body) ?? `${path} answers ${reply.status}${reply.body && `: ${reply.body.slice(0, 200)}`}`,
   }
 }

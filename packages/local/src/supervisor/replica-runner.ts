@@ -1,46 +1,58 @@
-import { logText } from '@windlass/contract/log-text'
+import { mkdirSync } from 'node:fs'
+import { join } from 'node:path'
 import { createWakeup } from '@windlass/contract/wakeup'
 import { describeError } from '@windlass/errors/describe-error'
-import type { Home } from '../files/home.ts'
 import { beginRun, logPathOf, rotateBySize } from '../logs/log-files.ts'
-import { filesOfRun, lastLines } from '../logs/tail-log.ts'
-import type { DesiredReplica } from '../state/desired-set.ts'
-import { maskSecrets } from '../state/secret-files.ts'
+import { containerObjection } from '../processes/containers.ts'
+import { isOfThisBoot } from '../processes/process-identity.ts'
+import { type DesiredReplica, isOwnProgram, type Launch } from '../state/desired-set.ts'
+import { forgetFinished, hasFinished, recordFinished } from '../state/finished-jobs.ts'
 import type { ProcessExit, ReplicaStatus } from '../state/set-status.ts'
 import { stopContainer } from '../state/volumes.ts'
-import { judgeEnd, restsForGood } from './judge-end.ts'
-import { adoptProcess, drainProcess, type EndOfProcess, type ProcessHandle, startProcess } from './run-process.ts'
-import { findStartObstacle, type RunningReplicas } from './start-obstacle.ts'
+import { connectContainer, containerArguments } from './container-command.ts'
+import { completed, judgeEnd, restsForGood } from './judge-end.ts'
+import { withLastLines } from './last-lines.ts'
+import { type Program, ProgramPlace } from './program-place.ts'
+import { adoptProcess, drainReplica, type EndOfProcess, type ProcessHandle, startProcess } from './run-process.ts'
+import type { RunnerContext } from './runner-context.ts'
+import { findStartObstacle } from './start-obstacle.ts'
 import { type HealthFinding, watchHealth } from './watch-health.ts'
 
-/** Writes one event of the supervisor: what happened, to which replica, with which facts. Never contains a secret. */
-export type SupervisorLog = (event: string, facts: Readonly<Record<string, unknown>>) => void
-
-/** Shared by the replicas of one home. */
-export interface RunnerContext {
-  readonly home: Home
-  readonly log: SupervisorLog
-  readonly running: () => RunningReplicas
+/** What the replicas of a set have in common. */
+interface SetFacts {
+  readonly id: string
+  readonly component: string
+  readonly needs: readonly string[]
+  readonly inherited: Readonly<Record<string, string>>
+  /** The component that has to be ready before a process starts. */
+  readonly awaited: string | undefined
 }
 
 /** A running process and the observations about it. */
 interface Run {
   readonly handle: ProcessHandle
   readonly revision: string
-  end: EndOfProcess | undefined
+  /** Unknown at first for a process that another supervisor started. */
+  launch: Launch | undefined
+  hasEnded: boolean
   /** Why the process must be restarted although it runs. */
   unwell: string | undefined
   watch: AbortController
 }
 
 const keptExits = 20
-const shownLines = 10
 /** Interval for checking the log size: a process writes its log without notifying the supervisor. */
 const logLookMs = 2_000
 const troublePauseMs = 1_000
 /** A full disk or a busy host can recover at any time without notice, so a failed start is repeated. */
 const failedStartRetryMs = 2_000
 const forever = Number.POSITIVE_INFINITY
+const starting = { state: 'progressing', reason: 'Starting', detail: 'is starting' } as const
+const unprobed = {
+  state: 'progressing',
+  reason: 'Adopted',
+  detail: 'has not been probed by this supervisor yet',
+} as const
 
 /** Keeps one replica in its wanted state: starts, watches, restarts and stops its process. */
 export class ReplicaRunner {
@@ -48,10 +60,11 @@ export class ReplicaRunner {
   readonly #onChange: () => void
   readonly #onGone: () => void
   readonly #wakeup = createWakeup()
+  readonly #place: ProgramPlace
   #working = false
   #status: ReplicaStatus
   #wanted: DesiredReplica | undefined
-  #inherited: Readonly<Record<string, string>> = {}
+  #set: SetFacts = { id: '', component: '', needs: [], inherited: {}, awaited: undefined }
   #run: Run | undefined
   #draining = false
   /** No process is started before this time. */
@@ -71,9 +84,18 @@ export class ReplicaRunner {
     this.#onChange = options.onChange
     this.#onGone = options.onGone
     this.#status = options.status
-    const { process, revision, readiness } = options.status
-    if (process !== null) this.#attach(adoptProcess(process), revision)
-    else if (restsForGood(readiness)) this.#restUntilMs = forever
+    const { name, process, revision, readiness } = options.status
+    this.#place = new ProgramPlace(options.context, name)
+    const sinceMs = Date.now()
+    if (process === null) this.#restUntilMs = restsForGood(readiness) ? forever : 0
+    // The end of the machine is no crash of the program.
+    else if (!isOfThisBoot(process))
+      this.#status = { ...options.status, process: null, startedAtMs: null, readiness: { ...starting, sinceMs } }
+    else {
+      this.#status = { ...options.status, readiness: { ...unprobed, sinceMs } }
+      this.#attach(adoptProcess(process), revision, undefined)
+      this.#place.adopt()
+    }
   }
 
   get status(): ReplicaStatus {
@@ -85,13 +107,10 @@ export class ReplicaRunner {
   }
 
   /** Sets the wanted state; `retry` lets a failed replica try again. */
-  want(
-    wanted: DesiredReplica | undefined,
-    options: { readonly inherited: Readonly<Record<string, string>>; readonly retry: boolean },
-  ): void {
+  want(wanted: DesiredReplica | undefined, options: { readonly set: SetFacts; readonly retry: boolean }): void {
     const before = this.#wanted
     this.#wanted = wanted
-    this.#inherited = options.inherited
+    this.#set = options.set
     this.#wakeup.wake()
     if (!this.#working) void this.#work()
     if (wanted === undefined) return
@@ -99,9 +118,19 @@ export class ReplicaRunner {
     const again = options.retry && this.#status.readiness.state !== 'ready'
     if (this.#run === undefined && (changed || again)) this.#begin(wanted)
     else if (!changed) this.#update({ digest: wanted.digest, stopGraceMs: wanted.care.stopGraceMs })
+    if (before === undefined) this.#recordFinished()
     // A process of another revision is about to be stopped.
     if (this.#run === undefined || changed || this.#draining) return
+    if (this.#run.launch === undefined) this.#continueWith(this.#run, wanted.launch)
     if (JSON.stringify(before?.care) !== JSON.stringify(wanted.care)) this.#watch(this.#run, wanted)
+  }
+
+  /** Does for an adopted process what its supervisor did. */
+  #continueWith(run: Run, launch: Launch): void {
+    run.launch = launch
+    const { pid } = run.handle.identity
+    if (launch.container) void connectContainer(launch.container)
+    if (isOwnProgram(launch)) this.#context.writes.follow(this.#status.name, { pid, launch, isNew: false })
   }
 
   async #work(): Promise<void> {
@@ -112,6 +141,7 @@ export class ReplicaRunner {
       try {
         if (this.#run !== undefined) await this.#tend(this.#run)
         else if (this.#restUntilMs > Date.now()) await this.#wakeup.wait(this.#restUntilMs - Date.now())
+        else if (this.#set.awaited !== undefined) await this.#waitFor(this.#set.awaited)
         else if (this.#wanted !== undefined) await this.#start(this.#wanted)
       } catch (error) {
         // For example a full disk: the replica continues to run, so its supervision must continue too.
@@ -122,13 +152,18 @@ export class ReplicaRunner {
     this.#onGone()
   }
 
+  async #waitFor(component: string): Promise<void> {
+    this.#find({ state: 'progressing', reason: 'Waiting', detail: `starts when ${component} is ready` })
+    await this.#wakeup.wait()
+  }
+
   /** Prepares the first attempt at a revision, or a new one after a failure. */
   #begin(wanted: DesiredReplica): void {
     const { digest, revision } = wanted
     this.#restUntilMs = 0
     this.#budgetFromMs = Date.now()
     const changes = { digest, revision, startedAtMs: null, restarts: 0 }
-    this.#find({ state: 'progressing', reason: 'Starting', detail: 'is starting' }, changes)
+    this.#find(starting, changes)
   }
 
   async #start(wanted: DesiredReplica): Promise<void> {
@@ -136,15 +171,22 @@ export class ReplicaRunner {
     const { home } = this.#context
     const { name, launch } = wanted
     try {
+      if (wanted.care.restart.policy === 'on-failure' && hasFinished(home, wanted)) {
+        this.#restUntilMs = forever
+        return this.#find(completed, { startedAtMs: Date.now() })
+      }
       const obstacle = await findStartObstacle(home, wanted, this.#context.running)
       if (this.#wanted !== wanted) return
       if (obstacle !== undefined) {
         this.#restUntilMs = Date.now() + obstacle.retryMs
         return this.#find(obstacle.finding)
       }
+      const program = await this.#programOf(wanted)
+      if (this.#wanted?.revision !== wanted.revision) return this.#place.close()
+      forgetFinished(home, name)
       const run = beginRun(home, name, this.#status.run)
       const onStarted = (handle: ProcessHandle) => this.#started(wanted, handle, run)
-      await startProcess({ home, launch, inherited: this.#inherited, logPath: logPathOf(home, name), onStarted })
+      await startProcess({ launch, program, inherited: this.#set.inherited, logPath: logPathOf(home, name), onStarted })
     } catch (error) {
       this.#context.log('start failed', { replica: name, error: describeError(error) })
       this.#restUntilMs = Date.now() + failedStartRetryMs
@@ -153,21 +195,30 @@ export class ReplicaRunner {
     }
   }
 
+  async #programOf({ launch, digest }: DesiredReplica): Promise<Program> {
+    const { container, content, dataDirectory } = launch
+    mkdirSync(dataDirectory, { recursive: true, mode: 0o700 })
+    if (container) return { entry: container.runtime, arguments: [...(await containerArguments(launch, container))] }
+    return this.#place.open({ component: this.#set.component, content, digest }, launch)
+  }
+
   #started(wanted: DesiredReplica, handle: ProcessHandle, run: number): void {
-    const { digest, revision, care } = wanted
+    const { digest, revision, care, launch } = wanted
     const { stopGraceMs } = care
     const started = { process: handle.identity, run, startedAtMs: Date.now(), digest, revision, stopGraceMs }
     // Record the process before anything else: an unrecorded process could not be stopped.
-    this.#find({ state: 'progressing', reason: 'Starting', detail: 'is starting' }, started)
+    this.#find(starting, started)
     this.#context.log('started', { replica: wanted.name, pid: handle.identity.pid, revision })
-    this.#watch(this.#attach(handle, revision), wanted)
+    if (isOwnProgram(launch))
+      this.#context.writes.follow(wanted.name, { pid: handle.identity.pid, launch, isNew: true })
+    this.#watch(this.#attach(handle, revision, launch), wanted)
   }
 
-  #attach(handle: ProcessHandle, revision: string): Run {
-    const run: Run = { handle, revision, end: undefined, unwell: undefined, watch: new AbortController() }
+  #attach(handle: ProcessHandle, revision: string, launch: Launch | undefined): Run {
+    const run: Run = { handle, revision, launch, hasEnded: false, unwell: undefined, watch: new AbortController() }
     this.#run = run
-    void handle.ended.then((end) => {
-      run.end = end
+    void handle.ended.then(() => {
+      run.hasEnded = true
       this.#wakeup.wake()
     })
     return run
@@ -177,8 +228,14 @@ export class ReplicaRunner {
     run.watch.abort()
     run.watch = new AbortController()
     const { signal } = run.watch
-    const onFinding = (finding: HealthFinding) => this.#find(finding)
-    void watchHealth({ care: wanted.care, ports: wanted.launch.ports, signal, onFinding }).then((unwell) => {
+    const { care, launch } = wanted
+    const { ports, container } = launch
+    const onFinding = (finding: HealthFinding) => {
+      if (finding.state === 'ready') this.#context.writes.started(wanted.name)
+      this.#find(finding)
+    }
+    const objection = container && (() => containerObjection(container, container.ports[care.probes.ready?.port ?? '']))
+    void watchHealth({ care, ports, objection, signal, onFinding }).then((unwell) => {
       run.unwell = unwell
       this.#wakeup.wake()
     })
@@ -187,30 +244,29 @@ export class ReplicaRunner {
   /** One step in the supervision of a running process. */
   async #tend(run: Run): Promise<void> {
     const wanted = this.#wanted
-    if (run.end !== undefined) return this.#conclude(run, run.end, 'exited')
+    if (run.hasEnded) return this.#stop(run, 'exited')
     if (wanted === undefined || wanted.revision !== run.revision) return this.#stop(run, 'stopped')
     if (run.unwell !== undefined) return this.#stop(run, 'live-probe')
     await this.#wakeup.wait(logLookMs)
     rotateBySize(this.#context.home, this.#status.name, this.#status.run, wanted.care.maxLogBytes)
   }
 
-  async #stop(run: Run, cause: 'stopped' | 'live-probe'): Promise<void> {
+  /** Ends all processes of the replica, also those that its program has left behind. */
+  async #stop(run: Run, cause: ProcessExit['cause']): Promise<void> {
     run.watch.abort()
-    const { stopGraceMs } = this.#status
+    const { home, writes } = this.#context
+    const { name, stopGraceMs: graceMs } = this.#status
     this.#draining = true
-    this.#find({
-      state: 'progressing',
-      reason: 'Draining',
-      detail: `is draining; will be killed after ${stopGraceMs} ms`,
-    })
-    const end = await drainProcess(run.handle, stopGraceMs)
+    this.#find({ state: 'progressing', reason: 'Draining', detail: `is draining; will be killed after ${graceMs} ms` })
+    const end = await drainReplica({ ...run, dataDirectory: join(home.data, name), graceMs })
+    stopContainer(home, name)
+    writes.ended(name)
+    this.#place.close()
     this.#draining = false
     this.#conclude(run, end, cause)
   }
 
   #conclude(run: Run, end: EndOfProcess, cause: ProcessExit['cause']): void {
-    run.watch.abort()
-    stopContainer(this.#context.home, this.#status.name)
     this.#run = undefined
     const { name, run: number, digest, revision, startedAtMs } = this.#status
     const { pid } = run.handle.identity
@@ -238,16 +294,21 @@ export class ReplicaRunner {
     const { finding, restMs } = judgeEnd({ restart: wanted.care.restart, exits: counted, exit, unwell: run.unwell })
     this.#restUntilMs = exit.endedAtMs + restMs
     const restarts = this.#status.restarts + (restMs < forever ? 1 : 0)
-    const detail = finding.state === 'ready' ? finding.detail : this.#withLastLines(finding.detail)
+    const detail =
+      finding.state === 'ready' ? finding.detail : withLastLines(this.#context.home, this.#status, finding.detail)
     this.#find({ ...finding, detail }, { ...changes, restarts })
+    this.#recordFinished()
   }
 
-  #withLastLines(what: string): string {
-    const { home } = this.#context
-    const { name, run } = this.#status
-    const lines = lastLines(filesOfRun(home, name, run, false), shownLines)
-    if (lines.length === 0) return `${what}; it printed nothing`
-    return maskSecrets(home, `${what}. Its last lines:\n${lines.map((line) => `  ${logText(line)}`).join('\n')}`)
+  #recordFinished(): void {
+    const { name, revision, readiness } = this.#status
+    const { id, needs } = this.#set
+    if (readiness.reason !== completed.reason) return
+    try {
+      recordFinished(this.#context.home, name, { id, revision, needs: [...needs] })
+    } catch (error) {
+      this.#context.log('cannot record finished job', { replica: name, error: describeError(error) })
+    }
   }
 
   #find(finding: HealthFinding, changes: Partial<ReplicaStatus> = {}): void {

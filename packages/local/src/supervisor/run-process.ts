@@ -1,25 +1,22 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { chmodSync, closeSync, mkdirSync, openSync } from 'node:fs'
+import { closeSync, openSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
-import { configFileVariable } from '@windlass/contract/process-environment'
-import { dataDirectoryVariable, type Home } from '../files/home.ts'
-import { networkOf, removeContainer } from '../processes/containers.ts'
-import { forwardToLoopback } from '../processes/forward-ports.ts'
-import {
-  identifyProcess,
-  isRunning,
-  killGroup,
-  type ProcessIdentity,
-  signalProcess,
-} from '../processes/process-identity.ts'
+import { variableOfKey } from '@windlass/contract/process-environment'
+import { dataDirectoryVariable } from '../files/home.ts'
+import { drainContainer } from '../processes/containers.ts'
+import { drainGroup } from '../processes/process-group.ts'
+import { identifyProcess, isRunning, killGroup, type ProcessIdentity } from '../processes/process-identity.ts'
 import type { Launch } from '../state/desired-set.ts'
-import { programToRun } from '../state/program-files.ts'
 import { isNodeProgram } from '../state/render-desired.ts'
+import { containerOf } from '../state/volumes.ts'
+import type { Program } from './program-place.ts'
+import { explainStartFailure } from './start-failure.ts'
 
 interface StartOptions {
-  readonly home: Home
   readonly launch: Launch
+  /** For a container: its runtime, with the arguments that run it. */
+  readonly program: Program
   readonly inherited: Readonly<Record<string, string>>
   readonly logPath: string
   readonly onStarted: (handle: ProcessHandle) => void
@@ -29,24 +26,21 @@ interface StartOptions {
  * Starts a program in its own process group and with its output directly in its log file. It therefore continues when its
  * supervisor is killed, and Ctrl-C in a terminal does not reach it.
  *
- * Rejects with the system error if it cannot be started. `onStarted` is called in the same tick as the start.
+ * Rejects with the cause if it cannot be started. `onStarted` is called in the same tick as the start.
  */
-export async function startProcess({ home, launch, inherited, logPath, onStarted }: StartOptions): Promise<void> {
-  const { dataDirectory, environment } = launch
-  mkdirSync(dataDirectory, { recursive: true, mode: 0o700 })
-  const { program, words, directory = dataDirectory } = commandOf(home, launch)
+export async function startProcess({ launch, program, inherited, logPath, onStarted }: StartOptions): Promise<void> {
+  const { dataDirectory, environment, container } = launch
+  const { entry, directory = dataDirectory } = program
+  const [file = '', ...words] = [...(isNodeProgram(entry) ? [process.execPath] : []), entry, ...program.arguments]
+  // The client of a container would take some variables for its own settings. Python buffers what it prints to a file.
+  const own = container ? { [dataDirectoryVariable]: dataDirectory } : { PYTHONUNBUFFERED: '1', ...environment }
+  const env: Record<string, string> = { ...inherited, ...own }
   const log = openSync(logPath, 'a', 0o600)
   try {
-    const child = spawn(program, words, {
-      cwd: directory,
-      // The client of a container would take some variables for its own settings.
-      env: { ...inherited, ...(launch.container ? { [dataDirectoryVariable]: dataDirectory } : environment) },
-      detached: true,
-      stdio: ['ignore', log, log],
-    })
+    const child = spawn(file, words, { cwd: directory, env, detached: true, stdio: ['ignore', log, log] })
     if (child.pid === undefined) {
-      const [error] = await once(child, 'error')
-      throw error
+      const [cause] = await once(child, 'error')
+      throw explainStartFailure({ file, directory, path: env['PATH'], cause })
     }
     const ended = new Promise<EndOfProcess>((resolve) => {
       child.once('exit', (code, signal) => resolve({ code, signal }))
@@ -58,63 +52,54 @@ export async function startProcess({ home, launch, inherited, logPath, onStarted
   }
 }
 
-interface Command {
-  readonly program: string
-  readonly words: readonly string[]
-  readonly directory?: string | undefined
-}
-
-function commandOf(home: Home, launch: Launch): Command {
-  if (launch.container) return containerCommand(launch, launch.container)
-  const { entry, arguments: words, directory } = programToRun(home, launch)
-  return isNodeProgram(entry)
-    ? { program: process.execPath, words: [entry, ...words], directory }
-    : { program: entry, words, directory }
-}
-
-/** Runs a container in the foreground, so that its client has its output, exit code and signals. */
-function containerCommand(launch: Launch, container: NonNullable<Launch['container']>): Command {
-  const { runtime, name, ports, dataPath, calls } = container
-  const { entry: image, arguments: words, environment, secretFiles } = launch
-  const { options, gateway } = networkOf(runtime)
-  if (gateway !== undefined) forwardToLoopback(gateway, calls)
-  const files = [environment[configFileVariable], ...Object.values(secretFiles)].filter((path) => path !== undefined)
-  // The program may run as any user. No other user can enter the directories of these files.
-  for (const file of files) chmodSync(file, 0o644)
-  removeContainer({ runtime, name })
-  const variables = { ...environment, [dataDirectoryVariable]: dataPath }
-  return {
-    program: runtime,
-    words: [
-      ...['run', '--rm', '--name', name, ...options, '--volume', `${name}:${dataPath}`],
-      ...files.flatMap((file) => ['--volume', `${file}:${file}:ro`]),
-      ...Object.entries(ports).flatMap(([port, inside]) => ['--publish', `127.0.0.1:${launch.ports[port]}:${inside}`]),
-      ...Object.entries(variables).flatMap(([variable, value]) => ['--env', `${variable}=${value}`]),
-      ...[image, ...words],
-    ],
-  }
-}
-
 export interface EndOfProcess {
   /** Code and signal are both null if the process was not our child, because only the parent gets them. */
   readonly code: number | null
   readonly signal: string | null
 }
 
-/** A running process that a supervisor manages. */
+/** A running process that a supervisor manages: the leader of a replica's group. */
 export interface ProcessHandle {
   readonly identity: ProcessIdentity
   readonly ended: Promise<EndOfProcess>
 }
 
-/** Asks a process to end, kills it with its group after `graceMs`, and waits for its end. */
-export function drainProcess(handle: ProcessHandle, graceMs: number): Promise<EndOfProcess> {
-  signalProcess(handle.identity, 'SIGTERM')
-  const timer = setTimeout(() => killGroup(handle.identity), graceMs)
-  return handle.ended.finally(() => clearTimeout(timer))
+const containerRetryMs = 200
+/** The client of a stopped container still removes it. */
+const clientGraceMs = 60_000
+
+/** Asks a replica to end, kills it after `graceMs`, and waits until none of its processes is left. */
+export async function drainReplica(options: {
+  readonly handle: ProcessHandle
+  readonly dataDirectory: string
+  /** Unknown for a process that another supervisor started for an older revision. */
+  readonly launch: Launch | undefined
+  readonly graceMs: number
+}): Promise<EndOfProcess> {
+  const { handle, dataDirectory, launch, graceMs } = options
+  const { identity } = handle
+  const container = launch ? launch.container : containerOf(dataDirectory)
+  const deadlineMs = Date.now() + graceMs
+  // The container may not exist yet.
+  while (container && isRunning(identity) && Date.now() <= deadlineMs) {
+    if (await drainContainer(container, graceMs)) {
+      const timer = setTimeout(() => killGroup(identity), clientGraceMs)
+      return handle.ended.finally(() => clearTimeout(timer))
+    }
+    await delay(containerRetryMs)
+  }
+  // The processes that an engine starts for a container inherit the variables of its client, but are the engine's.
+  const group = { leader: identity, dataDirectory: container ? undefined : dataDirectory }
+  await drainGroup(group, Math.max(0, deadlineMs - Date.now()), launch && runsEthereumNode(launch) ? 'first' : 'all')
+  return handle.ended
 }
 
-const adoptedLookMs = 100
+/** The script that runs both clients passes the signal on, and a second one would end them without saving. */
+function runsEthereumNode({ entry, environment }: Launch): boolean {
+  return entry === 'bash' && variableOfKey('ordinal') in environment && variableOfKey('address') in environment
+}
+
+const adoptedLookMs = 250
 
 /** Adopts a process that another supervisor started. */
 export function adoptProcess(identity: ProcessIdentity): ProcessHandle {

@@ -1,15 +1,20 @@
 import { describeError } from '@windlass/errors/describe-error'
 import type { DesiredReplica, DesiredSet } from '../state/desired-set.ts'
 import { type ReplicaStatus, type SetStatus, writeSetStatus } from '../state/set-status.ts'
-import { ReplicaRunner, type RunnerContext } from './replica-runner.ts'
+import { ReplicaRunner } from './replica-runner.ts'
+import type { RunnerContext } from './runner-context.ts'
 
 export type SetRunner = ReturnType<typeof createSetRunner>
 
 /**
  * Keeps one process set in its wanted state and writes its status. Continues from `initial`, which is empty for a new set.
- * `onReplicaGone` runs after a replica has gone.
+ * `onReplicaGone` runs after a replica has gone, `onChange` after every change of the status.
  */
-export function createSetRunner(context: RunnerContext, initial: SetStatus, onReplicaGone: () => void) {
+export function createSetRunner(
+  context: RunnerContext,
+  initial: SetStatus,
+  { onReplicaGone, onChange }: { readonly onReplicaGone: () => void; readonly onChange: () => void },
+) {
   const runners = new Map<number, ReplicaRunner>()
   let { generation } = initial
   let written = ''
@@ -19,6 +24,7 @@ export function createSetRunner(context: RunnerContext, initial: SetStatus, onRe
     const status = { ...initial, generation, replicas }
     const text = JSON.stringify(status)
     if (text === written) return
+    onChange()
     try {
       writeSetStatus(context.home, status)
       written = text
@@ -40,15 +46,18 @@ export function createSetRunner(context: RunnerContext, initial: SetStatus, onRe
     get replicas(): readonly ReplicaRunner[] {
       return [...runners.values()]
     },
-    /** Sets the wanted state; a set that is no longer wanted is drained. */
-    want(desired: DesiredSet | undefined): void {
-      const { replicas = [], inherited = {} } = desired ?? {}
+    /** Whether a command has changed a set since a supervisor last read it. */
+    isOutdatedBy: (desired: DesiredSet): boolean => generation > 0 && desired.generation > generation,
+    /** Sets the wanted state; a set that is no longer wanted is drained. No process starts while a component is `awaited`. */
+    want(desired: DesiredSet | undefined, awaited: string | undefined): void {
+      const { replicas = [], inherited = {}, order } = desired ?? {}
+      const set = { id: initial.id, component: initial.component, needs: order?.needs ?? [], inherited, awaited }
       const retry = desired !== undefined && desired.generation > generation
       generation = desired?.generation ?? generation
       for (const replica of replicas) if (!runners.has(replica.ordinal)) adopt(statusOfNew(replica))
       for (const [ordinal, runner] of runners) {
         const wanted = replicas.find((replica) => replica.ordinal === ordinal)
-        runner.want(wanted, { inherited, retry })
+        runner.want(wanted, { set, retry })
       }
       write()
     },

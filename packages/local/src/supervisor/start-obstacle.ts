@@ -27,7 +27,9 @@ export async function findStartObstacle(
   running: () => RunningReplicas,
 ): Promise<StartObstacle | undefined> {
   const { entry, secretFiles, ports } = launch
-  if (isAbsolute(entry) && !existsSync(entry)) return forGood('ProgramMissing', `The program ${entry} does not exist.`)
+  // Stored code runs without its original.
+  if (isAbsolute(entry) && launch.content === undefined && !existsSync(entry))
+    return forGood('ProgramMissing', `The program ${entry} does not exist.`)
   for (const [name, path] of Object.entries(secretFiles)) {
     if (!existsSync(path)) return forGood('SecretMissing', `The file of the secret ${name} is missing; deploy again.`)
   }

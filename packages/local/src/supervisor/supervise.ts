@@ -1,6 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { deleteOwn } from '@windlass/contract/own-files'
 import { describeError } from '@windlass/errors/describe-error'
+import { closeRunDirectory, replicasInRunDirectories } from '../code/run-directory.ts'
 import { listDocuments } from '../files/atomic-file.ts'
 import { directoryChanges } from '../files/directory-changes.ts'
 import { type Home, setPrefix } from '../files/home.ts'
@@ -8,9 +9,12 @@ import { isRunning, killGroup, signalProcess } from '../processes/process-identi
 import { findStrays } from '../processes/stray-processes.ts'
 import { readDesiredSets } from '../state/desired-set.ts'
 import { readSetStatus, type SetStatus, statusPath } from '../state/set-status.ts'
-import type { RunnerContext, SupervisorLog } from './replica-runner.ts'
+import type { RunnerContext, SupervisorLog } from './runner-context.ts'
 import { createSetRunner, type SetRunner } from './set-runner.ts'
 import type { RunningReplicas } from './start-obstacle.ts'
+import { awaitedSet } from './start-order.ts'
+import { checkSignal } from './supervisor-claim.ts'
+import { WriteWatch } from './write-watch.ts'
 
 /**
  * Brings the processes of a home to the state in `desired/`. Returns when nothing is wanted and nothing runs, or when
@@ -27,7 +31,10 @@ export async function supervise(options: {
   const idle = new AbortController()
   const signal = AbortSignal.any([options.signal, idle.signal])
   const sets = new Map<string, SetRunner>()
-  const context: RunnerContext = { home, log, running: () => runningReplicas(sets.values()) }
+  using writes = new WriteWatch(home, (error) => log('cannot record written files', { error }))
+  const context: RunnerContext = { home, log, writes, running: () => runningReplicas(sets.values()) }
+  /** The sets that this supervisor has found and that still wait for their turn, with their generations. */
+  let waiting: Map<string, number> | undefined
 
   const readOrLog = <Result>(read: () => Result, event: string, facts = {}): Result | undefined => {
     try {
@@ -41,19 +48,30 @@ export async function supervise(options: {
     const desired = readOrLog(() => readDesiredSets(home), 'cannot read desired state')
     // Until it can be read, everything stays as it is.
     if (desired === undefined) return
+    waiting ??= new Map(desired.map(({ id, generation }) => [id, generation]))
     for (const { id, component } of desired) {
       if (!sets.has(id)) add({ id, component, supervisor: number, generation: 0, replicas: [] })
     }
     for (const set of sets.values()) {
       const wanted = desired.find(({ id }) => id === set.id)
+      // A command that changes a set has decided on its turn.
+      const isFound = wanted !== undefined && waiting.get(set.id) === wanted.generation && !set.isOutdatedBy(wanted)
+      const awaited = isFound ? awaitedSet(wanted, desired, sets) : undefined
+      if (awaited === undefined) waiting.delete(set.id)
       // A set that is being removed is there without replicas. If it is missing, its file was lost, and what serves stays.
-      if (wanted !== undefined || set.replicas.length === 0) set.want(wanted)
+      if (wanted !== undefined || set.replicas.length === 0) set.want(wanted, awaited)
       if (wanted === undefined && set.replicas.length === 0) forget(set.id)
     }
     if ([...sets.values()].every((set) => set.replicas.length === 0)) idle.abort()
   }
+  const onChange = (): void => {
+    if (waiting?.size) setImmediate(reconcile)
+  }
   const add = (status: SetStatus): void => {
-    sets.set(status.id, createSetRunner(context, { ...status, supervisor: number }, reconcile))
+    sets.set(
+      status.id,
+      createSetRunner(context, { ...status, supervisor: number }, { onReplicaGone: reconcile, onChange }),
+    )
   }
   const forget = (id: string): void => {
     sets.delete(id)
@@ -66,7 +84,14 @@ export async function supervise(options: {
     if (status !== undefined) add(status)
   }
   await stopStrays(home, new Set(context.running().keys()), log)
+  const running = new Set([...context.running().values()].map(({ name }) => name))
+  for (const replica of replicasInRunDirectories(home).filter((name) => !running.has(name)))
+    readOrLog(() => closeRunDirectory(home, replica, writes), 'cannot close run directory', { replica })
+  const check = () => writes.check()
+  process.on(checkSignal, check)
   for await (const _ of directoryChanges([home.desired], 2_000, signal)) reconcile()
+  process.off(checkSignal, check)
+  if (!idle.signal.aborted) check()
 }
 
 function runningReplicas(sets: Iterable<SetRunner>): RunningReplicas {

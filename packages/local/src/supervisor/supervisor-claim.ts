@@ -1,3 +1,4 @@
+import { z } from 'zod'
 import { type Claim, readClaim, takeClaim } from '../files/fenced-claim.ts'
 import type { Home } from '../files/home.ts'
 import { parseUnsynced } from '../files/json-document.ts'
@@ -8,21 +9,30 @@ import {
   processIdentitySchema,
 } from '../processes/process-identity.ts'
 
+/** Raise it with every change of what a supervisor reads or does: a command replaces a supervisor with a lower one. */
+export const supervisorVersion = 4
+
+/** Asks a supervisor to record at once which files programs have written. */
+export const checkSignal = 'SIGUSR2'
+
+const claimSchema = processIdentitySchema.extend({ version: z.int().default(0) })
+
 export interface Supervisor {
   /** Number of its claim, unique among all supervisors of a home. */
   readonly number: number
   readonly process: ProcessIdentity
+  readonly version: number
 }
 
 /** The current supervisor of a home; `undefined` if none runs. */
 export function presentSupervisor(home: Home): Supervisor | undefined {
   const { number, text } = readClaim(home.supervisor)
-  const process = aliveIn(home, text)
-  return process && { number, process }
+  const alive = aliveIn(home, text)
+  return alive && { number, process: { pid: alive.pid, started: alive.started }, version: alive.version }
 }
 
-function aliveIn(home: Home, text: string): ProcessIdentity | undefined {
-  const identity = parseUnsynced(text, processIdentitySchema, home.supervisor)
+function aliveIn(home: Home, text: string): z.infer<typeof claimSchema> | undefined {
+  const identity = parseUnsynced(text, claimSchema, home.supervisor)
   return identity && isRunning(identity) ? identity : undefined
 }
 
@@ -31,7 +41,8 @@ export function claimSupervision(home: Home): Claim | undefined {
   for (;;) {
     const previous = readClaim(home.supervisor)
     if (aliveIn(home, previous.text) !== undefined) return undefined
-    const claim = takeClaim(home.supervisor, previous, JSON.stringify(identifyProcess(process.pid)))
+    const text = JSON.stringify({ ...identifyProcess(process.pid), version: supervisorVersion })
+    const claim = takeClaim(home.supervisor, previous, text)
     if (claim !== undefined) return claim
   }
 }

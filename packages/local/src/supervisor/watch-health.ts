@@ -8,6 +8,8 @@ export type HealthFinding = Pick<Readiness, 'state' | 'reason' | 'detail'>
 interface WatchHealthOptions {
   readonly care: Pick<Care, 'probes' | 'probing' | 'restart'>
   readonly ports: Readonly<Record<string, number>>
+  /** Asked before the process becomes ready: why it cannot be, whatever its probe says. */
+  readonly objection?: (() => Promise<string | undefined>) | undefined
   readonly signal: AbortSignal
   readonly onFinding: (finding: HealthFinding) => void
 }
@@ -31,7 +33,7 @@ export async function watchHealth(options: WatchHealthOptions): Promise<string |
       return undefined
     }
     if (!care.probes.startup && !care.probes.ready && !care.probes.live) {
-      await delay(care.probing.unprobedReadyMs, undefined, { signal })
+      await untilRunning(options)
       onFinding({ state: 'ready', reason: 'Ready', detail: 'is running; it has no probe' })
       return undefined
     }
@@ -41,6 +43,16 @@ export async function watchHealth(options: WatchHealthOptions): Promise<string |
     if (signal.aborted) return undefined
     throw error
   }
+}
+
+/** Waits until a process without probes has run for a while. */
+async function untilRunning({ care, objection, signal }: WatchHealthOptions): Promise<void> {
+  const { startingIntervalMs, unprobedReadyMs } = care.probing
+  do {
+    while (await objection?.()) await delay(startingIntervalMs, undefined, { signal })
+    await delay(unprobedReadyMs, undefined, { signal })
+  } while (await objection?.())
+  signal.throwIfAborted()
 }
 
 async function untilStarted(startup: ProcessProbe, options: WatchHealthOptions): Promise<void> {
@@ -65,7 +77,8 @@ async function untilDead(options: WatchHealthOptions): Promise<string> {
   let silentLooks = 0
   let deadLooks = 0
   for (;;) {
-    const [live, judged] = await Promise.all([ask(probes.live, options), ask(probes.ready ?? probes.live, options)])
+    const [live, answer] = await Promise.all([ask(probes.live, options), ask(probes.ready ?? probes.live, options)])
+    const judged: ProbeResult = ready ? answer : await confirmed(answer, options)
 
     if (live.state === 'pass') alive = true
     deadLooks = live.state === 'pass' ? 0 : deadLooks + 1
@@ -83,6 +96,12 @@ async function untilDead(options: WatchHealthOptions): Promise<string> {
     }
     await delay(ready ? probing.readyIntervalMs : probing.startingIntervalMs, undefined, { signal })
   }
+}
+
+async function confirmed(result: ProbeResult, { objection, signal }: WatchHealthOptions): Promise<ProbeResult> {
+  const detail = await objection?.()
+  signal.throwIfAborted()
+  return detail === undefined ? result : { state: 'fail', detail }
 }
 
 /** Runs a probe; one that is not defined passes. */

@@ -1,5 +1,6 @@
 import type { Component } from '@windlass/stack/component'
-import type { Stack } from '@windlass/stack/stack'
+import { isBuiltinProgram } from '@windlass/stack/program'
+import type { LocalPods, Stack } from '@windlass/stack/stack'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { ProcessSet } from '@windlass/target/process-set'
 import { phases, type Rendered, type Workload } from '@windlass/target/resource'
@@ -26,7 +27,8 @@ export function renderProcesses(options: { readonly stack: Stack }): Rendered {
     ([a, one], [b, other]) => phases.indexOf(one.phase) - phases.indexOf(other.phase) || (a < b ? -1 : 1),
   )
   const rendered = ordered.map(([name, component]) => {
-    const { body, workload } = formOf(name, component, stack)
+    const { body: plain, workload } = formOf(name, component, stack)
+    const body = withOwnSettings(plain, component, stack.localPods?.[name])
     const id = idOf(name)
     const needs = component.needs.map(idOf).toSorted()
     return {
@@ -37,6 +39,19 @@ export function renderProcesses(options: { readonly stack: Stack }): Rendered {
   return {
     resources: rendered.map(({ resource }) => resource),
     workloads: rendered.map(({ workload }) => workload),
+  }
+}
+
+/** Adds the settings that are rendered only where the file has them, so that they change no earlier release. */
+function withOwnSettings(set: ProcessSet, component: Component, pod: LocalPods[string] = {}): ProcessSet {
+  const { container, program } = set
+  const { drainSeconds, user, command } = pod
+  const files = 'files' in component && !container && !isBuiltinProgram(program) ? component.files : undefined
+  return {
+    ...set,
+    files,
+    container: container && { ...container, user, command },
+    stopGraceMs: drainSeconds === undefined ? set.stopGraceMs : drainSeconds * 1_000,
   }
 }
 

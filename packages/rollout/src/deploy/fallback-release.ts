@@ -8,6 +8,7 @@ import {
   adoptedIn,
   appliedRelease,
   currentRelease,
+  lastDeployed,
   type UsableHistory,
   unfinishedReleases,
 } from '../releases/history.ts'
@@ -51,6 +52,21 @@ export function fallbackRelease(options: FallbackOptions): Fallback | undefined 
     workloads: [...workloads.filter(({ resource }) => !ids.has(resource)), ...found.workloads],
   }
   return { release: { ...newest, rendered: mixed }, isMixed: true }
+}
+
+/** The last good release, if it was stopped since and `continues` accepts it. */
+export function stoppedFallback(
+  { releases, plan, recovered }: FallbackOptions,
+  continues: ((stopped: Release) => boolean) | undefined,
+): Fallback | undefined {
+  const release = recovered || currentRelease(releases) || appliedRelease(releases) ? undefined : lastDeployed(releases)
+  if (release === undefined || !continues?.(release)) return undefined
+  const versionsOf = ({ resources }: Rendered) =>
+    resources
+      .map(({ id, digest }) => `${id} ${digest}`)
+      .toSorted()
+      .join()
+  return { release, isMixed: true, isContinued: versionsOf(release.rendered) === versionsOf(plan.rendered) }
 }
 
 /**

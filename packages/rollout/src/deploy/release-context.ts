@@ -96,4 +96,6 @@ export interface Fallback {
   readonly release: Release
   /** Whether the target differs from the recorded release of its number. If so, it is recorded once it runs. */
   readonly isMixed: boolean
+  /** Whether it was stopped, and the failed release starts the same again: there is nothing to go back to. */
+  readonly isContinued?: boolean
 }

@@ -21,7 +21,7 @@ import {
 } from '../releases/history.ts'
 import type { Release } from '../releases/release.ts'
 import { withLock } from '../releases/with-lock.ts'
-import { fallbackRelease, recoverRelease, runsWhole } from './fallback-release.ts'
+import { fallbackRelease, recoverRelease, runsWhole, stoppedFallback } from './fallback-release.ts'
 import { startRelease } from './record-release.ts'
 import type { DeployResult, KeepRules, LockedContext, Precondition, ProcedureOptions } from './release-context.ts'
 import { restorableRelease } from './restorable-release.ts'
@@ -63,6 +63,11 @@ export interface RollOutOptions {
    * up.
    */
   readonly recreate?: boolean
+  /**
+   * Whether the release continues one that was stopped. If it fails, what works is then not removed, as that of a first release
+   * is.
+   */
+  readonly continues?: ((stopped: Release) => boolean) | undefined
   /** Number of releases that the history keeps; by default 20. */
   readonly keepReleases?: number
 }
@@ -109,7 +114,8 @@ async function rollOutLocked(
   const operations = [...plan.operations]
   const started = { number, intent, description, rendered: plan.rendered, operations, releases, recovered }
   const release = await startRelease(context, started)
-  const fallback = fallbackRelease({ releases, observation, plan, recovered })
+  const known = { releases, observation, plan, recovered }
+  const fallback = stoppedFallback(known, options.continues) ?? fallbackRelease(known)
   return runRelease(
     { ...context, file, release, plan, fallback, before: observation, unfinished, rollbackOnFailure, keepRules },
     timeoutMs,

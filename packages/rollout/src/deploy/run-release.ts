@@ -38,6 +38,8 @@ export async function runRelease(run: ReleaseRun, timeoutMs: number | undefined)
   const removals = plan.operations.filter(isLast)
   const ran = await runPlan({
     ...part,
+    // All that can start again does.
+    onFailure: run.fallback?.isContinued ? 'go-on' : 'stop',
     numbers: { next: run.release.number, old: run.fallback?.release.number ?? run.release.number - 1 },
     plan: { ...plan, operations: plan.operations.filter((operation) => !isLast(operation)) },
   })
@@ -115,6 +117,7 @@ async function endFailure(run: FailedRun): Promise<FailureEnd> {
   const isTouched = events.some((event) => event.type === 'operation-started' && event.kind !== 'gate')
   if (!isTouched && run.unfinished.length === 0)
     return { status: 'rolled-back', release, aftermath: { kind: 'nothing-changed' } }
+  if (run.fallback?.isContinued) return { status: 'failed', release, aftermath: { kind: 'continued' } }
   if (!run.rollbackOnFailure || run.plan.ends === 'applied')
     return { status: 'failed', release, aftermath: { kind: 'left' } }
   return rollBack(run)

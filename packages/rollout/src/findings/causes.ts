@@ -77,6 +77,10 @@ export const causes = {
     'Check again.',
     'windlass status',
   ]),
+  stopped: advice(null, 'Its supervisor has ended, as at a reboot, so nothing starts it again.', [
+    'Start it; the data is kept.',
+    'windlass up',
+  ]),
   missing: advice(null, 'It was deleted.', ['Deploy again to recreate it.', 'windlass deploy']),
   unschedulable: advice(
     'pod-not-ready',

@@ -8,6 +8,8 @@ import { listed, sentence } from './finding.ts'
 export type Aftermath =
   | { readonly kind: 'left' }
   | { readonly kind: 'nothing-changed' }
+  /** The release only started a stopped one again. */
+  | { readonly kind: 'continued' }
   /**
    * `kept` are chains that could not be rolled back with the rest. `givenBack` are objects that existed before the
    * release and were restored to their former state: `Service api`.
@@ -92,6 +94,8 @@ function aftermathSentence(aftermath: Aftermath): string {
   switch (aftermath.kind) {
     case 'left':
       return 'It was not rolled back; deploy again, or roll back.'
+    case 'continued':
+      return 'It is the release that ran before, so there is nothing to roll back. What has started keeps running; correct the cause, then run `windlass up` again.'
     case 'nothing-changed':
       return 'Nothing had been changed.'
     case 'rolled-back':

@@ -54,6 +54,7 @@ const secretMissing: KnownReason = {
 
 /** More specific causes: the reason alone is ambiguous, but the message of the cluster tells them apart. */
 const specificCauses: readonly { readonly reason: string; readonly pattern: RegExp; readonly known: KnownReason }[] = [
+  { reason: 'Stopped', pattern: /no supervisor/, known: { cause: 'stopped' } },
   {
     reason: 'FailedCreate',
     pattern: /(maximum|minimum) \S+ usage per|must be less than or equal to \S+ limit|maxLimitRequestRatio/i,

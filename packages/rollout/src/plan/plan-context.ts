@@ -91,7 +91,7 @@ export function planContext({ earlier = {}, policy, ...options }: PlanReleaseOpt
     observed: new Map(options.observation.resources.map((resource) => [resource.id, resource])),
     differences: new Map(options.observation.differences?.map((difference) => [difference.id, difference])),
     obstacles: [],
-    warnings: [],
+    warnings: [...(options.observation.advice ?? [])],
     versions: Map.groupBy([...(earlier.previous?.resources ?? []), ...(earlier.leftovers ?? [])], ({ id }) => id),
     subjects: subjectsOf(options.rendered),
   }
@@ -134,9 +134,11 @@ export function operationOn(
 }
 
 /** Fields in which a resource differs from the body that was applied last; empty if that is unknown. */
-export function changesSinceApplied({ observed, versions }: PlanContext, { id, body }: Resource): FieldChange[] {
+export function changesSinceApplied(context: PlanContext, { id, body }: Resource): FieldChange[] {
+  const { observed, versions, observation } = context
   const applied = versions.get(id)?.find(({ digest }) => digest === observed.get(id)?.digest)
-  return applied ? fieldDifference({ from: applied.body, to: body }) : []
+  const fields = applied ? fieldDifference({ from: applied.body, to: body }) : []
+  return [...fields, ...(observation.fileChanges?.[id] ?? [])]
 }
 
 export function changesProgram(changes: readonly FieldChange[]): boolean {

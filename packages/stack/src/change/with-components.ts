@@ -51,7 +51,12 @@ export function takeComponents(running: Stack | undefined, wanted: Stack, names:
     else if (components[name] !== undefined) delete components[name]
     else throw unknownComponent(name, Object.keys(wanted.components))
   }
-  return withComponents({ stack: running ?? wanted, components })
+  const pods = Object.keys(components).flatMap((name) => {
+    const pod = (names.includes(name) ? wanted : running)?.localPods?.[name]
+    return pod ? [[name, pod] as const] : []
+  })
+  const localPods = pods.length > 0 ? Object.fromEntries(pods) : undefined
+  return withComponents({ stack: { ...(running ?? wanted), localPods }, components })
 }
 
 /**

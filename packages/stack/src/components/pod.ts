@@ -103,6 +103,17 @@ export const podSchema = z
     annotations: annotationsSchema.default({}).describe('Annotations of the pods, for example for a service mesh'),
     pullSecrets: z.array(objectNameSchema).default([]).describe('Pull secrets for private registries'),
   })
-  .meta({ id: 'pod', description: 'How replicas run on Kubernetes; ignored on a local target' })
+  .meta({
+    id: 'pod',
+    description:
+      'How replicas run on Kubernetes; a local target uses drainSeconds, and for containers user and command, where they are set',
+  })
 
 export type Pod = z.infer<typeof podSchema>
+
+/** The settings of a pod that a local target uses. Their defaults are for Kubernetes, so only what a file sets counts. */
+export const localPodSchema = z.object({
+  drainSeconds: podSchema.shape.drainSeconds.unwrap().optional(),
+  user: podSchema.shape.user.unwrap().optional(),
+  command: podSchema.shape.command,
+})

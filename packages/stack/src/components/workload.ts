@@ -61,7 +61,7 @@ export const storageSchema = z
 
 const probeSchema = z
   .strictObject({ port: portNameSchema, path: urlPathSchema })
-  .meta({ id: 'probe', description: 'GET path; passes with status 2xx' })
+  .meta({ id: 'probe', description: 'GET path; passes with status 2xx or 3xx' })
 
 export const probesSchema = z
   .strictObject({
@@ -120,6 +120,12 @@ export const localFields = {
     .min(1)
     .optional()
     .describe('On a local target: working directory of `run`; that of the stack file by default'),
+  files: z
+    .array(z.string().min(1))
+    .optional()
+    .describe(
+      'On a local target: the files, directories and patterns that are the code of the program, from its directory; ! excludes',
+    ),
   build: z
     .string()
     .min(1)

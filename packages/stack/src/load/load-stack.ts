@@ -4,6 +4,7 @@ import { z } from 'zod'
 import { type Ci, ciSchema } from '../ci.ts'
 import { isComponentKind } from '../component.ts'
 import { nameSchema } from '../components/name.ts'
+import { localPodSchema } from '../components/pod.ts'
 import { defaultEnvironment, descriptionSchema } from '../description.ts'
 import { tierOf } from '../environment.ts'
 import { alternatives, type StackFinding } from '../finding.ts'
@@ -169,6 +170,8 @@ function assemble(source: Source, placeName: string, options: LoadOptions) {
   if (settings !== undefined && target !== undefined) {
     const { mesh, quota, preflight, timeouts } = settings
     stack = { name, environment, target, tier, mesh, quota, preflight, timeouts, components }
+    const localPods = target === 'local' ? writtenPods(merged.components, components) : {}
+    if (Object.keys(localPods).length > 0) stack = { ...stack, localPods }
     if (cluster !== undefined) stack = inCluster({ ...stack, cluster, elsewhere }, settings)
   }
   const problems = inFileOrder([
@@ -183,6 +186,14 @@ function assemble(source: Source, placeName: string, options: LoadOptions) {
     ].map((finding) => problemOf(finding, source)),
   ])
   return { stack: problems.some(isError) ? undefined : stack, problems }
+}
+
+/** What the file sets of the pods of its enabled components, as far as a local target uses it. */
+function writtenPods(written: Readonly<Record<string, unknown>>, components: Stack['components']) {
+  const pods = Object.keys(components).map(
+    (name) => [name, localPodSchema.parse(recordAt(written, [name, 'pod']))] as const,
+  )
+  return Object.fromEntries(pods.filter(([, pod]) => Object.keys(pod).length > 0))
 }
 
 /** Reports components at the top of the description. */

@@ -20,5 +20,6 @@ export async function down(
   const environment = options.env ?? defaultEnvironment
   const result = await removeStack({ target, command: 'down', environment, volumes, signal, context })
   if (result.exitCode === exitCode.done && options.volumes) await target.forget({ signal })
-  return result
+  const notes = target.notes?.(context.directory) ?? []
+  return { ...result, lines: [...result.lines, ...notes.map((note) => `note: ${note}`)] }
 }

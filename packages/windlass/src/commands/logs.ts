@@ -1,6 +1,6 @@
 import { logText, logTimeMs } from '@windlass/contract/log-text'
 import { CodedError } from '@windlass/errors/coded-error'
-import type { ObservedResource } from '@windlass/target/observation'
+import type { ObservedReplica } from '@windlass/target/observation'
 import type { LogLine } from '@windlass/target/target'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
@@ -20,8 +20,9 @@ export async function logs(
   const unwanted = AbortSignal.any([context.interruption.drain, stdout.abandoned])
   const observation = await target.observe({ signal: unwanted })
   if (observation.resources.length === 0) context.terminal.stderr.write('Nothing is running.\n')
+  const stopped = (target.keptLogs?.() ?? []).map(({ component, ...replica }) => ({ component, replicas: [replica] }))
   const lines = target.logs({
-    ...selection(options.component, observation.resources),
+    ...selection(options.component, [...observation.resources, ...stopped]),
     follow: options.follow,
     tailLines: options.tail,
     previous: options.previous,
@@ -42,7 +43,10 @@ export async function logs(
 /** `node` is a component, `node-0` a replica of it. Throws `WINDLASS_USAGE` for a name that is neither. */
 export function selection(
   name: string | undefined,
-  resources: readonly ObservedResource[],
+  resources: readonly {
+    readonly component: string
+    readonly replicas: readonly Pick<ObservedReplica, 'name' | 'ordinal'>[]
+  }[],
 ): { readonly component?: string; readonly replica?: number } {
   if (name === undefined) return {}
   const components = resources.map((resource) => resource.component)
@@ -52,7 +56,7 @@ export function selection(
   )
   const found = replicas.find((replica) => replica.name === name)
   if (found !== undefined) return { component: found.component, replica: found.ordinal }
-  const names = [...components, ...replicas.map((replica) => replica.name)]
+  const names = [...new Set([...components, ...replicas.map((replica) => replica.name)])]
   throw new CodedError('WINDLASS_USAGE', `The release has no component or replica \`${name}\`.`, {
     hint: names.length === 0 ? 'Nothing is running.' : `Use one of: ${names.join(', ')}.`,
     details: { name, names },

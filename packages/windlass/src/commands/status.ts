@@ -27,5 +27,8 @@ async function statusOfTarget(
     return done(undefined)
   }
   const report = await statusOf({ target, clock: systemClock, signal: context.interruption.drain })
-  return done({ target: target.description, health: report.health, rows: report.replicas }, statusLines(report))
+  const notes = target.notes?.(context.directory) ?? []
+  const data = { target: target.description, health: report.health, rows: report.replicas }
+  if (notes.length === 0) return done(data, statusLines(report))
+  return done({ ...data, notes }, [...statusLines(report), '', ...notes.map((note) => `note: ${note}`)])
 }

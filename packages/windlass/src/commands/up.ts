@@ -1,4 +1,3 @@
-import { statSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { CodedError } from '@windlass/errors/coded-error'
 import type { Stack } from '@windlass/stack/stack'
@@ -38,11 +37,13 @@ export async function up(
     const described = await loadDescribed(options, context)
     if (described) await chooseFreePorts(described.stack, openLocal(context), interruption.drain)
   }
-  let sinceMs = Date.now()
+  const file = options.file ?? stackFileHere(context)
   const { stack } = await loadWanted(options, context)
   if (stack.target !== 'local') throw notHere(stack)
   await using target = openLocal(context, stack.timeouts)
-  sayTarget(target, context, 'up', options.file ?? stackFileHere(context) ?? stack.name)
+  const watchCode = async () => (options.watch ? target.watchCode(file && resolve(context.directory, file)) : undefined)
+  let untilChanged = await watchCode()
+  sayTarget(target, context, 'up', file ?? stack.name)
   const hasPage = !options.detach && format !== 'json'
   let opening: Promise<ServedPage> | undefined
   // Loading its server before it is wanted would delay the deploy that it shows.
@@ -81,26 +82,10 @@ export async function up(
   interruption.force.addEventListener('abort', () => target.kill(), { once: true })
   if (outcome.exitCode === exitCode.done) {
     if (hasPage) terminal.stdout.write(`${[...outcome.lines, `dashboard: ${(await page()).url}`].join('\n')}\n`)
-    const file = options.file ?? stackFileHere(context)
-    const hasChanged = () =>
-      options.watch === true &&
-      (target.hasChangedSince(sinceMs) ||
-        (file !== undefined && statSync(resolve(context.directory, file)).mtimeMs > sinceMs))
-    do {
-      if (hasChanged()) {
-        sinceMs = Date.now()
-        terminal.stdout.write(`${(await deployChanges(options, target, context)).join('\n')}\n`)
-      }
-      await showUntil({
-        target,
-        context,
-        signal: interruption.drain,
-        output: terminal.stderr,
-        ending: 'press Ctrl-C to stop everything; the data is kept',
-        supervising: true,
-        isOver: hasChanged,
-      })
-    } while (!interruption.drain.aborted && hasChanged())
+    while ((await showUntilChanged(target, context, untilChanged)) === 'changed') {
+      untilChanged = await watchCode()
+      terminal.stdout.write(`${(await deployChanges({ ...options, file }, target, context)).join('\n')}\n`)
+    }
     if (!interruption.drain.aborted) return { ...outcome, lines: ['another command has stopped the release'] }
   }
   if (format === 'text') terminal.stderr.write('\nstopping; press Ctrl-C again to stop at once\n')
@@ -115,6 +100,36 @@ export async function up(
   return drained.exitCode === exitCode.done ? { ...outcome, lines: drained.lines } : drained
 }
 
+/** Shows the status until Ctrl-C, until another command stops the release, or until `untilChanged` resolves. */
+async function showUntilChanged(
+  target: OpenedTarget,
+  context: CommandContext,
+  untilChanged: ((signal: AbortSignal) => Promise<void>) | undefined,
+): Promise<'changed' | 'ended'> {
+  const { interruption, terminal } = context
+  const over = new AbortController()
+  const signal = AbortSignal.any([interruption.drain, over.signal])
+  let isChanged = false
+  const watching = untilChanged?.(signal).then(
+    () => {
+      isChanged = true
+      over.abort()
+    },
+    (error: unknown) => {
+      if (!signal.aborted)
+        terminal.stderr.write(`${['files are no longer watched:', ...errorLines(error)].join('\n')}\n`)
+    },
+  )
+  const ending = 'press Ctrl-C to stop everything; the data is kept'
+  try {
+    await showUntil({ target, context, signal, output: terminal.stderr, ending, supervising: true })
+  } finally {
+    over.abort()
+    await watching
+  }
+  return isChanged && !interruption.drain.aborted ? 'changed' : 'ended'
+}
+
 /** Deploys what has changed on disk. A file that is being edited may be wrong for a moment. */
 async function deployChanges(
   options: Parameters<typeof up>[0],
@@ -127,7 +142,7 @@ async function deployChanges(
     const result = await deployStack({ stack, target, command: 'up', intent, flags: options, context })
     return deployResult(result, target).lines
   } catch (error) {
-    return errorLines(error)
+    return context.interruption.drain.aborted ? [] : errorLines(error)
   }
 }
 

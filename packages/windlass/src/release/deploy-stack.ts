@@ -12,6 +12,7 @@ import type { RolloutReporter } from '../reporters/rollout-reporter.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 import { kindPrecondition, permissionPrecondition } from './cluster-preconditions.ts'
 import { rolePrecondition } from './clusters.ts'
+import { codeOptionsOf } from './code-options.ts'
 import { commandWords } from './command-words.ts'
 import { consensusPrecondition, keepRules } from './consensus-rules.ts'
 import { procedureOf } from './procedure.ts'
@@ -68,7 +69,10 @@ export async function deployStack(options: {
   using reporter = await chooseReporter(context)
   let { meanwhile } = options
   const missing = intent.kind === 'deploy' && flags.component === undefined ? 'refuse' : 'keep'
-  const result = await deployRendered(await target.prepare(rendered, { missing, signal }), {
+  const stackFile = flags.file ?? stackFileHere(context)
+  const changing = intent.kind === 'deploy' ? flags.component : []
+  const code = codeOptionsOf(stack, stackFile && resolve(context.directory, stackFile), changing)
+  const result = await deployRendered(await target.prepare(rendered, { missing, code, signal }), {
     target,
     command,
     context,
@@ -82,6 +86,7 @@ export async function deployStack(options: {
       meanwhile?.(reporter.say)
       meanwhile = undefined
     },
+    continues: isLocal ? ({ description }) => Object(description).name === stack.name : undefined,
     until: flags.dryRun ? 'planned' : flags.wait === false ? 'applied' : 'verified',
     rollbackOnFailure: flags.rollback ?? true,
     timeoutMs: flags.timeout === undefined ? undefined : flags.timeout * 1_000,
@@ -143,8 +148,14 @@ export async function deployRendered(
   )
   // A deploy with changes starts a supervisor. If nothing changes, a killed supervisor must still be replaced.
   if (result.state === 'unchanged') await target.supervise({ signal })
-  if (result.state !== 'planned') return result
-  return { ...result, plan: { ...result.plan, warnings: [...missing, ...result.plan.warnings] } }
+  const notes = target.notes?.(context.directory) ?? []
+  if (result.state !== 'planned' && result.state !== 'unchanged') {
+    if (notes.length === 0) return result
+    const paragraph = [result.release.paragraph ?? [], notes.join('\n')].flat().join('\n\n')
+    return { ...result, release: { ...result.release, paragraph } }
+  }
+  const remarks = [...(target.remarks?.() ?? []), ...notes]
+  return { ...result, plan: { ...result.plan, warnings: [...missing, ...result.plan.warnings, ...remarks] } }
 }
 
 /** Refuses to replace a running stack by one with another name: a target holds only one release. */

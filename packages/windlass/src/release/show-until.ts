@@ -24,10 +24,8 @@ export async function showUntil(options: {
   readonly ending: string
   /** Whether this command replaces a killed supervisor of the release. */
   readonly supervising?: boolean
-  /** Ends the view when it returns true. */
-  readonly isOver?: () => boolean
 }): Promise<void> {
-  const { target, context, signal, output, ending, supervising = false, isOver } = options
+  const { target, context, signal, output, ending, supervising = false } = options
   const screen = output.isTerminal && context.format === 'text' ? liveScreen(output) : undefined
   let shown = ''
   try {
@@ -41,7 +39,6 @@ export async function showUntil(options: {
         shown = news
       }
       if (supervising && report.health.release === undefined && report.replicas.length === 0) return
-      if (isOver?.()) return
       await systemClock.sleep({ ms: refreshIntervalMs, signal })
     }
   } catch (error) {

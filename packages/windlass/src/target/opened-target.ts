@@ -2,6 +2,7 @@ import type { Capabilities } from '@windlass/cluster/capabilities'
 import type { ClusterTarget } from '@windlass/cluster/cluster-target'
 import type { Connection } from '@windlass/cluster/connection'
 import type { ForwardEvent, ForwardOptions } from '@windlass/cluster/forward-port'
+import type { LocalTarget } from '@windlass/local/local-target'
 import type { Deadlines } from '@windlass/rollout/deadlines'
 import type { Stack } from '@windlass/stack/stack'
 import type { Rendered } from '@windlass/target/resource'
@@ -17,8 +18,12 @@ export interface OpenedTarget extends Target, AsyncDisposable {
    */
   prepare(
     rendered: Rendered,
-    options: { readonly missing: 'refuse' | 'keep'; readonly signal: AbortSignal },
+    options: Parameters<LocalTarget['prepare']>[1] & { readonly signal: AbortSignal },
   ): Promise<Rendered>
+  /** Only on this machine. */
+  readonly remarks?: LocalTarget['remarks']
+  readonly keptLogs?: LocalTarget['keptLogs']
+  readonly notes?: LocalTarget['notes']
   /** The permissions that the user lacks for these changes, in words; only if a server grants permissions. */
   readonly missingPermissions?: ClusterTarget['missingPermissions']
   /** The kinds of these resources that the target does not support; only if it can lack any. */

@@ -1,0 +1,154 @@
+import { existsSync } from 'node:fs'
+import { relative, resolve } from 'node:path'
+import type { FileChange } from '@windlass/target/observation'
+import { earlierCode, writtenCopies } from './code/earlier-copies.ts'
+import { fileAt, isInside } from './code/file-facts.ts'
+import { isSource } from './code/file-kinds.ts'
+import { keptPlaces } from './code/kept-files.ts'
+import { chosenBy, codeLimits, declaredFiles } from './code/list-code.ts'
+import {
+  type CodeChange,
+  type CodeVersion,
+  codeChanges,
+  type Manifest,
+  manifestPath,
+  readManifestAt,
+} from './code/manifest.ts'
+import { readCode, stampOf } from './code/read-code.ts'
+import { replicasInRunDirectories } from './code/run-directory.ts'
+import type { WrittenFiles } from './code/written-files.ts'
+import type { Home } from './files/home.ts'
+import { appliedVersion, type PreparedCode } from './prepare-code.ts'
+import { presentWrites } from './present-writes.ts'
+import type { DesiredSet } from './state/desired-set.ts'
+
+/* What a user should know about the code and data of programs, in sentences. */
+
+/** The changed files of a component, and warnings for its plan. */
+export interface CodeAdvice {
+  readonly changes: readonly FileChange[]
+  readonly warnings: readonly string[]
+}
+
+/** About the code that a deploy has read from disk. `running` is the applied set, if there is one. */
+export async function deployAdvice(options: {
+  readonly home: Home
+  readonly component: string
+  readonly prepared: PreparedCode
+  readonly running: DesiredSet | undefined
+}): Promise<CodeAdvice> {
+  const { home, component, prepared, running } = options
+  const { present, known, written, content } = prepared
+  const { rule, packages } = present.manifest
+  const before = running && appliedVersion(running)
+  const isChanged = before !== undefined && before.content !== content
+  const launch = running?.applied[0]?.launch
+  const isStored =
+    known ?? (isChanged && launch && (await earlierCode({ home, content: launch.content, rule, program: launch })))
+  const turnedData = Object.entries(known?.files ?? {}).filter(([name, { stamp }]) => {
+    const path = resolve(rule.directory, name)
+    const stats = name in present.manifest.files ? undefined : fileAt(path)
+    return stats !== undefined && stampOf(stats) !== stamp && written.isData(path)
+  })
+  const entries = Array.isArray(rule.follows) ? rule.follows.filter((entry) => !entry.startsWith('!')) : []
+  const unmatched = entries.filter((entry) => chosenBy([entry], rule.directory).length === 0)
+  const warnings = [
+    present.isTooLarge &&
+      `The directory of ${component} has more than ${codeLimits.files.toLocaleString('en')} files or ${codeLimits.bytes / 2 ** 20} MiB, so only the files that its command names are deployed and rolled back. List its code under \`files\`, or the rest in .gitignore.`,
+    unmatched.length > 0 && `No file of ${component} matches ${listed(unmatched)} under \`files\`.`,
+    isChanged &&
+      turnedData.length > 0 &&
+      `${component} has data that changed while programs wrote files, and is neither deployed nor rolled back: ${listed(turnedData.map(([name]) => name))}. If it is code, name it under \`files\`.`,
+    isChanged && !isStored && `The running code of ${component} is not stored, so a rollback cannot bring it back.`,
+    isChanged && known && known.packages !== packages && packagesWarning(component, 'a rollback runs the old code'),
+  ]
+  return {
+    changes: isChanged ? fileChanges(present.changes) : [],
+    warnings: warnings.filter((one) => typeof one === 'string'),
+  }
+}
+
+/** About a stored version that replaces the running one, as in a rollback. */
+export async function returnAdvice(
+  home: Home,
+  version: CodeVersion,
+  running: DesiredSet | undefined,
+): Promise<CodeAdvice> {
+  const { component } = version
+  const before = running && appliedVersion(running)
+  const manifest = readManifestAt(manifestPath(home, version))
+  if (manifest === undefined) {
+    const isLost = version.content === undefined && before?.content !== undefined
+    return {
+      changes: [],
+      warnings: isLost ? [`The earlier code of ${component} is not stored: it runs its present files.`] : [],
+    }
+  }
+  if (before?.content === version.content) return { changes: [], warnings: [] }
+  const from = before && readManifestAt(manifestPath(home, before))
+  const written = await presentWrites(home, [from ?? manifest])
+  const present = await readCode({ home, rule: manifest.rule, known: manifest, written })
+  const doubtful = present.changes.filter(({ path, from, to }) => from && to && !isSource(path)).map(({ path }) => path)
+  const warnings = [
+    doubtful.length > 0 && `${component} gets the earlier ${listed(doubtful)} too, which no program was seen to write.`,
+    manifest.packages !== present.manifest.packages && packagesWarning(component, 'the earlier code runs'),
+  ]
+  return {
+    changes: from ? fileChanges(codeChanges(from, manifest, (path) => written.isData(path))) : [],
+    warnings: warnings.filter((one) => typeof one === 'string'),
+  }
+}
+
+function packagesWarning(component: string, what: string): string {
+  return `The installed packages of ${component} have changed and are not stored: ${what} with the present ones.`
+}
+
+function fileChanges(changes: readonly CodeChange[]): readonly FileChange[] {
+  return changes.map(({ path, from, to }) => ({ path: `file ${path}`, from, to }))
+}
+
+/** Says which files are not deployed, and names the setting that changes it. */
+export function unfollowedRemarks(manifests: ReadonlyMap<string, Manifest>, written: WrittenFiles): readonly string[] {
+  const components = [...manifests].filter(([, { rule }]) => rule.follows === 'command').map(([component]) => component)
+  const rules = [...manifests.values()].map(({ rule }) => rule).filter(({ follows }) => follows !== 'command')
+  const declared = new Set(rules.flatMap((rule) => [...declaredFiles(rule)]))
+  const data = written.list().flatMap((path) => {
+    const directory = rules.find((rule) => isInside(path, rule.directory))?.directory
+    return directory === undefined || declared.has(path) || !existsSync(path) ? [] : [relative(directory, path)]
+  })
+  return [
+    components.length > 0 &&
+      `Only the files that their commands name are deployed for ${listed(components)}; \`files\` adds others.`,
+    data.length > 0 &&
+      `Written by programs, and so not deployed: ${listed(data)}. To deploy one, name it under \`files\`.`,
+  ].filter((one) => typeof one === 'string')
+}
+
+/** Where programs run and where data lies that the user may not expect. `from` is the directory that paths are relative to. */
+export function codeNotes(home: Home, from: string): readonly string[] {
+  const shown = (path: string) => (relative(from, path).startsWith('..') ? path : relative(from, path))
+  const replicas = replicasInRunDirectories(home)
+  const one = replicas.length === 1
+  return [
+    ...(replicas.length === 0
+      ? []
+      : [
+          `${listed(replicas)} ${one ? 'runs' : 'run'} from stored code, because your files differ from the release. Written files reach your directory.`,
+        ]),
+    ...keptPlaces(home).map(
+      (place) =>
+        `${shown(place)} keeps versions of files that would have been lost. Compare them with yours, then delete it.`,
+    ),
+    ...writtenCopies(home).map(
+      (copy) =>
+        `A program has written to ${shown(copy)} under an earlier version of Windlass. That may be the only copy: move what you need to its directory.`,
+    ),
+  ]
+}
+
+const shownNames = 5
+
+function listed(names: readonly string[]): string {
+  const more = names.length - shownNames
+  return `${names.slice(0, shownNames).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
+}

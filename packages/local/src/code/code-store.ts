@@ -1,0 +1,137 @@
+import { randomUUID } from 'node:crypto'
+import { constants, existsSync, mkdirSync } from 'node:fs'
+import { chmod, copyFile, open, rename } from 'node:fs/promises'
+import { join, resolve } from 'node:path'
+import { deleteOwn } from '@windlass/contract/own-files'
+import { CodedError } from '@windlass/errors/coded-error'
+import { systemCode } from '@windlass/errors/describe-error'
+import { z } from 'zod'
+import { listDocuments, listFiles, readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
+import { fileOfName, type Home } from '../files/home.ts'
+import { readDocument } from '../files/json-document.ts'
+import { pruneEarlierCopies } from './earlier-copies.ts'
+import { hashFile } from './file-facts.ts'
+import { isSource } from './file-kinds.ts'
+import {
+  type CodeVersion,
+  type Manifest,
+  manifestPath,
+  manifestsOf,
+  readManifestAt,
+  writeManifest,
+} from './manifest.ts'
+import { writtenRecordOf } from './written-files.ts'
+
+const filesOf = (home: Home) => join(home.programs, 'files')
+const latestRecordOf = (home: Home) => join(home.programs, 'latest.json')
+
+export function storedFile(home: Home, hash: string): string {
+  return join(filesOf(home), hash)
+}
+
+/** Files that are stored at the same time, so that the disk can sync them together. */
+const parallelFiles = 32
+
+/**
+ * Stores a version of a program's code, read from its directory or `from` another one. Throws `LOCAL_PROGRAM_CHANGED` if its
+ * sources have changed since they were hashed.
+ */
+export async function storeCode(
+  home: Home,
+  version: CodeVersion,
+  { manifest, from = manifest.rule.directory }: { readonly manifest: Manifest; readonly from?: string },
+): Promise<void> {
+  mkdirSync(filesOf(home), { recursive: true, mode: 0o700 })
+  const stored = new Set(listFiles(filesOf(home)))
+  const missing = Object.entries(manifest.files)
+    .filter(([, { hash }]) => !stored.has(hash))
+    .values()
+  const storeMissing = async () => {
+    for (const [name, { hash, isExecutable }] of missing) {
+      const path = resolve(from, name)
+      // Any other file that changes this fast is data.
+      if (!(await storeFile(home, path, hash)) && isSource(path, isExecutable)) throw programChanged(path)
+    }
+  }
+  await Promise.all(Array.from({ length: parallelFiles }, storeMissing))
+  writeManifest(home, version, manifest)
+}
+
+/** False if the file no longer has this hash. */
+async function storeFile(home: Home, path: string, hash: string): Promise<boolean> {
+  const temporary = join(filesOf(home), `.${randomUUID()}`)
+  try {
+    await copyFile(path, temporary, constants.COPYFILE_FICLONE)
+    await chmod(temporary, 0o400)
+    if ((await hashFile(temporary)) !== hash) return false
+    await using file = await open(temporary)
+    await file.sync()
+    await rename(temporary, storedFile(home, hash))
+    return true
+  } catch (error) {
+    if (systemCode(error) === 'ENOENT' && !existsSync(path)) return false
+    throw error
+  } finally {
+    deleteOwn(temporary)
+  }
+}
+
+export function programChanged(path: string): CodedError {
+  return new CodedError(
+    'LOCAL_PROGRAM_CHANGED',
+    `${path} is no longer the file of this release, and that is not stored.`,
+    {
+      hint: 'Deploy again, to run what it contains now.',
+    },
+  )
+}
+
+const latestSchema = z.record(z.string(), z.strictObject({ content: z.string().optional(), digest: z.string() }))
+
+/** The version of each component that was deployed last. It outlasts `down`, so that the next start can tell what is new. */
+export function latestVersions(home: Home): readonly CodeVersion[] {
+  const latest = readDocument(latestRecordOf(home), latestSchema) ?? {}
+  return Object.entries(latest).map(([component, version]) => ({ component, ...version }))
+}
+
+export function recordLatest(home: Home, versions: readonly CodeVersion[]): void {
+  const all = [...latestVersions(home), ...versions]
+  if (all.length > 0) mkdirSync(home.programs, { recursive: true, mode: 0o700 })
+  const latest = Object.fromEntries(all.map(({ component, content, digest }) => [component, { content, digest }]))
+  const text = JSON.stringify(latest)
+  if (all.length > 0 && text !== readFileIfPresent(latestRecordOf(home)))
+    writeFileAtomic(latestRecordOf(home), text, { durable: true })
+}
+
+/** The code of the latest version of every component. */
+export function latestManifests(home: Home): readonly Manifest[] {
+  return latestVersions(home).flatMap((version) => readManifestAt(manifestPath(home, version)) ?? [])
+}
+
+/** Deletes the stored code that neither a release of the history nor the wanted state refers to. */
+export function pruneCode(home: Home): void {
+  const documents = [home.records, home.desired].flatMap((directory) =>
+    listDocuments(directory, '').map((name) => readFileIfPresent(join(directory, fileOfName(name))) ?? ''),
+  )
+  const referred = new Set(documents.flatMap((text) => text.match(/[0-9a-f]{64}/g) ?? []))
+  const needed = new Set<string>()
+  for (const name of listFiles(manifestsOf(home))) {
+    const path = join(manifestsOf(home), name)
+    const key = /\.([0-9a-f]{64})\.json$/.exec(name)?.[1]
+    if (key === undefined) continue
+    if (!referred.has(key)) deleteOwn(path)
+    else for (const hash of readFileIfPresent(path)?.match(/[0-9a-f]{64}/g) ?? []) needed.add(hash)
+  }
+  for (const name of listFiles(filesOf(home)))
+    if (/^[0-9a-f]{64}$/.test(name) && !needed.has(name)) deleteOwn(storedFile(home, name))
+  pruneEarlierCopies(home, referred)
+}
+
+/** Deletes the whole store, once the history is gone. What programs wrote there stays. */
+export function deleteCodeStore(home: Home): void {
+  pruneCode(home)
+  for (const record of [latestRecordOf(home), writtenRecordOf(home)]) deleteOwn(record)
+  const isUnfinished = (path: string) => /\/\.[^/]*[0-9a-f-]{36}$/.test(path)
+  for (const directory of [filesOf(home), manifestsOf(home)])
+    deleteOwn(directory, (path) => path === directory || isUnfinished(path))
+}

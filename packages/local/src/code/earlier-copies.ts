@@ -1,0 +1,79 @@
+import { createHash } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { dirname, join, relative } from 'node:path'
+import { deleteOwn } from '@windlass/contract/own-files'
+import { listFiles } from '../files/atomic-file.ts'
+import type { Home } from '../files/home.ts'
+import { entriesOf, fileAt, hashFile, ifReadable, isExecutable } from './file-facts.ts'
+import { isSource } from './file-kinds.ts'
+import type { CodeFile, CodeRule, Manifest } from './manifest.ts'
+
+/*
+ * Format 3 stored each version as `programs/<content>/<absolute path>`, with links to everything beside the files.
+ * Programs ran in these copies and wrote there, so a copy may hold the only version of their data.
+ */
+
+function copiesIn(home: Home): readonly string[] {
+  return listFiles(home.programs).filter((name) => /^[0-9a-f]{64}$/.test(name))
+}
+
+/** The regular files below a directory, except for compiled Python. */
+function filesBelow(directory: string): string[] {
+  return entriesOf(directory).flatMap((entry) => {
+    const path = join(directory, entry.name)
+    if (entry.isDirectory()) return entry.name === '__pycache__' ? [] : filesBelow(path)
+    return entry.isFile() ? [path] : []
+  })
+}
+
+/** Whether a copy holds exactly what was stored: its name is the digest of that. */
+function isUnchanged(home: Home, content: string): boolean {
+  const files = filesBelow(join(home.programs, content)).toSorted()
+  const hash = createHash('sha256')
+  for (const file of files) {
+    const bytes = ifReadable(() => readFileSync(file))
+    if (bytes === undefined) return false
+    hash.update(`${relative(dirname(files[0] ?? ''), file)}\0`).update(createHash('sha256').update(bytes).digest())
+  }
+  return hash.digest('hex') === content
+}
+
+/** The copies in which programs have written, each as the directory that holds all of its files. */
+export function writtenCopies(home: Home): readonly string[] {
+  return copiesIn(home)
+    .filter((content) => !isUnchanged(home, content))
+    .flatMap((content) => {
+      const files = filesBelow(join(home.programs, content))
+      let common = dirname(files[0] ?? '')
+      while (!files.every((file) => file.startsWith(`${common}/`))) common = dirname(common)
+      return files.length === 0 ? [] : [common]
+    })
+}
+
+/** Deletes the unchanged copies that nothing refers to. */
+export function pruneEarlierCopies(home: Home, referred: ReadonlySet<string>): void {
+  for (const content of copiesIn(home))
+    if (!referred.has(content) && isUnchanged(home, content)) deleteOwn(join(home.programs, content))
+}
+
+/**
+ * The source code in a copy, as a manifest, with the directory to read it from; `undefined` if there is no such copy. Other
+ * files there may be outdated data. `program` is as the release names it.
+ */
+export async function earlierCode(options: {
+  readonly home: Home
+  readonly content: string | undefined
+  readonly rule: CodeRule
+  readonly program: { readonly entry: string; readonly directory?: string | undefined }
+}): Promise<{ readonly manifest: Manifest; readonly from: string } | undefined> {
+  const { home, content, rule, program } = options
+  if (content === undefined || !copiesIn(home).includes(content)) return undefined
+  const from = join(home.programs, content, program.directory ?? dirname(program.entry))
+  const files: Record<string, CodeFile> = {}
+  for (const copy of filesBelow(join(home.programs, content))) {
+    const stats = fileAt(copy)
+    if (stats === undefined || !isSource(copy, isExecutable(stats))) continue
+    files[relative(from, copy)] = { hash: await hashFile(copy), isExecutable: isExecutable(stats), stamp: '' }
+  }
+  return { manifest: { format: 4, rule: { ...rule, follows: Object.keys(files) }, files, links: {} }, from }
+}

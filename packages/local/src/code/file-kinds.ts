@@ -1,0 +1,62 @@
+import { basename, extname } from 'node:path'
+
+const sourceExtensions = new Set(
+  `js cjs mjs jsx ts cts mts tsx vue svelte py pyi rb php sh bash zsh pl pm lua go rs java kt scala cs c h cc cpp hpp
+  ex exs clj swift dart r sol vy cairo move wasm jar so node`.split(/\s+/),
+)
+
+/** Files that say how a program is built and started. */
+const projectFile = new RegExp(
+  `^(${[
+    /package(-lock)?\.json|[jt]sconfig.*\.json|deno\.jsonc?|pnpm-.*\.yaml|(yarn|bun|uv|poetry|Cargo|Gemfile)\.lock/,
+    /requirements.*\.txt|(pyproject|Cargo|foundry)\.toml|go\.(mod|sum)|Gemfile|Makefile|(Docker|Container)file/,
+    /\.env(\..+)?|.+\.env/,
+  ]
+    .map(({ source }) => source)
+    .join('|')})$`,
+)
+
+/** Whether a file is source code: people write it, so that it stays code even while programs write other files. */
+export function isSource(path: string, isExecutable = false): boolean {
+  const extension = extname(path).slice(1).toLowerCase()
+  return sourceExtensions.has(extension) || projectFile.test(basename(path)) || (isExecutable && extension === '')
+}
+
+/** Whether a file can import others as JavaScript does. */
+export function isScript(path: string): boolean {
+  return /\.[cm]?[jt]sx?$/.test(path)
+}
+
+/** Files of databases. They belong together, and are only right under one path at a time. */
+export function isDatabase(path: string): boolean {
+  return /\.(db|db3|sqlite3?|duckdb|mdb|ldb|rdb|aof|wal)$|-(journal|wal|shm)$/.test(path)
+}
+
+/** Whether the name alone shows that a file is no code: databases, logs, and what editors and systems leave. */
+export function isDataByName(path: string): boolean {
+  const name = basename(path)
+  return isDatabase(name) || /\.(log(\.\d+)?|pid|sock|tmp|pyc|sw[a-p])$|~$|^\.#|^(\.DS_Store|nohup\.out)$/.test(name)
+}
+
+/** Whether people usually write such a file, although a program may: a page, a template, a setting. */
+export function isDocument(path: string): boolean {
+  return /\.(html?|s?css|md|sql|graphql|ejs|hbs|j2|jinja2?|njk|svg|conf|toml|ini)$/.test(path)
+}
+
+/** Whether a path leads through a directory that compilers usually write. */
+export function isBuildOutput(relativePath: string): boolean {
+  return /(^|\/)(dist|build|out|generated|artifacts|cache|target|typechain(-types)?|\.[^./][^/]*)\//.test(relativePath)
+}
+
+const skippedNames = new Set(['node_modules', '.git', '.hg', '.svn', '.windlass', '__pycache__', '.idea', '.vscode'])
+
+/** Whether a name is never code: installed packages, caches, and the state of Git, editors and Windlass. */
+export function isSkippedName(name: string): boolean {
+  return skippedNames.has(name)
+}
+
+/** Whether the names in a directory show it to be a virtual environment, a cache, a database or a state directory. */
+export function isSkippedDirectory(names: ReadonlySet<string>): boolean {
+  const marks = [['pyvenv.cfg'], ['CACHEDIR.TAG'], ['PG_VERSION'], ['CURRENT', 'LOCK'], ['desired', 'records', 'lease']]
+  return marks.some((mark) => mark.every((name) => names.has(name)))
+}

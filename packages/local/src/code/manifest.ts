@@ -1,0 +1,101 @@
+import { mkdirSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
+import { digestOf } from '@windlass/target/canonical-json'
+import { z } from 'zod'
+import { readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
+import type { Home } from '../files/home.ts'
+import { parseDocument, parserWithMemory } from '../files/json-document.ts'
+import { realDirectory } from './file-facts.ts'
+
+/** Which files are the code of a program. */
+const codeRuleSchema = z.strictObject({
+  /** Absolute, and without links. */
+  directory: z.string(),
+  /** The program and its arguments. */
+  command: z.array(z.string()),
+  /** `directory`: all that it holds. `command`: only the files that the command names. A list: the user's `files`. */
+  follows: z.union([z.enum(['directory', 'command']), z.array(z.string())]),
+  /** Absolute paths that never count: the stack file and secret files. */
+  excluded: z.array(z.string()),
+})
+
+const codeFileSchema = z.strictObject({
+  hash: z.string(),
+  isExecutable: z.boolean(),
+  /** Size, times and inode when it was hashed: while they stay, so does the hash. */
+  stamp: z.string(),
+  /** The relative paths that it imports. */
+  imports: z.array(z.string()).optional(),
+})
+
+/** One version of the code of a program. Paths are relative to the directory of its rule. */
+const manifestSchema = z.strictObject({
+  format: z.literal(4),
+  rule: codeRuleSchema,
+  files: z.record(z.string(), codeFileSchema),
+  /** Links to directories, with their targets. */
+  links: z.record(z.string(), z.string()),
+  /** Digest of the installed packages, which are not stored. */
+  packages: z.string().optional(),
+})
+
+export type CodeRule = z.infer<typeof codeRuleSchema>
+export type CodeFile = z.infer<typeof codeFileSchema>
+export type Manifest = z.infer<typeof manifestSchema>
+
+/** Names a version of a component's code. A resource without `content` has its version under its own digest. */
+export interface CodeVersion {
+  readonly component: string
+  readonly content?: string | undefined
+  readonly digest: string
+}
+
+export const manifestsOf = (home: Home) => join(home.programs, 'manifests')
+
+export function manifestPath(home: Home, { component, content, digest }: CodeVersion): string {
+  return join(manifestsOf(home), `${component}.${content ?? digest}.json`)
+}
+
+const parseManifest = parserWithMemory((text, place) => parseDocument(text, manifestSchema, place))
+
+export function readManifestAt(path: string): Manifest | undefined {
+  const text = readFileIfPresent(path)
+  return text === undefined ? undefined : parseManifest(text, path)
+}
+
+export function writeManifest(home: Home, version: CodeVersion, manifest: Manifest): void {
+  mkdirSync(manifestsOf(home), { recursive: true, mode: 0o700 })
+  writeFileAtomic(manifestPath(home, version), JSON.stringify(manifest), { durable: true })
+}
+
+/** The digest of the code; `undefined` if there is none, as for `redis-server`. */
+export function contentOf({ files, links, packages }: Manifest): string | undefined {
+  const hashes = Object.entries(files).map(([path, { hash, isExecutable }]) => [path, `${hash} ${isExecutable}`])
+  return hashes.length === 0 ? undefined : digestOf({ files: Object.fromEntries(hashes), links, packages })
+}
+
+/** The directory of a program's code: its working directory, else that of its file. */
+export function codeDirectory(program: string, directory: string | undefined): string {
+  return realDirectory(directory ?? dirname(program))
+}
+
+/** A file or link that two versions do not have alike, with its hash or target in each. */
+export interface CodeChange {
+  readonly path: string
+  readonly from: string | undefined
+  readonly to: string | undefined
+}
+
+/** What differs between two versions, without the files that have turned out to be data. */
+export function codeChanges(from: Manifest, to: Manifest, isData: (path: string) => boolean): CodeChange[] {
+  const versionIn = ({ files, links }: Manifest, path: string) => {
+    const file = Object.hasOwn(files, path) ? files[path] : undefined
+    if (file) return `${file.hash.slice(0, 12)}${file.isExecutable ? ', executable' : ''}`
+    return Object.hasOwn(links, path) ? `link to ${links[path]}` : undefined
+  }
+  const paths = new Set([from.files, from.links, to.files, to.links].flatMap(Object.keys))
+  return [...paths]
+    .map((path) => ({ path, from: versionIn(from, path), to: versionIn(to, path) }))
+    .filter((change) => change.from !== change.to && !isData(resolve(to.rule.directory, change.path)))
+    .toSorted((a, b) => (a.path < b.path ? -1 : 1))
+}

@@ -1,0 +1,85 @@
+import { createHash } from 'node:crypto'
+import { readFileSync, type Stats } from 'node:fs'
+import { dirname, relative } from 'node:path'
+import { systemCode } from '@windlass/errors/describe-error'
+import type { Home } from '../files/home.ts'
+import { fileAt, hashFile, isExecutable } from './file-facts.ts'
+import { isScript } from './file-kinds.ts'
+import { packagesDigest } from './installed-packages.ts'
+import { declaredFiles, listCode, mayBeCode } from './list-code.ts'
+import { type CodeChange, type CodeFile, type CodeRule, codeChanges, type Manifest } from './manifest.ts'
+import { importedFile, importsIn } from './named-files.ts'
+import type { WrittenFiles } from './written-files.ts'
+
+/** The code of a program as it is on disk now. */
+export interface PresentCode {
+  readonly manifest: Manifest
+  /** What differs from the version that it was compared with. */
+  readonly changes: readonly CodeChange[]
+  /** The directories in which a change may be one of the code. */
+  readonly directories: ReadonlySet<string>
+  readonly isTooLarge: boolean
+}
+
+/** Reads the code of a program, and compares it with a `known` version, whose unchanged files are not hashed again. */
+export async function readCode(options: {
+  readonly home: Home
+  readonly rule: CodeRule
+  readonly known: Manifest | undefined
+  readonly written: WrittenFiles
+  /** A later reading whose hashes are used instead. */
+  readonly hashed?: Manifest
+}): Promise<PresentCode> {
+  const { home, rule, known, written, hashed = known } = options
+  const { directory, follows } = rule
+  const { files: found, links, directories, isTooLarge } = listCode(home, rule, written)
+  const isAllowed = mayBeCode(home, rule)
+  const files = new Map<string, CodeFile>()
+  // Imports add to the map while it is read: those of ignored files such as dist/, and those outside the directory.
+  for (const [path, stats] of found) {
+    const name = relative(directory, path)
+    const before = hashed?.files[name]
+    const file = before?.stamp === stampOf(stats) ? before : await readFile(path, stats)
+    if (file === undefined) continue
+    files.set(name, file)
+    directories.add(dirname(path))
+    for (const specifier of follows === 'directory' ? (file.imports ?? []) : []) {
+      const imported = importedFile(path, specifier, (candidate) => found.has(candidate))
+      if (imported === undefined || found.has(imported) || !isAllowed(imported) || written.isData(imported)) continue
+      const importedStats = fileAt(imported)
+      if (importedStats) found.set(imported, importedStats)
+    }
+  }
+  const manifest: Manifest = {
+    format: 4,
+    rule,
+    files: Object.fromEntries(files),
+    links: Object.fromEntries([...links].map((link) => link.map((path) => relative(directory, path)))),
+    packages: follows === 'directory' ? packagesDigest(directory) : undefined,
+  }
+  const declared = declaredFiles(rule)
+  const isData = (path: string) => !declared.has(path) && (!isAllowed(path) || written.isData(path))
+  return { manifest, changes: known ? codeChanges(known, manifest, isData) : [], directories, isTooLarge }
+}
+
+export function stampOf({ size, mtimeMs, ctimeMs, ino }: Stats): string {
+  return `${size} ${mtimeMs} ${ctimeMs} ${ino}`
+}
+
+/** Smaller files are read at once, which is faster than a stream. */
+const smallFileBytes = 2 ** 20
+
+/** `undefined` for a file that has gone meanwhile, or that the user may not read. */
+async function readFile(path: string, stats: Stats): Promise<CodeFile | undefined> {
+  const facts = { isExecutable: isExecutable(stats), stamp: stampOf(stats) }
+  try {
+    if (stats.size > smallFileBytes) return { hash: await hashFile(path), ...facts }
+    const bytes = readFileSync(path)
+    const imports = isScript(path) ? importsIn(bytes.toString()) : []
+    const hash = createHash('sha256').update(bytes).digest('hex')
+    return { hash, ...facts, imports: imports.length > 0 ? imports : undefined }
+  } catch (error) {
+    if (['ENOENT', 'EACCES'].includes(systemCode(error) ?? '')) return undefined
+    throw error
+  }
+}

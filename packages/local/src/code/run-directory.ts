@@ -1,0 +1,159 @@
+import { chmodSync, constants, existsSync, lstatSync, mkdirSync, renameSync, symlinkSync } from 'node:fs'
+import { copyFile } from 'node:fs/promises'
+import { basename, dirname, join, resolve } from 'node:path'
+import { deleteOwn, deleteOwnEntry } from '@windlass/contract/own-files'
+import { listFiles, readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
+import type { Home } from '../files/home.ts'
+import { parseUnsynced } from '../files/json-document.ts'
+import { programChanged, storedFile } from './code-store.ts'
+import { fileAt, hashFile, isInside, realDirectory, upFrom } from './file-facts.ts'
+import { isSource } from './file-kinds.ts'
+import { markFile } from './find-written.ts'
+import { keepingPlace } from './kept-files.ts'
+import { declaredFiles } from './list-code.ts'
+import type { Manifest } from './manifest.ts'
+import type { PresentCode } from './read-code.ts'
+import { identityOf, type RunState, runStateSchema, syncDirectory } from './run-directory-sync.ts'
+import type { WrittenFiles } from './written-files.ts'
+
+/* Where a replica runs while its own directory holds other code than its release. */
+
+const runsOf = (home: Home) => join(realDirectory(home.root), basename(home.programs), 'run')
+const stateFileOf = (root: string) => `${root}.json`
+
+/** The replicas that have a run directory. */
+export function replicasInRunDirectories(home: Home): readonly string[] {
+  return listFiles(runsOf(home)).filter((name) => !name.includes('.'))
+}
+
+/** Whether a program can run in its own directory: no code is changed or missing, and no source code is new. */
+export function isInPlace({ changes, manifest }: PresentCode): boolean {
+  return changes.every(({ path, from }) => from === undefined && !isSource(path, manifest.files[path]?.isExecutable))
+}
+
+/** Creates the run directory of a replica. Throws `LOCAL_PROGRAM_CHANGED` if source code is not stored. */
+export async function createRunDirectory(options: {
+  readonly home: Home
+  readonly replica: string
+  readonly manifest: Manifest
+  /** Compared with `manifest`. */
+  readonly present: PresentCode
+  readonly written: WrittenFiles
+}): Promise<RunState> {
+  const { home, replica, manifest, present, written } = options
+  const { directory } = manifest.rule
+  const root = join(runsOf(home), replica)
+  const paths = [manifest.files, manifest.links].flatMap(Object.keys).map((name) => resolve(directory, name))
+  const withCode = new Set([directory, ...paths.map(dirname)])
+  const real = new Set([...withCode].flatMap(upFrom))
+  const state: RunState = {
+    root,
+    home: realDirectory(home.root),
+    directory,
+    keepingPlace: keepingPlace(home, replica),
+    directories: Object.fromEntries([...real].map((path) => [path, {}])),
+    passages: [...real].filter((path) => !withCode.has(path) && !isInside(path, directory)),
+  }
+  const note = (path: string, kind: 'code' | 'hidden' | 'directory') => {
+    const run = identityOf(lstatSync(join(root, path), { throwIfNoEntry: false }), true)
+    const entries = state.directories[dirname(path)]
+    if (entries && path !== dirname(path)) entries[basename(path)] = { kind, run, own: '' }
+  }
+  try {
+    for (const path of real) {
+      mkdirSync(join(root, path), { recursive: true, mode: 0o700 })
+      note(path, 'directory')
+    }
+    const declared = declaredFiles(manifest.rule)
+    const changed = new Set(present.changes.map(({ path }) => path))
+    for (const [name, { hash, isExecutable }] of Object.entries(manifest.files)) {
+      const path = resolve(directory, name)
+      const isCode = isSource(path, isExecutable)
+      // What may be data is shared while it is the same, and data always.
+      if ((!isCode && !changed.has(name)) || (written.isData(path) && !declared.has(path))) continue
+      if (await restoreFile(storedFile(home, hash), join(root, path), { hash, isExecutable })) note(path, 'code')
+      else if (isCode) throw programChanged(path)
+    }
+    for (const [name, target] of Object.entries(manifest.links)) {
+      if (real.has(resolve(directory, name))) continue
+      symlinkSync(join(root, resolve(directory, target)), join(root, resolve(directory, name)))
+      note(resolve(directory, name), 'code')
+    }
+    for (const { path, from } of present.changes)
+      if (from === undefined && isSource(path)) note(resolve(directory, path), 'hidden')
+    for (const path of real) syncDirectory({ state, isFinal: false, onWritten: () => undefined }, path)
+    saveRunState(state, { durable: true })
+    return state
+  } catch (error) {
+    deleteOwn(root)
+    throw error
+  }
+}
+
+/** False if the stored file is missing or damaged. */
+async function restoreFile(
+  stored: string,
+  path: string,
+  { hash, isExecutable }: { readonly hash: string; readonly isExecutable: boolean },
+): Promise<boolean> {
+  if (!existsSync(stored) || (await hashFile(stored)) !== hash) return false
+  await copyFile(stored, path, constants.COPYFILE_FICLONE)
+  chmodSync(path, isExecutable ? 0o700 : 0o600)
+  return true
+}
+
+export function saveRunState(state: RunState, options: { readonly durable: boolean }): void {
+  writeFileAtomic(stateFileOf(state.root), JSON.stringify(state), options)
+}
+
+/** `undefined` if the replica has no run directory, or a crash of the host has damaged its record. */
+export function readRunState(home: Home, replica: string): RunState | undefined {
+  const root = join(runsOf(home), replica)
+  const state = parseUnsynced(readFileIfPresent(stateFileOf(root)) ?? '', runStateSchema, stateFileOf(root))
+  // That of a moved or copied home describes other files.
+  return state?.root === root ? state : undefined
+}
+
+/** Passes on what has changed in some directories of a run directory, and marks it as data. */
+export function syncRunDirectory(
+  state: RunState,
+  options: { readonly directories: Iterable<string>; readonly written: WrittenFiles; readonly isFinal: boolean },
+): void {
+  const { directories, written, isFinal } = options
+  const onWritten = (path: string) => {
+    const stats = fileAt(path)
+    if (stats) markFile(written, path, stats)
+  }
+  for (const directory of directories)
+    if (state.directories[directory]) syncDirectory({ state, isFinal, onWritten }, directory)
+}
+
+/**
+ * Passes on the rest of what an ended replica has written, and removes its run directory. If anything cannot be passed on, the
+ * whole directory is kept instead. Does nothing if there is none.
+ */
+export function closeRunDirectory(
+  home: Home,
+  replica: string,
+  options: { readonly written: WrittenFiles; readonly state?: RunState | undefined },
+): void {
+  const root = join(runsOf(home), replica)
+  if (!existsSync(root)) return
+  const { written, state = readRunState(home, replica) } = options
+  let isSettled = state !== undefined
+  for (const directory of Object.keys(state?.directories ?? {})) {
+    try {
+      if (state) syncRunDirectory(state, { directories: [directory], written, isFinal: true })
+    } catch {
+      isSettled = false
+    }
+  }
+  // Under another name first: a half deleted run directory would look as if the program had deleted its files.
+  const place = isSettled ? `${root}.closed` : `${keepingPlace(home, replica)}-whole`
+  mkdirSync(dirname(place), { recursive: true, mode: 0o700 })
+  if (isSettled) deleteOwn(place)
+  renameSync(root, place)
+  deleteOwn(stateFileOf(root))
+  if (isSettled) deleteOwn(place)
+  deleteOwnEntry(runsOf(home))
+}

@@ -1,0 +1,111 @@
+import { statSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import type { ProcessSet } from '@windlass/target/process-set'
+import type { Resource } from '@windlass/target/resource'
+import { latestVersions } from './code/code-store.ts'
+import { earlierCode } from './code/earlier-copies.ts'
+import { fileAt } from './code/file-facts.ts'
+import {
+  type CodeRule,
+  type CodeVersion,
+  codeDirectory,
+  contentOf,
+  type Manifest,
+  manifestPath,
+  readManifestAt,
+} from './code/manifest.ts'
+import { isInstalledProgram } from './code/named-files.ts'
+import { type PresentCode, readCode } from './code/read-code.ts'
+import { WrittenFiles } from './code/written-files.ts'
+import { fileOfName, type Home } from './files/home.ts'
+import { presentWrites } from './present-writes.ts'
+import { type DesiredSet, readDesiredSet } from './state/desired-set.ts'
+import { processSetOf } from './state/render-desired.ts'
+import { readSetStatus } from './state/set-status.ts'
+
+/** What only the description knows about the code of its programs. */
+export interface CodeOptions {
+  /** The components that are services: by default, all of their directory is code. */
+  readonly services: readonly string[]
+  /** Absolute paths that are never code: the stack file and secret files. */
+  readonly excluded: readonly string[]
+  /** That of the stack file: the base of a relative `build`. */
+  readonly directory?: string | undefined
+  /** The components whose changed code is deployed; all if omitted. The others keep the code that runs. */
+  readonly changing?: readonly string[] | undefined
+}
+
+/** The code that a resource gets. */
+export interface PreparedCode {
+  readonly content: string | undefined
+  /** The files of `content`; omitted if they are only stored in the format of an earlier version. */
+  readonly manifest: Manifest | undefined
+  /** The files as they are on disk, compared with those that were deployed last. */
+  readonly present: PresentCode
+  /** The version that was deployed last, if it is stored. */
+  readonly known: Manifest | undefined
+  readonly written: WrittenFiles
+}
+
+/** The version of a set's code that is applied. */
+export function appliedVersion({ component, applied: [first] }: DesiredSet): CodeVersion | undefined {
+  return first && { component, content: first.launch.content, digest: first.digest }
+}
+
+/** Reads the code of a program. Unchanged code keeps its `content`, so that nothing restarts. Changes nothing. */
+export async function prepareCode(home: Home, resource: Resource, options: CodeOptions): Promise<PreparedCode> {
+  const { id, component } = resource
+  const set = processSetOf(resource)
+  const rule = ruleOf(set, options.services.includes(component), options.excluded)
+  const desired = readDesiredSet(home, id)
+  const before = (desired && appliedVersion(desired)) ?? latestVersions(home).find((one) => one.component === component)
+  const known = before && readManifestAt(manifestPath(home, before))
+  let written = new WrittenFiles(home)
+  let present = await readCode({ home, rule, known, written })
+  // The supervisor may not have recorded the last writes yet.
+  if (known === undefined || present.changes.length > 0) {
+    written = await presentWrites(home, [known ?? present.manifest])
+    present = await readCode({ home, rule, known, written, hashed: present.manifest })
+  }
+  const facts = { present, known, written }
+  const isKept = options.changing?.includes(component) === false && desired !== undefined && hasCommand(desired, set)
+  if (before && isKept) return { ...facts, content: before.content, manifest: known }
+  if (before && known && present.changes.length === 0 && known.packages === present.manifest.packages)
+    return { ...facts, content: before.content, manifest: present.manifest }
+  const isTakenOver = desired && before && !known && (await isUnchangedSinceStart(home, desired, present.manifest))
+  return { ...facts, content: isTakenOver ? before.content : contentOf(present.manifest), manifest: present.manifest }
+}
+
+function ruleOf(set: ProcessSet, isService: boolean, excluded: readonly string[]): CodeRule {
+  const command = [set.program, ...set.arguments]
+  const directory = codeDirectory(set.program, set.directory)
+  const followsDirectory = isService && !isInstalledProgram(command, directory)
+  return {
+    directory,
+    command,
+    follows: set.files ?? (followsDirectory ? 'directory' : 'command'),
+    excluded: [...excluded],
+  }
+}
+
+function hasCommand({ applied: [first] }: DesiredSet, set: ProcessSet): boolean {
+  const { entry, directory, arguments: words = [] } = first?.launch ?? {}
+  const isSame = (word: string, index: number) => word === words[index] || word.includes('$(')
+  return entry === set.program && directory === set.directory && set.arguments.every(isSame)
+}
+
+/** Whether a program that an earlier version of Windlass started runs these files. That version stored few of them, or none. */
+async function isUnchangedSinceStart(home: Home, desired: DesiredSet, { rule, files }: Manifest): Promise<boolean> {
+  const launch = desired.applied[0]?.launch
+  const earlier = launch && (await earlierCode({ home, content: launch.content, rule, program: launch }))
+  const stored = earlier?.manifest.files ?? {}
+  const starts = readSetStatus(home, desired.id)?.replicas.flatMap(({ startedAtMs }) => startedAtMs ?? []) ?? []
+  const startedAtMs =
+    starts.length > 0 ? Math.min(...starts) : statSync(join(home.desired, fileOfName(desired.id))).mtimeMs
+  const isOld = (name: string) =>
+    (fileAt(resolve(rule.directory, name))?.mtimeMs ?? Number.POSITIVE_INFINITY) < startedAtMs
+  return (
+    Object.entries(stored).every(([name, { hash }]) => (files[name] ? files[name].hash === hash : isOld(name))) &&
+    Object.keys(files).every((name) => name in stored || isOld(name))
+  )
+}

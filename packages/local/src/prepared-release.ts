@@ -1,0 +1,145 @@
+import { resolve } from 'node:path'
+import { digestOf } from '@windlass/target/canonical-json'
+import type { Observation } from '@windlass/target/observation'
+import type { ProcessSet } from '@windlass/target/process-set'
+import type { Resource } from '@windlass/target/resource'
+import { recordLatest, storeCode } from './code/code-store.ts'
+import { type CodeVersion, type Manifest, manifestPath, readManifestAt } from './code/manifest.ts'
+import { imageFiles, type WatchedCode } from './code/watched-code.ts'
+import { WrittenFiles } from './code/written-files.ts'
+import { type CodeAdvice, deployAdvice, returnAdvice, unfollowedRemarks } from './code-advice.ts'
+import type { Home } from './files/home.ts'
+import { type CodeOptions, prepareCode } from './prepare-code.ts'
+import { buildImage, pullImage } from './processes/container-images.ts'
+import { refuseUnreachableHost } from './processes/container-network.ts'
+import { findContainerRuntime } from './processes/container-runtime.ts'
+import { readDesiredSet } from './state/desired-set.ts'
+import { processSetOf } from './state/render-desired.ts'
+
+/** The code of one resource, read but not stored yet. */
+interface ReadCode {
+  readonly version: CodeVersion
+  readonly manifest: Manifest | undefined
+  readonly advice: CodeAdvice
+}
+
+/** A release with the content of its programs, so that changed code is a change of the release. */
+export interface PreparedRelease {
+  readonly resources: readonly Resource[]
+  /** By the digest of its resource. */
+  readonly code: ReadonlyMap<string, ReadCode>
+  /** Which files are not deployed. */
+  readonly remarks: readonly string[]
+  readonly seen: WatchedCode
+}
+
+/**
+ * Gives each program the digest of its files, and each container with `build` its image. Throws `LOCAL_NO_CONTAINERS`,
+ * `LOCAL_BUILD_FAILED` and `LOCAL_IMAGE_MISSING`.
+ */
+export async function prepareRelease(options: {
+  readonly home: Home
+  readonly resources: readonly Resource[]
+  readonly code: CodeOptions
+  readonly environment: Readonly<Record<string, string | undefined>>
+}): Promise<PreparedRelease> {
+  const { home, environment } = options
+  const resources: Resource[] = []
+  const code = new Map<string, ReadCode>()
+  const manifests = new Map<string, Manifest>()
+  const images = new Map<string, ReadonlyMap<string, string>>()
+  for (const rendered of options.resources) {
+    const { id, component } = rendered
+    const set = processSetOf(rendered)
+    const build = set.container?.build && resolve(options.code.directory ?? '.', set.container.build)
+    if (build) images.set(build, imageFiles(home, build).files)
+    if (set.container) resources.push(withImage(rendered, build, environment))
+    else if (!hasCode(set)) resources.push(rendered)
+    else {
+      const prepared = await prepareCode(home, rendered, options.code)
+      const { content, manifest } = prepared
+      const resource = content === undefined ? rendered : withBody(rendered, { content })
+      const advice = await deployAdvice({ home, component, prepared, running: readDesiredSet(home, id) })
+      resources.push(resource)
+      code.set(resource.digest, { version: versionOf(resource), manifest, advice })
+      manifests.set(component, prepared.present.manifest)
+    }
+  }
+  return {
+    resources,
+    code,
+    remarks: unfollowedRemarks(manifests, new WrittenFiles(home)),
+    seen: { manifests: [...manifests.values()], images },
+  }
+}
+
+/** Windlass's own programs have none, nor has a client of Ethereum from the PATH. */
+function hasCode({ program, directory, container }: ProcessSet): boolean {
+  return !container && !program.startsWith('builtin:') && (directory !== undefined || program.includes('/'))
+}
+
+function versionOf(resource: Resource): CodeVersion {
+  return { component: resource.component, content: processSetOf(resource).content, digest: resource.digest }
+}
+
+function withImage(
+  resource: Resource,
+  build: string | undefined,
+  environment: Readonly<Record<string, string | undefined>>,
+): Resource {
+  const { component } = resource
+  const { program, container } = processSetOf(resource)
+  const runtime = findContainerRuntime(`${component} is a container`)
+  if (container?.calls.length) refuseUnreachableHost(runtime, component)
+  if (build === undefined) {
+    pullImage(runtime, program)
+    return resource
+  }
+  const image = buildImage({ runtime, directory: build, name: `windlass/${component}`, environment })
+  return withBody(resource, { program: image })
+}
+
+function withBody(resource: Resource, changes: Partial<ProcessSet>): Resource {
+  const body = { ...(resource.body as ProcessSet), ...changes }
+  return { ...resource, body, digest: digestOf(body) }
+}
+
+/** Stores the code of a release, all of it before the first program starts and can change it. */
+export async function storeRelease(home: Home, { code }: PreparedRelease): Promise<void> {
+  for (const { version, manifest } of code.values()) {
+    const stored = readManifestAt(manifestPath(home, version))
+    if (manifest && JSON.stringify(manifest) !== JSON.stringify(stored)) await storeCode(home, version, { manifest })
+  }
+  recordLatest(
+    home,
+    [...code.values()].map(({ version }) => version),
+  )
+}
+
+/** Records that a resource is the latest version of its program. */
+export function recordApplied(home: Home, resource: Resource): void {
+  if (hasCode(processSetOf(resource))) recordLatest(home, [versionOf(resource)])
+}
+
+/** What a plan should say about the code of the wanted resources, be they just prepared or from the history. */
+export async function adviceOn(
+  home: Home,
+  wanted: readonly Resource[],
+  prepared: PreparedRelease | undefined,
+): Promise<Pick<Observation, 'fileChanges' | 'advice'>> {
+  const fileChanges: Record<string, CodeAdvice['changes']> = {}
+  const advice: string[] = []
+  for (const resource of wanted.filter((one) => hasCode(processSetOf(one)))) {
+    const { id, digest } = resource
+    const running = readDesiredSet(home, id)
+    const known = prepared?.code.get(digest)?.advice
+    if (known === undefined && running?.digest === digest) continue
+    const { changes, warnings } = known ?? (await returnAdvice(home, versionOf(resource), running))
+    if (changes.length > 0) fileChanges[id] = changes
+    advice.push(...warnings)
+  }
+  return {
+    fileChanges: Object.keys(fileChanges).length > 0 ? fileChanges : undefined,
+    advice: advice.length > 0 ? advice : undefined,
+  }
+}

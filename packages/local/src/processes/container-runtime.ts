@@ -1,0 +1,54 @@
+import { execFile, spawnSync } from 'node:child_process'
+import { CodedError } from '@windlass/errors/coded-error'
+import { systemCode } from '@windlass/errors/describe-error'
+import { z } from 'zod'
+
+export const containerRuntimeSchema = z.enum(['docker', 'podman'])
+
+export type ContainerRuntime = z.infer<typeof containerRuntimeSchema>
+
+const answerMs = 30_000
+/** A removal that is killed would leave rules behind, by which the ports of the next container lead nowhere. */
+const commandMs = 120_000
+
+/** Finds the program that runs containers. Throws `LOCAL_NO_CONTAINERS` if none works. */
+export function findContainerRuntime(purpose: string): ContainerRuntime {
+  const problems: string[] = []
+  for (const runtime of containerRuntimeSchema.options) {
+    const { error, status, stderr } = spawnSync(runtime, ['ps', '--quiet'], { encoding: 'utf8', timeout: answerMs })
+    if (status === 0) return runtime
+    if (systemCode(error) === 'ENOENT') problems.push(`${runtime} is not installed`)
+    else if (systemCode(error) === 'ETIMEDOUT') problems.push(`\`${runtime} ps\` took more than ${answerMs / 1_000} s`)
+    else
+      problems.push(
+        `${runtime} does not work: ${stderr?.trim().split('\n')[0] || (error?.message ?? 'no reason given')}`,
+      )
+  }
+  throw new CodedError(
+    'LOCAL_NO_CONTAINERS',
+    `${purpose}, but this machine cannot run containers: ${problems.join('; ')}.`,
+    {
+      hint: 'Install Docker or Podman and start it, or set a program of this machine for this environment.',
+    },
+  )
+}
+
+/** Runs a command of the runtime to its end; returns its output, or `undefined` if it fails. */
+export function askRuntime(runtime: ContainerRuntime, words: readonly string[]): string | undefined {
+  const { status, stdout } = spawnSync(runtime, [...words], { encoding: 'utf8', timeout: commandMs })
+  return status === 0 ? stdout.trim() : undefined
+}
+
+/** Like {@link askRuntime}, for the supervisor, which must go on meanwhile. */
+export function askRuntimeLater(
+  runtime: ContainerRuntime,
+  words: readonly string[],
+  { extraMs = 0, input }: { readonly extraMs?: number; readonly input?: Buffer } = {},
+): Promise<string | undefined> {
+  return new Promise((resolve) => {
+    const child = execFile(runtime, [...words], { timeout: commandMs + extraMs }, (error, stdout) =>
+      resolve(error ? undefined : stdout.trim()),
+    )
+    child.stdin?.on('error', () => undefined).end(input)
+  })
+}

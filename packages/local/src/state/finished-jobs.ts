@@ -1,0 +1,42 @@
+import { existsSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { deleteOwn } from '@windlass/contract/own-files'
+import { z } from 'zod'
+import { listFiles, writeFileAtomic } from '../files/atomic-file.ts'
+import type { Home } from '../files/home.ts'
+import { readDocument } from '../files/json-document.ts'
+import type { DesiredReplica } from './desired-set.ts'
+
+/* A job that has completed does not run again after `down` or a power loss, as long as its data and that of its needs exist. */
+
+const finishedSchema = z.strictObject({ revision: z.string(), needs: z.array(z.string()), id: z.string() })
+const suffix = '.finished'
+
+const recordOf = (home: Home, replica: string) => join(home.volumes, `${replica}${suffix}`)
+
+/** Records the revision that has completed, for a job with the id of its set and those of its needs. */
+export function recordFinished(home: Home, replica: string, finished: z.infer<typeof finishedSchema>): void {
+  if (readDocument(recordOf(home, replica), finishedSchema)?.revision === finished.revision) return
+  writeFileAtomic(recordOf(home, replica), JSON.stringify(finished), { durable: true })
+}
+
+export function forgetFinished(home: Home, replica: string): void {
+  deleteOwn(recordOf(home, replica))
+}
+
+/** Whether this revision has completed, itself or in a restart of it. */
+export function hasFinished(home: Home, { name, revision, launch }: DesiredReplica): boolean {
+  const finished = readDocument(recordOf(home, name), finishedSchema)?.revision
+  return (finished === revision || finished?.startsWith(`${revision}+`) === true) && existsSync(launch.dataDirectory)
+}
+
+/** Lets the jobs run again that need a set whose data is gone, and those that need them. */
+export function forgetJobsNeeding(home: Home, id: string): void {
+  for (const file of listFiles(home.volumes).filter((name) => name.endsWith(suffix))) {
+    const replica = basename(file, suffix)
+    const finished = readDocument(recordOf(home, replica), finishedSchema)
+    if (!finished?.needs.includes(id)) continue
+    forgetFinished(home, replica)
+    forgetJobsNeeding(home, finished.id)
+  }
+}

@@ -1,0 +1,146 @@
+import { type FSWatcher, watch } from 'node:fs'
+import { isAbsolute, join, relative } from 'node:path'
+import { describeError } from '@windlass/errors/describe-error'
+import { storeCode } from '../code/code-store.ts'
+import { earlierCode } from '../code/earlier-copies.ts'
+import { ifReadable, inRealDirectory } from '../code/file-facts.ts'
+import { flushRecentFiles } from '../code/find-written.ts'
+import { type CodeVersion, codeDirectory, type Manifest, manifestPath, readManifestAt } from '../code/manifest.ts'
+import { readCode } from '../code/read-code.ts'
+import {
+  closeRunDirectory,
+  createRunDirectory,
+  isInPlace,
+  readRunState,
+  saveRunState,
+  syncRunDirectory,
+} from '../code/run-directory.ts'
+import type { RunState } from '../code/run-directory-sync.ts'
+import type { Launch } from '../state/desired-set.ts'
+import type { RunnerContext } from './runner-context.ts'
+
+/** What a program of the user is started with. */
+export type Program = Pick<Launch, 'entry' | 'arguments' | 'directory'>
+
+/** Changes that follow each other within this time are passed on together. */
+const settleMs = 20
+/** For what no notification has reported. */
+const fullSyncMs = 10_000
+
+/** Where the program of one replica runs: in its own directory, or in a run directory with the code of its release. */
+export class ProgramPlace {
+  readonly #context: RunnerContext
+  readonly #replica: string
+  #state: RunState | undefined
+  readonly #watchers = new Map<string, FSWatcher | undefined>()
+  readonly #changed = new Set<string>()
+  #timer: NodeJS.Timeout | undefined
+
+  constructor(context: RunnerContext, replica: string) {
+    this.#context = context
+    this.#replica = replica
+  }
+
+  /** Prepares a start, and returns the program as it must be started. */
+  async open(version: CodeVersion, launch: Launch): Promise<Program> {
+    this.close()
+    const { home, writes } = this.#context
+    const manifest = await this.#manifestOf(version, launch)
+    if (manifest === undefined) return launch
+    writes.check()
+    flushRecentFiles(manifest)
+    const { written } = writes
+    const present = await readCode({ home, rule: manifest.rule, known: manifest, written })
+    if (isInPlace(present)) return launch
+    const state = await createRunDirectory({ home, replica: this.#replica, manifest, present, written })
+    this.#follow(state)
+    const moved = (word: string) => {
+      const path = isAbsolute(word) ? inRealDirectory(word) : undefined
+      return path && (manifest.files[relative(state.directory, path)] || path === state.directory)
+        ? join(state.root, path)
+        : word
+    }
+    const directory = launch.directory && join(state.root, state.directory)
+    return { entry: moved(launch.entry), arguments: launch.arguments.map(moved), directory }
+  }
+
+  /** Continues with the run directory of a process that another supervisor started, if it has one. */
+  adopt(): void {
+    const state = ifReadable(() => readRunState(this.#context.home, this.#replica))
+    if (state) this.#follow(state)
+  }
+
+  /** After the end of the program: passes on the rest of what it wrote. */
+  close(): void {
+    const { home, writes } = this.#context
+    clearTimeout(this.#timer)
+    for (const watcher of this.#watchers.values()) watcher?.close()
+    this.#watchers.clear()
+    this.#changed.clear()
+    closeRunDirectory(home, this.#replica, { written: writes.written, state: this.#state })
+    this.#state = undefined
+    writes.saveMarks()
+  }
+
+  async #manifestOf(version: CodeVersion, launch: Launch): Promise<Manifest | undefined> {
+    const { home } = this.#context
+    if (launch.container) return undefined
+    const directory = codeDirectory(launch.entry, launch.directory)
+    const stored = readManifestAt(manifestPath(home, version))
+    if (stored) return { ...stored, rule: { ...stored.rule, directory } }
+    const rule = { directory, command: [launch.entry, ...launch.arguments], follows: [], excluded: [] }
+    const earlier = await earlierCode({ home, content: version.content, rule, program: launch })
+    if (earlier) await storeCode(home, version, earlier)
+    return earlier?.manifest
+  }
+
+  #follow(state: RunState): void {
+    this.#state = state
+    this.#sync(Object.keys(state.directories))
+  }
+
+  #sync(directories: readonly string[]): void {
+    const state = this.#state
+    if (state === undefined) return
+    const { writes, log } = this.#context
+    this.#changed.clear()
+    for (const directory of directories) this.#watch(state, directory)
+    try {
+      const before = JSON.stringify(state.directories)
+      syncRunDirectory(state, { directories, written: writes.written, isFinal: false })
+      if (JSON.stringify(state.directories) !== before) saveRunState(state, { durable: false })
+      writes.saveMarks()
+    } catch (error) {
+      log('cannot pass on files', { replica: this.#replica, error: describeError(error) })
+    }
+    clearTimeout(this.#timer)
+    this.#timer = setTimeout(() => this.#sync(Object.keys(state.directories)), fullSyncMs)
+    for (const path of this.#watchers.keys()) {
+      if (state.directories[path] ?? state.directories[path.slice(state.root.length)]) continue
+      this.#watchers.get(path)?.close()
+      this.#watchers.delete(path)
+    }
+    // A new directory may have got files before it was watched.
+    for (const directory of Object.keys(state.directories))
+      if (!this.#watchers.has(join(state.root, directory))) this.#notice(directory)
+  }
+
+  #watch({ root, passages }: RunState, directory: string): void {
+    const onEvent = (event: string) => event === 'rename' && this.#notice(directory)
+    // Directories such as /tmp change all the time.
+    for (const path of [join(root, directory), ...(passages.includes(directory) ? [] : [directory])])
+      if (!this.#watchers.has(path))
+        this.#watchers.set(
+          path,
+          ifReadable(() => watch(path, onEvent).on('error', () => this.#notice(directory))),
+        )
+  }
+
+  #notice(directory: string): void {
+    if (this.#changed.size === 0) {
+      clearTimeout(this.#timer)
+      this.#timer = setTimeout(() => this.#sync([...this.#changed]), settleMs)
+    }
+    this.#changed.add(directory)
+  }
+}

@@ -1,0 +1,38 @@
+import { delimiter, resolve } from 'node:path'
+import { systemCode } from '@windlass/errors/describe-error'
+import { fileAt, isDirectory, isExecutable } from '../code/file-facts.ts'
+import { readRange } from '../logs/log-files.ts'
+
+interface FailedStart {
+  readonly file: string
+  readonly directory: string
+  /** The variable PATH of the program. */
+  readonly path: string | undefined
+  readonly cause: unknown
+}
+
+/** The system says only ENOENT or EACCES for very different causes. Returns an error that names the cause. */
+export function explainStartFailure(start: FailedStart): unknown {
+  const { cause } = start
+  const reason = ['ENOENT', 'EACCES'].includes(systemCode(cause) ?? '') ? reasonOf(start) : undefined
+  return reason === undefined ? cause : new Error(reason)
+}
+
+function reasonOf({ file, directory, path = '' }: FailedStart): string | undefined {
+  if (!isDirectory(directory)) return `its directory ${directory} does not exist`
+  const places = file.includes('/') ? [directory] : path.split(delimiter)
+  const found = places.map((place) => resolve(directory, place, file)).find((candidate) => fileAt(candidate))
+  const stats = found === undefined ? undefined : fileAt(found)
+  if (found === undefined || stats === undefined) {
+    if (/\s/.test(file))
+      return `there is no program \`${file}\`; separate its arguments by commas: [${file.split(/\s+/).join(', ')}]`
+    if (file.includes('/')) return `the file ${resolve(directory, file)} does not exist`
+    const isHere = fileAt(resolve(directory, file)) !== undefined
+    return `\`${file}\` is not on the PATH; ${isHere ? `write ./${file} for the file in its directory` : 'install it, or give its path'}`
+  }
+  if (!isExecutable(stats)) return `${file} is not executable; run \`chmod +x ${file}\``
+  const [firstLine = ''] = readRange(found, 0, 256).toString().split('\n')
+  if (!firstLine.startsWith('#!')) return undefined
+  if (firstLine.endsWith('\r')) return `${file} has the line ends of Windows (CRLF); save it with LF`
+  return `the interpreter in the first line of ${file} cannot be started: ${firstLine.slice(2).trim()}`
+}

@@ -1,0 +1,21 @@
+import { phases } from '@windlass/target/resource'
+import type { DesiredSet } from '../state/desired-set.ts'
+import type { SetRunner } from './set-runner.ts'
+
+/**
+ * The component that a set has to wait for when a supervisor continues a release, as after a power loss: one that it needs and
+ * that has no ready replica, or one of an earlier phase that is still starting. `undefined` if it may start.
+ */
+export function awaitedSet(
+  { order }: DesiredSet,
+  all: readonly DesiredSet[],
+  runners: ReadonlyMap<string, SetRunner>,
+): string | undefined {
+  if (order === undefined) return undefined
+  return all.find(({ id, order: other, replicas }) => {
+    const states = runners.get(id)?.replicas.map(({ status }) => status.readiness.state) ?? []
+    if (replicas.length === 0 || states.includes('ready')) return false
+    const isEarlier = other !== undefined && phases.indexOf(other.phase) < phases.indexOf(order.phase)
+    return order.needs.includes(id) || (isEarlier && !states.includes('failed'))
+  })?.component
+}

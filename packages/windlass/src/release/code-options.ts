@@ -1,0 +1,21 @@
+import { dirname } from 'node:path'
+import type { CodeOptions } from '@windlass/local/prepare-code'
+import { secretsOf } from '@windlass/stack/references'
+import type { Stack } from '@windlass/stack/stack'
+
+/** What a description says about the code of its programs. `changing` are the only components whose code may change. */
+export function codeOptionsOf(
+  { components }: Stack,
+  stackFile: string | undefined,
+  changing: readonly string[] | undefined,
+): CodeOptions {
+  const secretFiles = Object.values(components)
+    .flatMap(secretsOf)
+    .flatMap(({ source }) => (source.from === 'file' ? [source.path] : []))
+  return {
+    services: Object.keys(components).filter((name) => components[name]?.kind === 'service'),
+    excluded: [...(stackFile === undefined ? [] : [stackFile]), ...secretFiles],
+    directory: stackFile && dirname(stackFile),
+    changing,
+  }
+}
