@@ -20,6 +20,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'network',
     'pool',
     'ledger',
+    'evm',
     'consensus',
     'trie',
     'crypto',

@@ -1,4 +1,4 @@
-import { stackInputs } from '../src/rpc/execution/exception.ts'
+import { stackInputs } from '../src/evm/instruction-table.ts'
 import type { Random } from '../src/traffic/seeded-random.ts'
 
 /** Instructions of random code. Some occur several times, so that the state changes often. */

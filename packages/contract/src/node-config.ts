@@ -8,6 +8,10 @@ export const logLevelSchema = z
   .default('info')
   .describe('Minimum level of log lines')
 
+const evmSchema = z.enum(['windlass', 'ethereumjs'])
+
+export type EvmImplementation = z.infer<typeof evmSchema>
+
 /** Settings that may differ between nodes, so a change is rolled out one replica at a time. */
 export const nodeSettingsSchema = z.strictObject({
   maxPeers: z.int().min(1).default(50).describe('Maximum number of peer connections'),
@@ -47,6 +51,9 @@ export const nodeSettingsSchema = z.strictObject({
     .min(1)
     .optional()
     .describe('How far below the head the block is that JSON-RPC calls `finalized`; 64 if left out'),
+  evm: evmSchema
+    .optional()
+    .describe('What executes contracts: `windlass` if left out, or the slower library `ethereumjs`; results are equal'),
   rateLimitPerSecond: z.int().min(1).default(1_000).describe('JSON-RPC calls per second for each client'),
   rateLimitLoopback: z
     .boolean()

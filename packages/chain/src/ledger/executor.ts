@@ -3,6 +3,7 @@ import type { Common } from '@ethereumjs/common'
 import { isBlob4844Tx, type TypedTransaction } from '@ethereumjs/tx'
 import { Account, type Address, equalsBytes } from '@ethereumjs/util'
 import { createVM, runTx, type TxReceipt, type VM } from '@ethereumjs/vm'
+import type { EvmImplementation } from '@windlass/contract/node-config'
 import { isCodedError } from '@windlass/errors/coded-error'
 import type { Reward } from '../consensus/engine.ts'
 import type { ForkSchedule } from '../consensus/fork-schedule.ts'
@@ -13,9 +14,10 @@ import { handleEvents, turnMs } from '../turn-time.ts'
 import type { Ancestors } from './ancestors.ts'
 import { blobGasOf } from './blob-gas.ts'
 import { BlockGas } from './block-gas.ts'
-import { PausingEvm } from './pausing-evm.ts'
+import { interpretTransaction } from './interpret-transaction.ts'
+import { evmOf, PausingEvm } from './pausing-evm.ts'
 import { applyTransfer, hasPlainTransfers } from './plain-transfer.ts'
-import { bloomOf, encodeReceiptsForRoot } from './receipt-encoding.ts'
+import { bloomOf, encodeReceiptsForRoot, logsBloom } from './receipt-encoding.ts'
 import type { StateDatabase } from './state-database.ts'
 import { afterTransactions, beforeTransactions, recordAccessesAt } from './system-operations.ts'
 import { underRules } from './transaction-encoding.ts'
@@ -88,6 +90,7 @@ export class Executor {
   readonly #database: StateDatabase
   readonly #ancestors: Ancestors
   readonly #senderOf: (transaction: TypedTransaction) => Address
+  readonly #implementation: EvmImplementation | undefined
   /** State root at the start of the last execution; `undefined` before the first one. */
   #parentRoot: Uint8Array | undefined
   /** State root at the end of the last execution; `undefined` if it failed or its block was discarded. */
@@ -99,7 +102,9 @@ export class Executor {
     readonly ancestors: Ancestors
     /** Returns the sender of a transaction. */
     readonly senderOf: (transaction: TypedTransaction) => Address
+    readonly evm?: EvmImplementation | undefined
   }) {
+    this.#implementation = parts.evm
     this.#forks = parts.forks
     this.#state = new WorldState(parts.database)
     this.#database = parts.database
@@ -176,7 +181,10 @@ export class Executor {
     const known = this.#vms.get(common)
     if (known) return known
     const parts = { common, stateManager: this.#state, blockchain: this.#ancestors }
-    const vm = await createVM({ ...parts, evm: new PausingEvm(parts, 'blocks') })
+    const vm = await createVM({
+      ...parts,
+      evm: new PausingEvm({ ...parts, implementation: this.#implementation }, 'blocks'),
+    })
     this.#vms.set(common, vm)
     return vm
   }
@@ -225,6 +233,22 @@ export class Executor {
     if (gasLeft !== undefined) return `its gas limit ${tx.gasLimit} is above the ${gasLeft} left in the block`
     if (isBlob4844Tx(tx) && blobGasOf([...applied.transactions, tx], block.common) > maxBlobGas(block))
       return 'its blobs exceed the blob gas left in the block'
+    const from = this.#senderOf(tx)
+    const interpreted = await interpretTransaction({
+      evm: evmOf(vm),
+      state: this.#state,
+      transaction: tx,
+      from,
+      header: block.header,
+    })
+    if (interpreted !== undefined) {
+      const { exception, gasUsed, logs } = interpreted
+      gas.add({ gasUsed })
+      applied.transactions.push(tx)
+      const status = exception === undefined ? 1 : 0
+      applied.receipts.push({ status, cumulativeBlockGasUsed: gas.paid, bitvector: logsBloom(logs), logs })
+      return undefined
+    }
     recordAccessesAt(vm, applied.transactions.length + 1)
     const result = await runTx(vm, { tx, block, blockGasUsed: gas.paid })
     applied.transactions.push(tx)
@@ -239,11 +263,15 @@ function maxBlobGas({ common }: Block): bigint {
 }
 
 /** Creates another VM on the current state of `vm`. Later changes of one do not affect the other. */
-export async function branchStateView({ stateManager, blockchain }: VM, common: Common): Promise<VM> {
-  return createCallVm({ common, stateManager: stateManager.shallowCopy(), blockchain })
+export async function branchStateView(vm: VM, common: Common): Promise<VM> {
+  const { stateManager, blockchain } = vm
+  return createCallVm({ common, stateManager: stateManager.shallowCopy(), blockchain }, evmOf(vm).implementation)
 }
 
 /** Creates a VM for calls, with limits on their time and memory. */
-export async function createCallVm(parts: Pick<VM, 'common' | 'stateManager' | 'blockchain'>): Promise<VM> {
-  return createVM({ ...parts, evm: new PausingEvm(parts, 'calls') })
+export async function createCallVm(
+  parts: Pick<VM, 'common' | 'stateManager' | 'blockchain'>,
+  implementation: EvmImplementation | undefined,
+): Promise<VM> {
+  return createVM({ ...parts, evm: new PausingEvm({ ...parts, implementation }, 'calls') })
 }

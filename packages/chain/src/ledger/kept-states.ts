@@ -2,6 +2,7 @@ import type { Block } from '@ethereumjs/block'
 import type { Common } from '@ethereumjs/common'
 import { Account, equalsBytes } from '@ethereumjs/util'
 import type { VM } from '@ethereumjs/vm'
+import type { EvmImplementation } from '@windlass/contract/node-config'
 import { CodedError } from '@windlass/errors/coded-error'
 import { LRUCache } from 'lru-cache'
 import { bytesToHex } from '../crypto/bytes-to-hex.ts'
@@ -17,7 +18,12 @@ import { type ChangedAccounts, WorldState } from './world-state.ts'
 export type KeptStates = Awaited<ReturnType<typeof openKeptStates>>
 
 /** Opens the readable states of a ledger: those of genesis and of the blocks from `start` on. */
-export async function openKeptStates(store: ChainStore, database: StateDatabase, head: Block) {
+export async function openKeptStates(
+  store: ChainStore,
+  database: StateDatabase,
+  options: { readonly head: Block; readonly evm: EvmImplementation | undefined },
+) {
+  const { head, evm } = options
   /** Decoded accounts of the head state, which clients and the pool read most. */
   const headAccounts = new LRUCache<string, Account>({ max: 10_000 })
   let headRoot = head.header.stateRoot
@@ -57,7 +63,8 @@ export async function openKeptStates(store: ChainStore, database: StateDatabase,
     /** Creates a VM on the state after `block`. Its changes stay in memory. */
     async vmAt(block: Block, common: Common = block.common): Promise<VM> {
       const stateManager = new WorldState(database.view(), keptRoot(block))
-      return createCallVm({ common, stateManager, blockchain: new Ancestors((hash) => store.block(hash), block) })
+      const blockchain = new Ancestors((hash) => store.block(hash), block)
+      return createCallVm({ common, stateManager, blockchain }, evm)
     },
     /** Streams the chain up to `last` and its state. */
     async *snapshot(last: Block): AsyncGenerator<Uint8Array> {

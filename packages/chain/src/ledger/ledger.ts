@@ -4,6 +4,7 @@ import type { TypedTransaction } from '@ethereumjs/tx'
 import type { Address } from '@ethereumjs/util'
 import type { TxReceipt, VM } from '@ethereumjs/vm'
 import type { ConsensusRules } from '@windlass/contract/consensus-rules'
+import type { EvmImplementation } from '@windlass/contract/node-config'
 import type { AssemblyOptions, BrokenRule, ConsensusEngine } from '../consensus/engine.ts'
 import type { ForkSchedule } from '../consensus/fork-schedule.ts'
 import type { BlockLogs } from './block-logs.ts'
@@ -133,6 +134,8 @@ export interface OpenLedgerOptions {
   readonly votes?: Readonly<Record<string, boolean>> | undefined
   /** Number of latest blocks whose state is kept, at least 128; by default all states are kept. */
   readonly stateWindowBlocks?: number | undefined
+  /** What executes contracts; by default the node's own interpreter. */
+  readonly evm?: EvmImplementation | undefined
   /** Path of the genesis file, for error messages. */
   readonly genesisFile?: string | undefined
   /** Returns milliseconds since the epoch. */

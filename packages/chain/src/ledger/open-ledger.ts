@@ -92,6 +92,7 @@ export async function openLedger(options: OpenLedgerOptions): Promise<Ledger & A
     database,
     ancestors,
     senderOf: (transaction) => senders.senderOf(transaction),
+    evm: options.evm,
   })
   if (!(await store.headHash())) await writeGenesis(storedChain, executor, database)
   const replaced = await reconcileGenesisFile(store, dataDir, storedChain.genesisText)
@@ -104,7 +105,7 @@ export async function openLedger(options: OpenLedgerOptions): Promise<Ledger & A
   await reportedHead.write(head)
   const headTotalDifficulty = (await store.totalDifficulty(head.hash())) ?? 0n
   const logIndex = opened.use(await LogIndex.open(store))
-  const states = await openKeptStates(store, database, head)
+  const states = await openKeptStates(store, database, { head, evm: options.evm })
   const resources = opened.move()
   const storage = { store, database, states, logIndex, reportedHead, resources }
   const start = { genesis, head, headTotalDifficulty, rewind }

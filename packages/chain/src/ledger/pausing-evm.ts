@@ -11,13 +11,18 @@ import {
   type ExecResult,
   type PrecompileFunc,
 } from '@ethereumjs/evm'
+import type { VM } from '@ethereumjs/vm'
+import type { EvmImplementation } from '@windlass/contract/node-config'
 import { CodedError } from '@windlass/errors/coded-error'
 import { LRUCache } from 'lru-cache'
-import { bn254 } from '../crypto/bn254.ts'
+import type { Host } from '../evm/context.ts'
+import { type Interpretation, type Interpreted, interpret } from '../evm/interpret.ts'
+import { type Rules, rulesOf } from '../evm/rules.ts'
 import { cpuMs, evmTurn } from '../turn-time.ts'
 import type { PrecompileRequest } from './precompile-worker.ts'
-import { addressOfPrecompile, runPrecompile } from './precompiles.ts'
+import { addressOfPrecompile, precompileAddresses, runPrecompile } from './precompiles.ts'
 import { WorkQueue } from './work-queue.ts'
+import { WorldState } from './world-state.ts'
 
 /** Maximum CPU time of a call, including that of other work during its pauses. */
 const callTimeoutMs = 10_000
@@ -58,24 +63,73 @@ function timeout(): CodedError {
 
 const opcodeTables = new WeakMap<Common, object>()
 
+export interface EvmOptions extends Pick<EVMOpts, 'common' | 'stateManager' | 'blockchain'> {
+  /** With `ethereumjs`, the library executes everything, with its own precompiled contracts. */
+  readonly implementation?: EvmImplementation | undefined
+}
+
 /**
- * EVM that yields to other work, so that no block and no call stops the node. Instances of one fork share their opcode
- * tables, because creating them takes longer than most calls.
+ * EVM that yields to other work, so that no block and no call stops the node. It is that of the library, and offers the
+ * node's own interpreter on the same state. Instances of one fork share their opcode tables, because creating them takes
+ * longer than most calls.
  */
 export class PausingEvm extends EVM {
+  readonly implementation: EvmImplementation
   readonly #precompiles: PrecompileThread
   readonly #maxCpuMs: number
+  readonly #rules: Rules | undefined
 
   /** @param purpose Calls are aborted after {@link callTimeoutMs}, and never delay a precompiled contract of a block. */
-  constructor(options: Pick<EVMOpts, 'common' | 'stateManager' | 'blockchain'>, purpose: 'blocks' | 'calls') {
-    super({ ...options, bn254, customOpcodes: [pausingJumpDestination] })
+  constructor({ implementation = 'windlass', ...options }: EvmOptions, purpose: 'blocks' | 'calls') {
+    super({ ...options, customOpcodes: [pausingJumpDestination] })
+    this.implementation = implementation
     this.#precompiles = precompileThreads[purpose]
     this.#maxCpuMs = purpose === 'calls' ? callTimeoutMs : Number.POSITIVE_INFINITY
+    this.#rules = implementation === 'windlass' ? rulesOf(this.common) : undefined
+  }
+
+  /** Whether the interpreter can run transactions. It cannot while a tracer listens to the events of the library. */
+  get hasInterpreter(): boolean {
+    return this.#rules !== undefined && this.events.listenerCount('step') === 0
+  }
+
+  /**
+   * Executes a valid transaction or call with the interpreter. Returns `undefined` if the library has to.
+   *
+   * @param onPause May throw to abort the execution.
+   */
+  async interpret(interpretation: Interpretation, onPause?: () => void): Promise<Interpreted | undefined> {
+    const { stateManager: world, precompiles, blockchain, common } = this
+    const rules = this.#rules
+    if (rules === undefined || !this.hasInterpreter || !(world instanceof WorldState)) return undefined
+    this.#startTimeout()
+    const hashes = new Map<number, Uint8Array>()
+    const host: Host = {
+      isPrecompile: (address) => precompiles.has(address),
+      callPrecompile: (address, input, gas) =>
+        this.runPrecompile(precompiles.get(address) as PrecompileFunc, input, gas),
+      async blockHash(number) {
+        const hash = hashes.get(number) ?? (await blockchain.getBlock(number)).hash()
+        hashes.set(number, hash)
+        return hash
+      },
+      pause() {
+        onPause?.()
+        return pause(world)
+      },
+    }
+    const warm = precompileAddresses(common)
+    return interpret(interpretation, { rules, world, host, isAlwaysWarm: (address) => warm.includes(address) })
+  }
+
+  #startTimeout(): void {
+    if (Number.isFinite(this.#maxCpuMs)) timeoutCpuMs.set(this.stateManager, cpuMs() + this.#maxCpuMs)
+    else timeoutCpuMs.delete(this.stateManager)
   }
 
   override runCall(options: EVMRunCallOpts): Promise<EVMResult> {
     // Nested calls between contracts pass a message.
-    if (options.message === undefined) timeoutCpuMs.set(this.stateManager, cpuMs() + this.#maxCpuMs)
+    if (options.message === undefined) this.#startTimeout()
     return super.runCall(options)
   }
 
@@ -92,8 +146,8 @@ export class PausingEvm extends EVM {
     if (evmTurn.isOver) await pause(stateManager)
     const address = addressOfPrecompile(code)
     const isLimited = gasLimit > quickGas
-    const input = { data, gasLimit: isLimited ? quickGas : gasLimit, common, _EVM: this }
-    let result = await runPrecompile(address, input)
+    const input = { data, gasLimit: isLimited ? quickGas : gasLimit, common }
+    let result = await runPrecompile(address, input, this.implementation)
     if (isLimited && result.exceptionError?.error === EVMError.errorMessages.OUT_OF_GAS)
       result = await this.#runOnThread({ address, data, gasLimit })
     const { exceptionError } = result
@@ -112,6 +166,9 @@ export class PausingEvm extends EVM {
     const timeoutMs = timeoutCpuMs.get(stateManager) ?? Number.POSITIVE_INFINITY
     const request = {
       ...call,
+      // A view would be sent with all of its buffer.
+      data: new Uint8Array(call.data),
+      implementation: this.implementation,
       prices: common['_paramsCache'],
       activeEips: pricingEips.filter((eip) => common.isActivatedEIP(eip)),
     }
@@ -162,6 +219,12 @@ export class PausingEvm extends EVM {
       },
     }
   }
+}
+
+/** Returns the EVM of a VM that the ledger has created. */
+export function evmOf({ evm }: Pick<VM, 'evm'>): PausingEvm {
+  if (evm instanceof PausingEvm) return evm
+  throw new TypeError('the VM has another EVM')
 }
 
 /** Private members of the interpreter in the EVM library. */

@@ -1,7 +1,7 @@
 /** Runs precompiled contracts on a thread of its own, which {@link PrecompileThread} starts from this file. */
 import { isMainThread, parentPort, workerData } from 'node:worker_threads'
-import { NobleBLS, type PrecompileInput } from '@ethereumjs/evm'
-import { bn254 } from '../crypto/bn254.ts'
+import type { Common } from '@ethereumjs/common'
+import type { EvmImplementation } from '@windlass/contract/node-config'
 import { runPrecompile } from './precompiles.ts'
 
 export const threadProgram = import.meta.url
@@ -14,16 +14,16 @@ export interface PrecompileRequest {
   /** Prices of the fork, by their name in the EVM library. */
   readonly prices: Readonly<Record<string, unknown>>
   readonly activeEips: readonly number[]
+  readonly implementation: EvmImplementation
 }
 
 if (!isMainThread && workerData === threadProgram)
-  parentPort?.on('message', async ({ address, data, gasLimit, prices, activeEips }: PrecompileRequest) => {
-    // All that precompiled contracts read of a fork and of the EVM.
+  parentPort?.on('message', async (request: PrecompileRequest) => {
+    const { address, data, gasLimit, prices, activeEips, implementation } = request
+    // All that precompiled contracts read of a fork.
     const common = {
       param: (name: string) => BigInt(String(prices[name])),
       isActivatedEIP: (eip: number) => activeEips.includes(eip),
-    }
-    const evm = { _bn254: bn254, _bls: new NobleBLS() }
-    const input = { data, gasLimit, common, _EVM: evm } as unknown as PrecompileInput
-    parentPort?.postMessage(await runPrecompile(address, input))
+    } as Common
+    parentPort?.postMessage(await runPrecompile(address, { data, gasLimit, common }, implementation))
   })

@@ -1,10 +1,25 @@
+import { hash } from 'node:crypto'
 import { Common, Hardfork, Mainnet } from '@ethereumjs/common'
 import { type ExecResult, getActivePrecompiles, type PrecompileFunc, type PrecompileInput } from '@ethereumjs/evm'
-import { bigIntToBytes, bytesToBigInt, setLengthLeft, setLengthRight } from '@ethereumjs/util'
+import { setLengthLeft, setLengthRight } from '@ethereumjs/util'
+import type { EvmImplementation } from '@windlass/contract/node-config'
+import { bytesToHex } from '../crypto/bytes-to-hex.ts'
+import { loadBls, loadBn254 } from '../crypto/curves.ts'
+import { keccak256 } from '../crypto/keccak256.ts'
+import { verifyP256 } from '../crypto/p256.ts'
+import { recoverPublicKey } from '../crypto/signature-recovery.ts'
+import { integerBytes } from '../trie/rlp.ts'
 
 const precompiles = getActivePrecompiles(new Common({ chain: Mainnet, hardfork: Hardfork.Osaka }))
 const addresses = new Map([...precompiles].map(([address, run]) => [run, address]))
-const modularPowerAddress = '5'.padStart(40, '0')
+const activeAddresses = new WeakMap<Common, readonly string[]>()
+
+/** Returns the addresses of the precompiled contracts of a fork, in hex without prefix. */
+export function precompileAddresses(common: Common): readonly string[] {
+  const found = activeAddresses.get(common) ?? [...getActivePrecompiles(common).keys()]
+  activeAddresses.set(common, found)
+  return found
+}
 
 /** Returns the original address, in hex without prefix: a call may override where it is. */
 export function addressOfPrecompile(run: PrecompileFunc): string {
@@ -13,10 +28,66 @@ export function addressOfPrecompile(run: PrecompileFunc): string {
   return address
 }
 
-export async function runPrecompile(address: string, input: PrecompileInput): Promise<ExecResult> {
+type Input = Pick<PrecompileInput, 'data' | 'gasLimit' | 'common'>
+
+export async function runPrecompile(address: string, input: Input, evm: EvmImplementation): Promise<ExecResult> {
   const run = precompiles.get(address)
   if (run === undefined) throw new TypeError(`there is no precompiled contract at ${address}`)
-  return address === modularPowerAddress ? modularPower(run, input) : run(input)
+  const number = Number.parseInt(address, 16)
+  const replaced = evm === 'windlass' ? runReplacement(number, input) : undefined
+  if (replaced !== undefined) return replaced
+  // The curves are all that the library reads of its EVM.
+  const curves = {
+    _bn254: number >= 0x06 && number <= 0x08 ? await loadBn254[evm]() : undefined,
+    _bls: number >= 0x0b && number <= 0x11 ? await loadBls[evm]() : undefined,
+  }
+  const { data, gasLimit, common } = input
+  const complete = { data, gasLimit, common, _EVM: curves } as unknown as PrecompileInput
+  return number === 0x05 ? modularPower(run, complete) : run(complete)
+}
+
+/** A faster implementation of a contract. If it returns `undefined` or the gas does not suffice, the library decides. */
+interface Replacement {
+  readonly gas: number
+  readonly gasPerWord: number
+  readonly run: (data: Uint8Array) => Uint8Array | undefined
+}
+
+const replacements: Readonly<Record<number, Replacement>> = {
+  1: { gas: 3_000, gasPerWord: 0, run: recoverSigner },
+  2: { gas: 60, gasPerWord: 12, run: (data) => new Uint8Array(hash('sha256', data, 'buffer')) },
+  3: { gas: 600, gasPerWord: 120, run: (data) => setLengthLeft(hash('ripemd160', data, 'buffer'), 32) },
+  4: { gas: 15, gasPerWord: 3, run: (data) => new Uint8Array(data) },
+  256: { gas: 6_900, gasPerWord: 0, run: verifyPasskey },
+}
+
+function runReplacement(number: number, { data, gasLimit }: Input): ExecResult | undefined {
+  const replacement = replacements[number]
+  if (replacement === undefined) return undefined
+  const executionGasUsed = BigInt(replacement.gas + replacement.gasPerWord * Math.ceil(data.length / 32))
+  const returnValue = executionGasUsed <= gasLimit ? replacement.run(data) : undefined
+  return returnValue && { executionGasUsed, returnValue }
+}
+
+function recoverSigner(data: Uint8Array): Uint8Array | undefined {
+  const field = (index: number) => data.subarray(32 * index, 32 * index + 32)
+  const v = numberOf(field(1))
+  if (data.length < 128 || (v !== 27n && v !== 28n)) return undefined
+  try {
+    return keccak256(recoverPublicKey(field(0), v, field(2), field(3))).fill(0, 0, 12)
+  } catch {
+    return undefined
+  }
+}
+
+function verifyPasskey(data: Uint8Array): Uint8Array | undefined {
+  const isValid = verifyP256(data)
+  if (isValid === undefined) return undefined
+  return isValid ? setLengthLeft(Uint8Array.of(1), 32) : new Uint8Array()
+}
+
+function numberOf(bytes: Uint8Array): bigint {
+  return bytes.length === 0 ? 0n : BigInt(bytesToHex(bytes))
 }
 
 const headerBytes = 96
@@ -28,27 +99,28 @@ const headerBytes = 96
 async function modularPower(library: PrecompileFunc, input: PrecompileInput): Promise<ExecResult> {
   const header = setLengthRight(input.data.subarray(0, headerBytes), headerBytes)
   const [baseLength = 0, exponentLength = 0, modulusLength = 0] = [0, 32, 64].map((start) =>
-    Number(bytesToBigInt(header.subarray(start, start + 32))),
+    Number(numberOf(header.subarray(start, start + 32))),
   )
   const modulusStart = headerBytes + baseLength + exponentLength
   // Without its last bytes, the modulus is 0, for which the library computes nothing.
   const priced = await library({ ...input, data: input.data.subarray(0, modulusStart) })
   if (priced.exceptionError !== undefined || modulusLength === 0) return priced
   const field = (start: number, length: number) => setLengthRight(input.data.subarray(start, start + length), length)
-  const modulus = bytesToBigInt(field(modulusStart, modulusLength))
+  const modulus = numberOf(field(modulusStart, modulusLength))
   if (modulus === 0n) return priced
-  const base = bytesToBigInt(field(headerBytes, baseLength))
+  const base = numberOf(field(headerBytes, baseLength))
   const power = powerOf(base, field(headerBytes + baseLength, exponentLength), modulus)
-  return { ...priced, returnValue: setLengthLeft(bigIntToBytes(power), modulusLength) }
+  return { ...priced, returnValue: setLengthLeft(integerBytes(power), modulusLength) }
 }
 
+/** Takes four bits of the exponent at a time, and computes only those powers of the base that they need. */
 function powerOf(base: bigint, exponent: Uint8Array, modulus: bigint): bigint {
-  const powers = [1n % modulus]
-  for (let index = 1; index < 16; index++) powers.push(((powers[index - 1] ?? 0n) * base) % modulus)
+  const powers = [1n, base % modulus]
   let result = 1n % modulus
   for (const byte of exponent)
     for (const digit of [byte >> 4, byte & 15]) {
       for (let square = 0; square < 4; square++) result = (result * result) % modulus
+      while (powers.length <= digit) powers.push(((powers.at(-1) ?? 0n) * (powers[1] ?? 0n)) % modulus)
       if (digit > 0) result = (result * (powers[digit] ?? 0n)) % modulus
     }
   return result

@@ -37,7 +37,7 @@ interface ContractStorage {
  * They are cached decoded, also from block to block, and the tries are updated only when the root is computed. The
  * state manager of the EVM library encodes an account for each change and decodes it for each read.
  *
- * Accounts are copied when they are read or written, because the EVM changes the objects that it receives.
+ * Accounts are copied when they are read or written, because the EVM library changes the objects that it receives.
  */
 export class WorldState implements StateManagerInterface {
   readonly #database: StateDatabase
@@ -63,13 +63,80 @@ export class WorldState implements StateManagerInterface {
 
   /** Returns a copy of an account; `undefined` if it does not exist. */
   account(address: Address): Account | undefined {
-    const account = this.#account(hexKey(address.bytes), address)
+    const account = this.readAccount(hexKey(address.bytes))
     return account && copyOf(account)
   }
 
   /** Stores a copy of an account, or removes the account. */
   setAccount(address: Address, account: Account | undefined): void {
-    this.#set(hexKey(address.bytes), address, account && copyOf(account))
+    this.writeAccount(hexKey(address.bytes), account && copyOf(account))
+  }
+
+  /** Returns an account that must not be changed. Here and below, addresses and slots are in hex without prefix. */
+  readAccount(key: string): Account | undefined {
+    const known = this.#accounts.get(key)
+    if (known !== undefined || this.#accounts.has(key)) return known
+    const encoded = this.#trie.get(Buffer.from(key, 'hex'))
+    const account = encoded && createAccountFromRLP(encoded)
+    this.#accounts.set(key, account)
+    return account
+  }
+
+  /** Stores an account that will not be changed. */
+  writeAccount(key: string, account: Account | undefined): void {
+    const before = this.readAccount(key)
+    this.#accounts.set(key, account)
+    this.#changed.add(key)
+    this.#record(() => {
+      this.#accounts.set(key, before)
+      this.#changed.add(key)
+    })
+  }
+
+  /** Removes an account with its storage. */
+  removeAccount(key: string): void {
+    this.writeAccount(key, undefined)
+    this.#setStorage(key, emptyStorage())
+  }
+
+  readCode(hash: Uint8Array): Uint8Array {
+    const key = codeKey(hash)
+    return this.#codes.get(key) ?? this.#database.node(key)
+  }
+
+  writeCode(hash: Uint8Array, code: Uint8Array): void {
+    this.#codes.set(codeKey(hash), code)
+  }
+
+  /** Returns the value of a slot without leading zeros. */
+  readSlot(key: string, slotKey: string): Uint8Array {
+    const account = this.readAccount(key)
+    if (account === undefined) return new Uint8Array()
+    const storage = this.#storageOf(key, account)
+    const known = storage.values.get(slotKey)
+    if (known !== undefined) return known
+    const encoded = new StateTrie(this.#database, storage.root).get(Buffer.from(slotKey, 'hex'))
+    const value = encoded === undefined ? new Uint8Array() : (RLP.decode(encoded) as Uint8Array)
+    storage.values.set(slotKey, value)
+    return value
+  }
+
+  /** Sets a slot to a value without leading zeros. */
+  writeSlot(key: string, slotKey: string, value: Uint8Array): void {
+    const account = this.readAccount(key)
+    if (account === undefined) throw new RangeError(`account 0x${key} does not exist, so it has no storage`)
+    const { values, written } = this.#storageOf(key, account)
+    const before = values.get(slotKey)
+    const wasWritten = written.has(slotKey)
+    values.set(slotKey, value)
+    written.add(slotKey)
+    this.#changed.add(key)
+    this.#record(() => {
+      this.#changed.add(key)
+      if (before === undefined) values.delete(slotKey)
+      else values.set(slotKey, before)
+      if (!wasWritten) written.delete(slotKey)
+    })
   }
 
   /**
@@ -128,9 +195,7 @@ export class WorldState implements StateManagerInterface {
   }
 
   async deleteAccount(address: Address): Promise<void> {
-    const key = hexKey(address.bytes)
-    this.#set(key, address, undefined)
-    this.#setStorage(key, emptyStorage())
+    this.removeAccount(hexKey(address.bytes))
   }
 
   async modifyAccountFields(address: Address, fields: AccountFields): Promise<void> {
@@ -139,10 +204,8 @@ export class WorldState implements StateManagerInterface {
   }
 
   async getCode(address: Address): Promise<Uint8Array> {
-    const account = this.#account(hexKey(address.bytes), address)
-    if (!account?.isContract()) return new Uint8Array()
-    const key = codeKey(account.codeHash)
-    return this.#codes.get(key) ?? this.#database.node(key)
+    const account = this.readAccount(hexKey(address.bytes))
+    return account?.isContract() ? this.readCode(account.codeHash) : new Uint8Array()
   }
 
   async getCodeSize(address: Address): Promise<number> {
@@ -151,42 +214,16 @@ export class WorldState implements StateManagerInterface {
 
   async putCode(address: Address, code: Uint8Array): Promise<void> {
     const codeHash = code.length === 0 ? KECCAK256_NULL : keccak256(code)
-    this.#codes.set(codeKey(codeHash), code)
+    this.writeCode(codeHash, code)
     await this.modifyAccountFields(address, { codeHash })
   }
 
-  /** Returns the value of a slot without leading zeros. */
   async getStorage(address: Address, slot: Uint8Array): Promise<Uint8Array> {
-    const key = hexKey(address.bytes)
-    const account = this.#account(key, address)
-    if (account === undefined) return new Uint8Array()
-    const storage = this.#storageOf(key, account)
-    const slotKey = hexKey(slot)
-    const known = storage.values.get(slotKey)
-    if (known !== undefined) return known
-    const encoded = new StateTrie(this.#database, storage.root).get(slot)
-    const value = encoded === undefined ? new Uint8Array() : (RLP.decode(encoded) as Uint8Array)
-    storage.values.set(slotKey, value)
-    return value
+    return this.readSlot(hexKey(address.bytes), hexKey(slot))
   }
 
   async putStorage(address: Address, slot: Uint8Array, value: Uint8Array): Promise<void> {
-    const key = hexKey(address.bytes)
-    const account = this.#account(key, address)
-    if (account === undefined) throw new RangeError(`account ${address} does not exist, so it has no storage`)
-    const { values, written } = this.#storageOf(key, account)
-    const slotKey = hexKey(slot)
-    const before = values.get(slotKey)
-    const wasWritten = written.has(slotKey)
-    values.set(slotKey, unpadBytes(value))
-    written.add(slotKey)
-    this.#changed.add(key)
-    this.#record(() => {
-      this.#changed.add(key)
-      if (before === undefined) values.delete(slotKey)
-      else values.set(slotKey, before)
-      if (!wasWritten) written.delete(slotKey)
-    })
+    this.writeSlot(hexKey(address.bytes), hexKey(slot), unpadBytes(value))
   }
 
   async clearStorage(address: Address): Promise<void> {
@@ -254,29 +291,6 @@ export class WorldState implements StateManagerInterface {
     this.#originalSlots.clear()
   }
 
-  #account(key: string, address: Address): Account | undefined {
-    const known = this.#accounts.get(key)
-    if (known !== undefined || this.#accounts.has(key)) return known
-    const encoded = this.#trie.get(address.bytes)
-    const account = encoded && createAccountFromRLP(encoded)
-    this.#accounts.set(key, account)
-    return account
-  }
-
-  #set(key: string, address: Address, account: Account | undefined): void {
-    const before = this.#account(key, address)
-    this.#replace(key, before, account)
-  }
-
-  #replace(key: string, before: Account | undefined, after: Account | undefined): void {
-    this.#accounts.set(key, after)
-    this.#changed.add(key)
-    this.#record(() => {
-      this.#accounts.set(key, before)
-      this.#changed.add(key)
-    })
-  }
-
   #storageOf(key: string, account: Account): ContractStorage {
     const known = this.#storages.get(key)
     if (known !== undefined) return known
@@ -311,7 +325,7 @@ export class WorldState implements StateManagerInterface {
     const flushed = copyOf(account)
     flushed.storageRoot = trie.root()
     this.#setStorage(key, { root: flushed.storageRoot, values: storage.values, written: new Set() })
-    this.#replace(key, account, flushed)
+    this.writeAccount(key, flushed)
     return flushed
   }
 

@@ -14,7 +14,7 @@ export async function hasLedger(dataDir: string): Promise<boolean> {
 
 /** Opens the ledger in the data directory of a node. */
 export async function openNodeLedger(
-  options: Pick<NodeConfig, 'dataDir' | 'genesisFile' | 'stateWindowBlocks'> & {
+  options: Pick<NodeConfig, 'dataDir' | 'genesisFile' | 'stateWindowBlocks' | 'evm'> & {
     readonly genesis?: NodeConfig['genesis']
     readonly signerVotes?: NodeConfig['signerVotes']
     /** Defaults to the rules that the directory was created with. */

@@ -1,5 +1,6 @@
 import { bigIntToBytes, bytesToUnprefixedHex, generateAddress, hexToBytes } from '@ethereumjs/util'
 import { bytesToHex } from '../../crypto/bytes-to-hex.ts'
+import { precompileAddresses } from '../../ledger/precompiles.ts'
 import { serverError } from '../server/rpc-method.ts'
 import {
   accountOpcodes,
@@ -12,7 +13,7 @@ import {
 import { authoritiesOf } from './apply-message.ts'
 import { type CallRequest, checkBlobFee } from './call-request.ts'
 import { callTransaction, withFees } from './fill-transaction.ts'
-import { InvalidMessageError, type Outcome, precompileAddresses } from './message.ts'
+import { InvalidMessageError, type Outcome } from './message.ts'
 import { applyCall, type CallState, callMessage } from './run-call.ts'
 
 /** Most lists are stable after two attempts. That of a call whose slots depend on the remaining gas may never be. */

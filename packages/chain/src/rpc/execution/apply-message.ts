@@ -8,30 +8,26 @@ import {
   bigIntMax,
   bigIntMin,
   bytesToBigInt,
-  concatBytes,
   type EOACode7702AuthorizationListBytesItem,
-  eoaCode7702RecoverAuthority,
-  equalsBytes,
   hexToBytes,
-  SECP256K1_ORDER_DIV_2,
 } from '@ethereumjs/util'
 import { runTx, type VM } from '@ethereumjs/vm'
 import { bytesToHex } from '../../crypto/bytes-to-hex.ts'
+import type { CallObserver, Environment } from '../../evm/context.ts'
+import { authorityOf, delegationPrefix, delegationTo, isDelegation } from '../../evm/delegation.ts'
+import type { Interpretation } from '../../evm/interpret.ts'
+import { evmOf } from '../../ledger/pausing-evm.ts'
+import { precompileAddresses } from '../../ledger/precompiles.ts'
 import {
   blobGasOf,
   checkGas,
   checkMessage,
-  type Environment,
   fixedGas,
   InvalidMessageError,
   type Message,
   type Outcome,
-  precompileAddresses,
   sendFrom,
 } from './message.ts'
-
-/** The code of an account that delegates to a contract starts with it. */
-const delegationPrefix = Uint8Array.of(0xef, 0x01, 0x00)
 
 /**
  * Applies the authorizations of EIP-7702, by which accounts delegate to contracts, and returns the gas to refund.
@@ -55,15 +51,9 @@ async function applyAuthorizations(vm: VM, list: readonly EOACode7702Authorizati
     if (existing) refund += common.param('perEmptyAccountCost') - common.param('perAuthBaseGas')
     account.nonce++
     await evm.journal.putAccount(authority, account)
-    const clears = delegate.every((byte) => byte === 0)
-    await state.putCode(authority, clears ? new Uint8Array() : concatBytes(delegationPrefix, delegate))
+    await state.putCode(authority, delegationTo(delegate))
   }
   return refund
-}
-
-/** Whether the code only delegates to a contract. */
-function isDelegation(code: Uint8Array): boolean {
-  return equalsBytes(code.subarray(0, 3), delegationPrefix)
 }
 
 /** Returns the contract that an account with this code delegates to, if any. */
@@ -77,20 +67,6 @@ export function authoritiesOf(
   chainId: bigint,
 ): readonly Address[] {
   return list.flatMap((authorization) => authorityOf(authorization, chainId) ?? [])
-}
-
-/** Returns the signer of an authorization for this chain; `undefined` if the authorization is invalid. */
-function authorityOf(authorization: EOACode7702AuthorizationListBytesItem, chainId: bigint): Address | undefined {
-  const [chain, , nonce, yParity, , s] = authorization
-  const forChain = bytesToBigInt(chain)
-  if (forChain !== 0n && forChain !== chainId) return undefined
-  if (bytesToBigInt(nonce) >= 2n ** 64n - 1n || bytesToBigInt(s) > SECP256K1_ORDER_DIV_2) return undefined
-  if (bytesToBigInt(yParity) > 1n) return undefined
-  try {
-    return eoaCode7702RecoverAuthority(authorization)
-  } catch {
-    return undefined
-  }
 }
 
 /**
@@ -188,19 +164,52 @@ export interface ApplyOptions {
  * @throws InvalidMessageError if no block could include the message; the state is then unchanged.
  */
 export async function applyMessage(vm: VM, message: Message, options: ApplyOptions): Promise<Outcome> {
-  const { common, evm, stateManager: state } = vm
+  const prices = await checkedPrices(vm, message, options)
+  const interpreted = await evmOf(vm).interpret({ message, environment: options.environment, ...prices })
+  if (interpreted !== undefined) return { ...interpreted, blobGasUsed: blobGasOf(message, vm.common) }
+  if (vm.common.isActivatedEIP(8037)) return applyWithStateGas(vm, message, options.environment)
+  return applyWithLibrary(vm, message, { environment: options.environment, ...prices })
+}
+
+/** Like {@link applyMessage}, but reports each call. Returns `undefined` if the interpreter does not run the message. */
+export async function interpretObserved(
+  vm: VM,
+  message: Message,
+  options: ApplyOptions & { readonly observer: CallObserver; readonly onPause: () => void },
+): Promise<Outcome | undefined> {
+  const { environment, observer, onPause } = options
+  const prices = await checkedPrices(vm, message, options)
+  const interpreted = await evmOf(vm).interpret({ message, environment, observer, ...prices }, onPause)
+  return interpreted && { ...interpreted, blobGasUsed: blobGasOf(message, vm.common) }
+}
+
+type Prices = Pick<Interpretation, 'fixedGas' | 'blobFeeWei' | 'tipPerGas'>
+
+async function checkedPrices({ common, stateManager }: VM, message: Message, options: ApplyOptions): Promise<Prices> {
   const { environment, validate } = options
-  const sender = (await state.getAccount(message.from)) ?? new Account()
+  const sender = (await stateManager.getAccount(message.from)) ?? new Account()
   checkMessage(message, sender, { common, environment, validate })
   const fixed = fixedGas(message, common)
   checkGas(message.gasLimit, fixed)
-  if (common.isActivatedEIP(8037)) return applyWithStateGas(vm, message, environment)
-
-  const blobGasUsed = blobGasOf(message, common)
+  const blobGas = blobGasOf(message, common)
   const isFree = !validate && message.maxFeePerGas === 0n && message.maxPriorityFeePerGas === 0n
-  const blobPrice = environment.getBlobGasPrice() ?? 0n
+  return {
+    fixedGas: fixed,
+    blobFeeWei: blobGas === 0n ? 0n : blobGas * (environment.getBlobGasPrice() ?? 0n),
+    tipPerGas: isFree ? undefined : message.gasPrice - (environment.baseFeePerGas ?? 0n),
+  }
+}
+
+async function applyWithLibrary(
+  vm: VM,
+  message: Message,
+  options: Prices & { readonly environment: Environment },
+): Promise<Outcome> {
+  const { common, evm, stateManager: state } = vm
+  const { environment, fixedGas: fixed, blobFeeWei, tipPerGas } = options
+  const sender = (await state.getAccount(message.from)) ?? new Account()
   // A simulated block charges blobs even if the sender cannot pay them. The balance then wraps, as in go-ethereum.
-  const cost = message.gasLimit * message.gasPrice + blobGasUsed * blobPrice
+  const cost = message.gasLimit * message.gasPrice + blobFeeWei
   sender.balance = BigInt.asUintN(256, sender.balance - cost)
   sender.nonce = BigInt.asUintN(64, sender.nonce + 1n)
   evm.journal.cleanJournal()
@@ -211,8 +220,10 @@ export async function applyMessage(vm: VM, message: Message, options: ApplyOptio
   // Contracts that are traced show the refund so far. The library starts it at 0.
   const startRefund = (call: { gasRefund: bigint }) => {
     call.gasRefund = authorizationRefund
+    // The library calls its listeners itself, so `once` would not remove this one.
+    evm.events?.off('beforeMessage', startRefund)
   }
-  if (authorizationRefund > 0n) evm.events?.once('beforeMessage', startRefund)
+  if (authorizationRefund > 0n) evm.events?.on('beforeMessage', startRefund)
   const { execResult: result } = await evm.runCall({
     block: { header: environment },
     caller: message.from,
@@ -231,7 +242,7 @@ export async function applyMessage(vm: VM, message: Message, options: ApplyOptio
   const refund = bigIntMin(refunded, spent / common.param('maxRefundQuotient'))
   const gasUsed = bigIntMax(spent - refund, fixed.floor)
   await credit(vm, message.from, (message.gasLimit - gasUsed) * message.gasPrice)
-  if (!isFree) await credit(vm, environment.coinbase, gasUsed * (message.gasPrice - (environment.baseFeePerGas ?? 0n)))
+  if (tipPerGas !== undefined) await credit(vm, environment.coinbase, gasUsed * tipPerGas)
   await removeDestroyed(vm, result)
   await evm.journal.cleanup()
   state.originalStorageCache.clear()
@@ -242,7 +253,7 @@ export async function applyMessage(vm: VM, message: Message, options: ApplyOptio
     logs: result.logs ?? [],
     maxGasUsed: bigIntMax(spent, fixed.floor),
     gasUsed,
-    blobGasUsed,
+    blobGasUsed: blobGasOf(message, common),
   }
 }
 

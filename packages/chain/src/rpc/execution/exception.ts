@@ -1,32 +1,10 @@
 import { Common, Hardfork, Mainnet } from '@ethereumjs/common'
 import { EVMError, getOpcodesForHF, paramsEVM } from '@ethereumjs/evm'
 import { bytesToHex } from '../../crypto/bytes-to-hex.ts'
+import type { LastStep } from '../../evm/failures.ts'
+import { stackInputs } from '../../evm/instruction-table.ts'
 import { RpcError, rpcErrorCodes, serverError } from '../server/rpc-method.ts'
 import type { Outcome } from './message.ts'
-
-/** Number of stack values that each instruction consumes, by opcode; 0 for all others. */
-const inputs: Readonly<Record<number, number>> = {
-  ...takes(1, [0x15, 0x19, 0x1e, 0x31, 0x35, 0x3b, 0x3f, 0x40, 0x49, 0x50, 0x51, 0x54, 0x56, 0x5c, 0xff]),
-  ...takes(2, [0x01, 0x02, 0x03, 0x04, 0x05, 0x06, 0x07, 0x0a, 0x0b, 0x10, 0x11, 0x12, 0x13, 0x14, 0x16, 0x17, 0x18]),
-  ...takes(2, [0x1a, 0x1b, 0x1c, 0x1d, 0x20, 0x52, 0x53, 0x55, 0x57, 0x5d, 0xa0, 0xf3, 0xfd]),
-  ...takes(3, [0x08, 0x09, 0x37, 0x39, 0x3e, 0x5e, 0xa1, 0xf0]),
-  ...takes(4, [0x3c, 0xa2, 0xf5]),
-  ...takes(5, [0xa3]),
-  ...takes(6, [0xa4, 0xf4, 0xfa]),
-  ...takes(7, [0xf1, 0xf2]),
-}
-
-function takes(count: number, opcodes: readonly number[]): Readonly<Record<number, number>> {
-  return Object.fromEntries(opcodes.map((opcode) => [opcode, count]))
-}
-
-/** Returns the minimum stack size for an instruction. */
-export function stackInputs(opcode: number): number {
-  // DUP1 to DUP16 and SWAP1 to SWAP16 access only one deep value.
-  if (opcode >= 0x80 && opcode <= 0x8f) return opcode - 0x7f
-  if (opcode >= 0x90 && opcode <= 0x9f) return opcode - 0x8e
-  return inputs[opcode] ?? 0
-}
 
 /** All instructions, also those that the library does not know on earlier forks. */
 const { opcodes } = getOpcodesForHF(new Common({ chain: Mainnet, hardfork: Hardfork.Osaka, params: paramsEVM }))
@@ -48,16 +26,8 @@ const names: Readonly<Record<string, string>> = {
   [EVMError.errorMessages.INVALID_COMMITMENT]: 'mismatched versioned hash',
 }
 
-/** The last instruction of an execution, with the stack before it. */
-export interface LastStep {
-  readonly opCode: number
-  readonly stack: { readonly length: number }
-  readonly code: Uint8Array
-  readonly programCounter: number
-}
-
 /** An error of the EVM with the message of the library. */
-export type ExceptionReason = Readonly<{ error: string }>
+type ExceptionReason = Readonly<{ error: string }>
 
 /** Returns the message of go-ethereum for an error of the EVM. */
 export function exceptionName({ error }: ExceptionReason, lastStep?: LastStep): string {

@@ -1,6 +1,5 @@
-import type { BlockHeader } from '@ethereumjs/block'
 import type { Common } from '@ethereumjs/common'
-import { type EVMError, type EVMRunCallOpts, type ExecResult, getActivePrecompiles, type Log } from '@ethereumjs/evm'
+import type { EVMError, Log } from '@ethereumjs/evm'
 import { createTx, getCalldataFloorGas, TransactionType, type TxData, type TypedTransaction } from '@ethereumjs/tx'
 import {
   type Account,
@@ -12,36 +11,11 @@ import {
   hexToBytes,
   toChecksumAddress,
 } from '@ethereumjs/util'
+import type { Environment } from '../../evm/context.ts'
+import type { LastStep } from '../../evm/failures.ts'
 import type { TransactionGas } from '../../ledger/block-gas.ts'
 import { feeOffer } from '../../pool/fees.ts'
 import type { CallRequest } from './call-request.ts'
-
-const addresses = new WeakMap<Common, readonly string[]>()
-
-/** Returns the addresses of the precompiled contracts of a fork, in hex without prefix. */
-export function precompileAddresses(common: Common): readonly string[] {
-  const found = addresses.get(common) ?? [...getActivePrecompiles(common).keys()]
-  addresses.set(common, found)
-  return found
-}
-
-/** Block properties that contracts can read. */
-export type Environment = NonNullable<EVMRunCallOpts['block']>['header']
-
-/** Returns the environment of a stored block. */
-export function environmentOf(header: BlockHeader): Environment {
-  return {
-    number: header.number,
-    coinbase: header.coinbase,
-    timestamp: header.timestamp,
-    difficulty: header.difficulty,
-    prevRandao: header.mixHash,
-    gasLimit: header.gasLimit,
-    baseFeePerGas: header.baseFeePerGas,
-    slotNumber: header.slotNumber,
-    getBlobGasPrice: () => (header.excessBlobGas === undefined ? undefined : header.getBlobGasPrice()),
-  } as Environment
-}
 
 /** The unsigned content of a transaction, with its sender. */
 export interface Message {
@@ -70,7 +44,7 @@ export interface Outcome extends TransactionGas {
   readonly returnValue: Uint8Array
   readonly exception: EVMError | undefined
   /** State of the EVM at its last step; undefined if no code ran. */
-  readonly lastStep: ExecResult['runState']
+  readonly lastStep: LastStep | undefined
   readonly logs: readonly Log[]
   /** Gas used before refunds, which the gas limit must cover. */
   readonly maxGasUsed: bigint

@@ -8,6 +8,7 @@ import {
 } from '@ethereumjs/util'
 import type { VM } from '@ethereumjs/vm'
 import { z } from 'zod'
+import type { Environment } from '../../evm/context.ts'
 import { Turn } from '../../turn-time.ts'
 import {
   addressBytesSchema,
@@ -23,7 +24,6 @@ import {
   wrongType,
 } from '../json/json-schema.ts'
 import { serverError } from '../server/rpc-method.ts'
-import type { Environment } from './message.ts'
 
 export const withdrawalSchema = z.object({
   index: uint64Schema,

@@ -1,20 +1,15 @@
 import type { Block } from '@ethereumjs/block'
 import { bigIntMin } from '@ethereumjs/util'
 import type { VM } from '@ethereumjs/vm'
+import type { Environment } from '../../evm/context.ts'
+import { environmentOf } from '../../evm/context.ts'
 import { branchStateView } from '../../ledger/executor.ts'
 import type { Ledger } from '../../ledger/ledger.ts'
 import { vmAfter } from '../find-block.ts'
 import { serverError } from '../server/rpc-method.ts'
 import { applyMessage } from './apply-message.ts'
 import { type CallRequest, checkBlobFee, checkCallRequest } from './call-request.ts'
-import {
-  type Environment,
-  environmentOf,
-  InvalidMessageError,
-  type Message,
-  messageOf,
-  type Outcome,
-} from './message.ts'
+import { InvalidMessageError, type Message, messageOf, type Outcome } from './message.ts'
 import { applyStateOverrides, type BlockOverrides, overrideEnvironment, type StateOverrides } from './overrides.ts'
 
 /** Maximum gas of a call, regardless of the gas limit of its block. */

@@ -4,12 +4,16 @@ import type { EVMMockBlockchainInterface } from '@ethereumjs/evm'
 import { RLP } from '@ethereumjs/rlp'
 import { bigIntMin, bigIntToHex, createWithdrawal, intToHex } from '@ethereumjs/util'
 import type { VM } from '@ethereumjs/vm'
+import type { EvmImplementation } from '@windlass/contract/node-config'
 import { z } from 'zod'
 import { blockWith, headerWith } from '../../consensus/header-fields.ts'
 import { bytesToHex } from '../../crypto/bytes-to-hex.ts'
+import type { Environment } from '../../evm/context.ts'
+import { environmentOf } from '../../evm/context.ts'
 import { BlockGas } from '../../ledger/block-gas.ts'
 import { createCallVm } from '../../ledger/executor.ts'
 import type { Ledger } from '../../ledger/ledger.ts'
+import { evmOf } from '../../ledger/pausing-evm.ts'
 import { beforeTransactions, recordAccessesAt } from '../../ledger/system-operations.ts'
 import { vmAfter } from '../find-block.ts'
 import { blockJson, logJson, transactionJson } from '../json/chain-json.ts'
@@ -23,15 +27,7 @@ import { type CallRequest, callRequestSchema, checkCallRequest } from './call-re
 import { exceptionName, revertMessage } from './exception.ts'
 import { type AppliedTransaction, finishBlock } from './execute-block.ts'
 import { type CallTransaction, callTransaction } from './fill-transaction.ts'
-import {
-  type Environment,
-  environmentOf,
-  InvalidMessageError,
-  invalidMessageCodes,
-  messageOf,
-  type Outcome,
-  senderOf,
-} from './message.ts'
+import { InvalidMessageError, invalidMessageCodes, messageOf, type Outcome, senderOf } from './message.ts'
 import {
   applyStateOverrides,
   overrideEnvironment,
@@ -86,6 +82,7 @@ interface Context {
   readonly simulation: Simulation
   /** State after the latest block. */
   readonly state: VM['stateManager']
+  readonly evm: EvmImplementation
   readonly ancestors: EVMMockBlockchainInterface
   /** Gas left for all remaining calls together. */
   gasLeft: bigint
@@ -100,14 +97,15 @@ export async function simulateBlocks(ledger: Ledger, base: Block, simulation: Si
     throw new RpcError(-38026, `too many calls in block: limit ${maxCallsPerBlock}`)
   const placed = placeBlocks(base.header, blockStateCalls, {})
   checkDifficulties(ledger, base.header, placed)
-  const { stateManager: state, blockchain } = await vmAfter(ledger, base)
+  const vm = await vmAfter(ledger, base)
+  const { stateManager: state, blockchain } = vm
   const headers = new Map<number, BlockHeader>([[Number(base.header.number), base.header]])
   const ancestors: EVMMockBlockchainInterface = {
     getBlock: async (number) => headers.get(number) ?? blockchain.getBlock(number),
     putBlock: async () => {},
     shallowCopy: () => ancestors,
   }
-  const context: Context = { ledger, simulation, state, ancestors, gasLeft: callGasCap }
+  const context: Context = { ledger, simulation, state, ancestors, evm: evmOf(vm).implementation, gasLeft: callGasCap }
   const results: unknown[] = []
   let parent = base.header
   for (const block of placed) {
@@ -134,7 +132,7 @@ async function simulateBlock(context: Context, block: SimulatedBlock, parent: Bl
   const withdrawals = common.isActivatedEIP(4895)
     ? (block.overrides?.withdrawals ?? []).map((withdrawal) => createWithdrawal(withdrawal))
     : undefined
-  const vm = await createCallVm({ common, stateManager: state, blockchain: ancestors })
+  const vm = await createCallVm({ common, stateManager: state, blockchain: ancestors }, context.evm)
   if (block.stateOverrides) await applyStateOverrides(vm, block.stateOverrides)
   await beforeTransactions(vm, blockWith(preliminary, { withdrawals }))
 

@@ -2,9 +2,9 @@ import type { Log } from '@ethereumjs/evm'
 import { bigIntToHex, intToHex } from '@ethereumjs/util'
 import type { z } from 'zod'
 import { bytesToHex } from '../../crypto/bytes-to-hex.ts'
+import type { FrameEnd, FrameStart } from '../../evm/context.ts'
 import { exceptionName, revertReason } from '../execution/exception.ts'
 import { readLog } from './collect-logs.ts'
-import type { FrameEnd, FrameStart } from './observe-execution.ts'
 import { flagSchema, type Tracer, tracerOptionsSchema } from './tracer.ts'
 
 export const callTracerOptionsSchema = tracerOptionsSchema('callTracerConfig', {
@@ -92,6 +92,9 @@ export function callTracer({ onlyTopCall, withLog }: z.output<typeof callTracerO
     },
     step(step) {
       if (withLog) add(readLog(step))
+    },
+    log(log) {
+      if (withLog) add(log)
     },
     report: ({ gasUsed }) => ({ ...(top ?? emptyFrame), gas: bigIntToHex(gasLimit), gasUsed: bigIntToHex(gasUsed) }),
   }

@@ -1,7 +1,7 @@
 import { bytesToUnprefixedHex } from '@ethereumjs/util'
 import { z } from 'zod'
 import { bytesToHex } from '../../crypto/bytes-to-hex.ts'
-import { precompileAddresses } from '../execution/message.ts'
+import { precompileAddresses } from '../../ledger/precompiles.ts'
 import { goTypeOf, goTypes, issueText, wrongType } from '../json/json-schema.ts'
 import { serverError } from '../server/rpc-method.ts'
 import { callTracer, callTracerOptionsSchema } from './call-tracer.ts'

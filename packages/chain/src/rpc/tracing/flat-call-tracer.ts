@@ -1,6 +1,6 @@
 import type { z } from 'zod'
 import { bytesToHex } from '../../crypto/bytes-to-hex.ts'
-import { precompileAddresses } from '../execution/message.ts'
+import { precompileAddresses } from '../../ledger/precompiles.ts'
 import { type CallFrame, callTracer } from './call-tracer.ts'
 import { flagSchema, type TracedTransaction, type Tracer, tracerOptionsSchema } from './tracer.ts'
 

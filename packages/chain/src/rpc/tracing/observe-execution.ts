@@ -4,37 +4,12 @@ import {
   type EVMResult,
   type ExecResult,
   type InterpreterStep,
-  type Log,
   type Message,
 } from '@ethereumjs/evm'
 import { Address, bigIntMin, bigIntToBytes, generateAddress, generateAddress2, setLengthLeft } from '@ethereumjs/util'
 import type { VM } from '@ethereumjs/vm'
 import { wordBytes } from '../../crypto/bytes-to-hex.ts'
-import type { ExceptionReason, LastStep } from '../execution/exception.ts'
-
-type FrameType = 'CALL' | 'CALLCODE' | 'DELEGATECALL' | 'STATICCALL' | 'CREATE' | 'CREATE2' | 'SELFDESTRUCT'
-
-/** The start of a call or contract creation. */
-export interface FrameStart {
-  readonly type: FrameType
-  readonly depth: number
-  readonly from: Address
-  /** Contract whose code runs or that is created; for a self-destruct, the recipient of the balance. */
-  readonly to: Address
-  readonly input: Uint8Array
-  readonly gas: bigint
-  readonly value: bigint
-  /** Log of the transfer of the value, which the EVM writes from Amsterdam on (EIP-7708). */
-  readonly transferLog?: Log | undefined
-}
-
-export interface FrameEnd {
-  readonly output: Uint8Array
-  readonly gasUsed: bigint
-  readonly exception: ExceptionReason | undefined
-  /** Last instruction of the frame, if it ran code. */
-  readonly lastStep: LastStep | undefined
-}
+import type { FrameEnd, FrameStart } from '../../evm/context.ts'
 
 /** Returns a range of a contract's memory, padded with zeros beyond its current size. */
 export function readMemory(memory: Uint8Array, offset: bigint, length: bigint): Uint8Array {
@@ -226,7 +201,7 @@ function impliedStop({ exceptionError, runState, gasRefund = 0n }: ExecResult): 
   }
 }
 
-function frameType(message: Message, opcode: number | undefined): FrameType {
+function frameType(message: Message, opcode: number | undefined): FrameStart['type'] {
   if (message.to === undefined) return message.salt === undefined ? 'CREATE' : 'CREATE2'
   if (message.delegatecall) return 'DELEGATECALL'
   if (opcode === opcodes.CALLCODE) return 'CALLCODE'

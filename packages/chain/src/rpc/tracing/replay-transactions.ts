@@ -1,14 +1,17 @@
 import type { Block } from '@ethereumjs/block'
 import type { VM } from '@ethereumjs/vm'
 import { bytesToHex } from '../../crypto/bytes-to-hex.ts'
+import type { FrameEnd, FrameStart } from '../../evm/context.ts'
+import { environmentOf } from '../../evm/context.ts'
 import type { Ledger } from '../../ledger/ledger.ts'
+import { evmOf } from '../../ledger/pausing-evm.ts'
 import { beforeTransactions } from '../../ledger/system-operations.ts'
 import { cpuMs, Turn } from '../../turn-time.ts'
-import { type ApplyOptions, applyMessage } from '../execution/apply-message.ts'
-import { environmentOf, type Message, messageOfTransaction, type Outcome } from '../execution/message.ts'
+import { type ApplyOptions, applyMessage, interpretObserved } from '../execution/apply-message.ts'
+import { type Message, messageOfTransaction, type Outcome } from '../execution/message.ts'
 import { serverError } from '../server/rpc-method.ts'
 import { createTracer, type TraceOptions } from './create-tracer.ts'
-import { type FrameEnd, type FrameStart, observeExecution } from './observe-execution.ts'
+import { observeExecution } from './observe-execution.ts'
 import { type TracedTransaction, TraceLength } from './tracer.ts'
 
 /** Default and maximum timeout for the trace of one transaction. */
@@ -31,22 +34,53 @@ function traceTimeoutMs(text: string | null | undefined): number {
   )
 }
 
+type TraceMessageOptions = ApplyOptions & {
+  readonly trace: TraceOptions
+  readonly transaction: TracedTransaction
+  readonly length: TraceLength
+}
+
 /** Applies a message to the state of `vm` and traces it. */
 export async function traceMessage(
   vm: VM,
   message: Message,
-  options: ApplyOptions & {
-    readonly trace: TraceOptions
-    readonly transaction: TracedTransaction
-    readonly length: TraceLength
-  },
+  options: TraceMessageOptions,
 ): Promise<{ readonly report: unknown; readonly outcome: Outcome }> {
-  const { environment, transaction, length } = options
-  const tracer = createTracer(options.trace)
-  await tracer.begin?.({ vm, message, environment, transaction, length })
+  let tracer = await beginTrace(vm, message, options)
   const endsMs = cpuMs() + traceTimeoutMs(options.trace.timeout)
+  const checkTime = (): void => {
+    if (cpuMs() > endsMs) throw serverError('execution timeout')
+  }
+  const { enter, exit, log } = tracer
+  if (log !== undefined && evmOf(vm).hasInterpreter) {
+    const outcome = await interpretObserved(vm, message, {
+      ...options,
+      observer: { enter, exit, log },
+      onPause: checkTime,
+    })
+    if (outcome !== undefined) return { report: await tracer.report(outcome), outcome }
+    tracer = await beginTrace(vm, message, options)
+  }
   const turn = new Turn()
-  const observer = {
+  using _observed = observeExecution(vm, {
+    ...tracer,
+    async step(step) {
+      if (turn.isOver) {
+        checkTime()
+        await turn.next()
+      }
+      await tracer.step?.(step)
+    },
+  })
+  const outcome = await applyMessage(vm, message, options)
+  return { report: await tracer.report(outcome), outcome }
+}
+
+/** Creates a tracer whose calls count towards the length of the response. */
+async function beginTrace(vm: VM, message: Message, { trace, environment, transaction, length }: TraceMessageOptions) {
+  const tracer = createTracer(trace)
+  await tracer.begin?.({ vm, message, environment, transaction, length })
+  return {
     ...tracer,
     enter(frame: FrameStart) {
       length.add(2 * frame.input.length)
@@ -56,17 +90,7 @@ export async function traceMessage(
       length.add(2 * frame.output.length)
       return tracer.exit?.(frame)
     },
-    async step(step: Parameters<NonNullable<typeof tracer.step>>[0]) {
-      if (turn.isOver) {
-        if (cpuMs() > endsMs) throw serverError('execution timeout')
-        await turn.next()
-      }
-      await tracer.step?.(step)
-    },
   }
-  using _observed = observeExecution(vm, observer)
-  const outcome = await applyMessage(vm, message, options)
-  return { report: await tracer.report(outcome), outcome }
 }
 
 /** Runs the transactions of blocks again, on the state of their parents. */

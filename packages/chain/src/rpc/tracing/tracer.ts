@@ -1,6 +1,8 @@
+import type { Log } from '@ethereumjs/evm'
 import type { VM } from '@ethereumjs/vm'
 import { z } from 'zod'
-import type { Environment, Message, Outcome } from '../execution/message.ts'
+import type { Environment } from '../../evm/context.ts'
+import type { Message, Outcome } from '../execution/message.ts'
 import { goTypes, wrongType } from '../json/json-schema.ts'
 import { serverError } from '../server/rpc-method.ts'
 import type { ExecutionObserver } from './observe-execution.ts'
@@ -51,6 +53,8 @@ interface TraceStart {
 export interface Tracer<Report = unknown> extends ExecutionObserver {
   /** Called before the transaction changes anything. */
   readonly begin?: (start: TraceStart) => void | Promise<void>
+  /** Takes the place of `step` in a tracer that needs only calls and logs, which the interpreter reports. */
+  readonly log?: (log: Log) => void
   /** Returns the report as a JSON value. */
   readonly report: (outcome: Outcome) => Report
 }
