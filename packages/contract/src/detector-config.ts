@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { monitorSchema, severitySchema } from './monitor-config.ts'
 import { logLevelSchema } from './node-config.ts'
 import { addressSchema, tcpPortSchema } from './quantities.ts'
 
@@ -102,6 +103,8 @@ export const apiRoleSchema = z
 
 export const webhookUrlSchema = z.url({ protocol: /^https?$/ }).describe('Address that alerts are sent to')
 
+export const minSeveritySchema = severitySchema.optional().describe('Lowest severity that is sent; all if left out')
+
 export const detectorSettingsSchema = z.strictObject({
   forest: z
     .strictObject({
@@ -136,9 +139,25 @@ export const detectorSettingsSchema = z.strictObject({
     .optional()
     .describe('Your own addresses; alerts on them come first and name them'),
   assets: z
-    .array(z.strictObject({ address: addressSchema, name: z.string().min(1), decimals: z.int().min(0).max(77) }))
+    .array(
+      z.strictObject({
+        address: addressSchema,
+        name: z.string().min(1),
+        decimals: z.int().min(0).max(77),
+        usd: z.number().min(0).optional().describe('Rough value of one token in dollars; 0 for none'),
+      }),
+    )
     .optional()
-    .describe('Tokens whose amounts alerts state by name, besides USDT, USDC, DAI, WETH, WBTC and stETH'),
+    .describe('Tokens that alerts name and value, besides the common ones of Ethereum; address zero is the coin'),
+  monitors: z
+    .array(monitorSchema)
+    .max(1_000)
+    .optional()
+    .describe('Your own contracts, whose alerts wait for no budget'),
+  callTraces: z
+    .boolean()
+    .optional()
+    .describe('Whether nodes are asked for debug_traceBlockByHash, which shows the coins that contracts pay'),
   alertsPerDay: z.number().min(0).default(50).describe('Expected number of alerts per day of transactions'),
   anomalyThreshold: z
     .number()
@@ -148,7 +167,11 @@ export const detectorSettingsSchema = z.strictObject({
     .describe('Model score from which a transaction is listed, even without an alert'),
   buffer: z
     .strictObject({
-      maxSize: z.int().min(1).default(10_000).describe('Maximum number of anomalies to keep; the oldest are dropped'),
+      maxSize: z
+        .int()
+        .min(1)
+        .default(10_000)
+        .describe('Maximum number of anomalies to keep; the oldest are dropped, thefts last'),
       ttlSeconds: z.int().min(1).default(3600).describe('How long an anomaly is kept'),
     })
     .prefault({}),
@@ -195,6 +218,7 @@ export const detectorConfigSchema = z
         z.strictObject({
           url: webhookUrlSchema,
           secretFile: z.string().describe('File that contains the secret for signing them'),
+          minSeverity: minSeveritySchema,
         }),
       )
       .optional()
@@ -208,7 +232,7 @@ export const detectorConfigSchema = z
       .describe('Receives the errors that this process logs'),
     redis: redisConfigSchema.optional().describe('Where replicas share anomalies; in memory if omitted'),
   })
-  .superRefine(({ role, sources, redis }, context) => {
+  .superRefine(({ role, sources, redis, monitors = [] }, context) => {
     if (role === 'all' && sources.length === 0)
       context.addIssue({ code: 'too_small', minimum: 1, origin: 'array', input: sources, path: ['sources'] })
     if (role === 'consumer' && sources.every(({ kind }) => kind === 'blocks'))
@@ -220,6 +244,13 @@ export const detectorConfigSchema = z
     for (const [index, source] of sources.entries())
       if (source.kind === 'node' && source.urls.length === 0 && source.urlFile === undefined)
         context.addIssue({ code: 'custom', message: 'an address', path: ['sources', index, 'urls'] })
+    const view = monitors.findIndex((monitor) => monitor.view !== undefined)
+    if (view >= 0 && role !== 'api' && !sources.some(({ kind }) => kind === 'node' || kind === 'etherscan'))
+      context.addIssue({
+        code: 'custom',
+        message: 'a node among the sources, to read the view from',
+        path: ['monitors', view, 'view'],
+      })
     const groups = sources.map((source) => (source.kind === 'kafka' ? `${source.groupId} ${source.topic}` : undefined))
     for (const [index, group] of groups.entries())
       if (group !== undefined && groups.indexOf(group) < index)

@@ -8,6 +8,13 @@ export const detectorMetrics = {
     'Transactions with a score above the threshold, by severity',
     'severity',
   ),
+  withheldMatches: counter(
+    'detector_withheld_matches_total',
+    'Matches of attacks and monitors that raised no alert, by kind, severity and reason: budget, repeat or label',
+    'detector',
+    'severity',
+    'reason',
+  ),
   streamProcessingDuration: histogram(
     'stream_processing_duration_seconds',
     'Time to score one block or batch',

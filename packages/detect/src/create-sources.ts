@@ -11,6 +11,8 @@ export interface CreateSourcesOptions {
   readonly sources: readonly DetectorSource[]
   /** Client name of this process for the brokers. */
   readonly clientName: string
+  /** Whether nodes are asked for call traces. */
+  readonly callTraces?: boolean | undefined
   /** Directory for the files that store the last scored block of each node. */
   readonly directory: string
   readonly now: () => number
@@ -69,7 +71,7 @@ async function createSource(name: string, source: DetectorSource, options: Creat
   }
   const urls = source.urlFile === undefined ? source.urls : [...source.urls, await readSecret(source.urlFile)]
   for (const [index, url] of urls.entries()) validateAddress(url, `address ${index + 1} of ${name}`)
-  return new NodeFollower({ ...common, urls })
+  return new NodeFollower({ ...common, urls, callTraces: options.callTraces })
 }
 
 function validateAddress(url: string, place: string): void {

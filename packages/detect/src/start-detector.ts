@@ -10,6 +10,9 @@ import { createMetrics } from '@windlass/service/metrics'
 import { BatchScorer } from './analyse/batch-scorer.ts'
 import { ChainAnalysis } from './analyse/chain-analysis.ts'
 import { Detector } from './analyse/detector.ts'
+import { Assets } from './analyse/history/assets.ts'
+import { ChainReadings } from './analyse/monitors/chain-readings.ts'
+import { loadWatches } from './analyse/monitors/watches.ts'
 import { createSources } from './create-sources.ts'
 import { countLookUps, exportState, reportSources } from './exported-metrics.ts'
 import { ActiveModel } from './models/active-model.ts'
@@ -20,6 +23,8 @@ import { addRoutes } from './publish/add-routes.ts'
 import { findScoredIn } from './publish/anomaly-routes.ts'
 import { PredictionCache } from './publish/prediction-cache.ts'
 import { readSecret } from './read/files/read-secret.ts'
+import { BlockFiles } from './read/sources/block-files.ts'
+import { NodeFollower } from './read/sources/node-follower.ts'
 import type { Source } from './read/sources/source.ts'
 import { Webhooks } from './store/webhooks.ts'
 
@@ -47,6 +52,7 @@ export interface RunningDetector extends AsyncDisposable {
 /** Starts a detector. Returns once the API is available; the sources are read until the detector is disposed. */
 export async function startDetector(options: StartDetectorOptions): Promise<RunningDetector> {
   const { config, logger, now = Date.now } = options
+  const watches = await loadWatches(config.monitors ?? [])
   await using started = new AsyncDisposableStack()
   // Earlier versions let other users of the machine read these.
   for (const name of await readdir(config.dataDir).catch(() => []))
@@ -65,13 +71,18 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
   const trainer = new Trainer({ settings: config, model, labels, logger, now, isStandby })
   const scoreLog = started.use(await openScoreLog(config, stores.scores, logger, now))
   const targets = await Promise.all(
-    (config.webhooks ?? []).map(async ({ url, secretFile }) => ({ url, secret: await readSecret(secretFile) })),
+    (config.webhooks ?? []).map(async ({ secretFile, ...webhook }) => ({
+      ...webhook,
+      secret: await readSecret(secretFile),
+    })),
   )
   const directory = join(config.dataDir, 'webhooks')
   const webhooks = config.webhooks && (await Webhooks.open({ webhooks: targets, directory, logger, now }))
   const scorer = new BatchScorer({
     anomalyThreshold: config.anomalyThreshold,
     anomalies,
+    // Alone, the sample shows what alerts look like.
+    isForTraining: (source) => source instanceof BlockFiles && source.isSample && config.sources.length > 1,
     addsFeatures: config.role === 'all',
     async publish({ scored, alerts }) {
       await webhooks?.add(alerts)
@@ -82,16 +93,32 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
     onFailure: (error, { isRepeated }) =>
       logger[isRepeated ? 'debug' : 'warn']({ err: error }, 'cannot queue alerts for delivery; pausing the source'),
   })
-  const { name: clientName } = config
+  const { name: clientName, callTraces } = config
   const cursors = join(config.dataDir, 'cursors')
-  const sources = await createSources({ sources: config.sources, clientName, directory: cursors, now, events })
+  const sources = await createSources({
+    sources: config.sources,
+    clientName,
+    callTraces,
+    directory: cursors,
+    now,
+    events,
+  })
   const isRead = ({ kind }: Source) => config.role === 'all' || (config.role === 'consumer' && kind !== 'blocks')
   const createAnalysis = ({ name, kind }: Source) => {
     const { alertsPerDay, accounts, ownAddresses, assets: tokens } = config
-    const pipeline = { alertsPerDay, accounts, ownAddresses, tokens, labels: () => stores.labels.list() }
+    const pipeline = { alertsPerDay, accounts, ownAddresses, tokens, watches, labels: () => stores.labels.list() }
     return new ChainAnalysis({ source: name, kind, pipeline, logger, snapshots: stores.snapshots[kind] })
   }
+  const nodes = watches.length === 0 ? [] : sources.filter((source) => source instanceof NodeFollower)
+  const assets = new Assets(config.assets)
+  const readings = new Map(
+    nodes.map((node) => [
+      node,
+      new ChainReadings({ watches, assets, ask: (calls, signal) => node.read(calls, signal) }),
+    ]),
+  )
   const detector = new Detector({
+    readings,
     sources,
     isRead,
     model,

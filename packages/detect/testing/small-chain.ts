@@ -1,5 +1,5 @@
 import { Pipeline, type PipelineOptions } from '../src/analyse/pipeline.ts'
-import type { TransactionLog } from '../src/read/transactions/transaction.ts'
+import type { InternalTransfer, TransactionLog } from '../src/read/transactions/transaction.ts'
 import { trainedModel } from './trained-model.ts'
 
 export const wallet = '0x1111111111111111111111111111111111111111'
@@ -27,6 +27,8 @@ interface Sent {
   readonly gasPrice?: bigint
   readonly nonce?: bigint
   readonly logs?: readonly TransactionLog[] | undefined
+  readonly isFailed?: boolean
+  readonly internalTransfers?: readonly InternalTransfer[]
   /** Seconds after the previous transaction. */
   readonly after?: number
 }
@@ -41,7 +43,22 @@ export function alertsOf(sent: readonly Sent[], options: Partial<PipelineOptions
   })
   let timestampSeconds = 1_700_000_000n
   const subjects = sent.map(
-    ({ from, to, wei = 0n, input = '0x', gas = 21_000n, gasPrice = 10n ** 9n, nonce = 1n, after = 0, logs }, index) => {
+    (
+      {
+        from,
+        to,
+        wei = 0n,
+        input = '0x',
+        gas = 21_000n,
+        gasPrice = 10n ** 9n,
+        nonce = 1n,
+        after = 0,
+        logs,
+        isFailed,
+        internalTransfers,
+      },
+      index,
+    ) => {
       timestampSeconds += BigInt(after)
       const hash = `0x${String(index).padStart(64, '0')}`
       const blockNumber = timestampSeconds / 12n
@@ -58,6 +75,8 @@ export function alertsOf(sent: readonly Sent[], options: Partial<PipelineOptions
           input,
           nonce,
           logs,
+          isFailed,
+          internalTransfers,
         },
       }
     },

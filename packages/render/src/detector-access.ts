@@ -30,7 +30,7 @@ export function detectorAccess(
   return omitEmpty({
     redis: redis && redisAccess(redis),
     apiKeys: apiKeys.map(({ secret, ...key }) => ({ ...key, keyFile: fileOf(secret) })),
-    webhooks: webhooks.map(({ url, secret }) => ({ url, secretFile: fileOf(secret) })),
+    webhooks: webhooks.map(({ secret, ...webhook }) => ({ ...webhook, secretFile: fileOf(secret) })),
     sentry: sentry && { dsnFile: fileOf(sentry.secret), environment: sentry.environment },
   })
 }

@@ -1,4 +1,5 @@
 import type { Region, State } from '../store/state.ts'
+import { rankHalfLifeSeconds } from './history/incidents.ts'
 import { RankSketch } from './rank-sketch.ts'
 
 /** Suspicion is -log10 of a probability. */
@@ -67,6 +68,8 @@ export interface Candidate {
   readonly isRoutine?: boolean
   /** Damage from 0 to 3, as in the evidence of a detector. */
   readonly harm?: number
+  /** Whether the loss is so large that it raises an alert whatever matched before, also during the warm-up. */
+  readonly isLargeLoss?: boolean
   /** Whether it belongs to an incident that has already raised an alert. */
   readonly isReported: () => boolean
   readonly atSeconds: number
@@ -106,7 +109,17 @@ export class AlertBudget {
     return this.#counters.numbers[observedSeconds] as number
   }
 
-  decide({ suspicion, rank, conclusiveRank, isRoutine = false, harm = 0, isReported, atSeconds }: Candidate): Decision {
+  decide(candidate: Candidate): Decision {
+    const {
+      suspicion,
+      rank,
+      conclusiveRank,
+      isRoutine = false,
+      harm = 0,
+      isLargeLoss = false,
+      isReported,
+      atSeconds,
+    } = candidate
     const { numbers, saveOld } = this.#counters
     saveOld(0, counters)
     this.#observe(atSeconds)
@@ -121,12 +134,15 @@ export class AlertBudget {
     const isTheft = harm >= leastTheft
     const share = this.#budgetedShare()
     const rareShare = Math.min(theftFactor, Math.sqrt(Math.max(1, quietShare / share)))
-    const accepted = tolerated + (isTheft ? theftFactor : isRoutine ? routineShare : rareShare) * accrued
+    // Ranks decay, so they are compared with a budget that decays in the same way.
+    const lifetime = (this.#alertsPerDay * rankHalfLifeSeconds) / (Math.LN2 * secondsPerDay)
+    const recent = lifetime && lifetime * (1 - Math.exp(-accrued / lifetime))
+    const accepted = tolerated + (isTheft ? theftFactor : isRoutine ? routineShare : rareShare) * recent
     const lowestRank = 1 + (isRoutine && !isTheft ? unused * accepted : accepted)
     // Weak matches grow with the traffic and use up the budget. Conclusive evidence competes only with its like.
-    const isConclusive = conclusiveRank !== undefined && conclusiveRank <= routineShare * accrued
+    const isConclusive = isLargeLoss || (conclusiveRank !== undefined && conclusiveRank <= routineShare * recent)
     const isKnownAttack = isConclusive || (rank !== undefined && rank <= lowestRank)
-    const isWeak = rank !== undefined && suspicion < initialMinSuspicion * (1 - this.#warmUpProgress())
+    const isWeak = !isLargeLoss && rank !== undefined && suspicion < initialMinSuspicion * (1 - this.#warmUpProgress())
     const thefts = this.#thefts.numbers[0] as number
     // Suspected thefts grow with the traffic. They displace what is routine or merely unusual, but no rare attack.
     const allowed = isTheft || isConclusive ? Number.POSITIVE_INFINITY : maxOverdraft + (isRoutine ? 0 : thefts)

@@ -9,6 +9,7 @@ import { type OnFailure, oneByOne, retryUntilDone } from '../read/waiting/wait.t
 import type { AnomalyStore } from '../store/anomaly-store.ts'
 import { type Anomaly, isAnomaly, type ScoredTransaction } from '../store/scored-transaction.ts'
 import { severityOf } from '../store/severity.ts'
+import type { Withheld } from './alert.ts'
 import type { ChainAnalysis } from './chain-analysis.ts'
 
 export type DetectorMetrics = Metrics<typeof detectorMetrics>
@@ -17,6 +18,8 @@ export interface BatchScorerOptions {
   /** Transactions whose model score reaches this value are listed too, not only alerts. */
   readonly anomalyThreshold?: number | undefined
   readonly anomalies: AnomalyStore
+  /** Returns whether a source only trains the model. It is scored, but raises no alerts. */
+  readonly isForTraining?: (source: Source) => boolean
   /** Whether all results get their features, so that models can learn from later labels, and not only anomalies. */
   readonly addsFeatures: boolean
   /**
@@ -52,6 +55,7 @@ export class BatchScorer {
   readonly droppedBlocks = new RecentEntries<true>({ minKept: 1_000 })
   readonly #options: BatchScorerOptions
   readonly #scoredBySource = new Map<string, number>()
+  readonly #withheldBySource = new Map<string, Record<Withheld['reason'], number>>()
   readonly #storeInOrder = oneByOne()
   /** Anomalies to store, and blocks whose anomalies must be dropped first. */
   #unstored: { readonly dropped: ReadonlySet<string>; readonly found: readonly Anomaly[] }[] = []
@@ -63,6 +67,11 @@ export class BatchScorer {
 
   transactionsScored(source: string): number {
     return this.#scoredBySource.get(source) ?? 0
+  }
+
+  /** Returns how many matches raised no alert, by reason; `undefined` if there are none. */
+  withheld(source: string): Readonly<Record<Withheld['reason'], number>> | undefined {
+    return this.#withheldBySource.get(source)
   }
 
   /**
@@ -110,25 +119,35 @@ export class BatchScorer {
     const analyses = analysis.analyze(batch, models)
     const common = { source: source.name, model: model.id, scoredAtMs: now() }
     const results: ScoredTransaction[] = []
+    const raisesAlerts = this.#options.isForTraining?.(source) !== true
     for (const [row, subject] of subjects.entries()) {
       const analysed = analyses[row]
       // The transaction was delivered twice.
       if (analysed === undefined) continue
-      const { alert, score: rank, modelScore } = analysed
+      const { score: rank, modelScore, beneficiary, withheld } = analysed
+      const alert = raisesAlerts ? analysed.alert : undefined
+      if (raisesAlerts && withheld !== undefined) this.#countWithheld(source, withheld)
       const score = anomalyThreshold <= 1 ? modelScore : rank
       const isListed = alert !== undefined || score >= anomalyThreshold
       const blockHash = subject.blockHash ?? block?.hash ?? null
       const features = isListed || addsFeatures ? knownFeatures(subjects, row) : undefined
-      const scored = { ...common, blockHash, transaction: subject.transaction, score, features }
+      const scored = { ...common, blockHash, transaction: subject.transaction, score, features, beneficiary }
       if (!isListed) results.push(scored)
       else {
-        const { input: _input, logs: _logs, ...transaction } = subject.transaction
+        const { input: _input, logs: _logs, internalTransfers: _transfers, ...transaction } = subject.transaction
         const contributions = explain({ model, rows: encodeRows(subjects, model.features), row })
         const anomaly: Anomaly = { ...scored, transaction, severity: severityOf(score), ...alert, contributions }
         results.push(anomaly)
       }
     }
     return results
+  }
+
+  #countWithheld({ name }: Source, withheld: Withheld): void {
+    const counts = this.#withheldBySource.get(name) ?? { budget: 0, repeat: 0, label: 0 }
+    counts[withheld.reason]++
+    this.#withheldBySource.set(name, counts)
+    this.#options.metrics.metric.withheldMatches.inc(withheld)
   }
 
   #count(source: Source, { block }: SourcedBatch, scored: number, found: readonly Anomaly[]): void {

@@ -6,6 +6,7 @@ import { batchesOf, type Source, type SourcedBatch } from '../read/sources/sourc
 import { type OnFailure, retryDelayMs, retryUntilDone } from '../read/waiting/wait.ts'
 import type { BatchScorer, DetectorMetrics } from './batch-scorer.ts'
 import type { ChainAnalysis } from './chain-analysis.ts'
+import type { ChainReadings } from './monitors/chain-readings.ts'
 
 export interface DetectorOptions {
   readonly sources: readonly Source[]
@@ -16,6 +17,8 @@ export interface DetectorOptions {
   readonly scorer: BatchScorer
   /** Creates the analysis of a source, with an empty history. */
   readonly createAnalysis: (source: Source) => ChainAnalysis
+  /** Reads the balances and views of monitors, for each source that is a node. */
+  readonly readings?: ReadonlyMap<Source, ChainReadings>
   /** Called before a commit, to store all scores: committed transactions are not delivered again. */
   readonly beforeCommit: () => Promise<void>
   readonly metrics: DetectorMetrics
@@ -49,6 +52,11 @@ export class Detector {
   /** Returns the error because of which a source is no longer read, if any. */
   failureOf(source: Source): SourceFailure | undefined {
     return this.#failures.get(source.name)
+  }
+
+  /** What monitors could not read from a node, each in one sentence. */
+  get monitorProblems(): readonly string[] {
+    return [...(this.#options.readings?.values() ?? [])].flatMap(({ problems }) => problems)
   }
 
   /** Returns the latest forecasts and values for the chain of a source; empty during the first hours. */
@@ -103,8 +111,10 @@ export class Detector {
     let retryAtMs = 0
     try {
       for await (const batch of batches) {
-        await this.scorer.score({ source, analysis, batch, signal, models: this.model.all })
         const { subjects, block, dropped } = batch
+        const read = block && (await this.#options.readings?.get(source)?.add(subjects, block.height, signal))
+        const scored = read === undefined ? batch : { ...batch, subjects: read }
+        await this.scorer.score({ source, analysis, batch: scored, signal, models: this.model.all })
         trainer.observe(subjects)
         const facts = { source: source.name, height: block?.height, transactions: subjects.length }
         logger.debug(facts, 'batch scored')

@@ -79,14 +79,15 @@ test('after an alert was confirmed, the next incidents of its kind raise alerts 
   expect(new Set(later.map(({ from }) => from)).size).toBe(9)
 })
 
-test('a confirmed attacker and similar calls are recognised', () => {
+test('a confirmed attacker and similar calls of the same contract are recognised', () => {
   const call = `0x12345678${'07'.repeat(96)}`
   const attack = { from: 1, to: 2, input: call, afterHours: 24 }
   const chain = [
     attack,
     { from: 9, to: 1, coins: 3.21, afterHours: 48 },
-    { from: 5, to: 6, input: call, afterHours: 60 },
-    { from: 7, to: 8, input: `0x12345678${'07'.repeat(32)}`, afterHours: 70 },
+    { from: 5, to: 2, input: call, afterHours: 60 },
+    { from: 4, to: 6, input: call, afterHours: 65 },
+    { from: 7, to: 2, input: `0x12345678${'07'.repeat(32)}`, afterHours: 70 },
   ]
   const transaction = scoredJson(subjectOf(attack, 0), 0)
   const label = { hash: transaction.hash, label: 'attack', labelledAtMs: 0, transaction } as Label
@@ -123,4 +124,16 @@ test('a dismissal mutes the address that acted, although it neither sent nor rec
   const transaction = { ...label.transaction, from: addressOf(1), to: addressOf(2) }
   expect(run(splits(1, 24), [{ ...label, transaction }])).toHaveLength(1)
   expect(run(splits(1, 24), [{ ...label, transaction: { ...transaction, addresses: alert?.addresses } }])).toEqual([])
+})
+
+test('a theft of tokens with a stolen key names their recipient, and never the victim', () => {
+  const input = `0xa9059cbb${addressOf(500).slice(2).padStart(64, '0')}${'7'.padStart(64, '0')}`
+  const subject = subjectOf({ from: 1, to: 2, input, afterHours: 1 }, 0)
+  const [analysis] = new Pipeline({ alertsPerDay: 50, models, accounts: 1_024 }).analyze([subject])
+  const lessonOf = (beneficiary: string | undefined) => {
+    const transaction = { ...scoredJson(subject, 0), beneficiary }
+    return lessonsOf([{ hash: transaction.hash, label: 'attack', labelledAtMs: 0, transaction } as Label])[0]?.text
+  }
+  expect(lessonOf(analysis?.beneficiary)).toContain(`Payments from and to ${addressOf(500)}`)
+  expect(lessonOf(undefined)).toBe('An example of an attack for the next model.')
 })

@@ -1,9 +1,13 @@
 import { forecastSeriesSchema } from '@windlass/contract/stream-status'
 import type { Label } from '../store/label.ts'
-import type { Evidence } from './detectors/detector.ts'
-import { type Address, isSameAddress, parseAddress, shortAddress } from './history/address.ts'
-import { type ChainEvent, mayTrade } from './history/chain-event.ts'
+import { type Evidence, harmOfUsd, isSentByService } from './detectors/detector.ts'
+import { isService } from './history/account.ts'
+import { type Address, fullAddress, isSameAddress, parseAddress, shortAddress } from './history/address.ts'
+import type { Assets } from './history/assets.ts'
+import { isTokenCall } from './history/calls.ts'
+import { type ChainEvent, isDust, mayTrade } from './history/chain-event.ts'
 import type { History } from './history/history.ts'
+import { largestOf, onlyGains, partyIn } from './history/ledger.ts'
 
 /** An address with more payers is an exchange or a pool, which the money of a thief passes like that of others. */
 const maxPayers = 50
@@ -11,7 +15,17 @@ const maxPayers = 50
 const minDismissed = 3
 const dismissedForConfirmed = 3
 
-const attackerRoles: ReadonlySet<string> = new Set(['thief', 'look-alike', 'attacker', 'sender'])
+const attackerRoles: ReadonlySet<string> = new Set(['thief', 'look-alike', 'attacker', 'borrower'])
+/** These name bots, mixers and their users, whose other payments are no thefts. Forecasts and monitors name no attacker. */
+const nuisances: ReadonlySet<string | undefined> = new Set([
+  'monitor',
+  'sandwich',
+  'dusting',
+  'wash-trading',
+  'mixer-deposit',
+  'mixer-withdrawal',
+  ...forecastSeriesSchema.options,
+])
 
 /** How labels change the alerts of one kind about one address. */
 interface Verdict {
@@ -35,8 +49,8 @@ export class Lessons {
   /** A known attacker is confirmed by its label. */
   readonly #kinds = new Map([['known-attacker', { confirmed: 1, dismissed: 0 }]])
   readonly #attackers = new Map<number, Address>()
-  /** Functions that confirmed attacks called, with the length of their calldata. */
-  readonly #calls = new Map<number, number>()
+  /** Functions that confirmed attacks called, with the length of their calldata and the contracts. */
+  readonly #calls = new Map<number, { readonly length: number; readonly contracts: Set<string | null> }>()
 
   /** Learns once from each list of labels. */
   static from(labels: readonly Label[]): Lessons {
@@ -46,12 +60,14 @@ export class Lessons {
   }
 
   private constructor(labels: readonly Label[]) {
+    const cleared: Label['transaction'][] = []
     for (const { label, transaction } of labels) {
       const { detector, from, to, features = {}, addresses = [] } = transaction
       const kind = this.#kinds.get(detector ?? '') ?? { confirmed: 0, dismissed: 0 }
       if (detector !== undefined) this.#kinds.set(detector, kind)
       if (label === 'benign') {
         kind.dismissed++
+        cleared.push(transaction)
         // The address that acts may be neither the sender nor the recipient, as in a transfer of tokens.
         for (const address of [from, to, ...addresses.filter(isInFull).map((one) => one.address)])
           if (address !== null) this.#muted.add(keyOf(parseAddress(address), detector))
@@ -62,7 +78,15 @@ export class Lessons {
       const attacker = address === undefined ? undefined : parseAddress(address)
       if (attacker !== undefined) this.#attackers.set(attacker.tail, attacker)
       const { selector, calldata_bytes: length } = features
-      if (attacker !== undefined && selector !== undefined && length !== undefined) this.#calls.set(selector, length)
+      if (attacker === undefined || selector === undefined || length === undefined) continue
+      const contracts = this.#calls.get(selector)?.contracts ?? new Set()
+      this.#calls.set(selector, { length, contracts: contracts.add(to) })
+    }
+    // One dismissal shows that a function is in ordinary use, or that an address has honest business.
+    for (const { detector, features, addresses = [] } of cleared) {
+      this.#calls.delete(features?.['selector'] ?? Number.NaN)
+      const attacker = detector === 'known-attacker' && addresses.find(({ role }) => role === 'attacker')
+      if (attacker) this.#attackers.delete(parseAddress(attacker.address).tail)
     }
   }
 
@@ -75,23 +99,28 @@ export class Lessons {
     }
   }
 
-  /** Recognises a confirmed attacker, or a stranger who calls a contract as a confirmed attack did. */
-  recognise(event: ChainEvent, history: History): Recognised | undefined {
+  /** Recognises a confirmed attacker, or a stranger who calls the same contract as a confirmed attack did. */
+  recognise(event: ChainEvent, history: History, assets: Assets): Recognised | undefined {
     if (this.#attackers.size === 0) return undefined
     const { sender, target, selector, subject, movements } = event
     const isAttacker = (address: Address) => {
       const known = this.#attackers.get(address.tail)
-      return known !== undefined && isSameAddress(known, address) && history.accountOf(address).senders <= maxPayers
+      if (known === undefined || !isSameAddress(known, address)) return false
+      const account = history.accountOf(address)
+      return account.senders <= maxPayers && !isService(account)
     }
     for (const movement of movements) {
       const { from, to, token } = movement
       const attacker = [to, from].find(isAttacker)
-      if (attacker === undefined) continue
+      // Anyone can send dust, or log a transfer in the name of another address.
+      if (attacker === undefined || isDust(movement, event) || (attacker === from && !isSameAddress(from, sender)))
+        continue
+      const usd = token && assets.usdOf(movement)
       return {
         detector: 'known-attacker',
         actor: from,
         suspicion: 6,
-        harm: 2,
+        harm: usd === undefined ? 2 : Math.min(2, harmOfUsd(usd)),
         roles: { attacker, sender: from, recipient: to, token },
         movement,
         explain: (amountText) =>
@@ -99,11 +128,16 @@ export class Lessons {
       }
     }
     // A theft by a plain transfer of tokens does not make all transfers suspicious.
-    const length = mayTrade(event) ? this.#calls.get(Number(selector)) : undefined
-    if (length === undefined || target === undefined || history.relationOf(sender, target) !== undefined)
-      return undefined
+    const call = mayTrade(event) ? this.#calls.get(Number(selector)) : undefined
+    if (call === undefined || target === undefined || history.relationOf(sender, target) !== undefined) return undefined
+    const { to, logs } = subject.transaction
+    // Many contracts have a function of the same name, and most callers of a popular contract are its users.
+    if (!call.contracts.has(to) || isSentByService(event, history)) return undefined
+    const caller = partyIn(event.ledger, sender)
+    const isOrdinary = logs === undefined ? history.accountOf(target).calls > maxPayers : !(caller && onlyGains(caller))
+    if (isOrdinary || caller?.changes.some(({ amount }) => amount < 0)) return undefined
     const bytes = ((subject.transaction.input ?? '0x').length - 2) / 2
-    if (Math.abs(Math.log2(1 + bytes) - length) > 1e-3) return undefined
+    if (Math.abs(Math.log2(1 + bytes) - call.length) > 1e-3) return undefined
     return {
       detector: 'similar-attack',
       actor: sender,
@@ -138,13 +172,25 @@ export function lessonsOf(labels: readonly Label[], all = labels): { readonly ha
 }
 
 /** Victims pay a thief; a thief calls a contract. Returns `undefined` if the alert names a victim only. */
-function attackerOf({ detector, from, to, features, addresses = [] }: Label['transaction']): string | undefined {
-  // A forecast is about the whole chain, not about the transaction that it is listed with.
-  if (forecastSeriesSchema.safeParse(detector).success) return undefined
-  const known = addresses.filter(isInFull).find(({ role }) => attackerRoles.has(role))
+function attackerOf(transaction: Label['transaction']): string | undefined {
+  const { detector, from, to, features, beneficiary, addresses = [] } = transaction
+  if (nuisances.has(detector)) return undefined
+  const isAttacker = (role: string) => attackerRoles.has(role) || (detector === 'fan-out' && role === 'sender')
+  const known = addresses.filter(isInFull).find(({ role }) => isAttacker(role))
   if (known !== undefined) return known.address
   if (addresses.some(({ role }) => role === 'victim')) return undefined
-  return to !== null && (features?.['calldata_bytes'] ?? 0) === 0 ? to : from
+  if (beneficiary !== undefined) return beneficiary
+  if (to !== null && (features?.['calldata_bytes'] ?? 0) === 0) return to
+  // Earlier versions did not store who got the tokens. Their sender is the victim.
+  return isTokenCall(`0x${(features?.['selector'] ?? 0).toString(16).padStart(8, '0')}`) ? undefined : from
+}
+
+/** Returns who got most and gave nothing, or was given the right to take tokens; `undefined` for a plain payment. */
+export function beneficiaryOf({ ledger, approvals, sender, target, selector }: ChainEvent): string | undefined {
+  if (selector === '0x' && target !== undefined) return undefined
+  const winner = largestOf(ledger, (party) => (onlyGains(party) ? 1 + party.gainedUsd : 0))?.address
+  const address = winner ?? approvals.find(({ owner }) => isSameAddress(owner, sender))?.spender
+  return address && fullAddress(address)
 }
 
 function isInFull({ address }: { readonly address: string }): boolean {

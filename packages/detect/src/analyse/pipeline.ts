@@ -4,38 +4,32 @@ import { type Model, type Scored, scoreTransactions } from '../models/model.ts'
 import type { FeatureSubject } from '../read/features/feature-subject.ts'
 import { typedShare } from '../read/features/typed-payment.ts'
 import type { Label } from '../store/label.ts'
-import type { AlertDetails } from '../store/scored-transaction.ts'
-import { type Severity, severities } from '../store/severity.ts'
+import { severities } from '../store/severity.ts'
 import { State } from '../store/state.ts'
+import type { Outcome } from './alert.ts'
 import { AlertBudget } from './alert-budget.ts'
 import { detailsOf } from './alert-details.ts'
 import { ChainForecast } from './chain-forecast.ts'
-import type { Evidence, Surroundings } from './detectors/detector.ts'
+import { type Evidence, isLarge, type Surroundings, weightOf } from './detectors/detector.ts'
 import { detectors } from './detectors/detectors.ts'
-import { amountText, commonTokens, type Token } from './detectors/words.ts'
+import { amountText } from './detectors/words.ts'
 import { isService } from './history/account.ts'
 import { type Address, isSameAddress, parseAddress } from './history/address.ts'
+import { Assets, type Token } from './history/assets.ts'
 import { type ChainEvent, chainEventOf } from './history/chain-event.ts'
 import { History } from './history/history.ts'
 import { Holdings } from './history/holdings.ts'
 import { Incidents } from './history/incidents.ts'
 import { Repetitions } from './history/repetitions.ts'
-import { Reports } from './history/reports.ts'
+import { type Report, Reports } from './history/reports.ts'
 import { SeenTransactions } from './history/seen-transactions.ts'
-import { Lessons } from './lessons.ts'
+import { beneficiaryOf, Lessons } from './lessons.ts'
+import { withMatches } from './monitors/monitor-alert.ts'
+import { Monitors } from './monitors/monitors.ts'
+import type { Watch } from './monitors/watches.ts'
 import { RankSketch } from './rank-sketch.ts'
 
-/** The alert of a transaction. */
-interface Alert extends AlertDetails {
-  /** The damage: `critical` means that a person should be woken. */
-  readonly severity: Severity
-  /** Name of the detector or ID of the model that raised the alert. */
-  readonly detector: string
-  /** The evidence in one sentence. */
-  readonly explanation: string
-}
-
-export interface Analysis {
+export interface Analysis extends Outcome {
   /**
    * Share of recent transactions that were less suspicious, from 0 to 1. A first payment that a person entered manually
    * has a higher score, because victims of fraud make such payments; they are too frequent to raise alerts.
@@ -43,8 +37,8 @@ export interface Analysis {
   readonly score: number
   /** Score of the first model. */
   readonly modelScore: number
-  /** `undefined` for most transactions. */
-  readonly alert: Alert | undefined
+  /** Who gained, if that is not the recipient of the transaction. A label names this address as the attacker. */
+  readonly beneficiary?: string | undefined
 }
 
 export interface PipelineOptions {
@@ -58,8 +52,10 @@ export interface PipelineOptions {
   readonly labels?: (() => readonly Label[]) | undefined
   /** Addresses of the user, whose alerts come first. */
   readonly ownAddresses?: readonly { readonly address: string; readonly name: string }[] | undefined
-  /** Tokens that alerts name, besides the common ones. */
+  /** Tokens that alerts name and value, besides the common ones. */
   readonly tokens?: readonly Token[] | undefined
+  /** The monitors of the user's contracts. */
+  readonly watches?: readonly Watch[] | undefined
   /** Whether no block will leave the chain, so that none has to be undone. */
   readonly isFinal?: boolean
 }
@@ -122,7 +118,8 @@ export class Pipeline {
   readonly #scoreRanks: RankSketch
   readonly #labels: PipelineOptions['labels']
   readonly #ownAddresses: ReadonlyMap<number, readonly (Address & { readonly name: string })[]>
-  readonly #tokens: readonly Token[]
+  readonly #assets: Assets
+  readonly #monitors: Monitors | undefined
   #lessons = Lessons.from([])
   #models: readonly Model[] = []
   /** Timestamp of the current transaction. */
@@ -136,7 +133,7 @@ export class Pipeline {
     this.#labels = labels
     const own = ownAddresses.map(({ address, name }) => ({ ...parseAddress(address), name }))
     this.#ownAddresses = Map.groupBy(own, ({ tail }) => tail)
-    this.#tokens = [...commonTokens, ...(options.tokens ?? [])]
+    this.#assets = new Assets(options.tokens)
     // Relations, holdings and counts take most of the memory. Beyond the default they grow with the square root.
     const active = Math.min(accounts, Math.ceil(Math.sqrt(accounts * defaultAccounts)))
     this.#history = new History(state, accounts, 2 * active)
@@ -149,9 +146,11 @@ export class Pipeline {
     this.#seen = new SeenTransactions({ state })
     this.#holdings = new Holdings({ state, records: active })
     this.#scoreRanks = new RankSketch(state, 'score-ranks', maxScoredSuspicion)
+    this.#monitors = options.watches?.length ? new Monitors(state, options.watches) : undefined
     this.#surroundings = detectors.map((_, topic) => ({
       history: this.#history,
       holdings: this.#holdings,
+      assets: this.#assets,
       observedSeconds: () => this.#budget.observedSeconds,
       repeat: (address, kind = 0) => repetitions.add({ address, topic, kind, atSeconds: this.#atSeconds }),
     }))
@@ -177,7 +176,7 @@ export class Pipeline {
       ...scoreTransactions(model, subjects),
     }))
     return subjects.map((subject, row) => {
-      const event = chainEventOf(subject)
+      const event = chainEventOf(subject, this.#assets)
       this.#state.enter(event.block)
       this.#atSeconds = event.atSeconds
       if (!this.#seen.add(subject.transaction)) return undefined
@@ -187,11 +186,14 @@ export class Pipeline {
       const typed = this.#isFirstPayment(event) ? typedShare(subject.transaction) : 0
       const modelScore = scored[0]?.scores[row] as number
       const finding = attack ?? deviation ?? this.#findAnomaly(event, scored, row)
+      const matches = this.#monitors?.inspect(event, this.#surroundings[0] as Surroundings) ?? []
       this.#history.add(event)
       this.#holdings.add(event)
-      const { tail, alert } = this.#decide(finding, event)
+      const outcome = this.#decide(finding, event)
+      const { alert, withheld } = matches.length === 0 ? outcome : withMatches(outcome, matches, this.#assets)
       const rank = 1 - this.#scoreRanks.add(Math.max(finding.suspicion, suspicionOfTypedPayment * typed))
-      return { score: alert === undefined ? rank : Math.max(rank, 1 - tail), alert, modelScore }
+      const score = alert === undefined ? rank : Math.max(rank, 1 - outcome.tail)
+      return { score, alert, modelScore, withheld, beneficiary: beneficiaryOf(event) }
     })
   }
 
@@ -210,7 +212,7 @@ export class Pipeline {
       found = evidence
       kind = index
     }
-    const known = this.#lessons.recognise(event, this.#history)
+    const known = this.#lessons.recognise(event, this.#history, this.#assets)
     if (known !== undefined && (found === undefined || weightOf(known) > weightOf(found))) {
       const report = { ...known, harm: known.harm ?? 0, kind: lessonKinds[known.detector], atSeconds: event.atSeconds }
       // An attacker that was reported must not hide a new incident in the same transaction.
@@ -254,7 +256,7 @@ export class Pipeline {
     }
   }
 
-  #decide(finding: Finding, event: ChainEvent): { readonly tail: number; readonly alert: Alert | undefined } {
+  #decide(finding: Finding, event: ChainEvent): Outcome & { readonly tail: number } {
     const { actor, detector, suspicion, attackKind, explain } = finding
     const { atSeconds } = event
     const { isMuted, isConfirmed, isOrdinary } = this.#lessons.verdictOn(detector, actor)
@@ -263,7 +265,12 @@ export class Pipeline {
     const isUrgent = attackKind !== undefined && (isConfirmed || own.length > 0)
     const harm = Math.min(severities.length - 1, (finding.harm ?? 0) + Number(own.length > 0))
     const report = { actor, kind: attackKind ?? modelKind, harm, atSeconds }
-    const ranked = attackKind === undefined || isOrdinary ? undefined : this.#incidents.add({ ...report, suspicion })
+    const severity = severities[harm] ?? 'low'
+    const isLargeLoss = isLarge(finding)
+    const incident = isLargeLoss ? largeLossOf(report, finding) : report
+    // Large losses do not compete, so they take no rank from others.
+    const ranked =
+      attackKind === undefined || isOrdinary || isLargeLoss ? undefined : this.#incidents.add({ ...report, suspicion })
     const { isRoutine = false, addresses = 1, conclusiveRank } = ranked ?? {}
     const { tail, isAlert, isWeak } = this.#budget.decide({
       suspicion,
@@ -271,27 +278,31 @@ export class Pipeline {
       conclusiveRank,
       isRoutine,
       harm: isUrgent ? Math.max(harm, 2) : harm,
-      isReported: () => isMuted || finding.isHabit === true || this.#reports.includes(report),
+      isLargeLoss,
+      isReported: () => isMuted || finding.isHabit === true || this.#reports.includes(incident),
       atSeconds,
     })
     if (!isAlert) {
+      if (attackKind === undefined) return { tail, alert: undefined }
+      const reason = isMuted || isOrdinary ? 'label' : this.#reports.includes(incident) ? 'repeat' : 'budget'
       if (isWeak) this.#reports.ignore(report)
-      return { tail, alert: undefined }
+      return { tail, alert: undefined, withheld: { detector, severity, reason } }
     }
     // Who pays a known attacker is a victim, whose other money may be stolen next.
     if (detector === 'known-attacker') this.#reports.ignore(report)
     else this.#reports.add(report)
-    if (attackKind !== undefined) this.#incidents.addAlert(attackKind)
-    const facts = [explain((amount) => amountText(amount, this.#tokens)).replace(/\.$/, '')]
+    if (isLargeLoss) this.#reports.add(incident)
+    else if (attackKind !== undefined) this.#incidents.addAlert(attackKind, harm)
+    const facts = [explain((amount) => amountText(amount, this.#assets)).replace(/\.$/, '')]
     if (addresses > routineAddresses) facts.push(`${addresses - 1} other addresses raised the same suspicion before`)
     for (const name of own) facts.push(`this concerns your ${name}`)
     const alert = {
-      severity: severities[harm] ?? 'low',
+      severity,
       detector,
       explanation: `${facts.join('; ')}.`,
       nextStep: nextSteps[detector] ?? modelStep,
       own: own.length > 0 ? own : undefined,
-      ...detailsOf(finding, this.#tokens),
+      ...detailsOf(finding, this.#assets),
     }
     return { tail, alert }
   }
@@ -335,7 +346,8 @@ export class Pipeline {
   }
 }
 
-/** Damage counts more than the strength of the evidence. */
-function weightOf({ suspicion, harm = 0 }: Evidence): number {
-  return suspicion + 20 * harm
+/** A large loss only repeats an alert about the same actor and victim, and not if it is ten times as large. */
+function largeLossOf(report: Report, { roles, lossUsd = 0 }: Evidence): Report {
+  const actor = { head: report.actor.head, tail: roles?.['victim']?.tail ?? report.actor.tail }
+  return { ...report, actor, harm: Math.max(report.harm, Math.min(9, Math.floor(Math.log10(lossUsd)) - 2)) }
 }

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url'
 import { detectorSettingsSchema } from '@windlass/contract/detector-config'
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { Pipeline } from '../analyse/pipeline.ts'
-import { scoreTransactions } from '../models/model.ts'
+import { type Model, scoreTransactions } from '../models/model.ts'
 import { trainModel } from '../models/train-model.ts'
 import { type FeatureSubject, subjectsOf } from '../read/features/feature-subject.ts'
 import { BlockFiles } from '../read/sources/block-files.ts'
@@ -13,10 +13,14 @@ import type { Events } from './attacks/scene.ts'
 import { evaluateAccounts, holdsAccounts } from './evaluate-accounts.ts'
 import { type AttackFigures, type AttackReport, evaluateAttacks } from './evaluate-attacks.ts'
 import { evaluateLabelled, type LabelledReport } from './evaluate-labelled.ts'
+import { evaluateReal, type RealReport } from './evaluate-real.ts'
 import { readLabelled } from './read-labelled.ts'
 
 /** Path of the five hours of real transactions, without gaps, that ship with the detector. */
 export const mainnet2017 = fileURLToPath(new URL('../../data/mainnet-2017/transactions.csv.gz', import.meta.url))
+
+/** Path of the whole blocks with logs, of 2020 to 2025, that ship with the detector. No rule was tuned on them. */
+export const mainnetBlocks = fileURLToPath(new URL('../../data/mainnet-blocks/transactions.jsonl.gz', import.meta.url))
 
 const { forest: forestSettings } = detectorSettingsSchema.parse({})
 /** Alert threshold of the isolation forest without the pipeline. */
@@ -28,7 +32,7 @@ const firstSeed = 1_001
 const maxTransactions = 200_000
 
 export interface EvaluateOptions {
-  /** Labelled rows, or transactions for simulated attacks. If omitted, the included transactions of 2017. */
+  /** Labelled rows, or transactions for simulated attacks. If omitted, the included transactions. */
   readonly path: string | undefined
   readonly label: string | undefined
   readonly alertsPerDay: number
@@ -51,6 +55,8 @@ export type Evaluation =
       readonly transactions: number
       readonly alertsPerDay: number
       readonly seeds: number
+      /** Figures on real blocks with logs; absent for a file without logs. */
+      readonly real: RealReport | undefined
       readonly pipeline: AttackReport
       /** Results of the isolation forest alone, with a fixed threshold. */
       readonly forest: AttackReport
@@ -80,8 +86,18 @@ export async function evaluate(options: EvaluateOptions): Promise<Evaluation> {
 
   const background = await readTransactions(path ?? mainnet2017, signal)
   const isCut = background.length >= maxTransactions
-  const subjects = background.slice(0, background.length >> 1)
-  const model = { id: 'isolation-forest', ...trainModel({ subjects, settings: forestSettings, trainedAtMs: 0 }) }
+  const model = forestOf(background)
+  const withLogs = path === undefined ? await readTransactions(mainnetBlocks, signal) : background
+  const real = withLogs.some(({ transaction }) => transaction.logs !== undefined)
+    ? await evaluateReal({
+        data: basename(path ?? 'mainnet-blocks'),
+        subjects: withLogs,
+        model: forestOf(withLogs),
+        alertsPerDay,
+        seeds,
+        signal,
+      })
+    : undefined
   const runs = (budgetFactors.length + 2) * (seeds.length + 1)
   let run = 0
   const measure = (isAlert: (subjects: readonly FeatureSubject[]) => (row: number) => boolean, events?: Events) =>
@@ -116,11 +132,18 @@ export async function evaluate(options: EvaluateOptions): Promise<Evaluation> {
     transactions: background.length,
     alertsPerDay,
     seeds: seeds.length,
+    real,
     pipeline: (reports[1] as (typeof reports)[0]).report,
     forest,
     ordinary,
     curve: reports.map(({ budget, report }) => ({ alertsPerDay: budget, found: foundShare(report) })),
   }
+}
+
+/** Trains a forest on the first half of the transactions. */
+function forestOf(all: readonly FeatureSubject[]): Model {
+  const subjects = all.slice(0, all.length >> 1)
+  return { id: 'isolation-forest', ...trainModel({ subjects, settings: forestSettings, trainedAtMs: 0 }) }
 }
 
 /** Reads the first transactions of a file that has no label column with a common name. */

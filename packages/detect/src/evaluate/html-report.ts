@@ -1,6 +1,8 @@
 import { type Ranking, thresholds } from '../models/metrics.ts'
+import { severities } from '../store/severity.ts'
 import type { Evaluation } from './evaluate.ts'
 import type { Figure } from './evaluate-labelled.ts'
+import type { RealReport } from './evaluate-real.ts'
 
 /** Both coordinates from 0 to 1. */
 type Points = readonly (readonly [number, number])[]
@@ -35,7 +37,10 @@ function attacksPart(evaluation: Extract<Evaluation, { kind: 'attacks' }>): stri
     return [attack, `${found} of ${instances}`, `${medianTransaction}`, `${byForest} of ${instances}`]
   })
   const points: Points = curve.map((point) => [point.alertsPerDay / most, point.found])
-  return `<p>${transactions.toLocaleString('en')} real transactions with simulated attacks of ${seeds} seeds. Budget: ${alertsPerDay} alerts a day;
+  const real = (evaluation.real ? realTables(evaluation.real) : []).map(
+    ({ title, rows: [header = [], ...cells] }) => `<p>${htmlText(title)}</p>\n${table(header, cells)}\n`,
+  )
+  return `${real.join('')}<p>${transactions.toLocaleString('en')} real transactions with simulated attacks of ${seeds} seeds. Budget: ${alertsPerDay} alerts a day;
 raised on ordinary transactions: ${Math.round(pipeline.alertsPerDay)}, by the forest alone with a fixed threshold ${Math.round(forest.alertsPerDay)}.</p>
 ${table(['attack', 'found', 'at transaction (median)', 'found by the forest alone'], rows)}
 ${figure('Attacks found by alerts a day', `0 to ${most} alerts a day`, new Map([['all attacks', points]]))}`
@@ -100,4 +105,29 @@ function figure(title: string, across: string, curves: ReadonlyMap<string, Point
 
 function htmlText(text: string): string {
   return text.replace(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`)
+}
+
+/** Returns the figures on real blocks as tables, each with its header as the first row. */
+export function realTables({ data, blocks, falseAlerts, exploits }: RealReport): { title: string; rows: string[][] }[] {
+  const alertRows = falseAlerts.map(({ replay, transactions, alerts }) => [
+    replay,
+    ...severities.map((severity) => `${alerts[severity]}`),
+    ((10_000 * (alerts.high + alerts.critical)) / transactions).toFixed(1),
+  ])
+  const exploitRows = exploits.map(({ exploit, instances, withBalance, withoutHistory }) => [
+    exploit,
+    `${withBalance} of ${instances}`,
+    `${withoutHistory} of ${instances}`,
+  ])
+  return [
+    {
+      title: `alerts on ${falseAlerts[0]?.transactions} real transactions in ${blocks} blocks of ${data}, all counted as false`,
+      rows: [['blocks', ...severities, 'high or critical per 10,000'], ...alertRows],
+    },
+    {
+      title:
+        'exploits after these blocks that raised a high or critical alert; they are rebuilt, and real ones vary more',
+      rows: [['exploit', 'balance known', 'without history'], ...exploitRows],
+    },
+  ]
 }

@@ -18,7 +18,10 @@ export async function streamStatus(detector: Detector, checks: readonly Degradab
     sources,
     transactionsScored: sources.reduce((sum, { transactionsScored }) => sum + transactionsScored, 0),
     anomalies: await sizeOf(scorer.anomalies),
-    problems: checks.filter(({ isDegraded }) => isDegraded).map(({ name, reason }) => `${name}: ${reason}`),
+    problems: [
+      ...checks.filter(({ isDegraded }) => isDegraded).map(({ name, reason }) => `${name}: ${reason}`),
+      ...detector.monitorProblems,
+    ],
   }
 }
 
@@ -33,6 +36,7 @@ function sourceStatus(detector: Detector, source: Source): SourceStatus {
     name: source.name,
     phase: failure === undefined ? phase : 'failed',
     transactionsScored: detector.scorer.transactionsScored(source.name),
+    withheld: detector.scorer.withheld(source.name),
     height,
     lagBlocks,
     lagMessages,

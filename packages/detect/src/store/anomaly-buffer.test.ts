@@ -2,6 +2,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { anomaly } from '../../testing/anomaly.ts'
 import { expectOwnFirst } from '../../testing/own-first.ts'
+import { expectTheftsKept } from '../../testing/thefts-kept.ts'
 import { AnomalyBuffer } from './anomaly-buffer.ts'
 import type { EvictionReason } from './anomaly-store.ts'
 import { sizeOf } from './anomaly-store.ts'
@@ -99,4 +100,8 @@ test('stores a transaction that is scored twice only once', async () => {
 
 test("lists anomalies about the user's own addresses first, on every page", async () => {
   await expectOwnFirst(new AnomalyBuffer({ maxSize: 100, ttlMs: 1_000, now: () => 0, onEvicted: () => {} }))
+})
+
+test('a full buffer drops thefts last', async () => {
+  await expectTheftsKept(new AnomalyBuffer({ maxSize: 3, ttlMs: 100, now: () => 0, onEvicted: () => {} }), 0)
 })

@@ -14,7 +14,19 @@ export class AnomalyBuffer implements AnomalyStore {
     const current = this.#current()
     for (const anomaly of anomalies)
       if (!current.has(anomaly.transaction.hash)) current.set(anomaly.transaction.hash, anomaly)
-    this.#drop([...current.values().take(Math.max(0, current.size - this.#options.maxSize))], 'capacity')
+    const surplus = current.size - this.#options.maxSize
+    if (surplus <= 0) return
+    const others = [
+      ...current
+        .values()
+        .filter((anomaly) => !isTheft(anomaly))
+        .take(surplus),
+    ]
+    const thefts = current
+      .values()
+      .filter(isTheft)
+      .take(surplus - others.length)
+    this.#drop([...others, ...thefts], 'capacity')
   }
 
   async list({ severity, ownFirst, limit, skip }: Parameters<AnomalyStore['list']>[0]): Promise<AnomalyPage> {
@@ -49,4 +61,10 @@ export class AnomalyBuffer implements AnomalyStore {
     if (dropped.length > 0) this.#options.onEvicted(reason, dropped.length)
     return dropped.length
   }
+}
+
+/** A full buffer drops thefts last. A monitor reports one only if money left. The script for Redis has the same rule. */
+function isTheft({ severity, detector, amounts }: Anomaly): boolean {
+  if (detector === undefined || (detector === 'monitor' && amounts === undefined)) return false
+  return severity === 'high' || severity === 'critical'
 }

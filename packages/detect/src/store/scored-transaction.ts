@@ -40,6 +40,8 @@ export const scoredTransactionSchema = z.object({
   contributions: z.array(contributionSchema),
   /** Feature values by name; absent if an earlier version scored the transaction. */
   features: z.record(z.string(), z.number()).optional(),
+  /** Who gained most, or was allowed to take tokens; absent for a plain payment. */
+  beneficiary: z.string().optional(),
   /** The detector or model that raised the alert. */
   detector: z.string().optional(),
   /** The evidence of the alert in one sentence. */
@@ -57,14 +59,18 @@ export const scoredTransactionSchema = z.object({
   nextStep: z.string().optional(),
   /** Names of the user's own addresses that the alert concerns. */
   own: z.array(z.string()).readonly().optional(),
+  /** Names of the monitors that matched. */
+  monitors: z.array(z.string()).readonly().optional(),
 })
 
 export type ScoredTransactionJson = z.output<typeof scoredTransactionSchema>
 
 /** What a reader of an alert needs in order to act. */
-export type AlertDetails = Readonly<Pick<ScoredTransactionJson, 'addresses' | 'amounts' | 'nextStep' | 'own'>>
+export type AlertDetails = Readonly<
+  Pick<ScoredTransactionJson, 'addresses' | 'amounts' | 'nextStep' | 'own' | 'monitors'>
+>
 
-type ScoreFields = 'blockHash' | 'source' | 'model' | 'score' | 'scoredAtMs' | 'features'
+type ScoreFields = 'blockHash' | 'source' | 'model' | 'score' | 'scoredAtMs' | 'features' | 'beneficiary'
 
 /** A transaction of a source with its score. */
 export interface ScoredTransaction extends Readonly<Pick<ScoredTransactionJson, ScoreFields>> {
@@ -86,7 +92,7 @@ export function isAnomaly(scored: ScoredTransaction): scored is Anomaly {
 }
 
 export function jsonOf(scored: ScoredTransaction | Anomaly): ScoredTransactionJson {
-  const { transaction, source, model, score, scoredAtMs, blockHash, features } = scored
+  const { transaction, source, model, score, scoredAtMs, blockHash, features, beneficiary } = scored
   const json: ScoredTransactionJson = {
     hash: transaction.hash,
     from: transaction.from,
@@ -102,6 +108,7 @@ export function jsonOf(scored: ScoredTransaction | Anomaly): ScoredTransactionJs
     score,
     scoredAtMs,
     features,
+    beneficiary,
     severity: null,
     contributions: [],
   }

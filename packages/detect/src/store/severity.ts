@@ -1,3 +1,5 @@
+import { severitySchema } from '@windlass/contract/monitor-config'
+
 /**
  * Minimum score of each severity. `low` starts at the anomaly threshold (0.6 by default).
  *
@@ -7,7 +9,7 @@
 const severityBounds = { medium: 0.62, high: 0.66, critical: 0.7 } as const
 
 /** Lowest first. */
-export const severities = ['low', 'medium', 'high', 'critical'] as const
+export const severities = severitySchema.options
 export type Severity = (typeof severities)[number]
 
 /** Returns the severity of a model score. The value of the transaction does not matter. */

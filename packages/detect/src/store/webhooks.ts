@@ -9,6 +9,7 @@ import type { Logger } from '@windlass/service/logger'
 import { writeAtomically } from '@windlass/service/write-atomically'
 import { z } from 'zod'
 import { type Anomaly, jsonOf, scoredTransactionSchema } from './scored-transaction.ts'
+import { type Severity, severities } from './severity.ts'
 
 const firstDelayMs = 1_000
 const maxDelayMs = 10 * 60 * 1000
@@ -21,6 +22,8 @@ interface Webhook {
   readonly url: string
   /** Key that signs each request. */
   readonly secret: string
+  /** Alerts of a lower severity are not sent. */
+  readonly minSeverity?: Severity | undefined
 }
 
 export const deliverySchema = z.object({
@@ -79,7 +82,8 @@ export class Webhooks {
   async add(alerts: readonly Anomaly[]): Promise<void> {
     const { webhooks, now } = this.#options
     for (const alert of alerts)
-      for (const { url } of webhooks) {
+      for (const { url, minSeverity = 'low' } of webhooks) {
+        if (severities.indexOf(alert.severity) < severities.indexOf(minSeverity)) continue
         const target = digestOf(url)
         const id = digestOf(`${target} ${alert.transaction.hash}`)
         if (this.#deliveries.has(id)) continue

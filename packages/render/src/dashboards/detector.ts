@@ -33,6 +33,10 @@ function detectionPanels({ namespace, chains, detectors }: Subjects): Panel[] {
     timeseries('Anomalies', 'Anomalies per minute, by severity.', {
       queries: [perMinute(['severity'], detectorMetrics.anomaliesDetected)],
     }),
+    timeseries('Withheld matches', 'Matches per minute that raised no alert, by severity and reason.', {
+      whenEmpty: noneSoFar,
+      queries: [perMinute(['severity', 'reason'], detectorMetrics.withheldMatches)],
+    }),
     timeseries(
       'Anomaly rate',
       'Percentage of transactions that are anomalies. A jump means an attack, or a model that no longer fits.',

@@ -190,7 +190,8 @@ describe('a new version that is tried first', () => {
         if (shares.includes(50) && isHarmful === 'silent later') throw new Error('connection refused')
         if (shares.includes(50) && isHarmful === 'harmful') harmedFrom = Math.min(harmedFrom, head())
         const alerts = `anomalies_detected_total{severity="critical"} ${harmedFrom <= head() ? 8 : 7}`
-        const low = `anomalies_detected_total{severity="low"} ${head()}`
+        const folded = `detector_withheld_matches_total{detector="monitor",severity="critical",reason="repeat"} ${harmedFrom <= head() ? 1 : 0}`
+        const low = `anomalies_detected_total{severity="low"} ${head()}\n${folded}`
         return { status: 200, body: body ? JSON.stringify(JSON.parse(body).map(answer)) : `${low}\n${alerts}\n` }
       }
       const result = await deploy(release(2, { requests: 2_000, ...more }), { target: Object.assign(target, { call }) })
@@ -207,7 +208,7 @@ describe('a new version that is tried first', () => {
         'harmful',
         /; \d+ of [\d,]+ calls of 0x(ab){20} reverted since block \d+ \(before the release: 100 of 1,000\)\./,
       ],
-      [{ detector: 'api' }, 'harmful', /; api has raised 2 critical alerts since the release began\./],
+      [{ detector: 'api' }, 'harmful', /; api has raised 4 critical alerts since the release began\./],
       [{ reverts }, 'silent later', /; the chain cannot be watched: no replica of node answers eth_blockNumber/],
     ] as const)('is stopped by %j if it is %s', async (more, harm, why) => {
       const { state, release, shares } = await deployed(more, harm)

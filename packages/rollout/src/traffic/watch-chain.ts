@@ -25,6 +25,11 @@ const none = { requests: 0, failed: 0 }
 
 const receiptsSchema = z.array(z.array(z.object({ to: z.string().nullish(), status: z.string().optional() })))
 const critical = new RegExp(`^${detectorMetrics.anomaliesDetected.name}\\{.*severity="critical".*\\} (\\S+)$`, 'm')
+/** A monitor folds frequent matches, which must stop a release all the same. */
+const folded = new RegExp(
+  `^${detectorMetrics.withheldMatches.name}\\{.*detector="monitor".*severity="critical".*\\} (\\S+)$`,
+  'm',
+)
 
 /** Records the state before the new version starts. Every step compares with it, even after its command was killed. */
 export async function takeBaseline(watch: Watch): Promise<Baseline> {
@@ -110,7 +115,8 @@ async function countAlerts({ detector: component, ...watch }: Watch): Promise<Ba
   const counts = replicas.map(async ({ name, ordinal }) => {
     const answer = await callReplica({ ...watch, component, ordinal, port: 'api', request })
     if (answer.state === 'silent' || answer.reply.status !== 200) throw new Error(`${name} does not report its alerts`)
-    return [name, Number(critical.exec(answer.reply.body)?.[1] ?? 0)] as const
+    const countOf = (metric: RegExp) => Number(metric.exec(answer.reply.body)?.[1] ?? 0)
+    return [name, countOf(critical) + countOf(folded)] as const
   })
   return Object.fromEntries(await Promise.all(counts))
 }

@@ -1,6 +1,7 @@
 import {
   apiRoleSchema,
   detectorSettingsSchema,
+  minSeveritySchema,
   redisAddressSchema,
   webhookUrlSchema,
 } from '@windlass/contract/detector-config'
@@ -102,6 +103,7 @@ export const detectorSchema = z
         z.strictObject({
           url: webhookUrlSchema,
           secret: ownSecretSchema.describe('Secret for signing the alerts'),
+          minSeverity: minSeveritySchema,
         }),
       )
       .default([])

@@ -15,6 +15,7 @@ import { schemaFindings } from '../schema-findings.ts'
 import type { Stack } from '../stack.ts'
 import { clusterFindings, inCluster, nodesElsewhere } from './clusters.ts'
 import { environmentComponents } from './environment-components.ts'
+import { withSignatures } from './monitors.ts'
 import { clustersOf, type EnvironmentChoice, overridePaths, parsePlace, placeOf } from './place.ts'
 import { resolveComponents } from './resolve.ts'
 import { moduleSource, type Source } from './source.ts'
@@ -90,6 +91,14 @@ export async function clustersIn(options: LoadOptions, environment: string): Pro
 }
 
 async function readSource(options: LoadOptions): Promise<Source> {
+  const source = await parseSource(options)
+  if (!source.readable) return source
+  const read = (path: string) => options.readFile(path, {})
+  const { value, findings } = await withSignatures(source.value, { directory: dirname(options.path), read })
+  return { ...source, value, problems: [...source.problems, ...findings.map((finding) => problemOf(finding, source))] }
+}
+
+async function parseSource(options: LoadOptions): Promise<Source> {
   const { path, readFile, signal } = options
   if (/^\.[cm]?[jt]s$/.test(extname(path))) return moduleSource(path)
   const file = path === '-' ? 'standard input' : path

@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { type Evaluation, evaluate as evaluateDetector } from '@windlass/detect/evaluate'
-import { figureText, htmlReport } from '@windlass/detect/evaluation-report'
+import { figureText, htmlReport, realTables } from '@windlass/detect/evaluation-report'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { tableLines } from '../reporters/text-layout.ts'
 
@@ -46,6 +46,7 @@ function evaluationLines(evaluation: Evaluation): readonly string[] {
       `${forest.attacks[index]?.found ?? 0} of ${instances}`,
     ])
     return [
+      ...(evaluation.real === undefined ? [] : realLines(evaluation.real)),
       `${transactions} transactions of ${data}, one attack of each kind for each of ${seeds} seeds, budget ${alertsPerDay} alerts per day`,
       '',
       ...tableLines([['attack', 'found', 'at transaction', 'forest alone'], ...rows]),
@@ -69,4 +70,8 @@ function evaluationLines(evaluation: Evaluation): readonly string[] {
     ...tableLines([['method', 'ROC-AUC', 'average precision', `precision at ${budget} alerts`], ...cells]),
     ...(notes.length > 0 ? ['', ...notes] : []),
   ]
+}
+
+function realLines(real: Parameters<typeof realTables>[0]): readonly string[] {
+  return realTables(real).flatMap(({ title, rows }) => [title, '', ...tableLines(rows), ''])
 }

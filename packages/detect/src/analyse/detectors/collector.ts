@@ -1,6 +1,6 @@
 import { shortAddress } from '../history/address.ts'
 import { isDust, isPurchase } from '../history/chain-event.ts'
-import type { Detector } from './detector.ts'
+import { type Detector, harmOf } from './detector.ts'
 import { minutesText } from './words.ts'
 
 const minPayers = 5
@@ -25,8 +25,10 @@ export const collector: Detector = {
     const { movements, sender, atSeconds } = event
     const [movement] = movements
     if (movement === undefined || movement.token !== undefined || isDust(movement, event)) return undefined
+    // A contract that logs its payments sells or keeps something.
+    if (event.subject.transaction.logs?.length) return undefined
     const { to } = movement
-    const { senders, firstSeenAt, seenAt } = history.accountOf(to)
+    const { senders, balance, firstSeenAt, seenAt } = history.accountOf(to)
     const seconds = atSeconds - firstSeenAt
     const silence = observedSeconds() - seconds
     if (firstSeenAt === 0 || seenAt === atSeconds || silence < minSilenceSeconds) return undefined
@@ -40,7 +42,7 @@ export const collector: Detector = {
     return {
       actor: to,
       suspicion: Math.min(5, 1 + payers / 4),
-      harm: payers >= manyPayers ? 2 : 1,
+      harm: payers >= manyPayers && harmOf(history, balance + movement.amount) > 0 ? 2 : 1,
       roles: { 'latest payer': sender, recipient: to },
       movement,
       explain: () =>

@@ -18,21 +18,24 @@ export const contractTakeover: Detector = {
   name: 'contract-takeover',
   nextStep: 'Ask the operators whether they changed the owner; if not, pause the contract and rescue its money.',
   inspect({ sender, target, selector, atSeconds, approvals, movements, subject }, { history, repeat }) {
-    if (target === undefined || selector === '0x') return undefined
+    if (target === undefined || selector === '0x' || subject.transaction.isFailed) return undefined
     const seized = approvals.find(
       (one) => one.control !== 'program' && isSameAddress(one.owner, target) && isSameAddress(one.spender, sender),
     )
     const isKnownProgram = seized !== undefined && repeat(seized.token).count > maxUsers
-    const isSeized = seized !== undefined && !isKnownProgram && history.relationOf(sender, target) === undefined
+    // The owners of a wallet may be tricked into signing this, so it does not matter who sends it.
+    const isDelegated = seized?.control === 'delegate' && !isKnownProgram
+    const isSeized = isDelegated || (seized !== undefined && !isKnownProgram && !history.relationOf(sender, target))
     const ownedSince = isSeized ? atSeconds : (history.relationOf(target, sender)?.approvedAt ?? 0)
     if (ownedSince === 0 || atSeconds - ownedSince > newControlSeconds) return undefined
-    const { senders, isWallet, balance } = history.accountOf(target)
+    const { senders, isWallet, balance, received } = history.accountOf(target)
     // Logs show whether tokens leave, but not whether coins do.
     const mayTake =
       subject.transaction.logs === undefined || balance > 0 || movements.some(({ from }) => isSameAddress(from, target))
     if (!isSeized && !mayTake) return undefined
     const isRich = history.shareOfLarger(balance) <= maxShareOfLarger
-    if (isWallet || (senders < minPayers - 0.5 && !isRich) || isService(history.accountOf(sender))) return undefined
+    const hasMoney = senders >= minPayers - 0.5 || isRich || (isDelegated && received >= minPayers - 0.5)
+    if (isWallet || !hasMoney || (!isDelegated && isService(history.accountOf(sender)))) return undefined
     const money = balance > 0 ? coinsText(balance) : 'money'
     return {
       actor: sender,
@@ -41,9 +44,11 @@ export const contractTakeover: Detector = {
       roles: { thief: sender, contract: target },
       movement: { amount: balance, token: undefined },
       explain: () =>
-        isSeized
-          ? `${shortAddress(sender)}, a stranger, took control of ${shortAddress(target)}, which holds ${money} of ${Math.round(senders)} others.`
-          : `${shortAddress(sender)} became the owner of ${shortAddress(target)} ${agoText({ from: ownedSince, to: atSeconds })} and uses it, while it holds money of ${Math.round(senders)} others.`,
+        isDelegated
+          ? `${shortAddress(sender)} made the wallet ${shortAddress(target)}, which holds ${money}, run the unknown program ${shortAddress(seized.token)} with all its rights.`
+          : isSeized
+            ? `${shortAddress(sender)}, a stranger, took control of ${shortAddress(target)}, which holds ${money} of ${Math.round(senders)} others.`
+            : `${shortAddress(sender)} became the owner of ${shortAddress(target)} ${agoText({ from: ownedSince, to: atSeconds })} and uses it, while it holds money of ${Math.round(senders)} others.`,
     }
   },
 }

@@ -1,10 +1,11 @@
+import { isService } from '../history/account.ts'
 import type { Address } from '../history/address.ts'
+import type { Amount, Assets } from '../history/assets.ts'
 import type { ChainEvent } from '../history/chain-event.ts'
 import type { History } from '../history/history.ts'
 import type { Holdings } from '../history/holdings.ts'
 import type { Movement } from '../history/movement.ts'
 import type { Repetition } from '../history/repetitions.ts'
-import type { Amount } from './words.ts'
 
 /** Evidence of an attack. */
 export interface Evidence {
@@ -17,6 +18,8 @@ export interface Evidence {
    * for. 0 if omitted.
    */
   readonly harm?: number | undefined
+  /** Rough value of what was stolen, in dollars. A large theft raises an alert whatever was spent. */
+  readonly lossUsd?: number | undefined
   /** The addresses involved, by their role. */
   readonly roles?: Readonly<Record<string, Address | undefined>> | undefined
   /** What was taken or sent. */
@@ -29,6 +32,7 @@ export interface Surroundings {
   /** The history before this transaction. */
   readonly history: History
   readonly holdings: Holdings
+  readonly assets: Assets
   /** Returns for how long the chain has been observed. */
   readonly observedSeconds: () => number
   /** Counts another action of `address`, separately for each detector and kind. */
@@ -64,4 +68,33 @@ export const manyVictims = 10
 export function harmOf(history: History, coins: number): number {
   const share = history.shareOfLarger(coins)
   return share <= 0.005 ? 2 : Number(share <= 0.05)
+}
+
+/** Dollars from which a loss is worth a look, is a theft, is never withheld, and wakes a person. */
+export const lossLevels = { small: 100, theft: 1_000, large: 10_000, fortune: 1_000_000 } as const
+
+/** Returns the damage of a theft by its value. With many victims, a tenth of a fortune wakes a person. */
+export function harmOfUsd(usd: number, hasManyVictims = false): number {
+  if (usd >= lossLevels.fortune / (hasManyVictims ? 10 : 1)) return 3
+  return Number(usd >= lossLevels.small) + Number(usd >= lossLevels.theft)
+}
+
+/** Returns how many transactions the sender had sent before, as far as this is known. */
+export function sentBefore({ subject, sender }: ChainEvent, history: History): number {
+  return Math.max(Number(subject.transaction.nonce ?? 0), history.accountOf(sender).earlierSent)
+}
+
+/** Returns whether the sender probably is an exchange or a bot, even if this is its first transaction in the history. */
+export function isSentByService(event: ChainEvent, history: History): boolean {
+  return isService({ earlierSent: sentBefore(event, history) })
+}
+
+/** Returns whether evidence is of a large theft: by its value, or without one, by its victims. */
+export function isLarge({ harm = 0, lossUsd = 0 }: Evidence): boolean {
+  return harm === 3 || (harm === 2 && lossUsd >= lossLevels.large)
+}
+
+/** Orders the evidence in one transaction: by its damage, then by whether it is certain to be reported, then by strength. */
+export function weightOf(evidence: Evidence): number {
+  return evidence.suspicion + 20 * (2 * (evidence.harm ?? 0) + Number(isLarge(evidence)))
 }

@@ -373,7 +373,7 @@ describe('detectors', () => {
       })
       const [customer = ''] = users
       expect(alertsOf([...deposits, take(customer, 500), take(thief, 6_000)])).toEqual([
-        expect.objectContaining({ index: 4, explanation: expect.stringContaining('over 10 times as many') }),
+        expect.objectContaining({ index: 4, explanation: expect.stringContaining('over 10 times as much') }),
       ])
       expect(alertsOf([...deposits, take(customer, 500), take(thief, 4_000)])).toEqual([])
     })

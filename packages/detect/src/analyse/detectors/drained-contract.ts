@@ -1,19 +1,40 @@
-import { isService, isUnused } from '../history/account.ts'
+import { isUnused } from '../history/account.ts'
 import { addressZero, isSameAddress, parseHex, shortAddress } from '../history/address.ts'
 import { callWordsOf } from '../history/call-words.ts'
+import { isTokenCall } from '../history/calls.ts'
 import { type ChainEvent, mayTrade } from '../history/chain-event.ts'
 import type { Holdings } from '../history/holdings.ts'
+import { type Change, isVoid, largestOf, netOf, type Party, partyIn } from '../history/ledger.ts'
 import type { Movement } from '../history/movement.ts'
 import { hashOf } from '../history/record-table.ts'
-import { type Detector, type Evidence, harmOf, inspectEach, manyVictims, type Surroundings } from './detector.ts'
-import { minutesText } from './words.ts'
+import {
+  type Detector,
+  type Evidence,
+  harmOf,
+  harmOfUsd,
+  isSentByService,
+  lossLevels,
+  manyVictims,
+  type Surroundings,
+  weightOf,
+} from './detector.ts'
+import {
+  leastPriceShare,
+  maxCallsOfProgram,
+  maxSentByThrowaway,
+  maxShareOfBalance,
+  minTransfersOfExploit,
+  partyText,
+} from './profit.ts'
+import { inspectProfit } from './unearned-profit.ts'
+import { minutesText, percentText } from './words.ts'
 
 /** Minimum number of addresses that paid into the contract. */
 const minPayers = 3
 /** Below 1, so that a theft in several parts is detected before the last one. */
 const minShareOfBalance = 0.7
-/** Amounts above the observed balance show that the balance is not known. */
-const maxShareOfBalance = 1.05
+/** The same within a day after the owner or the program changed. */
+const minShareAfterChange = 0.5
 /** Minimum ratio to the largest earlier withdrawal if the balance is not known. */
 const unusualWithdrawal = 10
 /** The same if the recipient was known before, for a contract with at least as many payments. */
@@ -24,9 +45,6 @@ const tolerance = 0.02
 const minCalls = 3
 /** A smaller share of what a contract holds of a token pays for nothing. */
 const negligibleShare = 1e-6
-/** Thieves use new addresses, bots old ones. */
-const maxEarlierSent = 20
-const maxCallsOfProgram = 30
 /** Withdrawing in a loop takes more gas than a withdrawal. */
 const minGasOfLoop = 500_000n
 
@@ -35,23 +53,40 @@ export const drainedContract: Detector = {
   name: 'drained-contract',
   nextStep: 'Pause the contract if it can be paused, and tell its operators at once.',
   inspect(event, surroundings) {
-    const isUnseen = event.subject.transaction.logs === undefined && mayTrade(event)
-    return isUnseen ? repeatedCalls(event, surroundings) : inspectEach(event, surroundings, inspectPayout)
+    const { logs, internalTransfers, isFailed } = event.subject.transaction
+    if (isFailed) return undefined
+    if (logs === undefined && internalTransfers === undefined && mayTrade(event))
+      return repeatedCalls(event, surroundings)
+    const found = [inspectProfit(event, surroundings)]
+    for (const party of event.ledger)
+      if (!isSameAddress(party.address, event.sender))
+        for (const change of party.changes)
+          if (change.amount < 0) found.push(inspectLoss(party, change, event, surroundings))
+    return largestOf(found, (one) => (one === undefined ? 0 : weightOf(one) + Math.log10(1 + (one.lossUsd ?? 0))))
   },
 }
 
-function inspectPayout(movement: Movement, event: ChainEvent, surroundings: Surroundings): Evidence | undefined {
+/** Compares the net loss of a contract in one token with its balance and with its earlier payments. */
+function inspectLoss(
+  party: Party,
+  change: Change,
+  event: ChainEvent,
+  surroundings: Surroundings,
+): Evidence | undefined {
   const { history, holdings, repeat } = surroundings
   const { sender, target } = event
-  const { from: contract, to, token } = movement
-  if (movement.amount === 0 || isSameAddress(contract, sender)) return undefined
+  const { address: contract } = party
+  const { token } = change
   const isCalled = isSameAddress(contract, target)
-  if (target !== undefined && !isCalled && !mayTrade(event)) return undefined
-  // Bots trade all the time; they can only be paid too much.
-  const isBusy = isService(history.accountOf(sender))
-  if (isBusy && !isSameAddress(to, sender)) return undefined
+  if (target !== undefined && !isCalled && isTokenCall(event.selector)) return undefined
   const account = history.accountOf(contract)
-  if (account.isWallet) return undefined
+  if (account.isWallet || account.firstSeenAt === 0) return undefined
+  const movement = payoutOf(party, change, event)
+  if (movement === undefined) return undefined
+  const { to, amount } = movement
+  // Bots trade all the time; they can only be paid too much.
+  const isBusy = isSentByService(event, history)
+  if (isBusy && !isSameAddress(to, sender)) return undefined
   // Buyers pay into a pool through an exchange, so only what they received shows their number.
   const users = Math.max(account.senders, account.recipients)
   const isShared = users >= minPayers - 0.5
@@ -61,8 +96,6 @@ function inspectPayout(movement: Movement, event: ChainEvent, surroundings: Surr
   const isTaker = isSameAddress(to, sender) || isSameAddress(to, target)
   const isNewAddress = isChanged || isUnused(history.accountOf(to))
   if (!isTaker && !isNewAddress) return undefined
-  const amount = isTaker ? netAmountOf(movement, event) : movement.amount
-  if (amount <= 0) return undefined
   const { balance, largestSent } =
     token === undefined
       ? { balance: account.balance, largestSent: history.paidBefore(contract, to).largest }
@@ -81,27 +114,54 @@ function inspectPayout(movement: Movement, event: ChainEvent, surroundings: Surr
   const usual = largestSent > 0 ? largestSent : balance
   const isComparable = hasPayouts || (!isBalanceKnown && (hasPayers || isChanged))
   const isUnusual = isComparable && isNewAddress && usual > 0 && amount >= unusualWithdrawal * usual
-  const isEmptied = !isExcess && isBalanceKnown && share >= minShareOfBalance
+  const isEmptied = !isExcess && isBalanceKnown && share >= (isChanged ? minShareAfterChange : minShareOfBalance)
   if (!isExcess && (isBusy || !(isEmptied || isUnusual))) return undefined
   const coinHarm = token === undefined ? harmOf(history, amount) : 0
   // The wallet of one owner is emptied on purpose, too: it takes a fortune, or much more than it used to pay.
   const isFortune = isTreasury || coinHarm > 0 || (largestSent > 0 && amount >= unusualWithdrawal * largestSent)
   if (!isShared && !isChanged && !(isEmptied && isFortune && before === undefined)) return undefined
-  if (isPaidFor({ ...movement, amount }, event, surroundings)) return undefined
+  if (isPaidFor(party, change, event, surroundings)) return undefined
+  const hasManyVictims = isChanged || users >= manyVictims - 0.5
+  const lossUsd =
+    token === undefined || change.usd === undefined ? undefined : (-change.usd * (taken + amount)) / amount
+  const byVictims = 1 + Math.max(coinHarm, Number(isShared || isTreasury) + Number(hasManyVictims))
+  const harm = lossUsd === undefined ? byVictims : Math.min(harmOfUsd(lossUsd, hasManyVictims), byVictims + 1)
+  // A bridge or an exchange holds many tokens, and often pays out most of a minor one.
+  const heldUsd = holdings.dollarsOf(contract)
+  const isMinor = !isChanged && heldUsd >= lossLevels.large && Math.max(party.lostUsd, lossUsd ?? 0) < heldUsd / 4
+  const mostHarm = !isMinor || (copies > 1.5 && lossUsd !== undefined) ? 3 : isEmptied && !hasPayouts ? 2 : 1
   return {
     actor: copies > 0.5 ? contract : sender,
     suspicion: 4,
-    harm: 1 + Math.max(coinHarm, Number(isShared || isTreasury) + Number(isChanged || users >= manyVictims - 0.5)),
+    harm: Math.min(harm, mostHarm),
+    lossUsd: lossUsd ?? (change.usd && -change.usd),
     roles: { victim: contract, thief: sender, recipient: to, token },
     movement: { amount, token },
     explain(amountText) {
-      const [loot, place] = [amountText({ amount, token }), shortAddress(contract)]
-      const what = isEmptied
-        ? `${copies > 0.5 ? `and ${Math.round(copies)} others ` : ''}took ${loot} out of ${place}, ${Math.round(100 * Math.min(1, share))} % of what it held`
-        : `took ${loot} out of ${place}, over ${isExcess ? excessPayout : unusualWithdrawal} times as many as anyone before`
-      return `${shortAddress(sender)} ${what}${isShared ? `; ${Math.round(users)} addresses use it` : ''}${isChanged ? '; its owner or program changed within a day' : ''}.`
+      const size = isEmptied
+        ? `${copies > 0.5 ? `with ${Math.round(copies)} more of that size ` : ''}${percentText(share)} of its balance`
+        : `over ${isExcess ? excessPayout : unusualWithdrawal} times as much as it had paid or been seen to hold`
+      return `${shortAddress(contract)} lost ${amountText({ amount, token })}, ${size}, to ${partyText(to, event)}${isShared ? `; ${Math.round(users)} addresses use it` : ''}${isChanged ? '; its owner or program changed within a day' : ''}.`
     },
   }
+}
+
+/** Returns a net loss as one payment to its main recipient; `undefined` if the tokens were destroyed or wrapped. */
+function payoutOf({ address: from }: Party, { token, amount }: Change, event: ChainEvent): Movement | undefined {
+  const paid = [...event.movements, ...event.wraps].filter(
+    (one) => isSameAddress(one.from, from) && isSameAddress(one.token, token),
+  )
+  const largest = largestOf(paid, (one) => one.amount)
+  if (largest === undefined) return undefined
+  if (!isVoid(largest.to)) return { from, to: largest.to, token, amount: -amount }
+  // Without a trace, the coins for unwrapped ether are taken to go to the caller.
+  const isUnwrapped = event.wraps.includes(largest)
+  const { internalTransfers } = event.subject.transaction
+  if (!isUnwrapped) return undefined
+  if (internalTransfers === undefined) return { from, to: event.sender, token, amount: -amount }
+  const coins = event.movements.filter((one) => one.token === undefined && isSameAddress(one.from, from))
+  const to = largestOf(coins, (one) => one.amount)?.to
+  return to && { from, to, token, amount: -amount }
 }
 
 /** Returns whether as much of a token in use moves as ever, and not to the caller of its holder, as after vesting. */
@@ -113,17 +173,6 @@ function isLargestHolding({ from, to, token, amount }: Movement, event: ChainEve
   return transfers >= minPayouts && amount >= minShareOfBalance * largestSent && isHeld
 }
 
-/** Returns all that a transaction moves in this way, less what the contract gets of the same token, as for a loan. */
-function netAmountOf({ from, to, token }: Movement, { movements }: ChainEvent): number {
-  let sum = 0
-  for (const one of movements) {
-    if (!isSameAddress(one.token, token)) continue
-    if (isSameAddress(one.to, from)) sum -= one.amount
-    else if (isSameAddress(one.from, from) && isSameAddress(one.to, to)) sum += one.amount
-  }
-  return sum
-}
-
 /** Returns what the recipient took in earlier transactions: equal amounts, or all it holds if no other paid it. */
 function takenBefore({ from, to, token, amount }: Movement, { history, holdings }: Surroundings): number {
   const before = history.relationOf(from, to)
@@ -132,16 +181,26 @@ function takenBefore({ from, to, token, amount }: Movement, { history, holdings 
   return token !== undefined && history.accountOf(to).senders < 1.5 ? holdings.holdingOf(to, token).balance : 0
 }
 
-/** Returns whether the contract gets something in return, or had got it from the sender. */
-function isPaidFor({ from, token, amount }: Movement, event: ChainEvent, { history, holdings }: Surroundings): boolean {
-  const returned = event.movements.filter((one) => isSameAddress(one.to, from))
-  if (returned.length === 0) return (history.relationOf(event.sender, from)?.amount ?? 0) > amount / 2
-  return returned.some((one) => {
-    if (isSameAddress(one.token, token)) return one.amount > amount
-    // Shares in a pool are tokens of the pool itself.
-    if (isSameAddress(one.token, from)) return false
-    return one.token === undefined || one.amount >= negligibleShare * holdings.holdingOf(from, one.token).balance
-  })
+/** Returns whether the contract gets something in return, or the sender gives something or had paid in before. */
+function isPaidFor(contract: Party, loss: Change, event: ChainEvent, { history, holdings }: Surroundings): boolean {
+  const isFair = ({ token, amount, usd }: Change) => {
+    if (isSameAddress(token, loss.token)) return false
+    if (usd !== undefined && loss.usd !== undefined) return Math.abs(usd) >= leastPriceShare * -loss.usd
+    return (
+      token === undefined || Math.abs(amount) >= negligibleShare * holdings.holdingOf(contract.address, token).balance
+    )
+  }
+  // Shares in a pool are tokens of the pool itself.
+  if (contract.changes.some((one) => one.amount > 0 && !isSameAddress(one.token, contract.address) && isFair(one)))
+    return true
+  const sender = partyIn(event.ledger, event.sender)
+  if (sender?.changes.some((one) => one.amount < 0 && isFair(one))) return true
+  // A borrower gets a token that records the debt.
+  const isDebt = ({ from, to, token }: Movement) =>
+    isVoid(from) && isSameAddress(to, event.sender) && netOf(sender, token) > 0
+  if (event.movements.length < minTransfersOfExploit && event.movements.some(isDebt)) return true
+  const isRepaid = event.movements.some((one) => isSameAddress(one.to, contract.address))
+  return !isRepaid && (history.relationOf(event.sender, contract.address)?.amount ?? 0) > -loss.amount / 2
 }
 
 /** Without logs, payments by contracts are invisible, but not the repeated calls that they take. */
@@ -149,7 +208,7 @@ function repeatedCalls(event: ChainEvent, { history, repeat }: Surroundings): Ev
   const { sender, target, subject, atSeconds } = event
   const { valueWei, gas, input = '0x' } = subject.transaction
   if (target === undefined || valueWei > 0n || gas < minGasOfLoop) return undefined
-  if (history.accountOf(sender).earlierSent > maxEarlierSent) return undefined
+  if (history.accountOf(sender).earlierSent > maxSentByThrowaway) return undefined
   // The thief may use a program, which gets the address of the contract.
   const isProgram = history.accountOf(target).calls <= maxCallsOfProgram
   const named = isProgram ? callWordsOf(input).addresses : []

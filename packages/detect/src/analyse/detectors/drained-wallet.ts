@@ -1,10 +1,19 @@
 import { type Account, isService, isUnused } from '../history/account.ts'
-import { type Address, isSameAddress, shortAddress } from '../history/address.ts'
+import { isSameAddress, shortAddress } from '../history/address.ts'
 import type { ChainEvent } from '../history/chain-event.ts'
 import type { History, PaidBefore } from '../history/history.ts'
 import type { Movement } from '../history/movement.ts'
 import { hashOf } from '../history/record-table.ts'
-import { type Detector, type Evidence, harmOf, manyVictims, type Surroundings } from './detector.ts'
+import {
+  type Detector,
+  type Evidence,
+  harmOf,
+  harmOfUsd,
+  lossLevels,
+  manyVictims,
+  type Surroundings,
+} from './detector.ts'
+import { maxShareOfBalance } from './profit.ts'
 import { coinsText } from './words.ts'
 
 const passThroughSeconds = 86_400
@@ -44,29 +53,32 @@ export const drainedWallet: Detector = {
 
 /** Detects an unusually large payment, or several that follow one another, to one or two new addresses. */
 function inspectCoins(
-  { sender, atSeconds, paymentFee }: ChainEvent,
+  event: ChainEvent,
   { to, amount: paid }: Movement,
-  { history }: Surroundings,
+  { history, assets }: Surroundings,
 ): Evidence | undefined {
-  const wallet = history.accountOf(sender)
+  const { sender, atSeconds, paymentFee } = event
+  const wallet = walletOf(event, history)
   if (!isUnused(history.accountOf(to))) return undefined
   const before = history.paidBefore(sender, to)
   const { previous } = before
   const isBusy = wallet.payments >= minPayouts
-  if (paysCustomers(history, sender, before) && !isBusy) return undefined
+  if (paysCustomers(history, wallet, before) && !isBusy) return undefined
   const isSplit =
     previous !== undefined && atSeconds - before.lastAt <= maxPauseSeconds && isUnused(history.accountOf(previous))
   const rows = isSplit ? [before, history.paidBefore(sender, previous)] : [before]
   for (const { largest, lastAt, inRow } of rows) {
-    if (inRow > 0 && inRow < unusualPart * largest) continue
+    if (!isBusy && inRow > 0 && inRow < unusualPart * largest) continue
     // An address that only made a test payment, or is emptied right after its first use, probably belongs to an
     // exchange.
     const isWallet =
       largest > feesOfPayment * paymentFee &&
       (isBusy || wallet.earlierSent > 0 || atSeconds - lastAt >= minPauseSeconds)
     const amount = inRow + paid
+    const lossUsd = assets.usdOf({ amount, token: undefined })
+    const payoutHarm = harmOfPayout(wallet, { amount, largest, balance: wallet.balance + inRow, usd: lossUsd })
     const isLoss = isBusy
-      ? amount >= unusualPayout * largest
+      ? payoutHarm > 0
       : amount >= unusualLoss * largest && amount >= minShareOfBalance * (wallet.balance + inRow)
     const suspicion = 1 + Math.log10(amount / largest) - Math.log10(history.shareOfLarger(amount))
     if (!isWallet || !isLoss || suspicion < minSuspicion) continue
@@ -78,7 +90,10 @@ function inspectCoins(
     return {
       actor: sender,
       suspicion,
-      harm: 1 + harmOf(history, amount) + Number(isBusy && holdsForMany(wallet)),
+      harm: isBusy
+        ? Math.min(payoutHarm, 1 + harmOf(history, amount) + Number(holdsForMany(wallet)))
+        : 1 + harmOf(history, amount),
+      lossUsd: isBusy ? lossUsd : undefined,
       roles: { victim: sender, thief: to },
       movement: { amount, token: undefined },
       explain: () =>
@@ -86,6 +101,37 @@ function inspectCoins(
     }
   }
   return undefined
+}
+
+/** Returns the account of the sender, with all transactions that its nonce shows and the history does not. */
+function walletOf(event: ChainEvent, history: History): Account {
+  const account = history.accountOf(event.sender)
+  const unseen = Number(event.subject.transaction.nonce ?? 0) - account.payments
+  return isService({ earlierSent: unseen }) ? { ...account, earlierSent: unseen } : account
+}
+
+/** Returns the damage if a payment of a busy wallet is beyond what it pays its customers, else 0. */
+function harmOfPayout(
+  wallet: Account,
+  payment: {
+    readonly amount: number
+    readonly largest: number
+    readonly balance: number
+    readonly usd: number | undefined
+  },
+): number {
+  const { amount, largest, balance, usd } = payment
+  if (wallet.payments < minPayouts || largest === 0) return 0
+  const ratio = amount / largest
+  const isEmptied = amount >= minShareOfBalance * balance && amount <= maxShareOfBalance * balance
+  if (ratio < (isEmptied && holdsForMany(wallet) ? unusualPart : unusualPayout)) return 0
+  const most = 2 + Number(holdsForMany(wallet))
+  if (!isService(wallet)) return most
+  // The largest of the few payments that were seen says little about an exchange, which pays millions every day.
+  if (usd === undefined) return isEmptied ? most : 0
+  if (usd < lossLevels.fortune / 10) return 0
+  const signs = [isEmptied, ratio >= unusualPayout ** 2, usd >= lossLevels.fortune, usd >= 10 * lossLevels.fortune]
+  return Math.min(most, 1 + signs.filter(Boolean).length)
 }
 
 /** The hot wallet of an exchange holds the money of its customers. */
@@ -98,41 +144,45 @@ function holdsForMany({ senders }: Account): boolean {
  * if several tokens follow one another.
  */
 function inspectTokens(
-  { sender, movements, atSeconds }: ChainEvent,
+  event: ChainEvent,
   { to, from, token, amount }: Movement,
-  { history, holdings, repeat }: Surroundings,
+  { history, holdings, repeat, assets }: Surroundings,
 ): Evidence | undefined {
+  const { sender, movements, atSeconds } = event
   if (token === undefined || movements.length > 1 || !isSameAddress(from, sender)) return undefined
   const { balance, largestSent, receivedAt } = holdings.holdingOf(sender, token)
   // Without an observed receipt of this token, the balance is unknown.
   const isAll = balance > 0 && amount >= minShareOfBalance * balance
   // Non-fungible tokens move one by one.
   const isUnique = amount === 1
-  const wallet = history.accountOf(sender)
-  const isPayout = wallet.payments >= minPayouts && largestSent > 0 && amount >= unusualPayout * largestSent
+  const wallet = walletOf(event, history)
+  const usd = assets.usdOf({ amount, token })
+  const payoutHarm = harmOfPayout(wallet, { amount, largest: largestSent, balance, usd })
+  const isPayout = payoutHarm > 0
   if (balance > 0 && !isAll && !isUnique && !isPayout) return undefined
   const isPassedOn = balance > 0 && atSeconds - receivedAt < minPauseSeconds
   if (wallet.sent === 0 || !isUnused(history.accountOf(to))) return undefined
-  if (!isPayout && paysCustomers(history, sender, history.paidBefore(sender, to))) return undefined
+  if (!isPayout && paysCustomers(history, wallet, history.paidBefore(sender, to))) return undefined
   // Count distinct tokens, not repeated transfers of the same one.
   const isAnother = isUnique || repeat(to, hashOf(sender.tail, token.tail)).count === 1
   const count = isAnother ? repeat(to, sender.tail).count : 0
   const isLarge = isPayout || (isAll && !isPassedOn && largestSent > 0 && amount >= unusualLoss * largestSent)
   if (!isLarge && count < (isAll && !isPassedOn ? 2 : 3) - 0.5) return undefined
+  const harm = Math.max(1, payoutHarm)
   return {
     actor: sender,
     suspicion: 2 + count / 2,
-    harm: isPayout ? 2 + Number(holdsForMany(wallet)) : 1,
+    harm: usd === undefined ? harm : Math.min(harm, harmOfUsd(usd, true)),
+    lossUsd: usd,
     roles: { victim: sender, thief: to, token },
     movement: { amount, token },
     explain: (amountText) =>
-      `${shortAddress(sender)} sent ${isAll ? 'nearly all its ' : ''}${amountText({ amount, token })} to ${shortAddress(to)}, a new address, ${isLarge ? 'and had never sent a fifth as many before' : 'as it did with other tokens before'}.`,
+      `${shortAddress(sender)} sent ${isAll ? 'nearly all its ' : ''}${amountText({ amount, token })} to ${shortAddress(to)}, a new address, ${isLarge ? `and had never sent ${amount >= unusualLoss * largestSent ? 'a fifth' : 'half'} as many before` : 'as it did with other tokens before'}.`,
   }
 }
 
 /** Returns whether a busy account pays customers. One that pays exchanges is a trader and can be drained like others. */
-function paysCustomers(history: History, sender: Address, { previous }: PaidBefore): boolean {
-  const account = history.accountOf(sender)
+function paysCustomers(history: History, account: Account, { previous }: PaidBefore): boolean {
   if (!isService(account)) return false
   const isTrader = previous !== undefined && history.accountOf(previous).senders > minSendersOfExchange
   return !isTrader || account.earlierSent > maxSent || account.recipients > maxRecipients

@@ -1,6 +1,6 @@
 import { isSimulatedLookAlike } from '@windlass/contract/traffic-config'
 import { isSameAddress, shortAddress } from '../history/address.ts'
-import { type Detector, harmOf } from './detector.ts'
+import { type Detector, harmOf, harmOfUsd, lossLevels } from './detector.ts'
 import { findResemblance } from './resemblance.ts'
 
 /** Wallets make so many payments that some resemblances are coincidences. */
@@ -13,7 +13,7 @@ const minSuspicion = 3.5
 export const poisonedPayment: Detector = {
   name: 'poisoned-payment',
   nextStep: 'Tell the sender at once, and ask the exchanges that the money reaches to freeze it.',
-  inspect(event, { history }) {
+  inspect(event, { history, assets }) {
     const { sender, movements, subject } = event
     const isSimulated = isSimulatedLookAlike(subject.transaction.to ?? '')
     for (const movement of movements) {
@@ -21,10 +21,13 @@ export const poisonedPayment: Detector = {
       if (amount === 0 || !isSameAddress(from, sender)) continue
       const found = findResemblance({ event, movement, history, wallet: from, stranger: to })
       if (found === undefined || found.suspicion < minSuspicion) continue
+      const lossUsd = movement.token && assets.usdOf(movement)
+      const harm = movement.token === undefined ? 1 + harmOf(history, amount) : harmOfUsd(lossUsd ?? lossLevels.theft)
       return {
         actor: sender,
         suspicion: found.suspicion,
-        harm: isSimulated ? 0 : 1 + (movement.token === undefined ? harmOf(history, amount) : 1),
+        harm: isSimulated ? 0 : Math.max(1, harm),
+        lossUsd: assets.usdOf(movement),
         roles: { victim: from, 'look-alike': to, original: found.original, token: movement.token },
         movement,
         explain: (amountText) =>

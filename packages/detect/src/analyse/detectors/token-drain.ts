@@ -1,9 +1,10 @@
-import { isService, isUnused } from '../history/account.ts'
+import { isUnused } from '../history/account.ts'
 import { type Address, isSameAddress, shortAddress } from '../history/address.ts'
 import type { ChainEvent } from '../history/chain-event.ts'
 import type { History } from '../history/history.ts'
+import { isVoid, partyIn } from '../history/ledger.ts'
 import type { Movement } from '../history/movement.ts'
-import { type Detector, manyVictims } from './detector.ts'
+import { type Detector, harmOfUsd, isSentByService, manyVictims } from './detector.ts'
 import { agoText } from './words.ts'
 
 /** A contract with more calls is a service such as an exchange, which moves the tokens of its users. */
@@ -17,23 +18,33 @@ const minUnclear = 3
 export const tokenDrain: Detector = {
   name: 'token-drain',
   nextStep: 'Revoke the approvals of the thief and of the contract that it used, and warn others who gave them.',
-  inspect(event, { history, repeat }) {
-    const { sender, movements, atSeconds } = event
+  inspect(event, { history, repeat, assets }) {
+    const { sender, movements, ledger, atSeconds } = event
+    if (isSentByService(event, history)) return undefined
     for (const movement of movements) {
       const { from: owner, to, token, amount } = movement
       if (token === undefined || amount === 0 || isSameAddress(owner, sender) || isSameAddress(owner, to)) continue
+      if (isVoid(owner) || isVoid(to)) continue
       const approvedAt = approvalOf(owner, event, history)
       const isClear = approvedAt !== undefined || isTakenForNothing(movement, event, history)
       if (!isClear && !mayBeTaken(movement, event, history)) continue
-      if (history.relationOf(sender, owner) !== undefined || isService(history.accountOf(sender))) continue
+      if (history.relationOf(sender, owner) !== undefined) continue
+      // An owner that gets something has traded, and a router only passes tokens on.
+      const changes = partyIn(ledger, owner)?.changes ?? []
+      if (changes.length === 0 || changes.some((change) => change.amount > 0)) continue
       const { count } = isClear ? repeat(sender) : repeat(sender, unclear)
       if (!isClear && count < minUnclear - 0.5) continue
-      const owners = new Set(movements.filter((one) => isSameAddress(one.to, to)).map(({ from }) => from.tail))
-      const victims = count - 1 + owners.size
+      const loot = movements.filter((one) => isSameAddress(one.to, to))
+      const hasManyVictims = count - 1 + new Set(loot.map(({ from }) => from.tail)).size >= manyVictims - 0.5
+      const values = loot.map((one) => assets.usdOf(one))
+      const lossUsd = values.reduce<number>((sum, usd = 0) => sum + usd, 0)
+      const byValue = Math.max(harmOfUsd(lossUsd, hasManyVictims), hasManyVictims ? 2 : 0)
+      const harm = values.includes(undefined) ? Math.max(byValue, 2 + Number(hasManyVictims)) : byValue
       return {
         actor: sender,
         suspicion: (approvedAt === undefined ? 2.5 : 3) + count / 2,
-        harm: isClear ? 2 + Number(victims >= manyVictims - 0.5) : 0,
+        harm: isClear ? harm : 0,
+        lossUsd,
         roles: { victim: owner, thief: sender, contract: event.target, token },
         movement,
         explain: (amountText) => {

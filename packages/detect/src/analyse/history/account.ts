@@ -73,7 +73,7 @@ export function isFunded({ received, firstSeenAt }: Account, atSeconds: number):
 }
 
 /** Returns whether an account probably is an exchange, a mining pool or a bot, because it had sent many transactions. */
-export function isService({ earlierSent }: Account): boolean {
+export function isService({ earlierSent }: Pick<Account, 'earlierSent'>): boolean {
   return earlierSent > 500
 }
 

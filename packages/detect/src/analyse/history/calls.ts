@@ -118,7 +118,13 @@ const pay: ReadArguments = (call) => {
 const execute: ReadArguments = (call) => {
   const { target, sender, approvals } = call
   if (amountOf(call, 3) !== 1) pay(call)
-  else approvals.push({ owner: target, spender: sender, token: addressOf(call, 0), amount: 1 })
+  else if (!isBatch(call))
+    approvals.push({ owner: target, spender: sender, token: addressOf(call, 0), amount: 1, control: 'delegate' })
+}
+
+/** Wallets run multiSend(transactions) in this way for every batch of calls. */
+function isBatch(call: Call): boolean {
+  return call.input.startsWith('8d80ff0a', wordStart(Math.floor(amountOf(call, 2) / 32) + 1))
 }
 
 /** The arguments are (to, amount). The tokens are those of the sender, unless the call creates them. */

@@ -1,10 +1,13 @@
 import type { FeatureSubject } from '../../read/features/feature-subject.ts'
+import type { Transaction } from '../../read/transactions/transaction.ts'
 import { type Address, isSameAddress, parseAddress } from './address.ts'
+import { Assets, wrappedEther } from './assets.ts'
 import { isTokenCall, readCall } from './calls.ts'
-import { readLogs } from './logs.ts'
+import { ledgerOf, type Party } from './ledger.ts'
+import { type Logged, readLogs } from './logs.ts'
 import type { Approval, Movement } from './movement.ts'
 
-/** The effects of a transaction, from its calldata and logs. */
+/** The effects of a transaction, from its calldata, logs and call trace. One that failed has none. */
 export interface ChainEvent {
   readonly subject: FeatureSubject
   readonly block: number
@@ -16,6 +19,10 @@ export interface ChainEvent {
   readonly selector: string
   readonly movements: readonly Movement[]
   readonly approvals: readonly Approval[]
+  /** Ether that was wrapped or unwrapped, as wrapped ether from or to address zero. */
+  readonly wraps: readonly Movement[]
+  /** Who gained and who lost. */
+  readonly ledger: readonly Party[]
   /** Fee in coins of a plain payment at this gas price. */
   readonly paymentFee: number
 }
@@ -24,22 +31,16 @@ const weiPerCoin = 1e18
 /** Gas of a plain payment. */
 export const gasOfPayment = 21_000
 
-export function chainEventOf(subject: FeatureSubject): ChainEvent {
-  const { from, to, valueWei, input = '0x', gasPriceWei, blockNumber, timestampSeconds, logs } = subject.transaction
+const commonAssets = new Assets()
+
+export function chainEventOf(subject: FeatureSubject, assets = commonAssets): ChainEvent {
+  const { from, to, input = '0x', gasPriceWei, blockNumber, timestampSeconds, isFailed } = subject.transaction
   const sender = parseAddress(from)
   const target = to === null ? undefined : parseAddress(to)
   const selector = input.length < 10 ? '0x' : input.slice(0, 10).toLowerCase()
-  const movements: Movement[] = []
-  const approvals: Approval[] = []
-  if (target !== undefined && (valueWei > 0n || selector === '0x'))
-    movements.push({ from: sender, to: target, token: undefined, amount: Number(valueWei) / weiPerCoin })
-  if (logs !== undefined) readLogs({ logs, movements, approvals })
-  // Some signed approvals emit no log. Ignore calls with an empty list of logs, which may have failed.
-  if (target !== undefined && selector !== '0x' && logs?.length !== 0) {
-    const requested = logs === undefined ? movements : []
-    readCall(selector, { input, sender, target, movements: requested, approvals })
-    if (logs !== undefined) movements.push(...requested.filter(({ token }) => token === undefined))
-  }
+  const effects: Logged = { movements: [], approvals: [], wraps: [] }
+  if (isFailed !== true) addEffects(subject.transaction, { sender, target, selector }, effects)
+  const { movements, approvals, wraps } = effects
   return {
     subject,
     block: Number(blockNumber),
@@ -49,8 +50,42 @@ export function chainEventOf(subject: FeatureSubject): ChainEvent {
     selector,
     movements,
     approvals,
+    wraps,
+    ledger: ledgerOf(wraps.length === 0 ? movements : [...movements, ...wraps], assets).filter(isNoWrapper),
     paymentFee: (Number(gasPriceWei) * gasOfPayment) / weiPerCoin,
   }
+}
+
+const wrapper = parseAddress(wrappedEther)
+
+/** The coins of wrapped ether belong to its holders. */
+function isNoWrapper({ address }: Party): boolean {
+  return !isSameAddress(address, wrapper)
+}
+
+function addEffects(
+  { valueWei, input = '0x', logs, internalTransfers }: Transaction,
+  { sender, target, selector }: Pick<ChainEvent, 'sender' | 'target' | 'selector'>,
+  effects: Logged,
+): void {
+  const { movements, approvals } = effects
+  if (target !== undefined && (valueWei > 0n || selector === '0x'))
+    movements.push({ from: sender, to: target, token: undefined, amount: Number(valueWei) / weiPerCoin })
+  if (logs !== undefined) readLogs(logs, effects)
+  // Some signed approvals emit no log. Ignore calls with an empty list of logs, which may have failed.
+  if (target !== undefined && selector !== '0x' && logs?.length !== 0) {
+    const requested: Movement[] = []
+    readCall(selector, { input, sender, target, movements: requested, approvals })
+    for (const movement of requested)
+      if ((movement.token === undefined ? internalTransfers : logs) === undefined) movements.push(movement)
+  }
+  for (const { from, to, value } of internalTransfers ?? [])
+    movements.push({
+      from: parseAddress(from),
+      to: parseAddress(to),
+      token: undefined,
+      amount: Number(value) / weiPerCoin,
+    })
 }
 
 /** Returns whether the sender gets something in return, as for a purchase. Only logs show this. */

@@ -1,6 +1,7 @@
 import type { State } from '../../store/state.ts'
 import { type Address, addressZero, isSameAddress } from './address.ts'
 import type { ChainEvent } from './chain-event.ts'
+import { isVoid } from './ledger.ts'
 import { firstField, groupByLast, hashOf, RecordTable, seenAtField } from './record-table.ts'
 
 const balance = firstField
@@ -16,6 +17,10 @@ export interface Holding {
 }
 
 const nothing: Holding = { balance: 0, largestSent: 0, receivedAt: 0 }
+
+/** In place of a token, the key of the sum of all that have a price. */
+const dollars: Address = { head: 0, tail: 1 }
+const leastCountedUsd = 1_000
 
 /** Tracks the tokens of each address. */
 export class Holdings {
@@ -37,8 +42,21 @@ export class Holdings {
     }
   }
 
-  add({ movements, atSeconds }: ChainEvent): void {
+  /** Returns the observed value of all tokens with a price that an address holds. */
+  dollarsOf(owner: Address): number {
+    return this.holdingOf(owner, dollars).balance
+  }
+
+  add({ movements, wraps, ledger, atSeconds }: ChainEvent): void {
     const { numbers } = this.#table
+    for (const { address, changes } of ledger) {
+      const usd = changes.reduce((sum, change) => sum + (change.token === undefined ? 0 : (change.usd ?? 0)), 0)
+      // Small amounts would fill the table with wallets.
+      if (Math.abs(usd) >= leastCountedUsd) this.#change(address, dollars, usd, atSeconds)
+    }
+    // Ether is wrapped before it is sent, and unwrapped after it has arrived.
+    for (const { to, token, amount } of wraps)
+      if (token !== undefined && !isVoid(to)) this.#change(to, token, amount, atSeconds)
     for (const { from, to, token, amount } of movements) {
       if (token === undefined || amount === 0) continue
       // An address that is given ever more new tokens must not make these amounts usual.
@@ -54,6 +72,15 @@ export class Holdings {
       numbers[received + balance] = (numbers[received + balance] as number) + amount
       numbers[received + receivedAt] = atSeconds
     }
+    for (const { from, token, amount } of wraps)
+      if (token !== undefined && !isVoid(from)) this.#change(from, token, -amount, atSeconds)
+  }
+
+  #change(owner: Address, token: Address, amount: number, atSeconds: number): void {
+    const { numbers } = this.#table
+    const at = this.#open(owner, token, atSeconds)
+    numbers[at + balance] = Math.max(0, (numbers[at + balance] as number) + amount)
+    if (amount < 0) numbers[at + largestSent] = Math.max(numbers[at + largestSent] as number, -amount)
   }
 
   #open(owner: Address, token: Address, atSeconds: number): number {

@@ -46,3 +46,11 @@ test('an address raises no other alert of the same kind for two days, and none o
   expect(isReported(3, 0, 2)).toBe(false)
   expect([0, 1, 2].map((harm) => isReported(3, 0, 1, harm))).toEqual([true, true, false])
 })
+
+test('less damage never lowers a rank, and old evidence ceases to', () => {
+  const incidents = new Incidents({ state: new State() })
+  const rankOf = (tail: number, harm: number, days = 0) =>
+    incidents.add({ actor: address(tail), kind: 3, suspicion: 4, harm, atSeconds: atSeconds + days * 86_400 }).rank
+  for (let tail = 10; tail < 50; tail++) rankOf(tail, 1)
+  expect([rankOf(1, 1), rankOf(2, 2), rankOf(3, 1, 1), rankOf(4, 1, 10)]).toEqual([41, 1, 22, 1])
+})

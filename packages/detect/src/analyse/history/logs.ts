@@ -1,7 +1,9 @@
 import type { TransactionLog } from '../../read/transactions/transaction.ts'
-import { addressInWord, parseAddress } from './address.ts'
+import { type Address, addressInWord, addressZero, parseAddress } from './address.ts'
 import { amountInWord, wordDigits } from './amount-in-word.ts'
+import { wrappedEther } from './assets.ts'
 import type { Approval, Movement } from './movement.ts'
+import { hashOf } from './record-table.ts'
 
 const transfer = '0xddf252ad1be2c89b69c2b068fc378daa952ba7f163c4a11628f55a4df523b3ef'
 /** ERC-1155: (operator, from, to, id, amount). */
@@ -14,37 +16,62 @@ const approvalForAll = '0x17307eab39ab6107e8899845ad3d59bd9653f200f220920489ca2b
 const ownershipTransferred = '0x8be0079c531659141344cd1fd0a4f28419497f9722a3daafe3b4186f6b6457e0'
 /** ERC-1967: (implementation) of a proxy. */
 const upgraded = '0xbc7cd75a20ee27fd9adebab32041f755214dbc6bffa90cc0225b39da2e5c2d3b'
+/** (account, amount) of wrapped ether, which logs no transfer for these. */
+const deposit = '0xe1fffcc4923d04b559f4d29a8bfc6cda04eb5b0d3c460751c2402c5c5cc9109c'
+const withdrawal = '0x7fcf532c15f0a6db0bd6d0e038bea71d30d808c7d98cb3bf7268a95bf5081b65'
 
-/** Adds the token transfers and approvals in logs, including those inside contracts. */
-export function readLogs(options: {
-  readonly logs: readonly TransactionLog[]
+/** What logs show, including what happened inside contracts. */
+export interface Logged {
   readonly movements: Movement[]
   readonly approvals: Approval[]
-}): void {
-  const { logs, movements, approvals } = options
+  /** Wrapped ether that was created from address zero, or destroyed there. */
+  readonly wraps: Movement[]
+}
+
+/** Adds the token transfers and approvals in logs. */
+export function readLogs(logs: readonly TransactionLog[], { movements, approvals, wraps }: Logged): void {
+  const allowances: Approval[] = []
   for (const { address, topics, data } of logs) {
     const [topic, one, other, third] = topics
-    if (one === undefined || (other === undefined && topic !== upgraded)) continue
-    const token = parseAddress(address)
+    if (one === undefined) continue
+    const hasAmount = third === undefined && data.length >= 2 + wordDigits
     if (other === undefined) {
-      approvals.push({ owner: token, spender: addressInWord(one, 2), token, amount: 1, control: 'program' })
+      const isWrap = address === wrappedEther && hasAmount && (topic === deposit || topic === withdrawal)
+      if (topic !== upgraded && !isWrap) continue
+      const [token, account] = [parseAddress(address), addressInWord(one, 2)]
+      const [from, to] = topic === deposit ? [addressZero, account] : [account, addressZero]
+      if (isWrap) wraps.push({ from, to, token, amount: amountInWord(data, 2) })
+      else approvals.push({ owner: token, spender: account, token, amount: 1, control: 'program' })
       continue
     }
+    if (!knownTopics.has(topic)) continue
+    const token = parseAddress(address)
+    const [first, second] = [addressInWord(one, 2), addressInWord(other, 2)]
     // Transfers of non-fungible tokens have the token ID as a third topic, and no amount.
-    const amount = third === undefined && data.length >= 2 + wordDigits ? amountInWord(data, 2) : 1
-    if (topic === transfer) movements.push({ from: addressInWord(one, 2), to: addressInWord(other, 2), token, amount })
-    else if (topic === transferSingle && third !== undefined && data.length >= 2 + 2 * wordDigits)
-      movements.push({
-        from: addressInWord(other, 2),
-        to: addressInWord(third, 2),
-        token,
-        amount: amountInWord(data, 2 + wordDigits),
-      })
-    else if (topic === transferBatch && third !== undefined)
-      movements.push({ from: addressInWord(other, 2), to: addressInWord(third, 2), token, amount: 1 })
+    const amount = hasAmount ? amountInWord(data, 2) : 1
+    if (topic === transfer) movements.push({ from: first, to: second, token, amount })
     else if (topic === ownershipTransferred)
-      approvals.push({ owner: token, spender: addressInWord(other, 2), token, amount: 1, control: 'owner' })
-    else if (topic === approval || topic === approvalForAll)
-      approvals.push({ owner: addressInWord(one, 2), spender: addressInWord(other, 2), token, amount })
+      approvals.push({ owner: token, spender: second, token, amount: 1, control: 'owner' })
+    else if (topic === approvalForAll) approvals.push({ owner: first, spender: second, token, amount })
+    else if (topic === approval) allowances.push({ owner: first, spender: second, token, amount })
+    else if (third !== undefined) {
+      const isSingle = topic === transferSingle && data.length >= 2 + 2 * wordDigits
+      const count = isSingle ? amountInWord(data, 2 + wordDigits) : 1
+      movements.push({ from: second, to: addressInWord(third, 2), token, amount: count })
+    }
   }
+  if (allowances.length === 0) return
+  // Many tokens log what is left of an allowance whenever a part of it is spent.
+  const keyOf = (owner: Address, token: Address | undefined) => hashOf(owner.head, owner.tail, token?.tail)
+  const spent = new Set(movements.map(({ from, token }) => keyOf(from, token)))
+  for (const allowance of allowances) if (!spent.has(keyOf(allowance.owner, allowance.token))) approvals.push(allowance)
 }
+
+const knownTopics: ReadonlySet<string | undefined> = new Set([
+  transfer,
+  transferSingle,
+  transferBatch,
+  approval,
+  approvalForAll,
+  ownershipTransferred,
+])

@@ -17,6 +17,9 @@ export interface Approval {
   readonly token: Address
   /** 0 if the approval is revoked. */
   readonly amount: number
-  /** Set if the owner is a contract, and the spender got control of it as a new owner or with a new program. */
-  readonly control?: 'owner' | 'program'
+  /**
+   * Set if the owner is a contract, and the spender got control of it as a new owner or with a new program, or
+   * let it run the program `token` with all its rights.
+   */
+  readonly control?: 'owner' | 'program' | 'delegate'
 }

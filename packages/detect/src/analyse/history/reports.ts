@@ -12,13 +12,13 @@ const anyKindSeconds = 3_600
 const anyKind = -1
 /** Kinds are below this number. Each level of damage has its own records. */
 const kinds = 64
-const mostHarm = 3
+const mostHarm = 9
 
 export interface Report {
   readonly actor: Address
   /** Index of the kind of attack. */
   readonly kind: number
-  /** Damage from 0 to 3. */
+  /** Damage from 0 to 3, and up to 9 for ever larger losses. */
   readonly harm: number
   readonly atSeconds: number
 }

@@ -5,7 +5,8 @@ import type { TransactionLog } from '../../read/transactions/transaction.ts'
 /** A simulated transaction before it is inserted into a block. */
 export interface Draft {
   readonly from: string
-  readonly to: string
+  /** `null` creates a contract. */
+  readonly to: string | null
   readonly coins?: number
   readonly input?: string
   readonly gas?: number
@@ -172,7 +173,7 @@ export function injectEvents(
 }
 
 /** Converts a draft to a transaction in the block of another one, by default with the gas price of an ordinary one. */
-function subjectOf(
+export function subjectOf(
   draft: Draft,
   block: FeatureSubject | undefined,
   ordinary: FeatureSubject | undefined,

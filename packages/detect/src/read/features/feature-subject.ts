@@ -14,6 +14,17 @@ export interface FeatureSubject {
    * recipient.
    */
   readonly receivedInBlock?: number
+  /** What was read from the node for monitors. */
+  readonly readings?: Readings | undefined
+}
+
+interface Readings {
+  /** Balances before the transaction, by contract and token. */
+  readonly balances: ReadonlyMap<string, number>
+  /** Coins that left a contract in this block and that no transaction shows, by its address. */
+  readonly unseenLosses: ReadonlyMap<string, number>
+  /** The new result of a view in words, by its monitor. */
+  readonly views: ReadonlyMap<string, string>
 }
 
 /** Returns the transactions of a block, each with its context. */

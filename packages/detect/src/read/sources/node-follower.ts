@@ -1,9 +1,9 @@
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { z } from 'zod'
-import { hashSchema, logSchema } from '../transactions/hex.ts'
 import { readBlock } from '../transactions/read-block.ts'
 import type { ChainBlock } from '../transactions/transaction.ts'
 import { pause, type Wait } from '../waiting/wait.ts'
+import { withLogs, withTraces } from './block-effects.ts'
 import { type Cursor, FollowedChain, readCursor, rememberedBlocks, writeCursor } from './cursor.ts'
 import { JsonRpcClient, type RpcCall } from './json-rpc-client.ts'
 import { wrongAnswer } from './rpc-answer.ts'
@@ -18,13 +18,15 @@ const maxBackOffMs = 5_000
 const freshHeadSeconds = 15
 /** Failures after which a block that no node has is given up. */
 const failuresWithoutBlock = 8
-
-const receiptsSchema = z.array(z.object({ transactionHash: hashSchema, logs: z.array(logSchema) }))
+/** Polls after which a block is analysed without its receipts. */
+const maxPollsWithoutReceipts = 3
 
 export interface NodeFollowerOptions {
   readonly name: string
   readonly urls: readonly string[]
   readonly pollIntervalMs: number
+  /** Whether to ask for call traces, which take a node much longer than receipts. */
+  readonly callTraces?: boolean | undefined
   /** See {@link JsonRpcClient}. */
   readonly connect?: (url: string) => RpcTransport
   /** File that stores the last scored block. */
@@ -60,6 +62,8 @@ export class NodeFollower implements BlockSource {
   #genesisHash: string | undefined
   /** Nodes that do not support receipts. Their transactions have no logs. */
   readonly #withoutReceipts = new Set<string>()
+  #pollsWithoutReceipts = 0
+  #wasTraced = true
   /** The node whose genesis block was last checked. */
   #checkedNode: string | undefined
   #phase: 'waiting' | 'reading' | 'away' = 'waiting'
@@ -132,7 +136,39 @@ export class NodeFollower implements BlockSource {
     if (count < 1) return []
     const next = Array.from({ length: count }, (_, index) => blockCall(first + index, true))
     const answers = await this.#ask(next, signal)
-    return this.#addLogs(this.#linked(first, answers), signal)
+    const blocks = await this.#addLogs(this.#linked(first, answers), signal)
+    return this.#options.callTraces ? this.#addTraces(blocks, signal) : blocks
+  }
+
+  /** Adds the coins that contracts paid. A block that the node does not trace is analysed without them. */
+  async #addTraces(blocks: readonly ChainBlock[], signal: AbortSignal): Promise<ChainBlock[]> {
+    const traced: ChainBlock[] = []
+    for (const block of blocks) {
+      const call = { method: 'debug_traceBlockByHash', params: [block.hash, { tracer: 'callTracer' }] }
+      const complete = block.transactions.length === 0 ? block : withTraces(block, (await this.read([call], signal))[0])
+      if (complete === undefined && this.#wasTraced)
+        this.#reportGap(`${this.#client.node} returns no call traces, so coins that contracts pay are not seen`)
+      if (block.transactions.length > 0) this.#wasTraced = complete !== undefined
+      traced.push(complete ?? block)
+    }
+    return traced
+  }
+
+  /** Returns the results of calls that may fail, such as views; `undefined` for each that does. */
+  async read(calls: readonly RpcCall[], signal: AbortSignal): Promise<readonly unknown[]> {
+    try {
+      const results = await this.#client.batchIfKnown(calls, signal)
+      if (results?.length === calls.length) return results
+    } catch {
+      // The next poll reports a node that is away.
+      signal.throwIfAborted()
+      return calls.map(() => undefined)
+    }
+    if (calls.length === 1) return [undefined]
+    // One refused call fails the whole batch.
+    const single: unknown[] = []
+    for (const call of calls) single.push(...(await this.read([call], signal)))
+    return single
   }
 
   /** Adds the logs from the receipts, if the node supports them. */
@@ -147,7 +183,13 @@ export class NodeFollower implements BlockSource {
       return blocks
     }
     const complete = new Map(filled.map((block, index) => [block, withLogs(block, receipts[index])]))
-    // Without receipts, the block may have been reorganised. The next poll detects that.
+    // The block may have been reorganised, or its receipts may come a moment later. Monitors miss a block without them.
+    const first = blocks.findIndex((block) => complete.has(block) && complete.get(block) === undefined)
+    if (first > 0) this.#pollsWithoutReceipts = 0
+    if (first >= 0 && ++this.#pollsWithoutReceipts < maxPollsWithoutReceipts)
+      return blocks.slice(0, first).map((block) => complete.get(block) ?? block)
+    if (first < 0) this.#pollsWithoutReceipts = 0
+    else this.#reportGap(`${node} returns no receipts for block ${blocks[first]?.number}, so its logs are not seen`)
     return blocks.map((block) => complete.get(block) ?? block)
   }
 
@@ -230,8 +272,12 @@ export class NodeFollower implements BlockSource {
 
   #continueAtHead(reason: string): void {
     this.#chain = new FollowedChain([])
-    this.#lastGap = { message: `continued at the head: ${reason}`, atMs: this.#options.now() }
-    this.#options.events.onGap(this.name, this.#lastGap.message)
+    this.#reportGap(`continued at the head: ${reason}`)
+  }
+
+  #reportGap(message: string): void {
+    this.#lastGap = { message, atMs: this.#options.now() }
+    this.#options.events.onGap(this.name, message)
   }
 
   /** Nodes delete old blocks. A block that stays missing is skipped. */
@@ -294,16 +340,4 @@ export class NodeFollower implements BlockSource {
 
 function blockCall(height: number, full: boolean): RpcCall {
   return { method: 'eth_getBlockByNumber', params: [`0x${height.toString(16)}`, full] }
-}
-
-/** Adds the logs from the receipts to the transactions of a block. Returns `undefined` if a receipt is missing. */
-function withLogs(block: ChainBlock, receipts: unknown): ChainBlock | undefined {
-  const read = receiptsSchema.safeParse(receipts)
-  if (!read.success) return undefined
-  const logs = new Map(read.data.map((receipt) => [receipt.transactionHash, receipt.logs]))
-  if (block.transactions.some(({ hash }) => !logs.has(hash))) return undefined
-  return {
-    ...block,
-    transactions: block.transactions.map((transaction) => ({ ...transaction, logs: logs.get(transaction.hash) ?? [] })),
-  }
 }

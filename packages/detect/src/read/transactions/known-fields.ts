@@ -4,7 +4,7 @@ export type TransactionField = keyof TransactionJson
 
 /** Other fields that clients and exporters write. They are ignored. */
 const ignoredFields =
-  'blockHash transactionIndex chainId v r s yParity maxFeePerBlobGas gasUsed status itemId itemTimestamp'.split(' ')
+  'blockHash transactionIndex chainId v r s yParity maxFeePerBlobGas gasUsed itemId itemTimestamp'.split(' ')
 
 /** Names of the same fields in web3 libraries and exports, normalised by {@link comparable}. */
 const aliases: Readonly<Record<string, TransactionField>> = {
@@ -22,6 +22,9 @@ const aliases: Readonly<Record<string, TransactionField>> = {
   valuelossless: 'value',
   transactiontype: 'type',
   data: 'input',
+  receiptstatus: 'status',
+  txreceiptstatus: 'status',
+  success: 'status',
 }
 
 /** The meaning of a key in a message: a field, an ignored field, or a misspelt one. */
@@ -105,7 +108,10 @@ function findMeaning(name: string): KeyMeaning {
   const field = aliases[name] ?? fields.find((candidate) => comparable(candidate) === name)
   if (field !== undefined) return { kind: 'field', field }
   if (ignoredFields.some((candidate) => comparable(candidate) === name)) return ignored
-  const intended = fields.find((field) => isWithinEdits(name, comparable(field), field.length > 8 ? 2 : 1))
+  // Exports have other columns with a name like `status`.
+  const intended = fields.find(
+    (field) => field !== 'status' && isWithinEdits(name, comparable(field), field.length > 8 ? 2 : 1),
+  )
   return intended === undefined ? ignored : { kind: 'misspelt', field: intended }
 }
 

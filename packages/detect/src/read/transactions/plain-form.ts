@@ -61,13 +61,15 @@ export function plainForm(json: unknown, options: { readonly seenAtSeconds: numb
     // If a field occurs under two names, its standard name takes precedence.
     if (key !== field && field in fields) continue
     if (isAbsent(key, field, value)) continue
-    fields[field] = plainValue(field, value)
+    fields[field] = field === 'status' ? value : plainValue(field, value)
     if (isRounded(fields[field]))
       problems.push(`${field}: ${value} lost its last digits, as when a spreadsheet saves a file; export it again`)
   }
   // Some clients nest the receipt, which contains the logs.
-  if (fields.logs === undefined && typeof source.receipt === 'object' && source.receipt !== null)
-    fields.logs = (source.receipt as Fields).logs
+  if (typeof source.receipt === 'object' && source.receipt !== null) {
+    fields.logs ??= (source.receipt as Fields).logs
+    fields.status ??= (source.receipt as Fields).status
+  }
   // Etherscan returns an empty recipient for contract creations.
   if (fields.to === '' && source.contractAddress) fields.to = null
   if (fields.timestamp === undefined && 'value_binary' in source)

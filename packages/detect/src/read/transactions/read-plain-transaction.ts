@@ -1,4 +1,5 @@
 import { counterLimit } from './quantity.ts'
+import type { TransactionLog } from './transaction.ts'
 import { type TransactionJson, timestampLimitSeconds } from './transaction-json.ts'
 
 type Fields = Readonly<Record<string, unknown>>
@@ -10,12 +11,12 @@ const data = /^0x[0-9a-fA-F]*$/
 const digits = /^(?:\d{1,77}|0x[0-9a-fA-F]{1,64})$/
 
 const optionalAmounts = ['type', 'nonce', 'maxFeePerGas', 'maxPriorityFeePerGas', 'baseFeePerGas'] as const
-const lists = ['accessList', 'blobVersionedHashes', 'authorizationList', 'logs'] as const
+const lists = ['accessList', 'blobVersionedHashes', 'authorizationList', 'internalTransfers'] as const
 
 /**
  * Parses the usual format of a transaction. Gives the same result as `transactionJsonSchema`, several times as fast.
  *
- * Returns `undefined` if a field is missing, invalid or unusual, or a list is not empty. Then use the schema, which also
+ * Returns `undefined` if a field is missing, invalid or unusual, or a list besides the logs is not empty. Then use the schema, which also
  * describes the errors.
  */
 export function readPlainTransaction(fields: Fields): TransactionJson | undefined {
@@ -45,11 +46,25 @@ export function readPlainTransaction(fields: Fields): TransactionJson | undefine
     if (!Array.isArray(list) || list.length > 0) return undefined
     read[name] = []
   }
-  const { input } = fields
+  if (fields.logs !== undefined) {
+    const logs = Array.isArray(fields.logs) ? fields.logs.map(logOf) : [undefined]
+    if (!logs.every((log) => log !== undefined)) return undefined
+    read.logs = logs
+  }
+  const { input, status } = fields
+  if (status !== undefined) read.status = status
   if (input === undefined) return read
   if (typeof input !== 'string' || input.length % 2 === 1 || !data.test(input)) return undefined
   read.input = input
   return read
+}
+
+function logOf(log: Fields | null): TransactionLog | undefined {
+  const address = lowerCaseOf(log?.address, addressLength)
+  if (log === null || address === undefined || !Array.isArray(log.topics) || log.topics.length > 4) return undefined
+  const topics = log.topics.map((topic) => lowerCaseOf(topic, hashLength))
+  const isValid = typeof log.data === 'string' && data.test(log.data) && topics.every((topic) => topic !== undefined)
+  return isValid ? { address, topics, data: log.data as string } : undefined
 }
 
 /** Most strings already are in lower case. */

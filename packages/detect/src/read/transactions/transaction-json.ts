@@ -35,6 +35,12 @@ export const transactionJsonSchema = z.object({
     .readonly()
     .optional()
     .describe('Logs of the receipt; they show the transfers inside contracts'),
+  internalTransfers: z
+    .array(z.object({ from: addressSchema, to: addressSchema, value: quantitySchema.describe('Wei') }))
+    .readonly()
+    .optional()
+    .describe('Coins that contracts paid, from a call trace; without the value of the transaction and reverted calls'),
+  status: z.unknown().optional().describe('Status of the receipt: 0, "0x0", false or "reverted" if the call failed'),
 })
 
 export type TransactionJson = z.output<typeof transactionJsonSchema>
@@ -58,5 +64,14 @@ export function transactionOf(json: TransactionJson): Transaction {
     blobs: json.blobVersionedHashes?.length,
     authorizations: json.authorizationList?.length,
     logs: json.logs,
+    internalTransfers: json.internalTransfers,
+    isFailed: isFailure(json.status) || undefined,
   }
+}
+
+/** Clients and exporters write the status of a receipt in many forms. Any other value counts as success. */
+const failures: ReadonlySet<unknown> = new Set([0, 0n, false, '0', '0x0', '0x00', 'false', 'reverted', 'failed'])
+
+export function isFailure(status: unknown): boolean {
+  return failures.has(status)
 }

@@ -6,6 +6,14 @@ export interface TransactionLog {
   readonly data: string
 }
 
+/** Coins that a contract paid during a transaction. */
+export interface InternalTransfer {
+  readonly from: string
+  readonly to: string
+  /** Wei. */
+  readonly value: bigint
+}
+
 /**
  * A transaction with exact amounts.
  *
@@ -41,6 +49,10 @@ export interface Transaction {
   readonly authorizations?: number | undefined
   /** Logs of the receipt, in order. They show the transfers inside contracts. */
   readonly logs?: readonly TransactionLog[] | undefined
+  /** From a call trace, without the value of the transaction itself and without reverted calls. */
+  readonly internalTransfers?: readonly InternalTransfer[] | undefined
+  /** Whether the receipt shows that it was reverted. */
+  readonly isFailed?: boolean | undefined
 }
 
 /** A block with all its transactions, in order. */

@@ -50,7 +50,8 @@ function rowsOf({ columns, others }: ScoreMessage): readonly Row[] {
   const all = Object.entries(columns)
   const ordinary = columns.hash.map((_, row): Row => {
     const values = Object.fromEntries(all.map(([name, column]) => [name, column[row]]))
-    return { ...values, severity: null, contributions: [] }
+    // In a column, a missing value is `null`.
+    return { ...values, beneficiary: values['beneficiary'] ?? undefined, severity: null, contributions: [] }
   })
   return [...ordinary, ...others]
 }

@@ -24,7 +24,7 @@ drop(expired)
 /**
  * Adds anomalies. ARGV[2]: maximum number to keep; then for each anomaly its hash, the index of its severity's key, its
  * scoring time and its JSON. Existing hashes stay unchanged, so a transaction that is scored twice is stored once.
- * Returns the number of anomalies dropped because of the maximum.
+ * Returns the number of anomalies dropped because of the maximum: the oldest, and thefts last.
  */
 export const addScript = `${prelude}
 for at = 3, #ARGV, 4 do
@@ -36,7 +36,23 @@ for at = 3, #ARGV, 4 do
   end
 end
 local surplus = redis.call('ZCARD', byTime) - tonumber(ARGV[2])
-if surplus > 0 then drop(redis.call('ZRANGE', byTime, 0, surplus - 1)) end
+local function isTheft(json)
+  local alert = json and cjson.decode(json) or {}
+  if not alert.detector or (alert.detector == 'monitor' and not alert.amounts) then return false end
+  return alert.severity == 'high' or alert.severity == 'critical'
+end
+local dropped, thefts, first = {}, {}, 0
+while #dropped < surplus do
+  local oldest = redis.call('ZRANGE', byTime, first, first + 99)
+  if #oldest == 0 then break end
+  for _, hash in ipairs(oldest) do
+    if #dropped == surplus then break end
+    table.insert(isTheft(redis.call('HGET', anomalies, hash)) and thefts or dropped, hash)
+  end
+  first = first + 100
+end
+for at = 1, surplus - #dropped do table.insert(dropped, thefts[at]) end
+drop(dropped)
 return { #expired, math.max(surplus, 0) }
 `
 

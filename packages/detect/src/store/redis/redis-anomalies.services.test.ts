@@ -5,6 +5,7 @@ import { openRedis } from '../../../testing/open-redis.ts'
 import { expectOwnFirst } from '../../../testing/own-first.ts'
 import { type RedisSpace, redisSpace } from '../../../testing/redis-space.ts'
 import { servicesOf } from '../../../testing/services.ts'
+import { expectTheftsKept } from '../../../testing/thefts-kept.ts'
 import type { AnomalyStoreOptions, EvictionReason } from '../anomaly-store.ts'
 import { sizeOf } from '../anomaly-store.ts'
 import type { Anomaly } from '../scored-transaction.ts'
@@ -136,4 +137,9 @@ test('a full list stays within its maximum size when large batches are added', a
 test("lists anomalies about the user's own addresses first, on every page", async () => {
   await store().clear()
   await expectOwnFirst(store())
+})
+
+test('a full list drops thefts last', async () => {
+  await store().clear()
+  await expectTheftsKept(store({ maxSize: 3 }), 0)
 })

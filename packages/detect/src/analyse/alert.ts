@@ -1,0 +1,26 @@
+import type { AlertDetails } from '../store/scored-transaction.ts'
+import type { Severity } from '../store/severity.ts'
+
+/** The alert of a transaction. */
+interface Alert extends AlertDetails {
+  /** The damage: `critical` means that a person should be woken. */
+  readonly severity: Severity
+  /** Name of the detector or ID of the model that raised the alert. */
+  readonly detector: string
+  /** The evidence in one sentence. */
+  readonly explanation: string
+}
+
+/** A match of a known attack or of a monitor that raised no alert. */
+export interface Withheld {
+  readonly detector: string
+  readonly severity: Severity
+  /** `repeat`: its incident had raised an alert; `label`: such an alert was dismissed. */
+  readonly reason: 'budget' | 'repeat' | 'label'
+}
+
+export interface Outcome {
+  /** `undefined` for most transactions. */
+  readonly alert: Alert | undefined
+  readonly withheld?: Withheld | undefined
+}

@@ -1,0 +1,145 @@
+import * as ContractAddress from 'ox/ContractAddress'
+import { type Address, fullAddress, isSameAddress, parseAddress, shortAddress } from '../history/address.ts'
+import { type Amount, type Assets, wrappedEther } from '../history/assets.ts'
+import type { ChainEvent } from '../history/chain-event.ts'
+import { isVoid, largestOf, onlyGains, type Party, partyIn } from '../history/ledger.ts'
+import { type Evidence, type Surroundings, sentBefore } from './detector.ts'
+import { dollarsText, percentText } from './words.ts'
+
+/** A contract with more calls is a public one. Programs of thieves are called a few times. */
+export const maxCallsOfProgram = 30
+/** Thieves use new addresses. Bots, which earn by arbitrage and liquidations, have sent thousands of transactions. */
+const maxSentByStranger = 100
+/** An address with fewer transactions was probably created for the purpose. */
+export const maxSentByThrowaway = 20
+/** An ordinary withdrawal through a router takes fewer transfers. */
+export const minTransfersOfExploit = 4
+/** Prices are rough and change over the years: who gives more than this share of what they get has traded. */
+export const leastPriceShare = 1 / 15
+/** Amounts above the observed balance show that the balance is not known. */
+export const maxShareOfBalance = 1.05
+
+/** What the sender, its program and the addresses that it paid got out of a transaction. */
+export interface Profit {
+  readonly gainedUsd: number
+  readonly givenUsd: number
+  /** Dollars of ether that the program wrapped, and whose origin no log shows. They are part of `gainedUsd`. */
+  readonly wrappedUsd: number
+  /** Whether the sender gave tokens without a price, such as its shares in a pool. */
+  readonly hasSenderPaid: boolean
+  /** The same for its program. */
+  readonly hasProgramPaid: boolean
+  /** Whether the money went through a constructor, or a little used contract that logs nothing. */
+  readonly isByProgram: boolean
+  /** Whether the sender has sent few transactions. */
+  readonly isStranger: boolean
+  /** Who gained most. */
+  readonly winner: Party | undefined
+  /** The others that lost more than they got, the largest loss first. */
+  readonly losers: readonly Party[]
+  /** Dollars that the others lost, whatever they got. */
+  readonly paidOutUsd: number
+}
+
+/** Returns the profit of the sender's side. It needs no history. */
+export function profitOf(event: ChainEvent, { history, assets }: Surroundings): Profit {
+  const { ledger, sender, target, movements, wraps, subject } = event
+  const { logs = [], to, internalTransfers } = subject.transaction
+  const isByProgram =
+    target === undefined ||
+    (history.accountOf(target).calls <= maxCallsOfProgram &&
+      !logs.some(({ address }) => address === to) &&
+      (movements.some((one) => one.token !== undefined && isSameAddress(one.to, target)) ||
+        // It may leave the work to contracts that it creates.
+        (movements.length >= minTransfersOfExploit && partyIn(ledger, target) === undefined)))
+  const isStranger = sentBefore(event, history) <= maxSentByStranger
+  const signer = partyIn(ledger, sender)
+  const called = partyIn(ledger, target)
+  // A called contract that loses is the victim, unless it is the sender's own program.
+  const program = called !== undefined && (isByProgram || called.lostUsd === 0) ? called : undefined
+  const others = ledger.filter((party) => party !== signer && party !== program)
+  // A thief's program often pays another address. One that many have paid belongs to a protocol.
+  const isAccomplice = (party: Party) => onlyGains(party) && history.accountOf(party.address).senders < 2.5
+  const side = [signer, program, ...(isByProgram && isStranger ? others.filter(isAccomplice) : [])].filter(
+    (one) => one !== undefined,
+  )
+  let gainedUsd = side.reduce((sum, party) => sum + party.gainedUsd, 0)
+  let givenUsd = side.reduce((sum, party) => sum + party.lostUsd, 0)
+  let wrappedUsd = 0
+  if (internalTransfers === undefined) {
+    // Without a trace, the coins of the call seem to stay with the contract.
+    gainedUsd -= program?.changes.find(({ token }) => token === undefined)?.usd ?? 0
+    for (const wrap of wraps) wrappedUsd += (isVoid(wrap.from) ? 1 : -1) * (assets.usdOf(wrap) ?? 0)
+    const cashedUsd = cashedOut(event, assets, program)
+    // What was unwrapped before may have been spent.
+    const stillHeld = Math.min(cashedUsd, givenUsd)
+    givenUsd -= stillHeld
+    gainedUsd += cashedUsd - stillHeld
+  }
+  const hasPaid = (party: Party | undefined) => party?.changes.some(({ amount, usd }) => amount < 0 && !usd) ?? false
+  const netLoss = (party: Party) => party.lostUsd - party.gainedUsd
+  return {
+    gainedUsd,
+    givenUsd,
+    wrappedUsd: Math.max(0, wrappedUsd),
+    hasSenderPaid: hasPaid(signer),
+    hasProgramPaid: hasPaid(program),
+    isByProgram,
+    isStranger,
+    winner: largestOf(side, (party) => party.gainedUsd),
+    losers: others.filter((party) => party.lostUsd > 2 * party.gainedUsd).sort((a, b) => netLoss(b) - netLoss(a)),
+    paidOutUsd: others.reduce((sum, party) => sum + party.lostUsd, 0),
+  }
+}
+
+/** Returns the dollars of ether that the program unwrapped at the end, which leave as coins without a log. */
+function cashedOut(event: ChainEvent, assets: Assets, program: Party | undefined): number {
+  const last = event.wraps.at(-1)
+  if (last === undefined || !isVoid(last.to)) return 0
+  const lastLog = event.subject.transaction.logs?.findLast(({ address }) => address === wrappedEther)
+  const isOwn = event.target === undefined || isSameAddress(last.from, program?.address)
+  return isOwn && lastLog?.topics.length === 2 ? (assets.usdOf(last) ?? 0) : 0
+}
+
+/** Returns the parties, the amount and the sentence of an alert about a profit. `how` continues the sentence. */
+export function describeProfit(
+  { losers, winner, gainedUsd, givenUsd }: Profit,
+  event: ChainEvent,
+  { holdings, history }: Surroundings,
+  how: (amountText: (amount: Amount) => string) => string,
+): Pick<Evidence, 'roles' | 'movement' | 'explain'> {
+  const [victim] = losers
+  const thief = winner?.address ?? event.target ?? event.sender
+  const change = largestOf((victim ?? winner)?.changes ?? [], ({ usd = 0 }) => (victim ? -usd : usd))
+  const movement = change && { token: change.token, amount: Math.abs(change.amount) }
+  return {
+    roles: {
+      victim: victim?.address,
+      thief: event.sender,
+      recipient: thief,
+      contract: event.target,
+      token: change?.token,
+    },
+    movement,
+    explain(amountText) {
+      const profit = dollarsText(Math.max(0, gainedUsd - givenUsd))
+      if (victim === undefined || movement === undefined)
+        return `${partyText(thief, event)} gained ${profit} for nothing in return; ${how(amountText)}.`
+      const { address } = victim
+      const { balance } = movement.token ? holdings.holdingOf(address, movement.token) : history.accountOf(address)
+      const share = movement.amount / balance
+      const part = share <= maxShareOfBalance ? `, ${percentText(share)} of its balance,` : ''
+      const gain = gainedUsd > givenUsd ? `, which gained ${profit} in all` : ''
+      return `${shortAddress(address)} lost ${amountText(movement)}${part} to ${partyText(thief, event)}${gain}; ${how(amountText)}.`
+    },
+  }
+}
+
+/** Names an address, and says so if the transaction created it. */
+export function partyText(address: Address, { sender, target, subject }: ChainEvent): string {
+  const { nonce } = subject.transaction
+  const from = fullAddress(sender) as `0x${string}`
+  const created = target === undefined && nonce !== undefined && ContractAddress.fromCreate({ from, nonce })
+  const isCreated = created !== false && isSameAddress(parseAddress(created), address)
+  return `${isCreated ? 'the contract created in this transaction, ' : ''}${shortAddress(address)}`
+}

@@ -1,0 +1,52 @@
+import { severities } from '../../store/severity.ts'
+import type { Outcome } from '../alert.ts'
+import { detailsOf } from '../alert-details.ts'
+import type { Assets } from '../history/assets.ts'
+import type { Match } from './monitors.ts'
+
+const detector = 'monitor'
+const nextStep =
+  'Ask your team whether this was intended; if not, pause the contract and replace the key of the caller.'
+const maxSentences = 6
+
+/** Joins the matches of monitors with the alert of a detector: a transaction has one alert, of the highest severity. */
+export function withMatches({ alert, withheld }: Outcome, all: readonly Match[], assets: Assets): Outcome {
+  const rankOf = ({ severity }: Pick<Match, 'severity'>) => severities.indexOf(severity)
+  const sorted = all.toSorted((one, other) => rankOf(other) - rankOf(one))
+  const folded = sorted.find(({ isFolded }) => isFolded)
+  const repeat = folded ? ({ detector, severity: folded.severity, reason: 'repeat' } as const) : withheld
+  const matches = sorted.filter(({ isFolded }) => !isFolded)
+  const [worst] = matches
+  if (worst === undefined) return { alert, withheld: repeat }
+  // A model only says that the transaction is unusual.
+  const found = alert !== undefined && rankOf(alert) > 0 ? alert : undefined
+  const details = [...matches.map((match) => detailsOf(match, assets)), ...(found ? [found] : [])]
+  const sentences = matches.slice(0, maxSentences).map(({ text }) => `${text}.`)
+  if (matches.length > maxSentences) sentences.push(`${matches.length - maxSentences} more matches.`)
+  const monitors = [...new Set(matches.map(({ monitor }) => monitor))]
+  const amounts = distinct(
+    details.flatMap((one) => one.amounts ?? []),
+    ({ token }) => token,
+  )
+  const isWorse = found !== undefined && rankOf(found) > rankOf(worst)
+  return {
+    withheld: folded && repeat,
+    alert: {
+      severity: isWorse ? found.severity : worst.severity,
+      detector: isWorse ? found.detector : detector,
+      explanation: [...sentences, ...(found ? [found.explanation] : [])].join(' '),
+      nextStep: found?.nextStep ?? nextStep,
+      own: [...new Set([...monitors, ...(alert?.own ?? [])])],
+      monitors,
+      addresses: distinct(
+        details.flatMap((one) => one.addresses ?? []),
+        ({ address, role }) => `${address} ${role}`,
+      ),
+      amounts: amounts.length > 0 ? amounts : undefined,
+    },
+  }
+}
+
+function distinct<Item>(items: readonly Item[], keyOf: (item: Item) => unknown): Item[] {
+  return [...Map.groupBy(items, keyOf).values()].flatMap((same) => same.slice(0, 1))
+}

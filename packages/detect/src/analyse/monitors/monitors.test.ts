@@ -1,0 +1,80 @@
+import type { Monitor } from '@windlass/contract/monitor-config'
+import * as AbiEvent from 'ox/AbiEvent'
+import { expect, test } from 'vitest'
+import { alertsOf, call, shop, stranger, token, transferLog, wallet, word } from '../../../testing/small-chain.ts'
+import type { TransactionLog } from '../../read/transactions/transaction.ts'
+import { loadWatches } from './watches.ts'
+
+const thief = stranger('5')
+const use = (...logs: TransactionLog[]) => ({ from: thief, to: shop, input: '0x12345678', logs, after: 12 })
+const deposit = use(transferLog(token, wallet, shop, 1_000))
+const payout = (amount: number) => use(transferLog(token, shop, thief, amount))
+const log = (signature: string, indexed: readonly string[], ...data: readonly string[]): TransactionLog => ({
+  address: shop,
+  topics: [AbiEvent.getSelector(`event ${signature}`), ...indexed.map((value) => `0x${word(value)}`)],
+  data: `0x${data.map(word).join('')}`,
+})
+
+/** Returns the alerts of one monitor, with a budget of nothing. */
+async function alerts(monitor: Partial<Monitor>, ...sent: Parameters<typeof alertsOf>[0]) {
+  const watches = await loadWatches([{ name: 'vault', address: shop, ...monitor }])
+  return alertsOf(sent, { watches, alertsPerDay: 0 }).filter(({ monitors }) => monitors !== undefined)
+}
+
+test('an address alone watches owners and pauses, however their parameters are indexed', async () => {
+  const found = await alerts(
+    {},
+    use(log('AddedOwner(address)', [thief])),
+    use(log('AddedOwner(address)', [], thief)),
+    use(log('Paused(address)', [], wallet)),
+    use({ ...log('Paused(address)', [], wallet), address: token }),
+  )
+  expect(found.map(({ severity, explanation }) => `${severity} ${explanation}`)).toEqual([
+    `high vault 0xabcd…ef12 changed its owners: AddedOwner(owner ${thief}).`,
+    `high vault 0xabcd…ef12 changed its owners: AddedOwner(owner ${thief}).`,
+    `medium vault 0xabcd…ef12 was paused: Paused(account ${wallet}).`,
+  ])
+})
+
+test('small outflows add up, unless they are days apart or of a token that is not watched', async () => {
+  const parts = [payout(90), payout(90), payout(90)]
+  expect(await alerts({}, deposit, ...parts)).toMatchObject([
+    { index: 3, severity: 'high', amounts: [{ amount: '90' }] },
+  ])
+  expect(await alerts({}, deposit, ...parts.map((part) => ({ ...part, after: 86_400 })))).toEqual([])
+  expect(await alerts({ tokens: [stranger('9')] }, deposit, ...parts)).toEqual([])
+})
+
+test('repeats are folded and counted, and hide no larger loss', async () => {
+  const small = Array.from({ length: 10 }, () => payout(10))
+  const found = await alerts({ outflowShare: 0.005 }, deposit, ...small.slice(0, 5), payout(900))
+  expect(found.map(({ index }) => index)).toEqual([1, 2, 3, 6])
+  expect(found.at(-1)).toMatchObject({
+    severity: 'critical',
+    explanation: expect.stringContaining('2 earlier matches'),
+  })
+})
+
+test('a condition compares exact amounts, addresses in any case, and the sender', async () => {
+  const event = 'Paid(address indexed to, uint256 amount)'
+  const when = { amount: { above: '1e18' }, to: { isNot: [shop.replace('abcd', 'ABCD')] }, 'tx.from': { is: thief } }
+  const paid = (to: string, amount: bigint) => use(log('Paid(address,uint256)', [to], `0x${amount.toString(16)}`))
+  const more = 10n ** 18n + 1n
+  const sent = [paid(wallet, more - 1n), paid(shop, more), { ...paid(wallet, more), from: wallet }, paid(wallet, more)]
+  expect(await alerts({ event, when, severity: 'low' }, ...sent)).toMatchObject([{ index: 3, severity: 'low' }])
+})
+
+test('a call matches only if it succeeded and its arguments can be read', async () => {
+  const monitor = { function: 'withdraw(uint256 amount)', when: { amount: { above: 5 } } }
+  const withdraw = { ...use(), input: call('2e1a7d4d', 6) }
+  const found = await alerts(monitor, { ...withdraw, isFailed: true }, { ...withdraw, input: '0x2e1a7d4d00' }, withdraw)
+  expect(found).toMatchObject([{ index: 2, explanation: expect.stringContaining('withdraw(amount 6)') }])
+})
+
+test('an invalid monitor is refused with its name and the remedy', async () => {
+  await expect(alerts({ event: 'Paid(uint256 amount)', when: { amont: { above: 1 } } })).rejects.toMatchObject({
+    code: 'DETECT_MONITOR_INVALID',
+    message: expect.stringMatching(/vault.*when\.amont/),
+    hint: 'Use one of: amount, tx.from, tx.value.',
+  })
+})

@@ -1,0 +1,200 @@
+import { hash } from 'node:crypto'
+import type { Watched } from '@windlass/contract/monitor-abi'
+import type { Severity } from '../../store/severity.ts'
+import type { State } from '../../store/state.ts'
+import type { Evidence, Surroundings } from '../detectors/detector.ts'
+import { maxShareOfBalance } from '../detectors/profit.ts'
+import { amountText, percentText } from '../detectors/words.ts'
+import { type Address, fullAddress, isSameAddress, parseAddress, parseHex, shortAddress } from '../history/address.ts'
+import type { Amount, Assets } from '../history/assets.ts'
+import type { ChainEvent } from '../history/chain-event.ts'
+import { largestOf, netOf, partyIn } from '../history/ledger.ts'
+import { controlEvents } from './control-events.ts'
+import { Folding } from './folding.ts'
+import { decodeEvent, decodeFields, type Fields, fieldsText, holds, type Watch } from './watches.ts'
+
+const defaultOutflowShare = 0.2
+const criticalOutflowShare = 0.5
+
+/** Something that a monitor saw in a transaction. */
+export interface Match extends Pick<Evidence, 'roles' | 'movement'> {
+  readonly monitor: string
+  readonly severity: Severity
+  /** A sentence without its full stop. */
+  readonly text: string
+  /** Whether its rule has raised enough alerts for now. */
+  readonly isFolded: boolean
+}
+
+interface Seen extends Pick<Match, 'severity' | 'roles' | 'movement'> {
+  /** Matches of the same rule are folded together. */
+  readonly rule: number
+  /** Continues the name of the contract. */
+  readonly text: string
+  readonly size?: number
+}
+
+interface Prepared extends Watch {
+  readonly contract: Address
+  readonly key: number
+}
+
+type Known = Pick<Surroundings, 'history' | 'holdings' | 'assets'>
+
+/** Watches the user's own contracts. It knows no budget and no warm-up. */
+export class Monitors {
+  readonly #watches: readonly Prepared[]
+  readonly #folding: Folding
+  readonly #controlEvents = controlEvents()
+
+  constructor(state: State, watches: readonly Watch[]) {
+    this.#folding = new Folding(state)
+    this.#watches = watches.map((watch) => ({
+      ...watch,
+      contract: parseAddress(watch.address),
+      key: parseHex(hash('sha256', JSON.stringify(watch)), 0, 12),
+    }))
+  }
+
+  /** Returns what the monitors see in a transaction. Must be called before it is added to the history. */
+  inspect(event: ChainEvent, known: Known): Match[] {
+    const matches: Match[] = []
+    for (const watch of this.#watches) {
+      const { watched, name: monitor, contract } = watch
+      const seen =
+        watched === undefined
+          ? [...this.#changesOfControl(watch, event), ...this.#outflows(watch, event, known)]
+          : ownRule(watch, watched, event)
+      for (const { rule, size, text, severity, roles, movement } of seen) {
+        const folded = this.#folding.admit([watch.key, rule], event.atSeconds, size)
+        const earlier = folded ? ` (${folded} earlier matches were folded)` : ''
+        matches.push({
+          monitor,
+          severity: watch.severity ?? severity,
+          text: `${monitor} ${shortAddress(contract)} ${text}${earlier}`,
+          isFolded: folded === undefined,
+          roles: { contract, caller: event.sender, ...roles },
+          movement,
+        })
+      }
+    }
+    return matches
+  }
+
+  #changesOfControl({ address, contract }: Prepared, { subject, approvals }: ChainEvent): Seen[] {
+    const seen = new Map<string, Seen>()
+    for (const log of subject.transaction.logs ?? []) {
+      const known = log.address === address ? this.#controlEvents.get(log.topics[0]) : undefined
+      if (known === undefined) continue
+      const { watched, text, severity } = known
+      const fields = decodeEvent(watched, log) ?? []
+      const earlier = seen.get(watched.hash)?.text ?? text
+      const rule = parseHex(watched.hash, 2, 14)
+      seen.set(watched.hash, { rule, severity, text: shortened(`${earlier}: ${watched.name}(${fieldsText(fields)})`) })
+    }
+    const program = approvals.find(
+      ({ owner, control }) => control === 'delegate' && isSameAddress(owner, contract),
+    )?.token
+    if (program !== undefined)
+      seen.set('delegate', {
+        rule: 1,
+        severity: 'high',
+        text: `ran the program ${fullAddress(program)} with all its rights`,
+      })
+    return [...seen.values()]
+  }
+
+  #outflows(watch: Prepared, event: ChainEvent, { history, holdings, assets }: Known): Seen[] {
+    const { contract, address, outflowShare = defaultOutflowShare, tokens } = watch
+    const { ledger, atSeconds, subject } = event
+    const party = partyIn(ledger, contract)
+    const unseenLoss = subject.readings?.unseenLosses.get(address) ?? 0
+    if (party === undefined && unseenLoss === 0) return []
+    const coins = { token: undefined, amount: netOf(party, undefined) - unseenLoss }
+    const changes: readonly Amount[] = [coins, ...(party?.changes.filter(({ token }) => token !== undefined) ?? [])]
+    return changes.flatMap(({ token, amount }): Seen[] => {
+      if (amount === 0 || (token !== undefined && tokens?.includes(fullAddress(token)) === false)) return []
+      const rule = token?.tail ?? 0
+      const outflow = this.#folding.addOutflow([watch.key, rule], atSeconds, -amount)
+      if (amount > 0) return []
+      const read = subject.readings?.balances.get(balanceKey(address, token))
+      const { balance: observed } =
+        token === undefined ? history.accountOf(contract) : holdings.holdingOf(contract, token)
+      const balance = read ?? observed
+      // Who pays more than the detector saw arrive had a balance of unknown size.
+      if (-amount > maxShareOfBalance * balance) return []
+      const share = outflow / (outflow + Math.max(0, balance + amount))
+      if (share < outflowShare) return []
+      const movement = { token, amount: -amount }
+      const recipient = largestOf(ledger, (one) => netOf(one, token))?.address
+      const isUnseen = token === undefined && unseenLoss > 0
+      const place = isUnseen
+        ? `in block ${event.block}`
+        : recipient
+          ? `to ${shortAddress(recipient)}`
+          : 'by burning or unwrapping'
+      const inAll = outflow > 1.01 * -amount ? `; with the payments of the last hour, ${percentText(share)}` : ''
+      return [
+        {
+          rule,
+          size: outflow,
+          severity: share >= criticalOutflowShare ? 'critical' : 'high',
+          text: `lost ${lossText(movement, assets)}, ${percentText(-amount / balance)} of its ${read === undefined ? 'observed ' : ''}balance, ${place}${inAll}`,
+          roles: { recipient: isUnseen ? undefined : recipient, token },
+          movement,
+        },
+      ]
+    })
+  }
+}
+
+/** Identifies the balance of a contract in a token, or in the coin. */
+export function balanceKey(address: string, token: Address | undefined): string {
+  return `${address} ${token === undefined ? '' : fullAddress(token)}`
+}
+
+/** The owner of a contract knows the decimals of its tokens, so the smallest units are of use. */
+function lossText(loss: Amount, assets: Assets): string {
+  if (loss.token === undefined || assets.named(loss).name !== null) return amountText(loss, assets)
+  return `${loss.amount.toLocaleString('en', { maximumSignificantDigits: 15 })} units of ${shortAddress(loss.token)}`
+}
+
+const maxTextLength = 600
+
+function shortened(text: string): string {
+  return text.length > maxTextLength ? `${text.slice(0, maxTextLength)}…` : text
+}
+
+/** Returns the first event, call or value of a view in a transaction for which the condition of a monitor holds. */
+function ownRule(watch: Watch, watched: Watched, { subject }: ChainEvent): Seen[] {
+  const { from, to, valueWei, input = '0x', logs = [], isFailed } = subject.transaction
+  const seen = (text: string): Seen[] => [{ rule: 0, severity: 'high', text }]
+  if (watched.kind === 'view') {
+    const text = subject.readings?.views.get(viewKey(watch))
+    return text === undefined ? [] : seen(text)
+  }
+  const candidates: (Fields | undefined)[] =
+    watched.kind === 'event'
+      ? logs
+          .filter(({ address, topics }) => address === watch.address && topics[0] === watched.hash)
+          .map((log) => decodeEvent(watched, log))
+      : to === watch.address && !isFailed && input.slice(0, 10).toLowerCase() === watched.hash.slice(0, 10)
+        ? [decodeFields(watched, `0x${input.slice(10)}`)]
+        : []
+  if (candidates.length === 0) return []
+  const ofTransaction = [
+    { name: 'tx.from', type: 'address', value: from },
+    { name: 'tx.value', type: 'uint256', value: valueWei },
+  ]
+  const [first, ...others] = candidates
+    .map((fields) => fields ?? [])
+    .filter((fields) => holds(watch, [...fields, ...ofTransaction]))
+  if (first === undefined) return []
+  const more = others.length > 0 ? ` and ${others.length} more` : ''
+  return seen(`${watched.kind === 'event' ? 'logged' : 'was called with'} ${watched.name}(${fieldsText(first)})${more}`)
+}
+
+/** Identifies a monitor of a view among the readings of a transaction. */
+export function viewKey({ name, address, view, args, when }: Watch): string {
+  return JSON.stringify([name, address, view, args, when])
+}

@@ -1,0 +1,127 @@
+import { readFile } from 'node:fs/promises'
+import {
+  comparedParameters,
+  fieldsOf,
+  type Parameter,
+  resolveMonitor,
+  valueAs,
+  type Watched,
+} from '@windlass/contract/monitor-abi'
+import type { Monitor, MonitorValue } from '@windlass/contract/monitor-config'
+import { CodedError } from '@windlass/errors/coded-error'
+import * as AbiParameters from 'ox/AbiParameters'
+import type { TransactionLog } from '../../read/transactions/transaction.ts'
+
+/** A monitor, ready to use. */
+export interface Watch extends Monitor {
+  /** `undefined` for a monitor with only an address. */
+  readonly watched: Watched | undefined
+}
+
+export type Fields = ReturnType<typeof fieldsOf>
+
+/**
+ * Reads the ABI files of monitors, and checks their conditions.
+ *
+ * @throws CodedError `DETECT_MONITOR_INVALID`
+ */
+export async function loadWatches(monitors: readonly Monitor[]): Promise<Watch[]> {
+  const watches: Watch[] = []
+  for (const monitor of monitors) {
+    const invalid = (problem: string, hint: string, cause?: unknown) =>
+      new CodedError('DETECT_MONITOR_INVALID', `the monitor ${monitor.name} is invalid: ${problem}`, { hint, cause })
+    const abiText =
+      monitor.abi &&
+      (await readFile(monitor.abi, 'utf8').catch((cause: unknown) => {
+        throw invalid(
+          `abi: cannot read the file ${monitor.abi}`,
+          'Build the contracts first, or correct the path.',
+          cause,
+        )
+      }))
+    const { watched, problem } = resolveMonitor(monitor, abiText)
+    if (problem !== undefined) throw invalid(`${problem.path.join('.')}: ${problem.message}`, problem.hint)
+    watches.push({
+      ...monitor,
+      address: monitor.address.toLowerCase(),
+      tokens: monitor.tokens?.map((token) => token.toLowerCase()),
+      watched,
+    })
+  }
+  return watches
+}
+
+/** Decodes the arguments of a call or the result of a view; `undefined` if the data has another form. */
+export function decodeFields(watched: Watched, data: string): Fields | undefined {
+  const parameters = comparedParameters(watched)
+  const values = decode(parameters, data)
+  return values && fieldsOf(parameters, values)
+}
+
+/** Decodes the parameters of an event. Versions of a contract differ in which are indexed: then the first ones are. */
+export function decodeEvent({ inputs }: Watched, { topics, data }: TransactionLog): Fields | undefined {
+  const [, ...indexed] = topics
+  const isAsDeclared = inputs.filter((input) => input.indexed).length === indexed.length
+  const parameters = isAsDeclared
+    ? inputs
+    : inputs.map((input, index) => ({ ...input, indexed: index < indexed.length }))
+  const others = decode(
+    parameters.filter((one) => !one.indexed),
+    data,
+  )
+  if (others === undefined) return undefined
+  const values = parameters.map((parameter) => {
+    if (!parameter.indexed) return others.shift()
+    const [field] = fieldsOf([parameter])
+    return decode([{ type: field?.type ?? 'bytes32' }], indexed.shift() ?? '0x')?.[0]
+  })
+  return fieldsOf(parameters, values)
+}
+
+function decode(parameters: readonly Parameter[], data: string): unknown[] | undefined {
+  if (parameters.length === 0) return []
+  try {
+    return [...AbiParameters.decode(parameters as AbiParameters.AbiParameters, data as `0x${string}`)]
+  } catch {
+    // Anyone can send a contract any data.
+    return undefined
+  }
+}
+
+/** Returns the calldata that reads the view of a monitor. */
+export function callOfView({ args = [] }: Watch, { hash, inputs }: Watched): string {
+  const values = inputs.map(({ type }, index) => valueAs(type, args[index] ?? ''))
+  return `${hash.slice(0, 10)}${inputs.length === 0 ? '' : AbiParameters.encode(inputs as AbiParameters.AbiParameters, values).slice(2)}`
+}
+
+/** Returns whether all comparisons of a monitor hold. */
+export function holds({ when = {} }: Watch, fields: Fields): boolean {
+  return Object.entries(when).every(([name, { is, isNot, above, below }]) => {
+    const { type = '', value: decoded } = fields.find((field) => field.name === name) ?? {}
+    if (decoded === undefined) return false
+    const value = valueAs(type, typeof decoded === 'boolean' ? decoded : String(decoded))
+    const isAmong = (values: MonitorValue | MonitorValue[]) =>
+      [values].flat().some((one) => valueAs(type, one) === value)
+    if ((is !== undefined && !isAmong(is)) || (isNot !== undefined && isAmong(isNot))) return false
+    if (above !== undefined && !((value as bigint) > (valueAs(type, above) as bigint))) return false
+    return below === undefined || (value as bigint) < (valueAs(type, below) as bigint)
+  })
+}
+
+const maxValueLength = 80
+const maxShownFields = 8
+
+/** Formats fields for a sentence: `to 0x…, amount 5`. */
+export function fieldsText(fields: Fields): string {
+  return fields
+    .slice(0, maxShownFields)
+    .map((field) => `${field.name} ${valueText(field)}`)
+    .join(', ')
+}
+
+function valueText({ type, value }: Fields[number]): string {
+  if (Array.isArray(value)) return `of ${value.length} items`
+  const text = type === 'address' ? String(value).toLowerCase() : String(value)
+  const shown = text.length > maxValueLength ? `${text.slice(0, maxValueLength)}…` : text
+  return type === 'string' ? JSON.stringify(shown) : shown
+}

@@ -1,0 +1,26 @@
+import { expect, test } from 'vitest'
+import type { ChainBlock } from '../transactions/transaction.ts'
+import { withLogs, withTraces } from './block-effects.ts'
+
+const hash = `0x${'1'.repeat(64)}`
+const [vault, thief] = [`0x${'a'.repeat(40)}`, `0x${'b'.repeat(40)}`]
+const block = { transactions: [{ hash }] } as unknown as ChainBlock
+
+test('a trace gives the coins that contracts paid, without reverted and delegated calls', () => {
+  const pay = (value: string, more = {}) => ({ type: 'CALL', from: vault, to: thief, value, ...more })
+  const calls = [
+    pay('0x1', { type: 'DELEGATECALL', calls: [pay('0x2')] }),
+    pay('0x3', { error: 'reverted', calls: [pay('0x4')] }),
+    pay('0x0'),
+    pay('0x5'),
+  ]
+  const [transaction] = withTraces(block, [{ result: pay('0x9', { calls }) }])?.transactions ?? []
+  expect(transaction?.internalTransfers?.map(({ value }) => value)).toEqual([2n, 5n])
+  expect(withTraces(block, [])).toBeUndefined()
+})
+
+test('a receipt shows whether a call failed', () => {
+  const isFailed = (status: unknown) =>
+    withLogs(block, [{ transactionHash: hash, logs: [], status }])?.transactions[0]?.isFailed
+  expect(['0x0', '0x1', undefined].map(isFailed)).toEqual([true, undefined, undefined])
+})

@@ -1,0 +1,60 @@
+import { z } from 'zod'
+import { addressSchema, hashSchema, logSchema } from '../transactions/hex.ts'
+import { quantitySchema } from '../transactions/quantity.ts'
+import type { ChainBlock, InternalTransfer } from '../transactions/transaction.ts'
+import { isFailure } from '../transactions/transaction-json.ts'
+
+const receiptsSchema = z.array(
+  z.object({ transactionHash: hashSchema, logs: z.array(logSchema), status: z.unknown().optional() }),
+)
+
+/** Adds the logs and the status of the receipts to the transactions of a block. Returns `undefined` if one is missing. */
+export function withLogs(block: ChainBlock, answer: unknown): ChainBlock | undefined {
+  const read = receiptsSchema.safeParse(answer)
+  if (!read.success) return undefined
+  const receipts = new Map(read.data.map((receipt) => [receipt.transactionHash, receipt]))
+  if (block.transactions.some(({ hash }) => !receipts.has(hash))) return undefined
+  const transactions = block.transactions.map((transaction) => {
+    const { logs = [], status } = receipts.get(transaction.hash) ?? {}
+    return { ...transaction, logs, isFailed: isFailure(status) || undefined }
+  })
+  return { ...block, transactions }
+}
+
+/** A call as `callTracer` of go-ethereum describes it. Calls nest 1,024 deep, so they are parsed one by one. */
+const frameSchema = z.object({
+  type: z.string().toUpperCase(),
+  from: addressSchema,
+  to: addressSchema.nullish(),
+  value: quantitySchema.nullish(),
+  error: z.string().nullish(),
+  calls: z.array(z.unknown()).nullish(),
+})
+const tracesSchema = z.array(z.object({ result: frameSchema }))
+
+/** These only show the value of the call that they are part of. */
+const withoutPayment: ReadonlySet<string> = new Set(['DELEGATECALL', 'CALLCODE', 'STATICCALL'])
+
+/** Adds the coins that contracts paid to the transactions of a block. Returns `undefined` if a trace is missing. */
+export function withTraces(block: ChainBlock, answer: unknown): ChainBlock | undefined {
+  const traces = tracesSchema.safeParse(answer).data
+  if (traces?.length !== block.transactions.length) return undefined
+  const transactions = block.transactions.map((transaction, index) => {
+    const { error, calls } = traces[index]?.result ?? {}
+    return { ...transaction, internalTransfers: error ? [] : transfersIn(calls ?? []) }
+  })
+  return { ...block, transactions }
+}
+
+function transfersIn(calls: readonly unknown[]): InternalTransfer[] {
+  const transfers: InternalTransfer[] = []
+  const waiting = calls.toReversed()
+  while (waiting.length > 0) {
+    const frame = frameSchema.safeParse(waiting.pop()).data
+    if (frame === undefined || frame.error) continue
+    const { type, from, to, value } = frame
+    if (to && value && !withoutPayment.has(type)) transfers.push({ from, to, value })
+    for (const inner of frame.calls?.toReversed() ?? []) waiting.push(inner)
+  }
+  return transfers
+}

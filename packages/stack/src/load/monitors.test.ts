@@ -1,0 +1,45 @@
+import { expect, test } from 'vitest'
+import { loadStack } from './load-stack.ts'
+
+const address = `0x${'ab'.repeat(20)}`
+const amount = { name: 'amount', type: 'uint256' }
+const abi = [
+  { type: 'event', name: 'Paid', inputs: [{ name: 'to', type: 'address', indexed: true }, amount] },
+  { type: 'function', name: 'pay', inputs: [amount], outputs: [], stateMutability: 'nonpayable' },
+  { type: 'function', name: 'pay', inputs: [], outputs: [], stateMutability: 'nonpayable' },
+]
+
+function load(monitor: object) {
+  const config = { monitors: [{ name: 'vault', address, ...monitor }] }
+  const detector = { kind: 'detector', sources: [{ kind: 'blocks', path: 'mainnet-sample' }], config }
+  const files = new Map([
+    ['/project/stack.json', JSON.stringify({ name: 'watch', components: { detector } })],
+    ['/project/out/Vault.json', JSON.stringify({ abi })],
+    ['/project/Vault.sol', 'contract Vault {}'],
+  ])
+  return loadStack({
+    path: '/project/stack.json',
+    readFile: async (path) => files.get(path) ?? Promise.reject(new Error(path)),
+  })
+}
+
+test('a release has the signature from an artifact in place of its file', async () => {
+  const loaded = await load({ abi: 'out/Vault.json', event: 'Paid' })
+  expect(loaded.ok && loaded.stack.components['detector']).toHaveProperty('config.monitors', [
+    { name: 'vault', address, event: 'Paid(address indexed to, uint256 amount)' },
+  ])
+})
+
+test.each([
+  [{ abi: 'out/None.json', event: 'Paid' }, 'abi', 'cannot read the file'],
+  [{ abi: 'Vault.sol', event: 'Paid' }, 'abi', 'neither an ABI'],
+  [{ abi: 'out/Vault.json', event: 'Payed' }, 'event', 'has no event'],
+  [{ abi: 'out/Vault.json', function: 'pay' }, 'function', 'several'],
+  [{ event: 'Paid' }, 'event', 'not a signature'],
+  [{ event: 'Paid(uint256 amount)', when: { amount: { above: '1.5' } } }, 'when.amount', 'not a value'],
+  [{ view: 'balanceOf(address) returns (uint256)' }, 'args', 'takes (address)'],
+  [{ when: { amount: { above: 1 } } }, 'when', 'needs an `event`'],
+])('refuses the monitor %j at its key', async (monitor, key, message) => {
+  const problem = { path: `components.detector.config.monitors[0].${key}`, message: expect.stringContaining(message) }
+  expect(await load(monitor)).toMatchObject({ ok: false, problems: [problem] })
+})

@@ -1,0 +1,57 @@
+import { resolve } from 'node:path'
+import { monitorSchema } from '@windlass/contract/monitor-config'
+import type { StackFinding } from '../finding.ts'
+import { type Path, recordAt, valueAt } from '../path.ts'
+import { clustersOf, overridePaths } from './place.ts'
+
+/**
+ * Checks the monitors of all detectors in a raw description, and returns it with signatures in place of their ABI
+ * files. A release then needs no file, and changes only if what is watched does.
+ */
+export async function withSignatures(
+  description: unknown,
+  files: { readonly directory: string; readonly read: (path: string) => Promise<string> },
+): Promise<{ readonly value: unknown; readonly findings: readonly StackFinding[] }> {
+  const paths = monitorPaths(description)
+  if (paths.length === 0) return { value: description, findings: [] }
+  // Most descriptions have no monitor, and need not load the ABI library.
+  const { resolveMonitor } = await import('@windlass/contract/monitor-abi')
+  // Unlike a clone, this separates the monitors that share an anchor of YAML.
+  const value: unknown = JSON.parse(JSON.stringify(description))
+  const findings: StackFinding[] = []
+  for (const path of paths) {
+    const written = recordAt(value, path) as Record<string, unknown>
+    // The schema reports other mistakes later.
+    const monitor = monitorSchema.safeParse(written).data
+    if (monitor === undefined) continue
+    const abiText = monitor.abi && (await files.read(resolve(files.directory, monitor.abi)).catch(() => null))
+    if (abiText === null) {
+      const hint = 'Build the contracts first. The path is relative to the stack file.'
+      findings.push({ path: [...path, 'abi'], message: `cannot read the file ${monitor.abi}`, hint })
+      continue
+    }
+    const { watched, problem } = resolveMonitor(monitor, abiText)
+    if (problem !== undefined) findings.push({ ...problem, path: [...path, ...problem.path] })
+    if (watched === undefined) continue
+    written[watched.kind] = watched.signature
+    delete written['abi']
+  }
+  return { value, findings }
+}
+
+function monitorPaths(description: unknown): Path[] {
+  const overrides = Object.keys(recordAt(description, ['environments'])).flatMap((environment) => [
+    ...overridePaths({ environment }),
+    ...clustersOf(description, environment).flatMap((cluster) => overridePaths({ environment, cluster }).slice(-1)),
+  ])
+  return [[], ...overrides]
+    .map((root) => [...root, 'components'])
+    .flatMap((root) =>
+      Object.keys(recordAt(description, root)).flatMap((name) => {
+        const kind = valueAt(description, [...root, name, 'kind']) ?? valueAt(description, ['components', name, 'kind'])
+        const path = [...root, name, 'config', 'monitors']
+        const monitors = valueAt(description, path)
+        return kind === 'detector' && Array.isArray(monitors) ? monitors.map((_, index) => [...path, index]) : []
+      }),
+    )
+}
