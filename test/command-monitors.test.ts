@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net'
 import { json } from 'node:stream/consumers'
 import { type Address, createWalletClient, type Hex, http, parseEther } from 'viem'
 import { expect, test, vi } from 'vitest'
+import { developmentAccount } from '../packages/chain/src/development-account.ts'
 import { Place } from './harness/place.ts'
 
 const artifactText = (name: string) => readFileSync(new URL(`fixtures/vault/${name}.json`, import.meta.url), 'utf8')
@@ -25,12 +26,13 @@ test('each step of the theft from a vault reaches a webhook, with its amounts', 
   await once(receiver.listen(0, '127.0.0.1'), 'listening')
   const url = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}`
   await using place = await Place.make()
-  const chain = { node: { replicas: 1 }, traffic: null }
+  const chain = { node: { replicas: 1 } }
   await place.done(['deploy', place.writeStack({ components: [chain] })])
 
   const node = place.node(0)
   const wallet = createWalletClient({ transport: http(`http://127.0.0.1:${place.ports.rpc}`) })
-  const account = (await wallet.getAddresses()).at(-1) as Address
+  // The traffic uses the first eight accounts.
+  const account = developmentAccount(9).address as Address
   const common = { account, chain: null, gas: 1_000_000n }
   const mined = async (sent: Promise<Hex>) => {
     const receipt = await node.waitForTransactionReceipt({ hash: await sent, pollingInterval: 100 })
