@@ -15,6 +15,7 @@ interface Alert {
   readonly hash: string
   readonly source: string
   readonly severity: string
+  readonly monitors?: readonly string[]
 }
 
 test('each step of the theft from a vault reaches a webhook, with its amounts', async () => {
@@ -82,7 +83,7 @@ test('each step of the theft from a vault reaches a webhook, with its amounts', 
   })
   const tokens = await send(vault, Vault, 'sweep', token, 920_000_000n)
   expect(await alertOf(tokens)).toMatchObject({
-    detector: 'monitor',
+    monitors: ['vault'],
     explanation: expect.stringContaining('lost 920 GOLD, 92 % of its balance, to 0x'),
     amounts: [{ amount: '920', token: token.toLowerCase(), name: 'GOLD' }],
     addresses: expect.arrayContaining([{ address: account.toLowerCase(), role: 'recipient' }]),
@@ -92,9 +93,9 @@ test('each step of the theft from a vault reaches a webhook, with its amounts', 
     explanation: expect.stringContaining('lost 7.5 ETH, 75 % of its balance'),
     amounts: [{ amount: '7.5', token: null, name: 'ETH' }],
   })
-  await vi.waitFor(() => expect(received['/pager']?.map(({ hash }) => hash)).toEqual([tokens, coins]), {
-    timeout: 120_000,
-  })
-  expect(received['/all']?.filter(({ hash, severity }) => hash === harmless && severity !== 'low')).toEqual([])
+  const paged = () => received['/pager']?.map(({ hash }) => hash) ?? []
+  await vi.waitUntil(() => paged().includes(tokens) && paged().includes(coins), { timeout: 120_000 })
+  expect(received['/pager']?.filter(({ severity }) => severity !== 'critical')).toEqual([])
+  expect(received['/all']?.find(({ hash }) => hash === harmless)?.monitors).toBeUndefined()
   expect(new Set(received['/all']?.map(({ source }) => source))).toEqual(new Set(['node']))
 }, 600_000)
