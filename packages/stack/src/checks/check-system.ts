@@ -5,7 +5,7 @@ import { checkChainSize, checkDevelopmentAccounts, checkTraffic, checkUpgrades, 
 import { checkImages, checkWritable } from './containers.ts'
 import { checkExposure, checkRights } from './exposure.ts'
 import { checkIngresses } from './ingress.ts'
-import { checkLocalForm, checkLocalPorts } from './local-form.ts'
+import { checkLocalForm, checkLocalPorts, checkVariableForms } from './local-form.ts'
 import { checkChartValues, checkManifests } from './manifests.ts'
 import { checkObjectNames, checkPodNames, checkServiceNames } from './object-names.ts'
 import { checkCycles, checkPortNames, checkReferences } from './references.ts'
@@ -24,6 +24,7 @@ const everywhere: readonly Check[] = [
   checkTraffic,
   checkChainSize,
   checkValidators,
+  checkVariableForms,
 ]
 
 const onThisMachine: readonly Check[] = [checkLocalForm, checkLocalPorts]

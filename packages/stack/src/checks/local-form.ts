@@ -27,6 +27,19 @@ export const checkLocalForm = eachComponent(({ draft, system, name }) => {
   }
 })
 
+/** Warns of `$NAME` in `env` for a variable that Windlass sets: no shell reads these values. */
+export const checkVariableForms = eachComponent(({ draft, system }) => {
+  const prefixes = [...system.names].map((name) => name.toUpperCase().replaceAll('-', '_'))
+  const isSetHere = (name: string) =>
+    name.startsWith('WINDLASS_') || prefixes.some((prefix) => name === `${prefix}_HOST` || name === `${prefix}_PORT`)
+  return Object.entries(('env' in draft && draft.env) || {}).map(([variable, value]): Findings => {
+    const found = [...value.matchAll(/\$\{?(\w+)\}?/g)].find(([, name = '']) => isSetHere(name))
+    if (found === undefined) return []
+    const message = `\`${found[0]}\` is not replaced: the program gets this text`
+    return { path: ['env', variable], severity: 'warning', message, hint: `Write $(${found[1]}).` }
+  })
+})
+
 /** The detector starts only after the chain: report missing blocks before. */
 function checkBlocks(draft: Draft, { exists }: System): Findings {
   if (draft.kind !== 'detector') return []

@@ -19,6 +19,7 @@ import { withSignatures } from './monitors.ts'
 import { clustersOf, type EnvironmentChoice, overridePaths, parsePlace, placeOf } from './place.ts'
 import { resolveComponents } from './resolve.ts'
 import { moduleSource, type Source } from './source.ts'
+import { unusedFindings } from './unused-findings.ts'
 import { yamlSource } from './yaml-source.ts'
 
 export interface LoadOptions {
@@ -73,15 +74,18 @@ export async function loadEveryStack(options: LoadOptions): Promise<LoadedStacks
 }
 
 /** Checks a description for all of its environments, or only for the given one. Throws like {@link loadStack}. */
-export async function checkStack(
-  options: LoadOptions & { readonly environment?: string | undefined },
-): Promise<{ readonly environments: readonly string[]; readonly problems: readonly Problem[] }> {
+export async function checkStack(options: LoadOptions & { readonly environment?: string | undefined }): Promise<{
+  readonly environments: readonly string[]
+  readonly problems: readonly Problem[]
+  /** Worth knowing, but nothing to correct. */
+  readonly notes: readonly string[]
+}> {
   const source = await readSource(options)
-  if (!source.readable) return { environments: [], problems: inFileOrder(source.problems) }
+  if (!source.readable) return { environments: [], problems: inFileOrder(source.problems), notes: [] }
   const { environment } = options
-  if (environment === undefined)
-    return { environments: environmentNames(source.value), problems: assembleAll(source, options).problems }
-  return { environments: [environment], problems: assemble(source, environment, options).problems }
+  const { problems, notes } =
+    environment === undefined ? assembleAll(source, options) : assemble(source, environment, options)
+  return { environments: environment === undefined ? environmentNames(source.value) : [environment], problems, notes }
 }
 
 /** The clusters that an environment of a description spans; empty if it has a single place, or is not readable. */
@@ -140,11 +144,12 @@ const frameSchema = descriptionSchema.extend({ components: z.record(nameSchema, 
 function assembleAll(source: Source, options: LoadOptions) {
   const assembled = environmentNames(source.value).map((environment) => assemble(source, environment, options))
   const problems = inFileOrder(assembled.flatMap((environment) => environment.problems))
-  if (problems.some(isError)) return { stacks: [], ci: undefined, problems }
+  const notes = assembled.flatMap((environment) => environment.notes)
+  if (problems.some(isError)) return { stacks: [], ci: undefined, problems, notes }
   const stacks = assembled.flatMap(({ stack }) => stack ?? [])
   const ci = ciSchema.safeParse(valueAt(source.value, ['ci'])).data
   const unbuilt = ciFindings(ci, stacks).map((finding) => problemOf(finding, source))
-  return { stacks, ci, problems: inFileOrder([...problems, ...unbuilt]) }
+  return { stacks, ci, problems: inFileOrder([...problems, ...unbuilt]), notes }
 }
 
 /** The stack of the place named `placeName`, unless one of its problems is an error. */
@@ -183,9 +188,12 @@ function assemble(source: Source, placeName: string, options: LoadOptions) {
     if (Object.keys(localPods).length > 0) stack = { ...stack, localPods }
     if (cluster !== undefined) stack = inCluster({ ...stack, cluster, elsewhere }, settings)
   }
+  const description = source.value
+  const unused = stack && unusedFindings({ description, stack, placeName, placeNames: environmentNames(description) })
   const problems = inFileOrder([
     ...source.problems,
     ...[
+      ...(unused?.warnings ?? []),
       ...frame,
       ...environmentFindings(source.value, placeName),
       ...overridePaths(place).flatMap((path) => overrideFindings(source.value, path)),
@@ -194,7 +202,7 @@ function assemble(source: Source, placeName: string, options: LoadOptions) {
       ),
     ].map((finding) => problemOf(finding, source)),
   ])
-  return { stack: problems.some(isError) ? undefined : stack, problems }
+  return { stack: problems.some(isError) ? undefined : stack, problems, notes: unused?.notes ?? [] }
 }
 
 /** What the file sets of the pods of its enabled components, as far as a local target uses it. */

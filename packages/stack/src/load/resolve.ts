@@ -111,6 +111,8 @@ function settle(name: string, draft: Draft, { disabled, exists, target }: System
   if (!('image' in component)) return component
   const image = isProgramFile(component.image) ? resolve(directory, component.image) : component.image
   const program = 'run' in component ? { image, ...localForm(component, target, directory) } : { image }
+  if (target === 'local' && 'directory' in component && isProgramFile(image) && !('run' in component))
+    component.directory &&= resolve(directory, component.directory)
   if (target !== 'local' && 'files' in component) component.files = undefined
   if (component.kind !== 'detector') return { ...component, ...program }
   const sources = component.sources.map((source) =>

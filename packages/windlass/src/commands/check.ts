@@ -11,7 +11,12 @@ export async function check(
   const { env, strict } = options
   const file = options.file === standardInput ? 'standard input' : options.file
   const signal = context.interruption.drain
-  const { environments, problems } = await checkStack({ path: options.file, ...stackFiles, signal, environment: env })
+  const { environments, problems, notes } = await checkStack({
+    path: options.file,
+    ...stackFiles,
+    signal,
+    environment: env,
+  })
   const errors = problems.filter(isError).length
   const warnings = problems.length - errors
   const valid = errors === 0 && !(strict && warnings > 0)
@@ -24,8 +29,12 @@ export async function check(
     : `${file} has ${counts}.`
   return {
     exitCode: valid ? exitCode.done : exitCode.usage,
-    data: { file, environments, problems },
-    lines: problems.length === 0 ? [verdict] : [...problems.map(describeProblem), '', verdict],
+    data: { file, environments, problems, notes },
+    lines: [
+      ...(problems.length === 0 ? [] : [...problems.map(describeProblem), '']),
+      verdict,
+      ...notes.map((note) => `note: ${note}`),
+    ],
   }
 }
 

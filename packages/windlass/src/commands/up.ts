@@ -10,7 +10,7 @@ import { chooseFreePorts } from '../release/port-offset.ts'
 import { removeStack } from '../release/remove-stack.ts'
 import { showUntil } from '../release/show-until.ts'
 import { stackFileHere } from '../release/stack-file.ts'
-import { loadDescribed, loadWanted } from '../release/wanted-stack.ts'
+import { loadDescribed, loadWanted, sayWarnings } from '../release/wanted-stack.ts'
 import { sayTarget } from '../target/open-target.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 import type { ServedPage } from './dashboard/serve-page.ts'
@@ -38,12 +38,13 @@ export async function up(
     if (described) await chooseFreePorts(described.stack, openLocal(context), interruption.drain)
   }
   const file = options.file ?? stackFileHere(context)
-  const { stack } = await loadWanted(options, context)
+  const { stack, warnings } = await loadWanted(options, context)
   if (stack.target !== 'local') throw notHere(stack)
   await using target = openLocal(context, stack.timeouts)
   const watchCode = async () => (options.watch ? target.watchCode(file && resolve(context.directory, file)) : undefined)
   let untilChanged = await watchCode()
   sayTarget(target, context, 'up', file ?? stack.name)
+  sayWarnings(warnings, context)
   const hasPage = !options.detach && format !== 'json'
   let opening: Promise<ServedPage> | undefined
   // Loading its server before it is wanted would delay the deploy that it shows.

@@ -1,0 +1,71 @@
+import type { Component } from '../component.ts'
+import type { StackTarget } from '../environment.ts'
+import { type Path, valueAt } from '../path.ts'
+import { isBuiltinProgram, isProgramFile } from '../program.ts'
+
+/* The settings that have no effect on a target. test/settings-have-effect.test.ts compares these lists with the renderers. */
+
+const paths = (text: string): readonly Path[] => text.split(/\s+/).map((path) => path.split('.'))
+
+const ofClusters = paths(
+  `metadata patches egress resources storage backup autoscaling loadBalancers front metrics rollout schedule pod.priority
+  pod.writable pod.preStopSeconds pod.spread pod.nodeSelector pod.tolerations pod.affinity pod.spot
+  pod.rights pod.sidecars pod.labels pod.annotations pod.pullSecrets beacon.image beacon.command beacon.resources
+  network.configMap`,
+)
+const ofThisMachine = paths('run directory files build beacon.run network.files')
+
+const environmentOfClusters = paths(
+  'mesh quota preflight timeouts.schedulingSeconds timeouts.refusalSeconds timeouts.provisioningSeconds timeouts.requestSeconds',
+)
+
+/** The settings that a component has as `written`, and that have no effect on a target. */
+export function unusedSettings(component: Component, written: unknown, target: StackTarget): readonly Path[] {
+  const unused =
+    target === 'local'
+      ? [...ofClusters, ...ofOtherForms(component), ...(isEthereum(component) ? [] : paths('pod.startupSeconds'))]
+      : [...ofThisMachine, ...ofOtherKinds(component)]
+  return unused.filter((path) => valueAt(written, path) !== undefined)
+}
+
+/** Like {@link unusedSettings}, for the settings of the environment itself. */
+export function unusedEnvironmentSettings(written: unknown, target: StackTarget): readonly Path[] {
+  return (target === 'local' ? environmentOfClusters : []).filter((path) => valueAt(written, path) !== undefined)
+}
+
+/** On this machine a component is a program, a container or a program of Windlass, and has only the settings of that form. */
+function ofOtherForms(component: Component): readonly Path[] {
+  if (!('image' in component)) return []
+  const has = (key: string) => valueAt(component, [key]) !== undefined
+  const { image, kind } = component
+  const calls = kind === 'chain' || kind === 'detector' ? paths('talksTo') : []
+  if (has('run')) return [...paths('image build dataPath pod.user pod.command'), ...calls]
+  if (has('build')) return paths('image directory files')
+  if (isBuiltinProgram(image)) return [...paths('directory files dataPath pod.user pod.command'), ...calls]
+  if (isProgramFile(image)) return [...paths('dataPath pod.user pod.command'), ...calls]
+  return paths('directory files')
+}
+
+/** In a cluster, the settings that a component shares with others of another kind or form. */
+function ofOtherKinds(component: Component): readonly Path[] {
+  const ofBackup = valueAt(component, ['backup', 'method']) === 'copy' ? paths('backup.keep backup.copies.class') : []
+  switch (component.kind) {
+    case 'job':
+      return paths('pod.spread')
+    case 'chain': {
+      const ofOwnNodes =
+        'autoscaling.memoryPercent autoscaling.peers autoscaling.syncLagBlocks autoscaling.poolTransactions'
+      return [...ofBackup, ...(isEthereum(component) ? paths(ofOwnNodes) : [])]
+    }
+    case 'cache':
+      return [...ofBackup, ...(component.replicas < 3 ? paths('ports.sentinel ports.master proxy') : [])]
+    case 'broker':
+      return [...ofBackup, ...(component.form === 'external' ? [] : paths('bootstrap tls mechanism'))]
+    default:
+      return ofBackup
+  }
+}
+
+function isEthereum(component: Component): boolean {
+  return component.kind === 'chain' && component.beacon !== undefined
+}
