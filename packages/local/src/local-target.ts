@@ -271,8 +271,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
 }
 
 function notStarted(seen: ReplicaStatus): CodedError {
-  const detail = seen.readiness.detail.replace(/^could not be started: /, '')
-  return new CodedError('LOCAL_REPLICA_NOT_STARTED', `${seen.name} could not be started: ${detail}`, {
+  return new CodedError('LOCAL_REPLICA_NOT_STARTED', `${seen.name} could not be started: ${seen.readiness.detail}`, {
     hint: 'Correct the cause, or roll back to the previous release.',
     details: { reason: seen.readiness.reason },
   })

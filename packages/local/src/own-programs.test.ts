@@ -132,4 +132,44 @@ describe('a container', () => {
     await place.target.remove({ id: first.id, volumes: 'delete', signal: suite.signal() })
     expect(volumes()).toBe(before - 1)
   })
+
+  /** A container of one script, built with further lines of a Containerfile. */
+  async function built(place: LocalPlace, script: string, options: { lines?: string; user?: number } = {}) {
+    const build = join(place.home.root, 'image')
+    mkdirSync(build, { recursive: true })
+    writeFileSync(join(build, 'Containerfile'), `${containerfile}${options.lines ?? ''}\n`)
+    writeFileSync(join(build, 'server.mjs'), script)
+    const container = { build, ports: { http: 8080 }, dataPath: '/data', calls: [], user: options.user }
+    return prepared(place, resourceOf('other', { program: 'other', container }, { http: await freePort() }))
+  }
+
+  test('that only exits is never ready', async (context) => {
+    runnableImage(context, ['docker.io/library/node:24-bookworm-slim'])
+    await using place = await makeLocalPlace({ environment: process.env })
+    const resource = await built(place, 'setTimeout(() => process.exit(1), 500)')
+    await place.suite.apply(resource)
+    const states = new Set<string>()
+    await place.suite.until(resource, ({ readiness }) => states.add(readiness.state).has('failed'))
+    expect(states).not.toContain('ready')
+    await place.target.remove({ id: resource.id, volumes: 'delete', signal: place.suite.signal() })
+  })
+
+  test('gets the stop signal of its image, and can write to its volume as any user', async (context) => {
+    runnableImage(context, ['docker.io/library/node:24-bookworm-slim'])
+    await using place = await makeLocalPlace({ environment: process.env })
+    const { suite } = place
+    const script = `
+      import { appendFileSync, readFileSync } from 'node:fs'
+      import { createServer } from 'node:http'
+      appendFileSync('/data/events', \`started as \${process.getuid()}, \`)
+      process.on('SIGQUIT', () => process.exit(appendFileSync('/data/events', 'quit, ')))
+      createServer((_, reply) => reply.end(readFileSync('/data/events'))).listen(8080)`
+    const lines = 'STOPSIGNAL SIGQUIT\nUSER 1000'
+    const first = await built(place, script, { lines })
+    await suite.run(first)
+    await suite.run(await built(place, script, { lines, user: 1234 }))
+    await suite.run(first)
+    expect(await suite.get(first, 0, '/')).toBe('started as 1000, quit, started as 1234, quit, started as 1000, ')
+    await place.target.remove({ id: first.id, volumes: 'delete', signal: suite.signal() })
+  })
 })

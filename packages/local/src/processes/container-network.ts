@@ -26,10 +26,19 @@ export async function networkOf(runtime: ContainerRuntime): Promise<ContainerNet
       : { options: ['--network', 'slirp4netns:allow_host_loopback=true', ...toHost('10.0.2.2')] }
   }
   if (runtime === 'docker' && (await info('{{.OperatingSystem}}')) === 'Docker Desktop') return { options: [] }
-  const template = runtime === 'docker' ? '{{(index .IPAM.Config 0).Gateway}}' : '{{range .Subnets}}{{.Gateway}}{{end}}'
-  const network = runtime === 'docker' ? 'bridge' : 'podman'
-  const gateway = await askRuntimeLater(runtime, ['network', 'inspect', network, '--format', template])
+  const inspect = (network: string, template: string) =>
+    askRuntimeLater(runtime, ['network', 'inspect', network, '--format', template])
+  const gateway =
+    runtime === 'docker'
+      ? gatewayIn(await inspect('bridge', '{{range .IPAM.Config}}{{.Gateway}} {{.Subnet}} {{end}}'))
+      : await inspect('podman', '{{range .Subnets}}{{.Gateway}}{{end}}')
   return gateway ? { options: toHost(gateway), gateway } : { options: [] }
+}
+
+/** Until its first restart, Docker names only the subnet of its bridge. The gateway is the first address in that. */
+function gatewayIn(addresses = ''): string | undefined {
+  const [, start, last, prefix] = /(\d+\.\d+\.\d+\.)(\d+)(\/)?/.exec(addresses) ?? []
+  return start && `${start}${Number(last) + (prefix ? 1 : 0)}`
 }
 
 /** Throws `LOCAL_NO_CONTAINERS` if a container cannot call programs of this machine: rootless Docker has its bridge elsewhere. */

@@ -190,8 +190,7 @@ export class ReplicaRunner {
     } catch (error) {
       this.#context.log('start failed', { replica: name, error: describeError(error) })
       this.#restUntilMs = Date.now() + failedStartRetryMs
-      const detail = `could not be started: ${describeError(error).message}`
-      this.#find({ state: 'failed', reason: 'StartFailed', detail })
+      this.#find({ state: 'failed', reason: 'StartFailed', detail: describeError(error).message })
     }
   }
 

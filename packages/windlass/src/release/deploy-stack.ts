@@ -15,6 +15,7 @@ import { rolePrecondition } from './clusters.ts'
 import { codeOptionsOf } from './code-options.ts'
 import { commandWords } from './command-words.ts'
 import { consensusPrecondition, keepRules } from './consensus-rules.ts'
+import { fundingBeforeJobs } from './fund-before-jobs.ts'
 import { procedureOf } from './procedure.ts'
 import { backupFirst, backupsFor, restoreOffer } from './release-backups.ts'
 import { renderCharts } from './render-charts.ts'
@@ -73,7 +74,7 @@ export async function deployStack(options: {
   const changing = intent.kind === 'deploy' ? flags.component : []
   const code = codeOptionsOf(stack, stackFile && resolve(context.directory, stackFile), changing)
   const result = await deployRendered(await target.prepare(rendered, { missing, code, signal }), {
-    target,
+    target: fundingBeforeJobs(target, stack),
     command,
     context,
     description: stack,
