@@ -9,6 +9,7 @@ import { bytesToHex, wordBytes } from '../src/crypto/bytes-to-hex.ts'
 import { keccak256 } from '../src/crypto/keccak256.ts'
 import { Ancestors } from '../src/ledger/ancestors.ts'
 import { Executor } from '../src/ledger/executor.ts'
+import { writeGenesisState } from '../src/ledger/genesis-state.ts'
 import { Senders } from '../src/ledger/senders.ts'
 import { StateDatabase } from '../src/ledger/state-database.ts'
 import { encodeRlp } from '../src/trie/rlp.ts'
@@ -43,7 +44,8 @@ class NumberedAncestors extends Ancestors {
 
 /** Returns the result of each transaction for Cancun, in the form of its expectation. */
 export async function runStateTest({ env, pre, post }: StateTest, evm: EvmImplementation) {
-  const database = new StateDatabase((key) => genesis.stateNodes.get(key))
+  const stored = new Map<string, Uint8Array>()
+  const database = new StateDatabase((key) => stored.get(key))
   const senders = new Senders()
   const senderOf = (transaction: TypedTransaction) => senders.senderOf(transaction)
   const executor = new Executor({
@@ -53,7 +55,7 @@ export async function runStateTest({ env, pre, post }: StateTest, evm: EvmImplem
     evm,
     ancestors: new NumberedAncestors(async () => undefined),
   })
-  const genesis = await executor.createGenesisState(
+  const stateRoot = await writeGenesisState(
     Object.entries(pre).map(([address, { balance, nonce, code, storage }]) => ({
       address: new Address(hexToBytes(address as Hex)),
       balance: BigInt(balance),
@@ -61,8 +63,12 @@ export async function runStateTest({ env, pre, post }: StateTest, evm: EvmImplem
       code: hexToBytes(code),
       storage: Object.entries(storage).map(([key, value]) => [wordBytes(BigInt(key)), hexToBytes(value)] as const),
     })),
+    database,
+    async (records) => {
+      for (const [key, record] of records) stored.set(key, record)
+    },
   )
-  const parent = blockOf({ stateRoot: genesis.stateRoot })
+  const parent = blockOf({ stateRoot })
   const block = blockOf({
     number: env['currentNumber'],
     coinbase: env['currentCoinbase'],

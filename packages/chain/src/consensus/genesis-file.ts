@@ -6,7 +6,8 @@ import { CodedError } from '@windlass/errors/coded-error'
 export function parseGenesisFile(text: string, place: string): GenesisFile {
   let json: unknown
   try {
-    json = JSON.parse(text.replace(/^\uFEFF/, ''), keepLongNumbers)
+    // With a reviver, a large file takes several times the time and memory.
+    json = JSON.parse(text.replace(/^\uFEFF/, ''), /[:,[]\s*\d{16}/.test(text) ? keepLongNumbers : undefined)
   } catch (cause) {
     throw invalid(place, `it is not JSON: ${syntaxProblem(text, String(cause))}`)
   }

@@ -1,5 +1,7 @@
 /** Points and pairings with mcl in WebAssembly. Its JavaScript interface has one curve for a process; its C interface has more. */
 import { randomFillSync } from 'node:crypto'
+import { LRUCache } from 'lru-cache'
+import { hexKey } from './bytes-to-hex.ts'
 
 type Pointer = number
 type Group = 'G1' | 'G2'
@@ -58,6 +60,8 @@ export class MclCurve {
   readonly #bytes: Pointer
   readonly #total: Pointer
   readonly #part: Pointer
+  /** Three of the four points of a Groth16 proof are those of its verifier, and their check takes a third of its time. */
+  readonly #membersOfG2 = new LRUCache<string, boolean>({ max: 256 })
   #view = new Uint8Array()
 
   constructor(mcl: Mcl, format: CurveFormat) {
@@ -143,7 +147,11 @@ export class MclCurve {
   #readMember(group: Group, input: Uint8Array, index: number): boolean {
     const point = this.#points[group] + index * sizeOf(group)
     if (!this.#readPoint(group, input, point)) return false
-    return (group === 'G1' && this.#format.hasPrimeOrder) || this.#mcl[`_mclBn${group}_isValidOrder`](point) === 1
+    if (group === 'G1') return this.#format.hasPrimeOrder || this.#mcl._mclBnG1_isValidOrder(point) === 1
+    const key = hexKey(input.subarray(0, this.#lengthOf(group)))
+    const isMember = this.#membersOfG2.get(key) ?? this.#mcl._mclBnG2_isValidOrder(point) === 1
+    this.#membersOfG2.set(key, isMember)
+    return isMember
   }
 
   /** Reads the point at the start of `input`, with zeros for infinity. Returns whether it is on the curve. */

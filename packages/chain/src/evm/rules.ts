@@ -8,10 +8,10 @@ const requiredEips = [
   ...[1153, 3651, 3855, 3860, 5656, 6780],
 ]
 
-/** EIPs that it follows if they are active, and those that change only blocks, prices of data or precompiled contracts. */
+/** EIPs that it follows if they are active, and those that change only blocks or precompiled contracts. */
 const optionalEips = [
-  ...[4399, 4844, 7516, 7702, 7939],
-  ...[1, 2384, 2537, 2565, 2935, 3554, 3675, 4345, 4788, 4895, 5133, 6110, 7002, 7251, 7594, 7623, 7685, 7691],
+  ...[4399, 4844, 7516, 7623, 7702, 7939],
+  ...[1, 2384, 2537, 2565, 2935, 3554, 3675, 4345, 4788, 4895, 5133, 6110, 7002, 7251, 7594, 7685, 7691],
   ...[7823, 7825, 7883, 7892, 7918, 7934, 7951],
 ]
 
@@ -21,6 +21,8 @@ export interface Rules {
   readonly instructions: InstructionTable
   /** Accounts can delegate to contracts (EIP-7702). */
   readonly hasDelegation: boolean
+  /** Data has a minimum price (EIP-7623). */
+  readonly hasDataFloor: boolean
   /** PREVRANDAO has replaced DIFFICULTY (EIP-4399). */
   readonly hasRandomness: boolean
 }
@@ -41,6 +43,7 @@ function createRules(common: Common): Rules | undefined {
     chainId: common.chainId(),
     instructions: instructionTable(isActive),
     hasDelegation: isActive(7702),
+    hasDataFloor: isActive(7623),
     hasRandomness: isActive(4399),
   }
 }

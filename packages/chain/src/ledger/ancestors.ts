@@ -2,8 +2,6 @@ import type { Block } from '@ethereumjs/block'
 import type { EVMMockBlockchainInterface } from '@ethereumjs/evm'
 import type { BlockReader } from '../consensus/engine.ts'
 
-const unknownBlock = { hash: () => new Uint8Array(32) }
-
 /**
  * Resolves BLOCKHASH: reads ancestors of the block being executed from its own branch, which may not be the canonical
  * one.
@@ -11,6 +9,8 @@ const unknownBlock = { hash: () => new Uint8Array(32) }
 export class Ancestors implements EVMMockBlockchainInterface {
   readonly #block: BlockReader
   #tip: Block | undefined
+  /** The tip and those of its ancestors that were read, by their distance from it. */
+  #read: { readonly hash: Uint8Array; readonly parentHash: Uint8Array }[] = []
 
   constructor(block: BlockReader, tip?: Block) {
     this.#block = block
@@ -20,12 +20,20 @@ export class Ancestors implements EVMMockBlockchainInterface {
   /** Sets the parent of the next block to execute. */
   below(tip: Block): void {
     this.#tip = tip
+    this.#read = []
   }
 
   async getBlock(number: number): Promise<{ hash(): Uint8Array }> {
-    let block = this.#tip
-    while (block && block.header.number > BigInt(number)) block = await this.#block(block.header.parentHash)
-    return block?.header.number === BigInt(number) ? block : unknownBlock
+    const read = this.#read
+    const distance = Number(this.#tip?.header.number ?? -1) - number
+    while (read.length <= distance) {
+      const child = read.at(-1)
+      const block = child === undefined ? this.#tip : await this.#block(child.parentHash)
+      if (block === undefined) break
+      // Calls that run at the same time may share it.
+      if (read.at(-1) === child) read.push({ hash: block.hash(), parentHash: block.header.parentHash })
+    }
+    return { hash: () => read[distance]?.hash ?? new Uint8Array(32) }
   }
 
   async putBlock(): Promise<void> {}

@@ -1,13 +1,12 @@
 import type { Block } from '@ethereumjs/block'
 import type { Common } from '@ethereumjs/common'
 import { isBlob4844Tx, type TypedTransaction } from '@ethereumjs/tx'
-import { Account, type Address, equalsBytes } from '@ethereumjs/util'
+import { type Address, equalsBytes } from '@ethereumjs/util'
 import { createVM, runTx, type TxReceipt, type VM } from '@ethereumjs/vm'
 import type { EvmImplementation } from '@windlass/contract/node-config'
 import { isCodedError } from '@windlass/errors/coded-error'
 import type { Reward } from '../consensus/engine.ts'
 import type { ForkSchedule } from '../consensus/fork-schedule.ts'
-import type { GenesisAccount } from '../consensus/genesis.ts'
 import { withHeaderFields } from '../consensus/header-fields.ts'
 import { listRoot } from '../trie/list-root.ts'
 import { handleEvents, turnMs } from '../turn-time.ts'
@@ -149,16 +148,6 @@ export class Executor {
   /** Discards the result of the last execution, because its block is not stored. */
   discard(): void {
     this.#root = undefined
-  }
-
-  /** Creates the state of the genesis block. */
-  async createGenesisState(accounts: readonly GenesisAccount[]): Promise<Pick<Execution, 'stateRoot' | 'stateNodes'>> {
-    for (const { address, balance, nonce, code, storage } of accounts) {
-      this.#state.setAccount(address, new Account(nonce, balance))
-      if (code) await this.#state.putCode(address, code)
-      for (const [key, value] of storage) await this.#state.putStorage(address, key, value)
-    }
-    return { stateRoot: this.#state.write().root, stateNodes: this.#database.take() }
   }
 
   /**

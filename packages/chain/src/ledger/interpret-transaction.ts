@@ -1,9 +1,10 @@
 import type { BlockHeader } from '@ethereumjs/block'
-import { getCalldataFloorGas, type TypedTransaction } from '@ethereumjs/tx'
+import type { TypedTransaction } from '@ethereumjs/tx'
 import { type Address, hexToBytes } from '@ethereumjs/util'
 import { hexKey } from '../crypto/bytes-to-hex.ts'
 import { environmentOf } from '../evm/context.ts'
 import { isDelegation } from '../evm/delegation.ts'
+import { fixedGasOf } from '../evm/fixed-gas.ts'
 import type { Interpreted } from '../evm/interpret.ts'
 import { blobGasOf } from './blob-gas.ts'
 import type { PausingEvm } from './pausing-evm.ts'
@@ -25,13 +26,13 @@ export async function interpretTransaction(options: {
   const { evm, state, transaction, from, header } = options
   const { baseFeePerGas, common } = header
   const sender = state.readAccount(hexKey(from.bytes))
-  if (!evm.hasInterpreter || baseFeePerGas === undefined || sender?.nonce !== transaction.nonce) return undefined
+  const rules = evm.interpreterRules
+  if (rules === undefined || baseFeePerGas === undefined || sender?.nonce !== transaction.nonce) return undefined
   if (sender.isContract() && !(common.isActivatedEIP(7702) && isDelegation(state.readCode(sender.codeHash))))
     return undefined
   const maxFeePerGas = 'maxFeePerGas' in transaction ? transaction.maxFeePerGas : transaction.gasPrice
   const { to, gasLimit, value, data } = transaction
-  const fixedGas = { intrinsic: transaction.getIntrinsicGas(), floor: getCalldataFloorGas(transaction, from) }
-  if (maxFeePerGas < baseFeePerGas || gasLimit < fixedGas.intrinsic || gasLimit < fixedGas.floor) return undefined
+  if (maxFeePerGas < baseFeePerGas) return undefined
   const blobs = 'blobVersionedHashes' in transaction ? transaction : undefined
   const blobGas = blobGasOf([transaction], common)
   const [blobPrice, maxBlobPrice] = blobs ? [header.getBlobGasPrice(), blobs.maxFeePerBlobGas] : [0n, 0n]
@@ -50,6 +51,8 @@ export async function interpretTransaction(options: {
     blobVersionedHashes: blobs?.blobVersionedHashes.map((hash) => hexToBytes(hash)),
     authorizationList: 'authorizationList' in transaction ? transaction.authorizationList : undefined,
   }
+  const fixedGas = fixedGasOf(message, rules)
+  if (gasLimit < fixedGas.intrinsic || gasLimit < fixedGas.floor) return undefined
   return evm.interpret({
     message,
     environment: environmentOf(header),

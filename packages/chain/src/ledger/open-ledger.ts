@@ -3,7 +3,7 @@ import { type ConsensusRules, consensusRulesSchema } from '@windlass/contract/co
 import type { GenesisConfig, GenesisFile } from '@windlass/contract/genesis'
 import { CodedError } from '@windlass/errors/coded-error'
 import { type ChainDefinition, defineChain } from '../consensus/chain-definition.ts'
-import { genesisBlock } from '../consensus/genesis.ts'
+import { type GenesisAccount, genesisBlock } from '../consensus/genesis.ts'
 import { parseGenesisFile } from '../consensus/genesis-file.ts'
 import { firstUpgradeDifference, genesisDifferences } from '../consensus/rules-difference.ts'
 import { Ancestors } from './ancestors.ts'
@@ -20,6 +20,7 @@ import {
 import { ChainStore, readDefinition } from './chain-store.ts'
 import { openDatabase } from './database.ts'
 import { Executor } from './executor.ts'
+import { writeGenesisState } from './genesis-state.ts'
 import { openKeptStates } from './kept-states.ts'
 import type { Ledger, OpenLedgerOptions, Rewind } from './ledger.ts'
 import { LogIndex } from './log-index.ts'
@@ -37,6 +38,8 @@ export interface StoredChain extends AsyncDisposable {
   readonly rules: ConsensusRules
   readonly genesisText: string | undefined
   readonly store: ChainStore
+  /** Returns the accounts of genesis once, so that they do not stay in memory. `chain` has none. */
+  takeGenesisAccounts(): readonly GenesisAccount[]
 }
 
 /** Opens the records of a ledger without changing them. */
@@ -48,7 +51,7 @@ export async function openStoredChain(options: Omit<OpenLedgerOptions, 'clock'>)
   const genesisText = options.genesisText ?? stored.genesisText
   const file = genesisText === undefined ? undefined : parseGenesisFile(genesisText, genesisFile)
   const rules = file ? rulesOfFile(file) : (options.rules ?? stored.rules ?? consensusRulesSchema.parse({}))
-  const chain = await defineChain({
+  const { genesis, ...defined } = await defineChain({
     rules,
     file,
     votes: options.votes,
@@ -64,9 +67,19 @@ export async function openStoredChain(options: Omit<OpenLedgerOptions, 'clock'>)
           .catch(() => undefined),
     },
   })
+  const chain = { ...defined, genesis: { header: genesis.header, accounts: [] } }
+  const accounts = [...genesis.accounts]
+  const takeGenesisAccounts = () => accounts.splice(0)
   const store = new ChainStore(database, chain.forks)
   const resources = opened.move()
-  return { chain, rules, genesisText, store, [Symbol.asyncDispose]: () => resources.disposeAsync() }
+  return {
+    chain,
+    rules,
+    genesisText,
+    store,
+    takeGenesisAccounts,
+    [Symbol.asyncDispose]: () => resources.disposeAsync(),
+  }
 }
 
 /**
@@ -94,7 +107,7 @@ export async function openLedger(options: OpenLedgerOptions): Promise<Ledger & A
     senderOf: (transaction) => senders.senderOf(transaction),
     evm: options.evm,
   })
-  if (!(await store.headHash())) await writeGenesis(storedChain, executor, database)
+  await writeGenesisIfMissing(storedChain, database)
   const replaced = await reconcileGenesisFile(store, dataDir, storedChain.genesisText)
   const reconciled = (await reconcile(store, dataDir, rules)) ?? replaced
   const genesis = await store.canonicalBlock(0n)
@@ -125,13 +138,14 @@ function rulesOfFile({ config, timestamp, gasLimit }: GenesisFile): ConsensusRul
   })
 }
 
-async function writeGenesis(storedChain: StoredChain, executor: Executor, database: StateDatabase): Promise<void> {
+async function writeGenesisIfMissing(storedChain: StoredChain, database: StateDatabase): Promise<void> {
   const { chain, rules, genesisText, store } = storedChain
   const { genesis, forks } = chain
-  const { stateRoot, stateNodes } = await executor.createGenesisState(genesis.accounts)
+  const accounts = storedChain.takeGenesisAccounts()
+  if (await store.headHash()) return
+  const stateRoot = await writeGenesisState(accounts, database, (records) => store.write(stateRecords(records)))
   const block = genesisBlock(genesis, forks, stateRoot)
   await store.write([
-    ...stateRecords(stateNodes),
     ...blockRecords(block, [], block.header.difficulty),
     ...canonicalRecords(block),
     headRecord(block.hash()),
@@ -139,7 +153,6 @@ async function writeGenesis(storedChain: StoredChain, executor: Executor, databa
     newLogIndexRecord,
     ...(genesisText === undefined ? [] : [genesisFileRecord(genesisText)]),
   ])
-  database.stored(stateNodes)
 }
 
 /** Removes stored blocks that contradict the rules or lack their state. Returns what was removed. */

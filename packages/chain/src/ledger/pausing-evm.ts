@@ -88,9 +88,9 @@ export class PausingEvm extends EVM {
     this.#rules = implementation === 'windlass' ? rulesOf(this.common) : undefined
   }
 
-  /** Whether the interpreter can run transactions. It cannot while a tracer listens to the events of the library. */
-  get hasInterpreter(): boolean {
-    return this.#rules !== undefined && this.events.listenerCount('step') === 0
+  /** `undefined` if the interpreter cannot run transactions, as while a tracer listens to the events of the library. */
+  get interpreterRules(): Rules | undefined {
+    return this.events.listenerCount('step') === 0 ? this.#rules : undefined
   }
 
   /**
@@ -100,19 +100,14 @@ export class PausingEvm extends EVM {
    */
   async interpret(interpretation: Interpretation, onPause?: () => void): Promise<Interpreted | undefined> {
     const { stateManager: world, precompiles, blockchain, common } = this
-    const rules = this.#rules
-    if (rules === undefined || !this.hasInterpreter || !(world instanceof WorldState)) return undefined
+    const rules = this.interpreterRules
+    if (rules === undefined || !(world instanceof WorldState)) return undefined
     this.#startTimeout()
-    const hashes = new Map<number, Uint8Array>()
     const host: Host = {
       isPrecompile: (address) => precompiles.has(address),
       callPrecompile: (address, input, gas) =>
         this.runPrecompile(precompiles.get(address) as PrecompileFunc, input, gas),
-      async blockHash(number) {
-        const hash = hashes.get(number) ?? (await blockchain.getBlock(number)).hash()
-        hashes.set(number, hash)
-        return hash
-      },
+      blockHash: async (number) => (await blockchain.getBlock(number)).hash(),
       pause() {
         onPause?.()
         return pause(world)

@@ -10,6 +10,7 @@ import { developmentAccount } from '../development-account.ts'
 import { Ancestors } from './ancestors.ts'
 import { emptyBlock } from './block-template.ts'
 import { Executor } from './executor.ts'
+import { writeGenesisState } from './genesis-state.ts'
 import { Senders } from './senders.ts'
 import { StateDatabase } from './state-database.ts'
 
@@ -84,7 +85,7 @@ test('executes transfers with the same receipts, gas and state root as the EVM l
         ...{ forks: singleFork(common), database, senderOf: (transaction) => senderCache.senderOf(transaction) },
         ancestors: new Ancestors(async () => undefined),
       })
-      database.stored((await executor.createGenesisState(accounts)).stateNodes)
+      await writeGenesisState(accounts, database, async (records) => database.stored(records))
       const outcome = await executor.execute({
         ...{ parent, block, transactions, author: coinbase, rewards: [], onInvalid: 'skip' },
       })

@@ -64,6 +64,13 @@ test('hashes, copies and signers are those of the library', async () => {
   expect(await agreeAround(1, digest('message') + word(27 + recid) + hexKey(signature))).toMatch(/^0{24}\w{40}$/)
 })
 
+test('BLAKE2 is that of the library', async () => {
+  const content = [...'abcdefg'].map(digest).join('').slice(0, 416)
+  for (const rounds of [0, 1, 12, 25])
+    for (const last of ['00', '01', '02', '']) await agreed(9, word(rounds, 4) + content + last)
+  expect(await agreed(9, `${word(12, 4)}${content}01`, 11n)).toBe('out of gas')
+})
+
 test('modular powers are those of the library', async () => {
   const library = getActivePrecompiles(common).get(addressOf(5))
   const values = ['', '00', '01', '02', '010001', digest('a'), `00${digest('b')}${digest('c')}`]

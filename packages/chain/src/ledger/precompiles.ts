@@ -3,6 +3,7 @@ import { Common, Hardfork, Mainnet } from '@ethereumjs/common'
 import { type ExecResult, getActivePrecompiles, type PrecompileFunc, type PrecompileInput } from '@ethereumjs/evm'
 import { setLengthLeft, setLengthRight } from '@ethereumjs/util'
 import type { EvmImplementation } from '@windlass/contract/node-config'
+import { compressBlake2 } from '../crypto/blake2.ts'
 import { bytesToHex } from '../crypto/bytes-to-hex.ts'
 import { loadBls, loadBn254 } from '../crypto/curves.ts'
 import { keccak256 } from '../crypto/keccak256.ts'
@@ -48,23 +49,28 @@ export async function runPrecompile(address: string, input: Input, evm: EvmImple
 
 /** A faster implementation of a contract. If it returns `undefined` or the gas does not suffice, the library decides. */
 interface Replacement {
-  readonly gas: number
-  readonly gasPerWord: number
+  readonly gas: (data: Uint8Array) => number
   readonly run: (data: Uint8Array) => Uint8Array | undefined
 }
 
+const wordsOf = (data: Uint8Array): number => Math.ceil(data.length / 32)
+
 const replacements: Readonly<Record<number, Replacement>> = {
-  1: { gas: 3_000, gasPerWord: 0, run: recoverSigner },
-  2: { gas: 60, gasPerWord: 12, run: (data) => new Uint8Array(hash('sha256', data, 'buffer')) },
-  3: { gas: 600, gasPerWord: 120, run: (data) => setLengthLeft(hash('ripemd160', data, 'buffer'), 32) },
-  4: { gas: 15, gasPerWord: 3, run: (data) => new Uint8Array(data) },
-  256: { gas: 6_900, gasPerWord: 0, run: verifyPasskey },
+  1: { gas: () => 3_000, run: recoverSigner },
+  2: { gas: (data) => 60 + 12 * wordsOf(data), run: (data) => new Uint8Array(hash('sha256', data, 'buffer')) },
+  3: { gas: (data) => 600 + 120 * wordsOf(data), run: (data) => setLengthLeft(hash('ripemd160', data, 'buffer'), 32) },
+  4: { gas: (data) => 15 + 3 * wordsOf(data), run: (data) => new Uint8Array(data) },
+  9: {
+    gas: (data) => Number(numberOf(data.subarray(0, 4))),
+    run: (data) => (data.length === 213 && (data[212] === 0 || data[212] === 1) ? compressBlake2(data) : undefined),
+  },
+  256: { gas: () => 6_900, run: verifyPasskey },
 }
 
 function runReplacement(number: number, { data, gasLimit }: Input): ExecResult | undefined {
   const replacement = replacements[number]
   if (replacement === undefined) return undefined
-  const executionGasUsed = BigInt(replacement.gas + replacement.gasPerWord * Math.ceil(data.length / 32))
+  const executionGasUsed = BigInt(replacement.gas(data))
   const returnValue = executionGasUsed <= gasLimit ? replacement.run(data) : undefined
   return returnValue && { executionGasUsed, returnValue }
 }
@@ -109,7 +115,8 @@ async function modularPower(library: PrecompileFunc, input: PrecompileInput): Pr
   const modulus = numberOf(field(modulusStart, modulusLength))
   if (modulus === 0n) return priced
   const base = numberOf(field(headerBytes, baseLength))
-  const power = powerOf(base, field(headerBytes + baseLength, exponentLength), modulus)
+  const exponent = field(headerBytes + baseLength, exponentLength)
+  const power = powerOf(base, exponent, modulus)
   return { ...priced, returnValue: setLengthLeft(integerBytes(power), modulusLength) }
 }
 

@@ -60,6 +60,7 @@ export function logsBloom(logs: readonly Log[]): Uint8Array {
 export function bloomOf(receipts: readonly TxReceipt[]): Uint8Array {
   const bloom = new Uint8Array(bloomBytes)
   for (const { bitvector, logs } of receipts)
-    if (logs.length > 0) for (const [index, byte] of bitvector.entries()) bloom[index] = (bloom[index] ?? 0) | byte
+    if (logs.length > 0)
+      for (let index = 0; index < bloomBytes; index++) bloom[index] = (bloom[index] ?? 0) | (bitvector[index] ?? 0)
   return bloom
 }

@@ -1,7 +1,8 @@
 import { equalsBytes, KECCAK256_RLP } from '@ethereumjs/util'
 import { hexKey } from '../crypto/bytes-to-hex.ts'
 import { keccak256 } from '../crypto/keccak256.ts'
-import { findValue, insertValue, type NodeLoader, removeValue } from '../trie/edit-trie.ts'
+import { insertValue, type NodeLoader, removeValue } from '../trie/edit-trie.ts'
+import { findValue } from '../trie/find-value.ts'
 import { decodeNode, encodeRoot } from '../trie/node-encoding.ts'
 import { nibblesOf, type TrieChild } from '../trie/trie-node.ts'
 import type { StateDatabase } from './state-database.ts'
@@ -27,7 +28,7 @@ export class StateTrie {
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
-    return findValue(this.#top, nibblesOf(keccak256(key)), this.#load)
+    return findValue(this.#top, nibblesOf(keccak256(key)), (hash) => this.#nodes.node(hexKey(hash)))
   }
 
   put(key: Uint8Array, value: Uint8Array): void {

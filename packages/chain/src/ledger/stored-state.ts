@@ -2,7 +2,8 @@ import { RLP } from '@ethereumjs/rlp'
 import { Account, createAccountFromRLP, equalsBytes, KECCAK256_NULL, KECCAK256_RLP } from '@ethereumjs/util'
 import { hexKey } from '../crypto/bytes-to-hex.ts'
 import { keccak256 } from '../crypto/keccak256.ts'
-import { findValue, listValues } from '../trie/edit-trie.ts'
+import { listValues } from '../trie/edit-trie.ts'
+import { findValue } from '../trie/find-value.ts'
 import { decodeNode } from '../trie/node-encoding.ts'
 import { nibblesOf } from '../trie/trie-node.ts'
 import { codeKey } from './code-key.ts'
@@ -87,7 +88,7 @@ export class StoredState {
     const value = findValue(equalsBytes(root, KECCAK256_RLP) ? undefined : root, nibblesOf(keccak256(key)), (hash) => {
       const encoded = this.#read(hexKey(hash))
       proof.push(encoded)
-      return decodeNode(encoded)
+      return encoded
     })
     return { value, proof }
   }

@@ -27,5 +27,20 @@ export async function openNodeLedger(
   const { dataDir, consensus: rules, genesis, genesisFile, signerVotes: votes } = options
   const genesisText =
     genesisFile === undefined ? genesis && JSON.stringify(genesis) : await readGenesisText(genesisFile)
-  return openLedger({ ...options, dataDir: join(dataDir, 'ledger'), rules, genesisText, votes })
+  const before = process.memoryUsage.rss()
+  const ledger = await openLedger({ ...options, dataDir: join(dataDir, 'ledger'), rules, genesisText, votes })
+  if (process.memoryUsage.rss() - before > largeGrowthBytes) await releaseMemory()
+  return ledger
+}
+
+/** Only reading a large genesis takes that much. */
+const largeGrowthBytes = 200 * 2 ** 20
+
+/** V8 keeps free pages for as long as the process is busy. Only this collection gives them back to the system. */
+async function releaseMemory(): Promise<void> {
+  const { Session } = await import('node:inspector/promises')
+  const session = new Session()
+  session.connect()
+  await session.post('HeapProfiler.collectGarbage')
+  session.disconnect()
 }

@@ -3,25 +3,6 @@ import { isHash, type TrieChild, type TrieNode } from './trie-node.ts'
 /** Reads a stored node by its hash. Returns a new object each time, which the caller may change. */
 export type NodeLoader = (hash: Uint8Array) => TrieNode
 
-/** Returns the value at a path; `undefined` if there is none. */
-export function findValue(root: TrieChild | undefined, path: Uint8Array, load: NodeLoader): Uint8Array | undefined {
-  let child = root
-  let at = 0
-  while (child !== undefined) {
-    const node: TrieNode = isHash(child) ? load(child) : child
-    if (node.kind === 'branch') {
-      child = node.children[path[at] ?? 0]
-      at++
-    } else {
-      if (sharedLength(node.path, path, at) < node.path.length) return undefined
-      if (node.kind === 'leaf') return node.value
-      child = node.child
-      at += node.path.length
-    }
-  }
-  return undefined
-}
-
 /** Sets the value at a path. Returns the node that replaces `child`; nodes in memory are changed in place. */
 export function insertValue(options: {
   readonly child: TrieChild | undefined
@@ -38,7 +19,7 @@ export function insertValue(options: {
     node.children[nibble] = insertValue({ child: node.children[nibble], path: path.subarray(1), value, load })
     return node
   }
-  const shared = sharedLength(node.path, path, 0)
+  const shared = sharedLength(node.path, path)
   if (shared < node.path.length) return splitPath({ node, path, value, shared })
   if (node.kind === 'leaf') node.value = value
   else node.child = insertValue({ child: node.child, path: path.subarray(shared), value, load })
@@ -55,7 +36,7 @@ export function removeValue(child: TrieChild | undefined, path: Uint8Array, load
     node.children[nibble] = removeValue(node.children[nibble], path.subarray(1), load)
     return collapsedBranch(node.children, load) ?? node
   }
-  if (sharedLength(node.path, path, 0) < node.path.length) return child
+  if (sharedLength(node.path, path) < node.path.length) return child
   if (node.kind === 'leaf') return undefined
   const below = removeValue(node.child, path.subarray(node.path.length), load)
   return below && withPrefix(node.path, below, load)
@@ -97,10 +78,10 @@ function withPrefix(path: Uint8Array, child: TrieChild, load: NodeLoader): TrieN
   return { ...node, path: Uint8Array.from([...path, ...node.path]), hash: undefined }
 }
 
-/** Returns the length of the common prefix of `a` and of `b` from `at` on. */
-function sharedLength(a: Uint8Array, b: Uint8Array, at: number): number {
+/** Returns the length of the common prefix of two paths. */
+function sharedLength(a: Uint8Array, b: Uint8Array): number {
   let length = 0
-  while (length < a.length && a[length] === b[at + length]) length++
+  while (length < a.length && a[length] === b[length]) length++
   return length
 }
 

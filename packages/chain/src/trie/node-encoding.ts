@@ -35,6 +35,7 @@ export function decodeNode(encoded: Uint8Array): TrieNode {
     : { kind: 'extension', path, child: childOf(second) ?? new Uint8Array() }
 }
 
+const encodedHashPrefix = Uint8Array.of(hashPrefix)
 const encodedEmpty = encodeString(new Uint8Array())
 
 function encodeNode(node: TrieNode, sink: NodeSink): Uint8Array {
@@ -44,8 +45,20 @@ function encodeNode(node: TrieNode, sink: NodeSink): Uint8Array {
     case 'extension':
       return encodeList([encodeString(compactPath(node.path, 0)), encodeChild(node.child, sink)])
     case 'branch':
-      return encodeList([...node.children.map((child) => encodeChild(child, sink)), encodedEmpty])
+      return encodeBranch(node.children, sink)
   }
+}
+
+function encodeBranch(children: readonly (TrieChild | undefined)[], sink: NodeSink): Uint8Array {
+  const items: Uint8Array[] = []
+  for (const child of children) {
+    // Most children are unchanged, and their hash is not copied before it is part of the list.
+    const hash = child === undefined || isHash(child) ? child : child.hash
+    if (hash === undefined) items.push(encodeChild(child, sink))
+    else items.push(encodedHashPrefix, hash)
+  }
+  items.push(encodedEmpty)
+  return encodeList(items)
 }
 
 function encodeChild(child: TrieChild | undefined, sink: NodeSink): Uint8Array {

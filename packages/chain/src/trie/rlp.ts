@@ -68,17 +68,30 @@ export function readList(encoded: Uint8Array): readonly EncodedItem[] {
 }
 
 function readItem(bytes: Uint8Array, start: number): EncodedItem {
+  const end = itemEnd(bytes, start)
+  const content = bytes.subarray(contentStart(bytes, start), end)
+  return { encoding: bytes.subarray(start, end), content, isList: isListAt(bytes, start) }
+}
+
+export function isListAt(bytes: Uint8Array, start: number): boolean {
+  return (bytes[start] ?? 0) >= emptyList
+}
+
+/** Returns the position after the prefix of the item at `start`. */
+export function contentStart(bytes: Uint8Array, start: number): number {
   const first = bytes[start] ?? 0
-  if (first < emptyString) {
-    const encoding = bytes.subarray(start, start + 1)
-    return { encoding, content: encoding, isList: false }
-  }
-  const isList = first >= emptyList
-  const short = first - (isList ? emptyList : emptyString)
-  const lengthBytes = Math.max(0, short - shortLength)
-  let length = lengthBytes === 0 ? short : 0
-  for (let index = 1; index <= lengthBytes; index++) length = length * 0x100 + (bytes[start + index] ?? 0)
-  const contentStart = start + 1 + lengthBytes
-  const end = contentStart + length
-  return { encoding: bytes.subarray(start, end), content: bytes.subarray(contentStart, end), isList }
+  if (first < emptyString) return start
+  return start + 1 + Math.max(0, first - (first >= emptyList ? emptyList : emptyString) - shortLength)
+}
+
+/** Returns the position after the item at `start`. */
+export function itemEnd(bytes: Uint8Array, start: number): number {
+  const first = bytes[start] ?? 0
+  if (first < emptyString) return start + 1
+  const short = first - (first >= emptyList ? emptyList : emptyString)
+  if (short <= shortLength) return start + 1 + short
+  const content = contentStart(bytes, start)
+  let length = 0
+  for (let index = start + 1; index < content; index++) length = length * 0x100 + (bytes[index] ?? 0)
+  return content + length
 }

@@ -38,7 +38,8 @@ export function isHash(child: TrieChild): child is Uint8Array {
 /** Returns the nibbles of a key, the high one of each byte first. */
 export function nibblesOf(key: Uint8Array): Uint8Array {
   const nibbles = new Uint8Array(key.length * 2)
-  for (const [index, byte] of key.entries()) {
+  for (let index = 0; index < key.length; index++) {
+    const byte = key[index] ?? 0
     nibbles[2 * index] = byte >> 4
     nibbles[2 * index + 1] = byte & 15
   }

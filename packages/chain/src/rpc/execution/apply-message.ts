@@ -15,6 +15,7 @@ import { runTx, type VM } from '@ethereumjs/vm'
 import { bytesToHex } from '../../crypto/bytes-to-hex.ts'
 import type { CallObserver, Environment } from '../../evm/context.ts'
 import { authorityOf, delegationPrefix, delegationTo, isDelegation } from '../../evm/delegation.ts'
+import { fixedGasOf } from '../../evm/fixed-gas.ts'
 import type { Interpretation } from '../../evm/interpret.ts'
 import { evmOf } from '../../ledger/pausing-evm.ts'
 import { precompileAddresses } from '../../ledger/precompiles.ts'
@@ -185,11 +186,14 @@ export async function interpretObserved(
 
 type Prices = Pick<Interpretation, 'fixedGas' | 'blobFeeWei' | 'tipPerGas'>
 
-async function checkedPrices({ common, stateManager }: VM, message: Message, options: ApplyOptions): Promise<Prices> {
+async function checkedPrices(vm: VM, message: Message, options: ApplyOptions): Promise<Prices> {
+  const { common, stateManager } = vm
   const { environment, validate } = options
   const sender = (await stateManager.getAccount(message.from)) ?? new Account()
   checkMessage(message, sender, { common, environment, validate })
-  const fixed = fixedGas(message, common)
+  const rules = evmOf(vm).interpreterRules
+  // The library also checks the format of authorizations.
+  const fixed = rules && !message.authorizationList ? fixedGasOf(message, rules) : fixedGas(message, common)
   checkGas(message.gasLimit, fixed)
   const blobGas = blobGasOf(message, common)
   const isFree = !validate && message.maxFeePerGas === 0n && message.maxPriorityFeePerGas === 0n

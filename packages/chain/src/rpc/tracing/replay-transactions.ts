@@ -52,7 +52,7 @@ export async function traceMessage(
     if (cpuMs() > endsMs) throw serverError('execution timeout')
   }
   const { enter, exit, log } = tracer
-  if (log !== undefined && evmOf(vm).hasInterpreter) {
+  if (log !== undefined && evmOf(vm).interpreterRules !== undefined) {
     const outcome = await interpretObserved(vm, message, {
       ...options,
       observer: { enter, exit, log },
