@@ -84,6 +84,7 @@ export default defineConfig({
           ...patient,
         },
       },
+      { test: { name: 'chains', include: ['test/chains/*.test.ts'], globalSetup: [bundled], ...patient } },
       underLoad('load', 60),
       underLoad('soak', 600),
       { test: { name: 'conformance', include: [conformanceTests], testTimeout: 60_000, hookTimeout: 120_000 } },

@@ -16,6 +16,7 @@ describe('windlass init and check', () => {
     ['local', 'up'],
     ['programs', 'up'],
     ['programs-anomaly', 'up'],
+    ['cometbft', 'up'],
     ['xai', 'check'],
     ['anomaly', 'check'],
     ['lucid', 'check'],

@@ -71,6 +71,12 @@ export type NodeStatus = z.infer<typeof nodeStatusSchema>
 /** The state of any node, for gates and diagnosis: what only Windlass's own node knows is optional. */
 export const anyNodeStatusSchema = nodeStatusSchema
   .partial({
+    version: true,
+    chainId: true,
+    headTimestampSeconds: true,
+    addresses: true,
+    mining: true,
+    poolTransactions: true,
     genesisHash: true,
     totalDifficulty: true,
     knownPeers: true,
@@ -79,7 +85,24 @@ export const anyNodeStatusSchema = nodeStatusSchema
     upgradeHeights: true,
   })
   .extend({
-    peers: z.array(nodePeerSchema.partial({ height: true, headHash: true, totalDifficulty: true, chain: true })),
+    headHash: z.string(),
+    peers: z.array(nodePeerSchema.partial()),
+    /** What a node without a chain ID calls its chain. */
+    network: z.string().optional(),
+    /** What a node of a custom chain says. */
+    custom: z
+      .strictObject({
+        /** Blocks that it has heard of, and has yet to fetch. */
+        missingBlocks: z.int().min(0),
+        /** Newest blocks in which healthy nodes may differ. */
+        forkBlocks: z.int().min(0).optional(),
+        /** Top of a branch above its head that it holds to be invalid. */
+        rejectedHeight: z.int().min(0).optional(),
+        /** Its voting power, and its name among the validators. */
+        power: z.number().optional(),
+        id: z.string().optional(),
+      })
+      .optional(),
     /** What the consensus client of an Ethereum node says. */
     beacon: z
       .strictObject({

@@ -153,6 +153,8 @@ export interface Chain {
   readonly component: string
   /** Left out if the description is not known. */
   readonly chainId?: number | undefined
+  /** Set for a custom chain: its blocks have no known content. */
+  readonly hasOnlyHashes?: true | undefined
   readonly blockTimeSeconds: number
   /** When its newest block was made or, if that was seen, when it arrived: the clocks of the nodes may be wrong. */
   readonly advancedAtMs: number
@@ -167,8 +169,8 @@ export interface ChainNode {
   readonly silence?: string | undefined
   readonly height?: number
   readonly peers?: number
-  readonly poolTransactions?: number
-  readonly isMining?: boolean
+  readonly poolTransactions?: number | undefined
+  readonly isMining?: boolean | undefined
   readonly isSyncing?: boolean
   /** Why it refused the last block that broke its rules. */
   readonly refusal?: string | undefined

@@ -1,8 +1,10 @@
 import { alertBounds } from '@windlass/contract/alert-bounds'
+import { leastQuorum } from '@windlass/contract/chain-requests'
 import { genesisPeriodSeconds } from '@windlass/contract/genesis'
 import { nodeSettingsSchema } from '@windlass/contract/node-config'
 import type { ComponentOf } from '@windlass/stack/component'
-import { quorumOf } from '@windlass/stack/replicas'
+import { requestsOf } from '@windlass/stack/custom-chain'
+import type { CustomChain } from '@windlass/target/gate-spec'
 import type { Workload } from '@windlass/target/resource'
 import { isEthereum } from './ethereum-commands.ts'
 
@@ -19,7 +21,10 @@ export function chainWorkload(
   chain: Chain,
   elsewhere = 0,
 ): Pick<Workload, 'replicas' | 'rolling' | 'gates' | 'turnoverMs'> {
-  const needed = quorumOf(chain.replicas + elsewhere) - elsewhere
+  const custom = customOf(chain)
+  const counted = leastQuorum(custom?.quorum ?? 'majority', chain.replicas + elsewhere) - elsewhere
+  // Voting power is asked of the running nodes, before a release and before each replacement.
+  const needed = custom?.requests.power && custom.quorum !== 'none' ? 1 : counted
   const quorum = Math.max(1, needed)
   const { minPeers, maxLagBlocks } = nodeSettingsSchema.parse(chain.config).readiness
   const { drainSeconds, startupSeconds } = chain.pod
@@ -37,15 +42,27 @@ export function chainWorkload(
     observeBlocks: chain.observeBlocks,
     upgradeHeights: chain.consensus.upgrades.map((upgrade) => upgrade.height),
   } as const
+  // A node may read its state for minutes before it answers.
+  const turnoverMs = (drainSeconds + startupSeconds) * 1_000
+  if (custom) return { replicas, turnoverMs, rolling, gates: [ready, { ...gate, custom, reference: chain.reference }] }
   if (!isEthereum(chain))
     return { replicas, rolling: replicas === 1 ? { kind: 'together' } : rolling, gates: [ready, gate] }
-  // A consensus client may read its state for minutes before it answers.
-  const turnoverMs = (drainSeconds + startupSeconds) * 1_000
   return { replicas, turnoverMs, rolling, gates: [ready, { ...gate, source: 'ethereum', reference: chain.reference }] }
 }
 
+function customOf({ facts, quorum = 'majority', upgrade }: Chain): CustomChain | undefined {
+  if (facts === undefined) return undefined
+  return {
+    requests: requestsOf(facts),
+    auth: typeof facts === 'string' ? undefined : facts.auth,
+    quorum,
+    halt: upgrade && { height: upgrade.height, resumeMs: upgrade.resumeSeconds * 1_000 },
+  }
+}
+
 /** The longest block time, scheduled upgrades included: a wait for blocks must allow for it. */
-function slowestBlockTimeSeconds({ consensus, genesis, network }: Chain): number {
+function slowestBlockTimeSeconds({ consensus, genesis, network, blockSeconds }: Chain): number {
+  if (blockSeconds !== undefined) return blockSeconds
   if (network !== undefined) return typeof network === 'string' ? slotSeconds : network.slotSeconds
   if (genesis) return genesisPeriodSeconds(genesis) ?? consensus.blockTimeSeconds
   const scheduled = consensus.upgrades.flatMap(({ blockTimeSeconds }) => blockTimeSeconds ?? [])

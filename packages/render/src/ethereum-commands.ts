@@ -13,7 +13,7 @@ export type EthereumChain = Omit<Chain, 'client' | 'beacon' | 'network'> & {
 }
 
 export function isEthereum(chain: Chain): chain is EthereumChain {
-  return chain.client !== 'windlass'
+  return chain.beacon !== undefined
 }
 
 export const networkDirectory = '/etc/windlass/network'

@@ -107,6 +107,7 @@ const singleSecrets = ['password', 'ca', 'keys', 'signers', 'basicAuth', 'refere
 
 interface Holder extends Partial<Readonly<Record<(typeof singleSecrets)[number], SecretSource | string | undefined>>> {
   readonly kind: string
+  readonly facts?: string | { readonly auth?: SecretSource | undefined } | undefined
   readonly secrets?: Readonly<Record<string, SecretSource>> | undefined
 }
 
@@ -117,5 +118,6 @@ export function secretsOf(holder: Holder): readonly NamedSecret[] {
     return typeof source === 'object' ? [{ path: [key], source }] : []
   })
   const named = Object.entries(holder.secrets ?? {}).map(([name, source]) => ({ path: ['secrets', name], source }))
-  return [...named, ...single]
+  const auth = typeof holder.facts === 'object' ? holder.facts.auth : undefined
+  return [...named, ...single, ...(auth ? [{ path: ['facts', 'auth'], source: auth }] : [])]
 }

@@ -1,3 +1,5 @@
+import type { ChainRequests, QuorumRule } from '@windlass/contract/chain-requests'
+
 /** A condition that the running system must meet before a release continues. Plain data, judged by `rollout`. */
 export type GateSpec =
   /** Every replica runs the wanted revision and is ready. */
@@ -10,15 +12,29 @@ export type GateSpec =
   | { readonly kind: 'detector-scores'; readonly port: string; readonly minTransactions: number }
 
 /** A URL of JSON-RPC, or where a command finds one that contains a secret. */
-export type ReferenceAddress =
-  | string
+export type ReferenceAddress = string | Exclude<CommandSecret, { readonly from: 'literal' }>
+
+/** Where a command finds a secret that it uses itself. A literal one is for tests. */
+export type CommandSecret =
   | { readonly from: 'env'; readonly variable: string }
   | { readonly from: 'file'; readonly path: string }
+  | { readonly from: 'literal'; readonly value: string }
+
+/** What the description says about a chain whose nodes run any program. */
+export interface CustomChain {
+  readonly requests: ChainRequests
+  readonly auth?: CommandSecret | undefined
+  readonly quorum: QuorumRule
+  /** The program runs from this height on, and has this long to add a block to it. */
+  readonly halt?: { readonly height: number; readonly resumeMs: number } | undefined
+}
 
 export interface ChainGateSpec {
   readonly kind: 'chain'
   /** Whom to ask for the state of a node: both clients of an Ethereum node, or Windlass's own node if omitted. */
   readonly source?: 'ethereum'
+  /** If set, the nodes are asked as it says. */
+  readonly custom?: CustomChain
   /** A node of another operator, with which the nodes are compared. */
   readonly reference?: ReferenceAddress | undefined
   /** Named port that answers JSON-RPC. */

@@ -1,6 +1,6 @@
 import type { FieldOwner } from './difference.ts'
 import type { NodeTask } from './ethereum-operations.ts'
-import type { ReferenceAddress } from './gate-spec.ts'
+import type { CommandSecret, ReferenceAddress } from './gate-spec.ts'
 import type { Observation } from './observation.ts'
 import type { AppliedResource, PodChoice, Resource } from './resource.ts'
 import type { Survey, SurveyPart } from './survey.ts'
@@ -105,6 +105,9 @@ export interface Target {
 
   /** Calls a node of another operator. Errors never contain its address. */
   callReference?(address: ReferenceAddress, request: CallRequest, signal: AbortSignal): Promise<CallReply>
+
+  /** Reads a secret on the machine of the command. */
+  readSecret?(source: CommandSecret): Promise<string>
 
   /**
    * Reads a page of running pods outside the release, such as the metrics of the ingress controller, in the order of

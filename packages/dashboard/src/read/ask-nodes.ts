@@ -1,4 +1,5 @@
 import { systemClock } from '@windlass/rollout/clock'
+import { blockCall } from '@windlass/rollout/evm-blocks'
 import type { Release } from '@windlass/rollout/release'
 import { callRpc } from '@windlass/rollout/replica-call'
 import type { ChainGateSpec } from '@windlass/target/gate-spec'
@@ -50,9 +51,8 @@ export function askerOf(target: Target, { component, ordinal, spec }: NodePlace,
 
 /** The calls for so many blocks from a height down, with their whole transactions or only with their hashes. */
 export function blocksFrom(top: number, count: number, isWhole: boolean): readonly Call[] {
-  return Array.from({ length: count }, (_, below) => [
-    'eth_getBlockByNumber',
-    `0x${(top - below).toString(16)}`,
-    isWhole,
-  ])
+  return Array.from({ length: count }, (_, below) => {
+    const { method, params } = blockCall(top - below, isWhole)
+    return [method, ...params]
+  })
 }

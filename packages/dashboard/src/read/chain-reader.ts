@@ -1,11 +1,12 @@
 import { collectChainFacts, type NodeFacts } from '@windlass/rollout/chain-facts'
 import { systemClock } from '@windlass/rollout/clock'
+import { sourceOf } from '@windlass/rollout/node-source'
 import type { Release } from '@windlass/rollout/release'
 import { chainIdOf } from '@windlass/stack/chain'
 import type { Target } from '@windlass/target/target'
 import { type BlockSummary, summarySchema } from '../chain-records.ts'
 import type { Chain, ChainNode } from '../dashboard-state.ts'
-import { type Ask, askerOf, blocksFrom, findNodes } from './ask-nodes.ts'
+import { type Ask, askerOf, blocksFrom, findNodes, type NodePlace } from './ask-nodes.ts'
 import { describedStack } from './release-log.ts'
 
 /** The widest screen has room for this many. */
@@ -34,16 +35,15 @@ export class ChainReader {
         const described = components[component]
         const { nodes: facts } = await collectChainFacts({ ...context, component, spec, replicas })
         const factsOf = new Map(facts.map((node) => [node.name, node]))
-        const nodes = await Promise.all(
-          replicas.map((place) => this.#nodeOf(place.name, factsOf.get(place.name), askerOf(target, place, signal))),
-        )
+        const nodes = await Promise.all(replicas.map((place) => this.#nodeOf(place, factsOf.get(place.name), signal)))
         const known = new Map(
           replicas.flatMap(({ name }) => this.#blocks.get(name) ?? []).map((one) => [one.hash, one]),
         )
         const blocks = [...known.values()].toSorted((one, other) => other.height - one.height)
         return {
           component,
-          chainId: described?.kind === 'chain' ? chainIdOf(described) : undefined,
+          chainId: described?.kind === 'chain' && !spec.custom ? chainIdOf(described) : undefined,
+          hasOnlyHashes: spec.custom && true,
           blockTimeSeconds: spec.blockTimeSeconds,
           advancedAtMs: this.#advancedAtMs(component, blocks[0]),
           nodes,
@@ -61,11 +61,17 @@ export class ChainReader {
     return atMs
   }
 
-  async #nodeOf(name: string, facts: NodeFacts | undefined, ask: Ask): Promise<ChainNode> {
+  async #nodeOf(place: NodePlace, facts: NodeFacts | undefined, signal: AbortSignal): Promise<ChainNode> {
+    const { name, spec } = place
+    const target = this.#target
     if (facts?.state !== 'answers') return { name, hashes: [], silence: facts?.reason }
     const { height, headHash, peers, poolTransactions, mining, syncing, lastRefusal } = facts.status
     const known = this.#blocks.get(name) ?? []
-    const blocks = known[0]?.hash === headHash ? known : await latestBlocks(ask, known, height)
+    const read = () =>
+      spec.custom
+        ? latestHashes({ ...place, target, clock: systemClock, signal }, known, facts.status)
+        : latestBlocks(askerOf(target, place, signal), known, height)
+    const blocks = known[0]?.hash === headHash ? known : await read()
     this.#blocks.set(name, blocks)
     return {
       name,
@@ -93,4 +99,26 @@ async function latestBlocks(
   const [top] = known
   const news = top !== undefined && top.height < height ? await above(top.height) : []
   return news.length > 0 && news.at(-1)?.parent === top?.hash ? [...news, ...known].slice(0, shownBlocks) : above(-1)
+}
+
+/** A custom chain is asked for one hash at a time. */
+const mostAskedHashes = 12
+
+/** The same for a custom chain, of whose blocks only the hashes are known, and the time of the newest. */
+async function latestHashes(
+  node: Parameters<ReturnType<typeof sourceOf>['hashesAt']>[0],
+  known: readonly BlockSummary[],
+  { height, headTimestampSeconds }: Extract<NodeFacts, { state: 'answers' }>['status'],
+): Promise<readonly BlockSummary[]> {
+  const atMs = headTimestampSeconds === undefined ? Date.now() : headTimestampSeconds * 1_000
+  const news: BlockSummary[] = []
+  for (let at = height; at > Math.max(0, height - mostAskedHashes); at--) {
+    const found = await sourceOf(node.spec).hashesAt(node, [at])
+    const hash = found.state === 'silent' ? undefined : found.hashes[at]
+    if (hash === undefined) break
+    const joint = known.findIndex((block) => block.hash === hash)
+    if (joint >= 0) return [...news, ...known.slice(joint)].slice(0, shownBlocks)
+    news.push({ height: at, hash, parent: '', miner: '', atMs, transactions: 0, fullness: 0 })
+  }
+  return news
 }

@@ -32,7 +32,7 @@ export async function searchChain(options: {
   if (look === undefined)
     return { kind: 'nothing', reason: 'Search for the number of a block, or for a whole hash or address.' }
   const all = await findNodes(target, release, signal)
-  const chains = chain === undefined ? all : new Map([...all].filter(([component]) => component === chain))
+  const chains = new Map([...all].filter(([component, { spec }]) => !spec.custom && component === (chain ?? component)))
   let unused: Found | undefined
   for (const [component, { nodes }] of chains)
     for (const node of nodes) {
@@ -44,7 +44,11 @@ export async function searchChain(options: {
       break
     }
   if (unused !== undefined) return unused
-  if (chains.size === 0) return { kind: 'nothing', reason: 'This release has no chain.' }
+  if (chains.size === 0)
+    return {
+      kind: 'nothing',
+      reason: all.size === 0 ? 'This release has no chain.' : 'Custom chains cannot be searched.',
+    }
   return { kind: 'nothing', reason: `No node knows ${text}. It may be on another chain, or not be mined yet.` }
 }
 
@@ -55,14 +59,17 @@ type Look = (node: AskedNode) => Promise<Found | undefined>
 function lookFor(text: string, histories: AddressHistories): Look | undefined {
   if (/^0x[0-9a-f]{40}$/.test(text)) return (node) => findAddress(node, text, histories)
   if (/^0x[0-9a-f]{64}$/.test(text))
-    return async (node) => (await findBlock(node, 'eth_getBlockByHash', text)) ?? findTransaction(node, text)
+    return async (node) => (await findBlock(node, [['eth_getBlockByHash', text, true]])) ?? findTransaction(node, text)
   const digits = text.replaceAll(/[,_\s]/g, '')
   const isHeight = /^(\d{1,15}|0x[0-9a-f]{1,12})$/.test(digits)
-  return isHeight ? (node) => findBlock(node, 'eth_getBlockByNumber', `0x${Number(digits).toString(16)}`) : undefined
+  return isHeight ? (node) => findBlock(node, blocksFrom(Number(digits), 1, true)) : undefined
 }
 
-async function findBlock({ ask, component }: AskedNode, method: string, key: string): Promise<Found | undefined> {
-  const { data: block } = blockSchema.safeParse((await ask([method, key, true]))[0])
+async function findBlock(
+  { ask, component }: AskedNode,
+  calls: ReturnType<typeof blocksFrom>,
+): Promise<Found | undefined> {
+  const { data: block } = blockSchema.safeParse((await ask(...calls))[0])
   return block && { kind: 'block', component, block }
 }
 

@@ -16,6 +16,7 @@ import {
 } from '../object/context.ts'
 import { podTemplateOf } from '../object/demand.ts'
 import { type KubernetesObject, type OwnedObject, resourceId } from '../object/object.ts'
+import { customChainWorkload, withCustomChains } from '../object/with-custom-chains.ts'
 import { withValidators } from '../object/with-validators.ts'
 import { withJobs } from '../with-jobs.ts'
 import { adjustObjects } from './adjust-objects.ts'
@@ -116,7 +117,7 @@ interface RenderedComponent extends ComponentObjects {
 }
 
 function renderedComponents(described: Stack): readonly RenderedComponent[] {
-  const stack = withJobs(withValidators(described))
+  const stack = withJobs(withCustomChains(withValidators(described)))
   const namespace = namespaceOf(stack)
   const policies = Map.groupBy(networkPolicies(stack, namespace), ({ component }) => component)
   const policiesOf = (component: string) => (policies.get(component) ?? []).map(({ object }) => object)
@@ -131,7 +132,7 @@ function renderedComponents(described: Stack): readonly RenderedComponent[] {
         needs: component.needs,
         objects: adjustObjects(name, component, [...policiesOf(name), ...withFailover(described, name, objects)]),
         switched,
-        workload: workload && { ...workload, ...turnoverOf(component) },
+        workload: workload && { ...workload, ...turnoverOf(component), ...customChainWorkload(described, name) },
       }
     })
   const objects = components.flatMap((component) => component.objects)

@@ -6,6 +6,7 @@ import type { ProcessSet } from '@windlass/target/process-set'
 import { phases, type Rendered, type Workload } from '@windlass/target/resource'
 import { chainWorkload } from '../chain-workload.ts'
 import { isEthereum } from '../ethereum-commands.ts'
+import { customChainWorkload, withCustomChains } from '../object/with-custom-chains.ts'
 import { withValidators } from '../object/with-validators.ts'
 import { unrenderable } from '../unrenderable.ts'
 import { withJobs } from '../with-jobs.ts'
@@ -22,7 +23,7 @@ import { programProcesses, programWorkload } from './program.ts'
  * `RENDER_NO_LOCAL_FORM` for a component that the checks of a local environment refuse.
  */
 export function renderProcesses(options: { readonly stack: Stack }): Rendered {
-  const stack = withJobs(withValidators(options.stack))
+  const stack = withJobs(withCustomChains(withValidators(options.stack)))
   const ordered = Object.entries(stack.components).toSorted(
     ([a, one], [b, other]) => phases.indexOf(one.phase) - phases.indexOf(other.phase) || (a < b ? -1 : 1),
   )
@@ -33,7 +34,7 @@ export function renderProcesses(options: { readonly stack: Stack }): Rendered {
     const needs = component.needs.map(idOf).toSorted()
     return {
       resource: { id, component: name, phase: component.phase, needs, digest: digestOf(body), body },
-      workload: { component: name, resource: id, ...workload },
+      workload: { component: name, resource: id, ...workload, ...customChainWorkload(options.stack, name) },
     }
   })
   return {

@@ -22,6 +22,8 @@ import {
 import type { Release } from '../releases/release.ts'
 import { withLock } from '../releases/with-lock.ts'
 import { fallbackRelease, recoverRelease, runsWhole, stoppedFallback } from './fallback-release.ts'
+import { haltAfter } from './halt-height.ts'
+import { quorumGuard } from './quorum-guard.ts'
 import { startRelease } from './record-release.ts'
 import type { DeployResult, KeepRules, LockedContext, Precondition, ProcedureOptions } from './release-context.ts'
 import { restorableRelease } from './restorable-release.ts'
@@ -97,7 +99,7 @@ async function rollOutLocked(
 ): Promise<DeployResult> {
   const { signal, lost } = context
   const { description, file, intent } = wanted
-  const { rollbackOnFailure = true, keepRules, timeoutMs, keepReleases: keep = 20 } = options
+  const { keepRules, timeoutMs, keepReleases: keep = 20 } = options
   const rollbackTarget = intent.kind === 'rollback' ? intent.to : undefined
   await pruneReleases({ records: context.target.records, signal: lost, keep, rollbackTarget })
   const prepared = await prepare({ ...context, signal: AbortSignal.any([signal, lost]) }, wanted, options)
@@ -116,6 +118,8 @@ async function rollOutLocked(
   const release = await startRelease(context, started)
   const known = { releases, observation, plan, recovered }
   const fallback = stoppedFallback(known, options.continues) ?? fallbackRelease(known)
+  const isPastHalt = fallback !== undefined && haltAfter(fallback.release.number, [...releases, release]) !== undefined
+  const rollbackOnFailure = (options.rollbackOnFailure ?? true) && !isPastHalt
   return runRelease(
     { ...context, file, release, plan, fallback, before: observation, unfinished, rollbackOnFailure, keepRules },
     timeoutMs,
@@ -170,7 +174,7 @@ async function prepare(context: ProcedureOptions, wanted: WantedRelease, options
   const chains = once(() => observeChains({ target, clock, signal, rendered, observation }))
   // Chains may already follow the rules of a later, unfinished release instead of those of the current one.
   const restorable = current && (await restorableRelease({ current, releases, observation, chains, keepRules }))
-  const guards = accept.consensusRisk ? [] : [upgradeGuard]
+  const guards = [...(accept.consensusRisk ? [] : [upgradeGuard]), ...(accept.quorumLoss ? [] : [quorumGuard])]
   for (const precondition of [...guards, ...(options.preconditions ?? [])])
     await precondition({ plan, rendered, observation, releases, chains, current: restorable?.release })
   return { plan, history, observation, recovered }

@@ -2,6 +2,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import type { ChainGateSpec } from '@windlass/target/gate-spec'
 import type { Rendered, Workload } from '@windlass/target/resource'
 import { answeringNodes } from '../gates/chain-facts.ts'
+import { chainGateOf } from '../plan/chain-gate.ts'
 import type { Precondition } from './release-context.ts'
 
 /**
@@ -16,7 +17,7 @@ export const upgradeGuard: Precondition = async (facts) => {
   if (changed.length === 0) return
   const chains = await facts.chains()
   for (const { workload, heights } of changed) {
-    const spec = chainGate(workload)
+    const spec = chainGateOf(workload)
     const chain = chains.find((candidate) => candidate.resource === workload.resource)
     const heads = chain ? answeringNodes(chain.facts).map((node) => node.status.height) : []
     if (!spec || heads.length === 0) continue
@@ -37,13 +38,9 @@ export const upgradeGuard: Precondition = async (facts) => {
 function changedHeights(workload: Workload, current: Rendered | undefined): readonly number[] {
   const before = current?.workloads.find((candidate) => candidate.resource === workload.resource)
   if (!before) return []
-  const old = chainGate(before)?.upgradeHeights ?? []
-  const next = chainGate(workload)?.upgradeHeights ?? []
+  const old = chainGateOf(before)?.upgradeHeights ?? []
+  const next = chainGateOf(workload)?.upgradeHeights ?? []
   return [...next.filter((height) => !old.includes(height)), ...old.filter((height) => !next.includes(height))]
-}
-
-function chainGate(workload: Workload): ChainGateSpec | undefined {
-  return workload.gates.find((gate) => gate.kind === 'chain')
 }
 
 const marginBlocks = 5

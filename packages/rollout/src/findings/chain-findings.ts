@@ -8,20 +8,29 @@ import {
   findRuleConflict,
   type RuleConflict,
   stallAtOneLook,
+  whyRejecting,
 } from '../gates/chain-problems.ts'
 import { unknownFork } from '../gates/nodes/next-fork.ts'
+import { sourceOf } from '../gates/nodes/node-source.ts'
 import { compareChains } from '../gates/same-hash.ts'
+import { lackOfPower, whyNotSigning } from '../gates/voting-power.ts'
 import type { TargetContext } from '../plan/clock.ts'
 import { type Finding, listed } from './finding.ts'
 
 /** A chain that produces no blocks although its nodes answer. Only valid for one that should have been running all along. */
 export function stallFindings({ component, spec, facts, isAdvancing }: ObservedChain): readonly Finding[] {
   const stall = isAdvancing ? undefined : stallAtOneLook(facts, spec)
+  const lack = isAdvancing || !facts.voters ? undefined : lackOfPower({ facts, spec }, [])
+  const found = { cause: 'stalled-network', state: 'unhealthy', component } as const
+  if (lack !== undefined)
+    return [{ ...found, facts: `${stall ? describeStall(stall) : 'no block is made'}: ${lack}`, likely: tooFewVoters }]
   if (stall === undefined) return []
-  const likely = spec.source && ethereumStall
-  return [{ cause: 'stalled-network', state: 'unhealthy', component, facts: describeStall(stall), likely }]
+  return [{ ...found, facts: describeStall(stall), likely: spec.custom ? customStall : spec.source && ethereumStall }]
 }
 
+const tooFewVoters = 'Too many validators are down or cut off. Blocks follow once enough of them are back.'
+const customStall =
+  'Nothing mines or proposes blocks, too few validators vote, or the program has reached a halt height.'
 const ethereumStall =
   'The nodes are cut off, or no validator signs: after each start, one looks for a doppelganger for two epochs or more. After an epoch without blocks, consensus clients may refuse to assign duties, so that a private network does not recover.'
 
@@ -49,9 +58,13 @@ export function nodeFindings(chain: ObservedChain, suspects: readonly number[] =
       }
     }
     const comparison = compareChains(node, nodes)
-    // Ethereum has no deep forks: a node on a chain of its own is not just behind.
-    if (lag > spec.maxLagBlocks && !(spec.source && comparison === 'diverges')) {
+    const rejecting = whyRejecting(node, facts)
+    if (rejecting !== undefined) return { cause: 'forked', facts: rejecting }
+    // Only Windlass's own node says why it is on a chain of its own; any other is not just behind then.
+    if (lag > spec.maxLagBlocks && (sourceOf(spec).knowsReadiness || comparison !== 'diverges')) {
       const where = `it is at height ${height} with ${peers.length} peers, ${lag} blocks behind the best head`
+      if (chain.standing?.includes(node.ordinal))
+        return { cause: 'forked', facts: `${name} does not take the blocks of the others: ${where}, and stands still` }
       return { cause: 'behind', facts: `${name} does not keep up: ${where}` }
     }
     if (comparison !== 'agrees')
@@ -59,7 +72,7 @@ export function nodeFindings(chain: ObservedChain, suspects: readonly number[] =
         cause: 'diverged',
         facts: `${name} has other blocks than ${node.reference ? 'the reference node' : 'the other nodes'}`,
       }
-    const behind = isStalled ? undefined : behindNetwork(node, spec)
+    const behind = isStalled ? undefined : (behindNetwork(node, spec) ?? whyNotSigning(node, facts))
     return behind === undefined ? undefined : { cause: 'behind', facts: behind }
   }
   const isSuspect = ({ ordinal }: NodeFacts) => Number(suspects.includes(ordinal))
@@ -154,25 +167,40 @@ export interface ObservedChain {
   readonly unknownForks?: readonly string[] | undefined
   /** Whether its height has grown between two looks. */
   readonly isAdvancing?: boolean
+  /** Ordinals of the nodes that neither added a block between two looks nor know of one to fetch. */
+  readonly standing?: readonly number[] | undefined
 }
 
 /**
  * Queries the nodes of chains that should be running. If a chain seems to stand still, it looks twice: the clock of this
- * machine may differ from those of the nodes.
+ * machine may differ from those of the nodes. The same holds for a node of a custom chain that is behind.
  */
 export async function observeRunningChains(
   options: Parameters<typeof observeChains>[0] & { readonly callMs: number },
 ): Promise<readonly ObservedChain[]> {
   const before = await observeChains(options)
-  const still = before.filter(({ facts, spec }) => stallAtOneLook(facts, spec) !== undefined)
+  const still = before.filter((chain) => stallFindings(chain).length > 0 || idleNodes(chain).length > 0)
   if (still.length === 0) return before
   const threeBlocksMs = 3_000 * Math.max(...still.map(({ spec }) => spec.blockTimeSeconds))
   await options.clock.sleep({ ms: Math.min(threeBlocksMs, options.callMs), signal: options.signal })
   const heightOf = ({ facts }: ObservedChain) => Math.max(...answeringNodes(facts).map(({ status }) => status.height))
   return (await observeChains(options)).map((chain) => {
     const last = before.find(({ resource }) => resource === chain.resource)
-    return { ...chain, isAdvancing: last !== undefined && heightOf(chain) > heightOf(last) }
+    const standing = idleNodes(chain)
+      .filter(
+        (node) =>
+          last && idleNodes(last).some((was) => was.name === node.name && was.status.height === node.status.height),
+      )
+      .map(({ ordinal }) => ordinal)
+    return { ...chain, isAdvancing: last !== undefined && heightOf(chain) > heightOf(last), standing }
   })
+}
+
+/** Nodes of a custom chain that are behind, and know of no block to fetch. */
+function idleNodes({ facts, spec }: ObservedChain) {
+  const nodes = answeringNodes(facts)
+  const best = Math.max(...nodes.map(({ status }) => status.height))
+  return nodes.filter(({ status }) => status.custom?.missingBlocks === 0 && best - status.height > spec.maxLagBlocks)
 }
 
 /** Queries all observed nodes of every chain of a release, once. */

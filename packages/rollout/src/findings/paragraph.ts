@@ -1,6 +1,10 @@
+import { headAgeMs } from '../gates/chain-problems.ts'
+import { lackOfPower } from '../gates/voting-power.ts'
+import { haltHeightIn } from '../plan/chain-gate.ts'
 import type { Operation } from '../plan/plan.ts'
 import { serves } from '../plan/replica-state.ts'
 import { type KeptChain, keptReason } from '../releases/release.ts'
+import type { ObservedChain } from './chain-findings.ts'
 import type { Diagnosis, DiagnosisInput } from './diagnose-failure.ts'
 import { listed, sentence } from './finding.ts'
 
@@ -50,7 +54,7 @@ export function failureParagraph(options: {
     sentence(decisive === undefined ? reason : `${reason}: ${decisive}`),
     `${subject} stopped${where}${late}.`,
     servingSentence(diagnosis, input),
-    aftermath ? aftermathSentence(aftermath) : '',
+    aftermath ? aftermathSentence(aftermath, input) : '',
     hint ?? '',
   ]
     .filter((part) => part !== '')
@@ -76,7 +80,7 @@ export function briefly(paragraph: string): string {
 /**
  * Names the other replicas of the failed component that serve. Empty for a stalled network, whose nodes do not serve.
  */
-function servingSentence(diagnosis: Diagnosis, { failure, rendered, observation }: DiagnosisInput): string {
+function servingSentence(diagnosis: Diagnosis, { failure, rendered, observation, chains }: DiagnosisInput): string {
   const workload = rendered.workloads.find(({ resource }) => resource === failure.resource)
   // A job has no clients.
   if (workload?.rolling.kind === 'once') return ''
@@ -86,13 +90,31 @@ function servingSentence(diagnosis: Diagnosis, { failure, rendered, observation 
     .filter((replica) => serves(replica) && replica.name !== diagnosis.replica)
     .map((replica) => replica.name)
   if (serving.length === 0) return `No replica of ${observed.component} serves.`
+  const chain = chains.find(({ resource }) => resource === failure.resource)
+  const halt = chain && whyNoBlocks(chain)
+  if (halt !== undefined) return `${listed(serving)} ${serving.length === 1 ? 'runs' : 'run'}, but ${halt}.`
   return `${listed(serving)} ${serving.length === 1 ? 'keeps' : 'keep'} serving.`
 }
 
-function aftermathSentence(aftermath: Aftermath): string {
+/** Without a block for this long, and for five block times more, a report does not say that nodes serve. */
+const blocklessMs = 5_000
+
+function whyNoBlocks(chain: ObservedChain): string | undefined {
+  const lack = chain.facts.voters && lackOfPower(chain, [])?.split('; ', 1)[0]
+  if (lack !== undefined) return `no block is made: ${lack}`
+  const ageMs = headAgeMs(chain.facts) ?? 0
+  const hasBlocks = chain.facts.nodes.some((node) => node.state === 'answers' && node.status.height > 0)
+  if (ageMs < blocklessMs + 5_000 * chain.spec.blockTimeSeconds) return undefined
+  return hasBlocks ? `no block was made for ${Math.round(ageMs / 1000)} s` : 'no block was made yet'
+}
+
+function aftermathSentence(aftermath: Aftermath, { rendered }: DiagnosisInput): string {
+  const halts = rendered.workloads.some(({ component }) => haltHeightIn(rendered, component) !== undefined)
   const back = (to: number | undefined) => (to === undefined ? 'to no release' : `to release ${to}`)
   switch (aftermath.kind) {
     case 'left':
+      if (halts)
+        return 'It was not rolled back, because no release goes back past a halt height; correct it and deploy again.'
       return 'It was not rolled back; deploy again, or roll back.'
     case 'continued':
       return 'It is the release that ran before, so there is nothing to roll back. What has started keeps running; correct the cause, then run `windlass up` again.'

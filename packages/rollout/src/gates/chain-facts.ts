@@ -1,11 +1,9 @@
 import type { AnyNodeStatus } from '@windlass/contract/node-status'
 import type { ChainGateSpec } from '@windlass/target/gate-spec'
-import { z } from 'zod'
 import type { TargetContext } from '../plan/clock.ts'
-import { askEthereumNode, quantitySchema } from './nodes/ethereum-node.ts'
+import { askVoters, type Voter } from './nodes/described-node.ts'
 import type { NodeReport } from './nodes/node-report.ts'
-import { askWindlassNode } from './nodes/windlass-node.ts'
-import { callRpc } from './replica-call.ts'
+import { sourceOf } from './nodes/node-source.ts'
 
 /** Number of blocks below each head whose hashes are compared: more than the depth of ordinary proof-of-work forks. */
 export const comparedDepthBlocks = 3
@@ -30,6 +28,8 @@ export interface ChainFacts {
   readonly commonHeight?: number | undefined
   /** Why the nodes were not compared with their reference node, in words. */
   readonly uncompared?: string | undefined
+  /** The validators of a chain with voting power. */
+  readonly voters?: readonly Voter[] | undefined
 }
 
 interface ChainFactsOptions extends TargetContext {
@@ -43,10 +43,10 @@ interface ChainFactsOptions extends TargetContext {
 /** Asks every node for its status and health, then all for their hashes at the same heights. */
 export async function collectChainFacts(options: ChainFactsOptions): Promise<ChainFacts> {
   const { replicas, spec } = options
-  const askNode = spec.source === 'ethereum' ? askEthereumNode : askWindlassNode
+  const source = sourceOf(spec)
   const asked = await Promise.all(
     replicas.map(async ({ ordinal, name }): Promise<NodeFacts> => {
-      const report = await askNode({ ...options, ordinal, name })
+      const report = await source.status({ ...options, ordinal, name })
       return report.state === 'silent' ? { ...report, ordinal, name } : { ...report, ordinal, name, hashes: {} }
     }),
   )
@@ -54,21 +54,32 @@ export async function collectChainFacts(options: ChainFactsOptions): Promise<Cha
   const tips = asked.flatMap((node) =>
     node.state === 'answers' ? `${node.status.height} ${node.status.headHash}` : [],
   )
-  // Nodes of Ethereum mostly have the same head, which proves that they have the same chain.
-  const isOneHead = spec.source === 'ethereum' && new Set(tips).size === 1
+  // The same head proves the same chain. Windlass's own node may also have refused a block that the others hold.
+  const isOneHead = !source.knowsReadiness && new Set(tips).size === 1
   const nodes = await Promise.all(
     asked.map(async (node): Promise<NodeFacts> => {
       if (node.state === 'silent') return node
       if (isOneHead) return { ...node, hashes: { [node.status.height]: node.status.headHash } }
       const { ordinal, name } = node
-      const found = await hashesAt({ ...options, ordinal, port: spec.rpcPort }, heights)
+      // Some nodes answer a height that they do not have with their newest or oldest block.
+      const held = spec.custom ? heights.filter((height) => height > 0 && height <= node.status.height) : heights
+      const found = await source.hashesAt({ ...options, ordinal }, held)
       if (found.state !== 'silent') return { ...node, hashes: found.hashes }
-      return { state: 'silent', ordinal, name, reason: `its JSON-RPC does not answer: ${found.reason}` }
+      return {
+        state: 'silent',
+        ordinal,
+        name,
+        reason: `its ${spec.custom ? 'API' : 'JSON-RPC'} does not answer: ${found.reason}`,
+      }
     }),
   )
   const heads = nodes.flatMap((node) => (node.state === 'answers' ? [node.status.height] : []))
+  const bestHeight = Math.max(...heads)
+  const best = nodes.find((node) => node.state === 'answers' && node.status.height === bestHeight)
+  const voters = best && (await askVoters({ ...options, ordinal: best.ordinal }, bestHeight))
   const compared = await withReference(options, nodes)
-  return { atMs: options.clock.nowMs(), ...compared, commonHeight: heads.length > 0 ? Math.min(...heads) : undefined }
+  const commonHeight = heads.length > 0 ? Math.min(...heads) : undefined
+  return { atMs: options.clock.nowMs(), ...compared, commonHeight, voters }
 }
 
 export function answeringNodes(facts: ChainFacts): AnsweringNode[] {
@@ -81,51 +92,33 @@ function comparedHeights(status: AnyNodeStatus): number[] {
   return [...top, ...(status.lastRefusal ? [status.lastRefusal.height] : [])].filter((height) => height >= 0)
 }
 
-const blockSchema = z.object({ hash: z.string() })
-
-async function hashesAt(asked: Omit<Parameters<typeof callRpc>[0], 'calls'>, heights: readonly number[]) {
-  const calls = heights.map((height) => ({
-    method: 'eth_getBlockByNumber',
-    params: [`0x${height.toString(16)}`, false],
-  }))
-  const answers = await callRpc({ ...asked, calls })
-  if (answers.state === 'silent') return answers
-  const hashes: Record<number, string> = {}
-  for (const [index, height] of heights.entries()) {
-    const block = blockSchema.safeParse(answers.results[index])
-    if (block.success) hashes[height] = block.data.hash
-  }
-  return { state: answers.state, hashes }
-}
-
-const headSchema = z.tuple([quantitySchema, quantitySchema])
-
 /** Compares each node with the reference node, one block below the lower of both heads: newer ones may still compete. */
 async function withReference(
   options: ChainFactsOptions,
   nodes: readonly NodeFacts[],
 ): Promise<Pick<ChainFacts, 'nodes' | 'uncompared'>> {
-  const { reference, rpcPort: port, maxLagBlocks } = options.spec
+  const { reference, maxLagBlocks } = options.spec
+  const { head: headOf, hashesAt } = sourceOf(options.spec)
   const statuses = nodes.flatMap((node) => (node.state === 'answers' ? node.status : []))
   if (reference === undefined || statuses.length === 0) return { nodes }
   const without = (reason: string) => ({ nodes, uncompared: `not compared with the reference node: ${reason}` })
-  const other = { ...options, reference, port, ordinal: 0 }
-  const calls = ['eth_chainId', 'eth_blockNumber'].map((method) => ({ method, params: [] }))
-  const answer = await callRpc({ ...other, calls })
+  const other = { ...options, reference, ordinal: 0 }
+  const answer = await headOf(other)
   if (answer.state === 'silent') return without(answer.reason)
-  const [chainId, head] = headSchema.safeParse(answer.results).data ?? []
-  if (head === undefined) return without('it answers with an error')
-  if (statuses.every((status) => status.chainId !== chainId)) return without(`it follows the chain ${chainId}`)
+  const { network, height: head } = answer
+  if (statuses.every((status) => (status.chainId?.toString() ?? status.network) !== network))
+    return without(`it follows the chain ${network}`)
   const behind = Math.max(...statuses.map(({ height }) => height)) - head
   if (behind > maxLagBlocks) return without(`it is ${behind} blocks behind`)
-  const heightOf = ({ height }: AnyNodeStatus) => Math.max(0, Math.min(height, head) - 1)
+  const heightOf = ({ height }: AnyNodeStatus) =>
+    Math.max(Math.min(height, head, options.spec.custom ? 1 : 0), Math.min(height, head) - 1)
   const theirs = await hashesAt(other, [...new Set(statuses.map(heightOf))])
   if (theirs.state === 'silent') return without(theirs.reason)
   if (statuses.some((status) => !theirs.hashes[heightOf(status)])) return without('it lacks the compared blocks')
   const compared = nodes.map(async (node): Promise<NodeFacts> => {
     if (node.state === 'silent') return node
     const height = heightOf(node.status)
-    const own = await hashesAt({ ...options, port, ordinal: node.ordinal }, [height])
+    const own = await hashesAt({ ...options, ordinal: node.ordinal }, [height])
     const hash = own.state === 'silent' ? undefined : own.hashes[height]
     const lagBlocks = Math.max(0, head - node.status.height)
     return { ...node, reference: hash ? { lagBlocks, isSameChain: hash === theirs.hashes[height] } : undefined }

@@ -8,6 +8,7 @@ import {
   type NodeFacts,
 } from './chain-facts.ts'
 import { chainSpanMs } from './chain-times.ts'
+import { sourceOf } from './nodes/node-source.ts'
 import { compareChains } from './same-hash.ts'
 import type { Verdict } from './verdict.ts'
 
@@ -40,18 +41,27 @@ const futureMs = 15_000
 export function stallAtOneLook(facts: ChainFacts, spec: ChainGateSpec): NetworkStall | undefined {
   const nodes = answeringNodes(facts)
   const height = Math.max(0, ...nodes.map((node) => node.status.height))
-  if (height === 0 || !onOneChain(facts, spec)) return undefined
-  const forMs = facts.atMs - Math.max(...nodes.map((node) => node.status.headTimestampSeconds * 1000))
-  return forMs > -futureMs && forMs < chainSpanMs('stall', spec) ? undefined : { height, forMs, nodes: nodes.length }
+  const forMs = headAgeMs(facts)
+  if ((height === 0 && !spec.custom) || forMs === undefined || !onOneChain(facts, spec)) return undefined
+  // Other chains allow for more: Bitcoin for two hours.
+  const isTimely = spec.custom !== undefined || forMs > -futureMs
+  return isTimely && forMs < chainSpanMs('stall', spec) ? undefined : { height, forMs, nodes: nodes.length }
 }
 
-function onOneChain(facts: ChainFacts, { source, minPeers }: ChainGateSpec): boolean {
+/** Age of the newest block of all nodes; undefined if none says it. */
+export function headAgeMs(facts: ChainFacts): number | undefined {
+  const times = answeringNodes(facts).flatMap(({ status }) => status.headTimestampSeconds ?? [])
+  return times.length === 0 ? undefined : facts.atMs - Math.max(...times) * 1000
+}
+
+function onOneChain(facts: ChainFacts, spec: ChainGateSpec): boolean {
   const nodes = answeringNodes(facts)
   if (nodes.length === 0 || nodes.length < Math.min(2, facts.nodes.length)) return false
   // In its first sync an execution client keeps its old head for hours, while the network advances.
   if (nodes.every(({ status }) => status.beacon?.isUnverified)) return false
-  // Others make the blocks of Ethereum, and nodes without peers cannot see them.
-  if (source === 'ethereum' && nodes.every(({ status }) => status.peers.length < minPeers)) return false
+  if (nodes.every(({ status }) => (status.custom?.missingBlocks ?? 0) > spec.maxLagBlocks)) return false
+  // Others may make the blocks, and nodes without peers cannot see them.
+  if (sourceOf(spec).hasStrangers && nodes.every(({ status }) => status.peers.length < spec.minPeers)) return false
   // Nodes that a reference node has left behind are stuck by themselves.
   if (nodes.every(({ reference }) => reference?.lagBlocks)) return false
   return nodes.every((node) => compareChains(node, nodes) === 'agrees')
@@ -60,26 +70,27 @@ function onOneChain(facts: ChainFacts, { source, minPeers }: ChainGateSpec): boo
 export function describeStall(stall: NetworkStall): string {
   const who = stall.nodes === 1 ? 'the only node' : `any of the ${stall.nodes} nodes that answer`
   const seconds = Math.round(stall.forMs / 1000)
+  if (stall.height === 0 && seconds > 86_400) return `the network is stalled at height 0: there is no block on ${who}`
   if (seconds < 0)
     return `the network is stalled at height ${stall.height}: that block is ${-seconds} s in the future, so a clock was set back`
   return `the network is stalled at height ${stall.height}: no block for ${seconds} s on ${who}`
 }
 
-/** How far an Ethereum node is from its network: slots for its consensus client, or blocks for its execution client. */
-export function missingOf({ status: { beacon } }: AnsweringNode): number {
-  return Math.max(beacon?.distanceSlots ?? 0, beacon?.missingBlocks ?? 0)
+/** How far a node is from its network, in blocks; for a consensus client of Ethereum, in slots. */
+export function missingOf({ status: { beacon, custom } }: AnsweringNode): number {
+  return Math.max(beacon?.distanceSlots ?? 0, beacon?.missingBlocks ?? 0, custom?.missingBlocks ?? 0)
 }
 
-/** Whether the peers of an Ethereum node are those of other operators, because its stack has too few. */
-export function seeksStrangers({ nodes }: ChainFacts, { source, minPeers }: ChainGateSpec): boolean {
-  return source === 'ethereum' && nodes.length <= minPeers
+/** Whether the peers of a node are those of other operators, because its stack has too few. */
+export function seeksStrangers({ nodes }: ChainFacts, spec: ChainGateSpec): boolean {
+  return sourceOf(spec).hasStrangers && nodes.length <= spec.minPeers
 }
 
 /** A sync that takes longer is not waited for, and takes long enough to measure its rate. */
 const longSync = { leftMs: 600_000, measuredMs: 30_000, leastMissing: 64, unmeasuredMs: 120_000 }
 
 /**
- * The progress of an Ethereum node that needs long to reach its network, as in its first sync, in words; undefined if it
+ * The progress of a node that needs long to reach its network, as in its first sync, in words; undefined if it
  * makes none, or is close.
  */
 export function longSyncOf(node: AnsweringNode, { watchedMs, nodes }: ChainProgress): string | undefined {
@@ -104,14 +115,15 @@ export function longSyncOf(node: AnsweringNode, { watchedMs, nodes }: ChainProgr
 const emptySlots = 3
 
 /**
- * Why an Ethereum node does not follow its network yet, by the words of its consensus client and of the reference node:
+ * Why a node does not follow its network yet, by its own words and those of the reference node:
  * if all nodes of a stack are behind, their heads do not show it.
  */
 export function behindNetwork(
   { name, status, reference, notReady }: AnsweringNode,
   spec: ChainGateSpec,
 ): string | undefined {
-  const { distanceSlots = 0, isUnverified = false, missingBlocks = 0 } = status.beacon ?? {}
+  const { distanceSlots = 0, isUnverified = false } = status.beacon ?? {}
+  const { missingBlocks = 0 } = status.beacon ?? status.custom ?? {}
   if (missingBlocks > spec.maxLagBlocks)
     return `${name} is at ${status.height} and has yet to fetch ${missingBlocks.toLocaleString('en')} blocks`
   if (reference && reference.lagBlocks > spec.maxLagBlocks)
@@ -124,11 +136,11 @@ export function behindNetwork(
 
 /**
  * Why a node cannot be relied on while another one is replaced. Windlass's own node knows by itself whether it is ready;
- * the clients of Ethereum call themselves ready as soon as they answer.
+ * others call themselves ready as soon as they answer.
  */
 export function whyNotServing(node: NodeFacts, facts: ChainFacts, spec: ChainGateSpec): string | undefined {
   if (node.state === 'silent') return `${node.name} does not answer: ${node.reason}`
-  if (spec.source !== 'ethereum') return undefined
+  if (sourceOf(spec).knowsReadiness) return undefined
   if (node.status.peers.length < spec.minPeers)
     return `${node.name} has ${node.status.peers.length} of at least ${spec.minPeers} peers`
   const nodes = answeringNodes(facts)
@@ -136,6 +148,14 @@ export function whyNotServing(node: NodeFacts, facts: ChainFacts, spec: ChainGat
   const lag = Math.max(...nodes.map(({ status }) => status.height)) - node.status.height
   if (lag > spec.maxLagBlocks) return `${node.name} is ${lag} blocks behind the best head`
   return behindNetwork(node, spec)
+}
+
+/** Says that a node has marked blocks as invalid which others may hold, since they are ahead of it. */
+export function whyRejecting({ name, status }: AnsweringNode, facts: ChainFacts): string | undefined {
+  const top = status.custom?.rejectedHeight
+  const best = Math.max(...answeringNodes(facts).map((node) => node.status.height))
+  if (top === undefined || best < top) return undefined
+  return `${name} refuses the blocks of the others: it is at height ${status.height} with ${status.peers.length} peers, and has marked a branch up to height ${top} as invalid`
 }
 
 type BlockRefusal = NonNullable<AnyNodeStatus['lastRefusal']>

@@ -18,11 +18,19 @@ const spans = {
   conflict: { floorMs: 1_000, blocks: 1 },
   /** Time a node may stand still while the others advance. */
   standstill: { floorMs: 12_000, blocks: 8 },
+  /** Time without a block after which a chain at its halt height has stopped. */
+  halt: { floorMs: 3_000, blocks: 4 },
 } as const
 
 export function chainSpanMs(span: keyof typeof spans, spec: ChainGateSpec): number {
   const { floorMs, blocks } = spans[span]
-  return floorMs + blocks * spec.blockTimeSeconds * 1000
+  const isForBlocks = span === 'stall' || span === 'halt'
+  return floorMs + blocks * (isForBlocks ? spec.blockTimeSeconds : paceSeconds(spec)) * 1000
+}
+
+/** The block time for what needs no new block: a node of a slow chain finds peers and catches up as quickly as others. */
+export function paceSeconds({ blockTimeSeconds, custom }: ChainGateSpec): number {
+  return custom ? Math.min(blockTimeSeconds, 15) : blockTimeSeconds
 }
 
 /** Interval at which the nodes are queried. */
@@ -44,6 +52,12 @@ export function judgeUpgrades(progress: ChainProgress, spec: ChainGateSpec, subj
   const first = progress.firstBestHeight
   if (judged.length === 0 || first === undefined) return { state: 'unknown', reason: 'no node answers' }
   const lowest = Math.min(...judged.map((node) => node.status.height))
+  const halt = spec.custom?.halt?.height
+  if (halt !== undefined && lowest <= halt)
+    return {
+      state: 'waiting',
+      reason: `blocks must follow the halt at height ${halt}; the lowest node is at ${lowest}`,
+    }
   const next = spec.upgradeHeights.find(
     (height) => height <= first + upgradeHorizonBlocks && lowest < height + blocksBeyond,
   )

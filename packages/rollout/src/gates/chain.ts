@@ -10,12 +10,23 @@ import {
   collectChainFacts,
   type NodeFacts,
 } from './chain-facts.ts'
-import { behindNetwork, describeStall, findStall, judgeRefusals, longSyncOf, seeksStrangers } from './chain-problems.ts'
+import {
+  behindNetwork,
+  describeStall,
+  findStall,
+  headAgeMs,
+  judgeRefusals,
+  longSyncOf,
+  seeksStrangers,
+  whyNotServing,
+  whyRejecting,
+} from './chain-problems.ts'
 import { chainSpanMs, judgeUpgrades, sampleIntervalMs } from './chain-times.ts'
 import { followChain } from './follow-chain.ts'
 import { type Gate, scopedOrdinals, workloadOf } from './gate.ts'
 import { agreement, judgeSameHash } from './same-hash.ts'
 import { type ChainNodeFact, type GateFacts, type GateReport, type Verdict, worstVerdict } from './verdict.ts'
+import { lackOfPower, whyNotSigning } from './voting-power.ts'
 
 /**
  * Passes if the nodes form one live chain. Queries all nodes a few times per block and judges their answers over time.
@@ -80,15 +91,25 @@ export function judgeChain(options: ChainJudgement): GateReport {
     }),
   )
   const facts = chainGateFacts(progress.latest, [...syncs.values()].concat(progress.latest.uncompared ?? []))
-  const stall = findStall(progress, spec)
-  if (stall && options.stalledNetwork === 'fail')
-    return { state: 'fail', reason: `${describeStall(stall)}; no node is at fault`, facts, excuse: 'stalled-network' }
+  const halt = spec.custom?.halt
+  const resumes = halt !== undefined && (progress.bestHeight ?? 0) <= halt.height && progress.watchedMs < halt.resumeMs
+  const stall = resumes ? undefined : findStall(progress, spec)
+  if (stall && options.stalledNetwork === 'fail' && !isHaltedByMoved(options)) {
+    const why = lackOfPower({ facts: progress.latest, spec }, []) ?? 'no node is at fault'
+    return { state: 'fail', reason: `${describeStall(stall)}; ${why}`, facts, excuse: 'stalled-network' }
+  }
   if (scope.kind === 'network') return { ...judgeNetwork(progress, spec), facts }
   const worst = judgeNodes(options, stall !== undefined, syncs)
   if (worst.state !== 'pass') return { ...worst, facts }
   if (syncs.size > 0) return { state: 'pass', reason: [...syncs.values()].join('; '), facts }
   const accepted = stall ? `, despite a stall: ${describeStall(stall)}` : ''
   return { state: 'pass', reason: `one chain at height ${progress.bestHeight ?? 0}${accepted}`, facts }
+}
+
+/** Whether a custom chain may stand still because it needs a node that was just replaced. Then that node is judged. */
+function isHaltedByMoved({ progress: { latest }, spec, scope }: ChainJudgement): boolean {
+  if (spec.custom === undefined || scope.kind !== 'replicas') return false
+  return latest.nodes.some((node) => scope.moved.includes(node.ordinal) && whyNotServing(node, latest, spec))
 }
 
 /** `syncs` is the progress of the nodes that need long to reach their network, by ordinal. */
@@ -104,7 +125,7 @@ function judgeNodes(options: ChainJudgement, stalled: boolean, syncs: ReadonlyMa
       const judged = [node, progress, spec] as const
       const sync = syncs.get(node.ordinal)
       if (sync !== undefined) return [judgePeers(...judged), { state: 'pass', reason: sync }]
-      const behind = stalled ? undefined : behindNetwork(node, spec)
+      const behind = stalled ? undefined : (behindNetwork(node, spec) ?? whyNotSigning(node, latest))
       return [
         judgePeers(...judged),
         judgeLag(...judged),
@@ -130,9 +151,10 @@ function judgeNetwork(progress: ChainProgress, spec: ChainGateSpec): Verdict {
     nodes.every(({ status }) => status.beacon?.isUnverified || (status.beacon?.missingBlocks ?? 0) > spec.maxLagBlocks)
   )
     return { state: 'pass', reason: 'no node has reached the network yet' }
+  if (spec.observeBlocks === 0) return { state: 'pass', reason: 'no block is waited for' }
   const height = progress.bestHeight ?? 0
   const moved = height > (progress.firstBestHeight ?? height)
-  const ageMs = progress.latest.atMs - Math.max(...nodes.map((node) => node.status.headTimestampSeconds * 1000))
+  const ageMs = headAgeMs(progress.latest) ?? Number.POSITIVE_INFINITY
   const fresh = height > 0 && ageMs < chainSpanMs('stall', spec) / 2
   if (moved || fresh) return { state: 'pass', reason: `the network produces blocks, at height ${height}` }
   return { state: 'waiting', reason: `no block since height ${height} yet` }
@@ -160,6 +182,11 @@ function chainGateFacts(facts: ChainFacts, remarks: readonly string[]): GateFact
 function judgeHeightAdvances(node: AnsweringNode, progress: ChainProgress, spec: ChainGateSpec): Verdict {
   const from = progress.nodes.get(node.ordinal)?.inStepHeight
   if (from === undefined) return { state: 'waiting', reason: `${node.name} is not in sync yet` }
+  if (spec.observeBlocks === 0) {
+    const others = answeringNodes(progress.latest).filter(({ status }) => status.height >= node.status.height)
+    const hasHead = others.every(({ status }) => status.headHash === node.status.headHash)
+    return { state: hasHead ? 'pass' : 'waiting', reason: `${node.name} ${hasHead ? 'has' : 'lacks'} the newest block` }
+  }
   const advanced = Math.max(0, node.status.height - from)
   const reason = `${node.name}: ${advanced} of ${spec.observeBlocks} new blocks`
   return { state: advanced >= spec.observeBlocks ? 'pass' : 'waiting', reason }
@@ -170,13 +197,16 @@ function judgeLag(node: AnsweringNode, progress: ChainProgress, spec: ChainGateS
   const { height } = node.status
   const best = progress.bestHeight ?? height
   const lag = Math.max(0, best - height)
-  if (lag <= spec.maxLagBlocks) return { state: 'pass', reason: `${node.name} is at ${height} of ${best}` }
-  const finding = `${node.name} is at ${height}, ${lag} blocks behind the best head`
+  const rejecting = whyRejecting(node, progress.latest)
+  if (lag <= spec.maxLagBlocks && rejecting === undefined)
+    return { state: 'pass', reason: `${node.name} is at ${height} of ${best}` }
+  const finding = rejecting ?? `${node.name} is at ${height}, ${lag} blocks behind the best head`
   const known = progress.nodes.get(node.ordinal)
   const stillMs = progress.watchedMs - (known?.advancedAtMs ?? progress.watchedMs)
   const othersMoved = best - (known?.bestHeightThen ?? best)
-  const standsStill = stillMs >= chainSpanMs('standstill', spec) && othersMoved > spec.maxLagBlocks
+  const standsStill = stillMs >= chainSpanMs('standstill', spec) && (othersMoved > spec.maxLagBlocks || rejecting)
   if (!standsStill) return { state: 'waiting', reason: finding }
+  if (rejecting) return { state: 'fail', reason: rejecting }
   return {
     state: 'fail',
     reason: `${finding}; it has not advanced for ${Math.round(stillMs / 1000)} s, while the others added ${othersMoved} blocks`,

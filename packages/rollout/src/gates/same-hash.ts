@@ -27,7 +27,7 @@ export function agreement(facts: ChainFacts): { readonly height: number; readonl
 
 /** Depth to which nodes of one chain may differ for a moment. On Ethereum, competing blocks hardly get successors. */
 function forkDepthBlocks({ status }: AnsweringNode): number {
-  return status.beacon === undefined ? comparedDepthBlocks : 1
+  return status.custom?.forkBlocks ?? (status.beacon === undefined ? comparedDepthBlocks : 1)
 }
 
 /**
@@ -43,6 +43,9 @@ export function compareChains(
   if (node.reference) return node.reference.isSameChain ? 'agrees' : 'diverges'
   const others = nodes.filter((other) => other.ordinal !== node.ordinal)
   if (others.length === 0) return 'agrees'
+  // A node without blocks contradicts no other.
+  if (node.status.custom && [[node], others].some((side) => side.every(({ status }) => status.height === 0)))
+    return 'agrees'
   const depth = forkDepthBlocks(node)
   const hashesOfOthers = (height: number) => others.flatMap((other) => other.hashes[height] ?? [])
   const comparable = Object.keys(node.hashes)
@@ -56,7 +59,9 @@ export function compareChains(
     return [...counts.values()].every((holders) => holders.length <= mine)
   })
   if (agrees) return 'agrees'
-  return comparable.length > depth || comparable.includes(0) ? 'diverges' : 'undecided'
+  // Custom chains are compared from block 1 on.
+  const isFromStart = comparable.includes(node.status.custom ? 1 : 0)
+  return comparable.length > depth || isFromStart ? 'diverges' : 'undecided'
 }
 
 /**

@@ -46,7 +46,8 @@ function comparison({ context, resource, workload, after }: ResourceStep, scope:
   const chain = workload?.gates.find((spec) => spec.kind === 'chain')
   // A rollback may have to leave a version that answers wrongly.
   if (context.intent.kind === 'rollback') return []
-  if (scope.kind !== 'replicas' || workload === undefined || chain === undefined) return []
+  // The compared calls are those of Ethereum.
+  if (scope.kind !== 'replicas' || workload === undefined || chain === undefined || chain.custom) return []
   const observed = context.observed.get(resource.id)
   const ordinal = observed?.replicas.find(
     (replica) => !scope.ordinals.includes(replica.ordinal) && replica.readiness.state === 'ready',

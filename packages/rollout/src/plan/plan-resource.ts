@@ -1,4 +1,5 @@
 import type { Workload } from '@windlass/target/resource'
+import { chainGateOf, countsPower, haltUpgradeOf } from './chain-gate.ts'
 import { counted } from './describe-plan.ts'
 import { type ChangeStep, operationSequence, type ResourcePlan } from './operation-sequence.ts'
 import { type ResourceStep, subjectOf } from './plan-context.ts'
@@ -24,7 +25,24 @@ export function planResource(options: ResourceStep): ResourcePlan {
   if (workload?.rolling.kind === 'in-turn' && workload.replicas > 1)
     return planRolling({ ...known, workload, quorum: 1 })
   if (workload?.rolling.kind !== 'one-at-a-time') return planTogether(known)
-  return planRolling({ ...known, workload, quorum: workload.rolling.quorum })
+  if (observed && haltUpgradeOf(workload, context.previous) !== undefined)
+    return planHaltUpgrade({ ...known, workload })
+  const chain = chainGateOf(workload)
+  const ignoresPower = chain !== undefined && countsPower(chain) && context.accept.quorumLoss
+  return planRolling({ ...known, workload, quorum: ignoresPower ? 0 : workload.rolling.quorum })
+}
+
+/** A chain that has halted makes blocks again only once most nodes run the new program: all are replaced at once. */
+function planHaltUpgrade(options: ChangeStep & { readonly workload: Workload }): ResourcePlan {
+  const { context, resource, workload, change } = options
+  const observed = context.observed.get(resource.id)
+  const comparison = compareReplicas({ resource, workload, observed, restarts: change.restarts })
+  const sequence = operationSequence(options)
+  const reason = applyReason(options, comparison)
+  if (reason) sequence.apply(reason, 'hold')
+  sequence.replace({ ordinals: [...comparison.stale, ...comparison.failed], quorum: 0 })
+  sequence.gate({ kind: 'component' })
+  return sequence.end()
 }
 
 /** Whether the wanted revision of a resource had failed before; never true for a described workload. */

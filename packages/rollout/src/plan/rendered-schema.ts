@@ -1,10 +1,11 @@
-import type { GateSpec, ReferenceAddress } from '@windlass/target/gate-spec'
+import type { CustomChain, GateSpec, ReferenceAddress } from '@windlass/target/gate-spec'
 import { phases, type Rendered, type Trial } from '@windlass/target/resource'
 import { z } from 'zod'
 
 const chainGateSchema = z.strictObject({
   kind: z.literal('chain'),
   source: z.literal('ethereum').exactOptional(),
+  custom: z.custom<CustomChain>().exactOptional(),
   reference: z.custom<ReferenceAddress>().optional(),
   rpcPort: z.string(),
   metricsPort: z.string(),

@@ -1,7 +1,10 @@
 import type { Observation, ObservedReplica } from '@windlass/target/observation'
 import { collectChainFacts, type NodeFacts } from '../gates/chain-facts.ts'
 import { whyNotServing } from '../gates/chain-problems.ts'
+import { sourceOf } from '../gates/nodes/node-source.ts'
+import { lackOfPower, powerOf } from '../gates/voting-power.ts'
 import type { AnyOperationOf, RunnablePlan } from '../plan/action-operation.ts'
+import { countsPower } from '../plan/chain-gate.ts'
 import type { TargetContext } from '../plan/clock.ts'
 import { replicaCount } from '../plan/replica-state.ts'
 
@@ -25,7 +28,7 @@ export async function* replacementDecisions(
 ): AsyncGenerator<ReplacementDecision> {
   const { target, clock, signal } = context
   for (;;) {
-    let silence: string | undefined
+    let silence: Objection | undefined
     for await (const observation of target.watch({ signal })) {
       const decision = mayReplace({ ...context, operation, observation })
       if (decision.state === 'waiting') {
@@ -37,11 +40,14 @@ export async function* replacementDecisions(
       return yield decision
     }
     if (silence === undefined) return
-    yield { state: 'waiting', reason: silence }
+    yield silence
+    if (silence.state === 'fail') return
     // Then start a new watch: the current one reports only changes, and there may be none.
     await clock.sleep({ ms: askAgainMs, signal })
   }
 }
+
+type Objection = Extract<ReplacementDecision, { state: 'waiting' | 'fail' }>
 
 const askAgainMs = 1_000
 
@@ -106,20 +112,36 @@ async function silenceAmong(
     /** Replicas that the target reports as ready. */
     readonly replicas: readonly ObservedReplica[]
   },
-): Promise<string | undefined> {
+): Promise<Objection | undefined> {
   const { plan, operation, replicas } = options
   const { component, resource, quorum, ordinal } = operation
-  const gates = plan.rendered.workloads.find((workload) => workload.resource === resource)?.gates ?? []
-  const chain = gates.find((gate) => gate.kind === 'chain')
+  const workload = plan.rendered.workloads.find((candidate) => candidate.resource === resource)
+  const chain = workload?.gates.find((gate) => gate.kind === 'chain')
   if (chain === undefined || replicas.length === 0) return undefined
-  const own = chain.source === 'ethereum' ? [{ ordinal, name: '' }] : []
-  const facts = await collectChainFacts({ ...options, component, spec: chain, replicas: [...replicas, ...own] })
+  const byPower = countsPower(chain) && quorum > 0
+  // Voting power is only complete with the nodes that are not ready.
+  const all = byPower ? Array.from({ length: workload?.replicas ?? 0 }, (_, one) => one) : []
+  const further = [...new Set([...all, ...(sourceOf(chain).knowsReadiness ? [] : [ordinal])])]
+    .filter((one) => !replicas.some((replica) => replica.ordinal === one))
+    .map((one) => ({ ordinal: one, name: `${component}-${one}` }))
+  const facts = await collectChainFacts({ ...options, component, spec: chain, replicas: [...replicas, ...further] })
   const isOwn = (node: NodeFacts) => node.ordinal === ordinal
-  // Clients of Ethereum count as ready on a wrong chain. Replacing such a node interrupts nothing, and may be the remedy.
+  // Most programs count as ready on a wrong chain. Replacing such a node interrupts nothing, and may be the remedy.
   if (facts.nodes.some((node) => isOwn(node) && node.state === 'answers' && whyNotServing(node, facts, chain)))
     return undefined
+  if (byPower) {
+    if (facts.nodes.some((node) => isOwn(node) && powerOf(node) === 0)) return undefined
+    const lack = lackOfPower({ facts, spec: chain }, [ordinal])
+    const state = lackOfPower({ facts, spec: chain }, [ordinal], true) === undefined ? 'waiting' : 'fail'
+    return lack === undefined
+      ? undefined
+      : { state, reason: `the chain would halt without ${component}-${ordinal}: ${lack}` }
+  }
   const silent = facts.nodes.flatMap((node) => (isOwn(node) ? [] : (whyNotServing(node, facts, chain) ?? [])))
   const answering = replicas.length - silent.length
   if (answering >= quorum) return undefined
-  return `${answering} of ${quorum} other replicas that must serve answer; ${silent.join('; ')}`
+  return {
+    state: 'waiting',
+    reason: `${answering} of ${quorum} other replicas that must serve answer; ${silent.join('; ')}`,
+  }
 }

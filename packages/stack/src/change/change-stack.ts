@@ -44,7 +44,8 @@ function checkReplicas(name: string, component: Component, replicas: number): vo
     const { maxReplicas } = component.autoscaling
     if (replicas < 1 || replicas > maxReplicas) throw outOfBounds(name, replicas, maxReplicas)
   }
-  if (component.kind !== 'chain') return
+  // The release checks the quorum of a custom chain.
+  if (component.kind !== 'chain' || component.facts !== undefined) return
   const quorum = quorumOf(component.replicas)
   if (replicas >= quorum) return
   throw new CodedError(

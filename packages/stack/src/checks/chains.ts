@@ -13,7 +13,7 @@ const minNodes = 3
  */
 export const checkChainSize = eachComponent(({ draft, system, name }) => {
   // The quorum of a public network does not depend on one operator.
-  if (draft.kind !== 'chain' || typeof draft.network === 'string') return []
+  if (draft.kind !== 'chain' || typeof draft.network === 'string' || draft.facts !== undefined) return []
   const { replicas = minNodes } = draft
   const others = system.elsewhere[name] ?? []
   const remaining = others.reduce((sum, { nodes }) => sum + nodes, 0)
@@ -41,6 +41,32 @@ export const checkChainSize = eachComponent(({ draft, system, name }) => {
       hint: 'Only a third cluster lets a chain survive the loss of any one of them.',
     })
   return findings
+})
+
+/** Reports custom chains without a program for their target, and components that take them for a chain of Ethereum. */
+export const checkCustomChains = eachComponent(({ draft, system }): Findings => {
+  const isCustom = (name: string) => {
+    const other = system.drafts.get(name)
+    return other?.kind === 'chain' && other.facts !== undefined
+  }
+  if (draft.kind === 'detector')
+    return (draft.sources ?? []).map((source, index): Findings => {
+      if (!('component' in source) || !isCustom(source.component)) return []
+      const hint = 'If it has the JSON-RPC of Ethereum, name the address of a node instead.'
+      return {
+        path: ['sources', index, 'component'],
+        message: 'is a custom chain, which a detector cannot follow',
+        hint,
+      }
+    })
+  if (draft.kind !== 'chain' || draft.facts === undefined || system.target === undefined) return []
+  const isLocal = system.target === 'local'
+  if (draft.image === 'builtin:chain')
+    return { path: [], at: 'key', message: 'has no program', hint: isLocal ? 'Set `run` or `image`.' : 'Set `image`.' }
+  const key = isLocal && draft.run !== undefined ? 'run' : 'image'
+  if (draft.upgrade === undefined || draft.upgrade[key] !== undefined) return []
+  const message = `has no \`${key}\`, so the nodes of ${system.environment} would keep their program`
+  return { path: ['upgrade'], at: 'key', message, hint: `Set \`upgrade.${key}\`.` }
 })
 
 /** Reports upgrades that are out of order, share a height, or change nothing. */

@@ -1,7 +1,14 @@
 import type { StackFinding } from '../finding.ts'
 import { checkBackups, checkSchedules } from './backups.ts'
 import { checkAutoscaling, checkCaches, checkConfigSize, checkResources, checkVolumes } from './capacity.ts'
-import { checkChainSize, checkDevelopmentAccounts, checkTraffic, checkUpgrades, checkValidators } from './chains.ts'
+import {
+  checkChainSize,
+  checkCustomChains,
+  checkDevelopmentAccounts,
+  checkTraffic,
+  checkUpgrades,
+  checkValidators,
+} from './chains.ts'
 import { checkImages, checkWritable } from './containers.ts'
 import { checkExposure, checkRights } from './exposure.ts'
 import { checkIngresses } from './ingress.ts'
@@ -23,6 +30,7 @@ const everywhere: readonly Check[] = [
   checkUpgrades,
   checkTraffic,
   checkChainSize,
+  checkCustomChains,
   checkValidators,
   checkVariableForms,
 ]

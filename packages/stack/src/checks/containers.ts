@@ -106,6 +106,7 @@ function mountsOf(draft: Draft): Mounts {
     case 'broker':
       return { ...usual, readOnly: ['/etc/kafka/windlass', ...secretDirectories] }
     case 'chain':
+      if (draft.facts) return { ...usual, own: [draft.dataPath ?? '/data'], readOnly: secretDirectories }
       return { ...usual, volumes: [...usual.volumes, 'keys'], readOnly: ['/etc/windlass', ...secretDirectories] }
     case 'database':
       return { ...usual, own: [draft.dataPath ?? '/data'], readOnly: secretDirectories }

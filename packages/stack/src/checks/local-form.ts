@@ -1,4 +1,5 @@
 import type { ComponentKind } from '../component.ts'
+import { customPorts } from '../components/custom-chain.ts'
 import type { Draft } from '../draft.ts'
 import type { StackFinding } from '../finding.ts'
 import { builtinPrograms, isBuiltinProgram, isProgramFile } from '../program.ts'
@@ -55,8 +56,9 @@ function checkProgram(draft: Draft, { exists }: System): Findings {
   if (!('image' in draft) || draft.image === undefined) return []
   const { image, kind } = draft
   // Its clients are programs on the PATH, or named by `run`.
-  if ('client' in draft && draft.client !== undefined && draft.client !== 'windlass') return []
-  const isOwn = kind === 'service' || kind === 'job' || kind === 'database'
+  const isCustom = draft.kind === 'chain' && draft.facts !== undefined
+  if ('client' in draft && draft.client !== undefined && draft.client !== 'windlass' && !isCustom) return []
+  const isOwn = (kind === 'chain' && isCustom) || kind === 'service' || kind === 'job' || kind === 'database'
   const missing = (key: string, path: string): Findings => {
     const hint = 'Set a path relative to the stack file, or in a command to the working directory.'
     return exists(path) ? [] : { path: [key], message: `the file \`${path}\` does not exist`, hint }
@@ -96,7 +98,8 @@ export function checkLocalPorts(system: System): Findings {
   for (const [name, draft] of system.drafts) {
     if (!('ports' in draft) || draft.ports === undefined) continue
     const replicas = ('replicas' in draft && draft.replicas) || 1
-    for (const [port, base] of Object.entries<number>(draft.ports))
+    const ports = draft.kind === 'chain' && draft.facts ? customPorts(draft.ports) : draft.ports
+    for (const [port, base] of Object.entries<number>(ports))
       for (let ordinal = 0; ordinal < replicas; ordinal++) {
         const number = localPort(base, ordinal)
         const holder = holders.get(number)

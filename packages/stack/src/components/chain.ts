@@ -6,8 +6,10 @@ import { tcpPortSchema } from '@windlass/contract/quantities'
 import { z } from 'zod'
 import { chainAutoscalingSchema } from './autoscaling.ts'
 import { backupSchema } from './backup.ts'
+import { customChainFields } from './custom-chain.ts'
 import { describedSettings } from './described-settings.ts'
 import { checkClients, ethereumFields, publicNetworks } from './ethereum.ts'
+import { portNameSchema } from './name.ts'
 import { placementFields } from './placement.ts'
 import { secretSourceSchema } from './secret.ts'
 import {
@@ -20,12 +22,17 @@ import {
   workloadFields,
 } from './workload.ts'
 
+function hasPortNames(ports: object): boolean {
+  return Object.keys(ports).every((name) => portNameSchema.safeParse(name).success)
+}
+
 export const chainSchema = z
   .strictObject({
     kind: z.literal('chain').describe('Nodes of one blockchain'),
     ...placementFields('core'),
     replicas: replicasSchema.default(3).describe('Number of nodes: at least 3, on a local target at least 1'),
     ...ethereumFields,
+    ...customChainFields,
     image: imageSchema.default('builtin:chain'),
     ...localFields,
     config: describedSettings(nodeSettingsSchema)
@@ -48,16 +55,18 @@ export const chainSchema = z
       .describe('Private key with which each node signs the blocks of a Clique chain, under the same names as `keys`'),
     observeBlocks: z
       .int()
-      .min(1)
+      .min(0)
       .default(3)
-      .describe('Blocks that the chain must add before a release counts as successful'),
+      .describe('Blocks that the chain must add before a release counts as successful; with 0, the same head suffices'),
     ports: z
-      .strictObject({
+      .object({
         p2p: tcpPortSchema.default(8545),
         rpc: tcpPortSchema.default(8546),
         ws: tcpPortSchema.default(8547),
         metrics: tcpPortSchema.default(9090).describe('Health endpoints and metrics'),
       })
+      .catchall(tcpPortSchema)
+      .refine(hasPortNames, 'expected names of at most 15 lower-case letters, digits and hyphens')
       .prefault({})
       .describe('Ports of the first replica; on a local target each further replica uses ports 10 higher'),
     loadBalancers: z

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { consensusRulesSchema } from '@windlass/contract/consensus-rules'
 import { addressSchema, tcpPortSchema } from '@windlass/contract/quantities'
 import { z } from 'zod'
+import { checkCustomChain, refuseCustomFields } from './custom-chain.ts'
 import { objectNameSchema, variablesSchema } from './name.ts'
 import { secretSourceSchema } from './secret.ts'
 import { resourcesDefault } from './workload.ts'
@@ -110,7 +111,7 @@ export const ethereumFields = {
   client: z
     .enum(['windlass', ...namesOf(executionClients)])
     .default('windlass')
-    .describe('Program of the nodes: that of Windlass, or an execution client of Ethereum'),
+    .describe('Program of the nodes: that of Windlass, an execution client of Ethereum, or custom with `facts`'),
   network: z
     .union([z.enum(namesOf(publicNetworks)), privateNetworkSchema])
     .optional()
@@ -119,12 +120,15 @@ export const ethereumFields = {
   reference: z
     .union([z.url({ protocol: /^https?$/ }), fromVariable, fromFile])
     .optional()
-    .describe('JSON-RPC of another operator, to compare blocks with: a URL, or the variable or file with a secret one'),
+    .describe('Node of another operator, to compare blocks with: a URL, or the variable or file with a secret one'),
   addresses: z
     .array(z.ipv4())
     .optional()
     .describe('Public IP address of each replica, which its clients announce to the peers of a public network'),
-  args: z.array(z.string()).optional().describe('Further arguments of an execution client; they take precedence'),
+  args: z
+    .array(z.string())
+    .optional()
+    .describe('Arguments of a custom chain, or further ones of an execution client, which take precedence'),
 }
 
 /** Fields that only nodes of Windlass understand, each with the value that it has if the description omits it. */
@@ -137,9 +141,13 @@ const ownFields = {
 
 /** Reports what the clients of a chain do not understand, or what they lack. */
 export function checkClients(chain: Fields, context: z.RefinementCtx): void {
-  const refuse = (key: string, message: string) => context.addIssue({ code: 'custom', path: [key], message })
+  const refuse = (key: string | readonly string[], message: string) =>
+    context.addIssue({ code: 'custom', path: [key].flat(), message })
+  const isCustom = chain['facts'] !== undefined
+  if (isCustom) checkCustomChain(chain, refuse)
+  else refuseCustomFields(chain, refuse)
   if (chain['build'] !== undefined) refuse('build', 'is not supported for the nodes of a chain')
-  if (chain['client'] === 'windlass') {
+  if (chain['client'] === 'windlass' && !isCustom) {
     for (const key of ['network', 'beacon', 'reference', 'addresses', 'args', 'run'])
       if (chain[key] !== undefined) refuse(key, 'needs an execution client of Ethereum, such as client: geth')
     return
@@ -153,6 +161,7 @@ export function checkClients(chain: Fields, context: z.RefinementCtx): void {
     refuse('config', 'expected only `readiness`: settings of the clients are `args`')
   if (backup?.['method'] === 'archive')
     refuse('backup', 'expected method: snapshot, because clients do not stream data')
+  if (isCustom) return
   if (addresses && typeof network === 'object')
     refuse('addresses', 'is for public networks: nodes of a private one announce their own addresses')
   else if (Number(addresses?.['length']) < Number(replicas))
@@ -164,9 +173,12 @@ export function checkClients(chain: Fields, context: z.RefinementCtx): void {
     refuse('replicas', 'expected at most 10 in a private network')
   if (typeof network === 'object' && Number(autoscaling?.['maxReplicas']) > 10)
     refuse('autoscaling', 'expected at most 10 replicas in a private network')
-  for (const key of ['network', 'beacon'])
-    if (chain[key] === undefined)
-      refuse(key, 'is missing: an execution client follows a network with a consensus client')
+  if (chain['client'] === 'custom' && network === undefined && chain['beacon'] === undefined)
+    refuse('facts', 'is missing: a custom chain needs it, and a custom client of Ethereum `network` and `beacon`')
+  else
+    for (const key of ['network', 'beacon'])
+      if (chain[key] === undefined)
+        refuse(key, 'is missing: an execution client follows a network with a consensus client')
 }
 
 /** Defaults that follow from the clients and the network of a component as written; undefined if it has no such client. */

@@ -8,6 +8,7 @@ import {
   componentSchemas,
   isComponentKind,
 } from '../component.ts'
+import { customChainDefaults } from '../components/custom-chain.ts'
 import { ethereumDefaults } from '../components/ethereum.ts'
 import { type Draft, draftOf } from '../draft.ts'
 import type { StackTarget } from '../environment.ts'
@@ -145,7 +146,7 @@ type Fields = Readonly<Record<string, unknown>>
 
 function defaultsOf(value: Fields, target: StackTarget | undefined): Fields {
   const { kind, image } = value
-  const clientDefaults = ethereumDefaults(value, target === 'local')
+  const clientDefaults = customChainDefaults(value, target === 'local') ?? ethereumDefaults(value, target === 'local')
   if (clientDefaults !== undefined) return clientDefaults
   if (kind === 'chain' && target === 'local') {
     const readiness = value['replicas'] === 1 ? { readiness: { minPeers: 0 } } : {}

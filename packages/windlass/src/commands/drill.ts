@@ -1,10 +1,10 @@
 import { choose } from '@windlass/cluster/backups/backed-up'
 import { type DrillOptions, publishDrill, drill as runDrill } from '@windlass/cluster/backups/drill'
 import { createClusterTarget } from '@windlass/cluster/cluster-target'
-import { CodedError } from '@windlass/errors/coded-error'
 import { systemClock } from '@windlass/rollout/clock'
-import { callRpc } from '@windlass/rollout/replica-call'
+import { compareRestoredBlocks } from '@windlass/rollout/restored-blocks'
 import type { Drill } from '@windlass/target/drill'
+import type { Rendered } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
 import { drillText, isGood } from '../release/drills.ts'
@@ -39,7 +39,7 @@ export async function drill(
         check:
           ('check' in backup && backup.check) || (isIdle ? ['test', '-s', '/data/kafka/meta.properties'] : undefined),
         isIdle,
-        judge: component.kind === 'chain' ? sameBlocks(backedUp.component, target) : undefined,
+        judge: sameBlocks(backedUp.component, target, opened.rendered),
       }
       const found = await runDrill(wanted)
       await publishDrill(wanted, isGood(found))
@@ -53,33 +53,12 @@ export async function drill(
   }
 }
 
-/** Blocks of this last time before a backup may have been replaced since. */
-const unsettledMs = 60_000
-
-/** Compares the last restored block with the one that a live node has at that height. */
-function sameBlocks(component: string, live: Target): NonNullable<DrillOptions['judge']> {
+/** Compares the last restored blocks of a chain with those of a live node. */
+function sameBlocks(component: string, target: Target, { workloads }: Rendered): DrillOptions['judge'] {
+  const spec = workloads.find((one) => one.component === component)?.gates.find((gate) => gate.kind === 'chain')
+  if (spec === undefined) return undefined
   return async (place, backupMs, signal) => {
     using restored = createClusterTarget(place)
-    /** Waits until the node answers. */
-    const blockOf = async (target: Target, number: string) => {
-      const calls = [{ method: 'eth_getBlockByNumber', params: [number, false] }]
-      for (;;) {
-        const answer = await callRpc({ target, clock: systemClock, signal, component, ordinal: 0, port: 'rpc', calls })
-        if (answer.state === 'answered')
-          return answer.results[0] as Record<'number' | 'hash' | 'timestamp', string> | null
-        await systemClock.sleep({ ms: 500, signal })
-      }
-    }
-    let block = await blockOf(restored, 'latest')
-    while (block && Number(block.number) > 0) {
-      const height = Number(block.number)
-      if ((await blockOf(live, block.number))?.hash === block.hash)
-        return `block ${height} has the hash of the live chain`
-      if (Number(block.timestamp) * 1_000 < backupMs - unsettledMs) break
-      block = await blockOf(restored, `0x${(height - 1).toString(16)}`)
-    }
-    throw new CodedError('WINDLASS_DRILL_OTHER_CHAIN', 'the restored blocks are not those of the live chain', {
-      hint: 'Check which backup was restored, and `windlass diagnose` the live nodes.',
-    })
+    return await compareRestoredBlocks({ target, clock: systemClock, signal, component, spec, restored, backupMs })
   }
 }

@@ -15,6 +15,7 @@ import type { Rendered } from '@windlass/target/resource'
 import { type CommandContext, type CommandResult, done, exitCode, usageError } from '../command.ts'
 import { agrees } from '../release/agrees.ts'
 import { commandWords } from '../release/command-words.ts'
+import { refuseOlderVotes } from '../release/custom-chains.ts'
 import { durationText } from '../reporters/duration-text.ts'
 import { type BackupFlags, openBackups } from './backup.ts'
 import { verifyRunning } from './verify.ts'
@@ -45,6 +46,8 @@ export async function restore(options: RestoreFlags, context: CommandContext): P
     ...backedUp,
     set: options.startAs?.resources.find(({ id }) => id === backedUp.set.id) ?? backedUp.set,
   }))
+  const components = options.beside ? [] : chosen.map(({ component }) => component)
+  await refuseOlderVotes(opened, components)
   const { windlass } = commandWords(options, undefined, context)
   const result = await locked(async (signal): Promise<CommandResult | readonly Restore[]> => {
     const steps = chosen.map(

@@ -1,13 +1,10 @@
 import { type CheckResult, fails, type Outcome, passes, warns } from '@windlass/cluster/check-result'
 import { comparedDepthBlocks } from '@windlass/rollout/chain-facts'
 import { systemClock } from '@windlass/rollout/clock'
-import { callRpc } from '@windlass/rollout/replica-call'
+import { sourceOf } from '@windlass/rollout/node-source'
 import { isStandby } from '@windlass/stack/failover'
-import { z } from 'zod'
 import type { Cluster, Clusters } from './clusters.ts'
 import { runningStack } from './wanted-stack.ts'
-
-const blockSchema = z.object({ number: z.coerce.number(), hash: z.string() })
 
 /** Checks what no single cluster can see: that each chain is the same in all of them, and that one of them is active. */
 export async function compareClusters(clusters: Clusters, signal: AbortSignal): Promise<readonly CheckResult[]> {
@@ -36,19 +33,23 @@ export async function compareChains(
 ): Promise<readonly CheckResult[]> {
   const chains = new Set(clusters.flatMap(({ stack }) => Object.keys(stack.elsewhere ?? {})))
   const compared = [...chains].map(async (component): Promise<CheckResult> => {
-    const ask = async (block: string) => {
-      const found = await Promise.all(clusters.map((cluster) => blockIn(cluster, { component, block, signal })))
-      return found.flatMap((one) => one ?? [])
-    }
+    const ask = async <T>(question: Parameters<typeof firstAnswer<T>>[2]) =>
+      (await Promise.all(clusters.map((cluster) => firstAnswer(cluster, { component, signal }, question)))).flat()
     const check = { id: 'chain', title: component, component }
-    const heads = await ask('latest')
+    const heads = await ask(async (source, node) => {
+      const head = await source.head(node)
+      return head.state === 'silent' ? undefined : head.height
+    })
     if (heads.length === 0) return { ...check, ...warns('No node answers.') }
-    const height = Math.max(0, Math.min(...heads.map(({ number }) => number)) - comparedDepthBlocks)
-    const blocks = await ask(`0x${height.toString(16)}`)
-    const at = `at height ${heads.map(({ number, name }) => `${number} in ${name}`).join(', ')}`
-    if (new Set(blocks.map(({ hash }) => hash)).size <= 1)
-      return { ...check, ...passes(`${at}; block ${height} is ${blocks[0]?.hash ?? 'unknown'}`) }
-    const hashes = blocks.map(({ name, hash }) => `${hash} in ${name}`).join(', ')
+    const height = Math.max(0, Math.min(...heads.map(({ value }) => value)) - comparedDepthBlocks)
+    const blocks = await ask(async (source, node) => {
+      const found = await source.hashesAt(node, [height])
+      return found.state === 'silent' ? undefined : found.hashes[height]
+    })
+    const at = `at height ${heads.map(({ value, name }) => `${value} in ${name}`).join(', ')}`
+    if (new Set(blocks.map(({ value }) => value)).size <= 1)
+      return { ...check, ...passes(`${at}; block ${height} is ${blocks[0]?.value ?? 'unknown'}`) }
+    const hashes = blocks.map(({ name, value }) => `${value} in ${name}`).join(', ')
     const remedy =
       'The nodes of the clusters do not reach each other, or have different rules: see `windlass diagnose`.'
     return { ...check, ...fails(`${at}, but on different chains: block ${height} is ${hashes}`, remedy) }
@@ -56,17 +57,21 @@ export async function compareChains(
   return Promise.all(compared)
 }
 
-/** A block, from the first node of the cluster that has it. */
-async function blockIn(
+/** The answer of the first node of the cluster that has one. */
+async function firstAnswer<T>(
   { name, stack, target }: Cluster,
-  { component, block, signal }: { readonly component: string; readonly block: string; readonly signal: AbortSignal },
+  { component, signal }: { readonly component: string; readonly signal: AbortSignal },
+  ask: (source: NodeSource, node: Parameters<NodeSource['head']>[0]) => Promise<T | undefined>,
 ) {
   const chain = stack.components[component]
-  const calls = [{ method: 'eth_getBlockByNumber', params: [block, false] }]
-  for (let ordinal = 0; chain?.kind === 'chain' && ordinal < chain.replicas; ordinal++) {
-    const answers = await callRpc({ target, clock: systemClock, signal, component, ordinal, port: 'rpc', calls })
-    const found = answers.state === 'answered' ? blockSchema.safeParse(answers.results[0]).data : undefined
-    if (found !== undefined) return { name, ...found }
+  if (chain?.kind !== 'chain') return []
+  const { chainWorkload } = await import('@windlass/render/chain-workload')
+  const spec = chainWorkload(chain).gates.find((gate) => gate.kind === 'chain')
+  for (let ordinal = 0; spec !== undefined && ordinal < chain.replicas; ordinal++) {
+    const value = await ask(sourceOf(spec), { target, clock: systemClock, signal, component, ordinal, spec })
+    if (value !== undefined) return [{ name, value }]
   }
-  return undefined
+  return []
 }
+
+type NodeSource = ReturnType<typeof sourceOf>

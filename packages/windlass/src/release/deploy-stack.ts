@@ -1,5 +1,7 @@
 import { resolve } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
+import { systemClock } from '@windlass/rollout/clock'
+import { awaitHaltHeights } from '@windlass/rollout/halt-height'
 import { currentRelease, expectedRelease, latestRelease, readUsableReleases } from '@windlass/rollout/history'
 import type { Intent } from '@windlass/rollout/plan'
 import type { DeployResult, Precondition, ProcedureOptions } from '@windlass/rollout/release-context'
@@ -16,6 +18,7 @@ import { codeOptionsOf } from './code-options.ts'
 import { commandWords } from './command-words.ts'
 import { consensusPrecondition, keepRules } from './consensus-rules.ts'
 import { fundingBeforeJobs } from './fund-before-jobs.ts'
+import { loginPrecondition, upgradedProgramPrecondition } from './custom-chains.ts'
 import { procedureOf } from './procedure.ts'
 import { backupFirst, backupsFor, restoreOffer } from './release-backups.ts'
 import { renderCharts } from './render-charts.ts'
@@ -91,6 +94,7 @@ export async function deployStack(options: {
     until: flags.dryRun ? 'planned' : flags.wait === false ? 'applied' : 'verified',
     rollbackOnFailure: flags.rollback ?? true,
     timeoutMs: flags.timeout === undefined ? undefined : flags.timeout * 1_000,
+    say: reporter.say,
     backup: flags.backup === false ? undefined : { stack, say: reporter.say },
     accept: {
       consensusRisk: acceptConsensusRisk,
@@ -98,7 +102,10 @@ export async function deployStack(options: {
       stalledNetwork: flags.acceptStalledNetwork,
       conflicts: flags.forceConflicts,
     },
-    preconditions: [sameStackPrecondition(stack), ...(acceptConsensusRisk ? [] : [consensusPrecondition(stack)])],
+    preconditions: [
+      sameStackPrecondition(stack),
+      ...(acceptConsensusRisk ? [] : [consensusPrecondition(stack), upgradedProgramPrecondition(stack)]),
+    ],
   })
   const former = currentRelease(releases)
   if (former === undefined || !('evidence' in result)) return result
@@ -121,6 +128,8 @@ export async function deployRendered(
     readonly emit: ProcedureOptions['emit']
     readonly command: string
     readonly context: CommandContext
+    /** Shows what the release waits for before it begins. */
+    readonly say?: RolloutReporter['say'] | undefined
     /** Backs up the data that this stack may migrate, once nothing else refuses the release. */
     readonly backup?: { readonly stack: Stack; readonly say: RolloutReporter['say'] } | undefined
   },
@@ -143,6 +152,15 @@ export async function deployRendered(
         keysPrecondition(options.description, target, context),
         kindPrecondition(target, signal, report),
         permissionPrecondition(target, signal, report),
+        loginPrecondition(target),
+        awaitHaltHeights({
+          target,
+          clock: systemClock,
+          signal,
+          isPlanned: !!report,
+          acceptsRisk: options.accept?.consensusRisk ?? false,
+          say: report ?? options.say ?? (() => undefined),
+        }),
         ...(backup ? [backupFirst({ ...backup, target, signal, isPlanned: !!report, say: report ?? backup.say })] : []),
       ],
     },

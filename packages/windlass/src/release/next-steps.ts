@@ -38,7 +38,7 @@ export async function nextSteps(
       replicas.flatMap(({ addresses }) => addresses[port] ?? []).map((at) => `http://${at}`)[0]
     const [rpc, api] = [urlOf('rpc'), urlOf('api')]
     if (described.kind === 'detector' && api !== undefined) detectors.push({ component, url: api })
-    if (described.kind === 'chain' && rpc !== undefined)
+    if (described.kind === 'chain' && described.facts === undefined && rpc !== undefined)
       chains.push({ component, rpc, chainId: chainIdOf(described), ...(await accountsOf(described, rpc, signal)) })
   }
   return { chains, detectors }

@@ -3,7 +3,7 @@ import { shellWord } from './command-words.ts'
 import { shippedFile } from './text-file.ts'
 
 /** The descriptions that come with Windlass. */
-export const templateNames = ['local', 'xai', 'anomaly', 'lucid', 'programs', 'programs-anomaly'] as const
+export const templateNames = ['local', 'xai', 'anomaly', 'lucid', 'programs', 'programs-anomaly', 'cometbft'] as const
 
 export type TemplateName = (typeof templateNames)[number]
 
@@ -16,7 +16,7 @@ export async function readTemplate(options: { readonly name: TemplateName; reado
 
 /** The next step after a description is written. */
 export function nextStep({ name, file }: { readonly name: TemplateName; readonly file: string }): string {
-  return name === 'local' || name.startsWith('programs')
+  return name === 'local' || name === 'cometbft' || name.startsWith('programs')
     ? `Start it with: windlass up ${shellWord(file)}`
     : `Adapt it, then check it with: windlass check ${shellWord(file)}`
 }

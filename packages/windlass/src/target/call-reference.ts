@@ -5,7 +5,7 @@ import type { Target } from '@windlass/target/target'
 
 /** Calls reference nodes from this host. Their addresses may contain keys, so errors have no cause, and quote none. */
 export function referenceCaller(environment: NodeJS.ProcessEnv): NonNullable<Target['callReference']> {
-  return async (address, { method, headers, body = null }, signal) => {
+  return async (address, { method, path, headers, body = null }, signal) => {
     const [written, source] =
       typeof address === 'string'
         ? [address, '`reference`']
@@ -20,6 +20,11 @@ export function referenceCaller(environment: NodeJS.ProcessEnv): NonNullable<Tar
     const login = url.username + url.password && btoa(unescape(`${url.username}:${url.password}`))
     const all = login ? { ...headers, authorization: `Basic ${login}` } : { ...headers }
     Object.assign(url, { username: '', password: '' })
+    if (path !== '/') {
+      const asked = new URL(path, 'http://path.invalid')
+      url.pathname = url.pathname.replace(/\/$/, '') + asked.pathname
+      for (const [key, value] of asked.searchParams) url.searchParams.append(key, value)
+    }
     const reply = await fetch(url, { method, headers: all, body, signal }).catch((error: Error) => {
       throw failed(`no connection (${systemCode(error.cause) ?? 'unknown reason'})`)
     })

@@ -10,6 +10,7 @@ import type { Stack } from '@windlass/stack/stack'
 import { type CommandContext, usageError } from '../command.ts'
 import { referenceCaller } from './call-reference.ts'
 import { deadlinesOf, inMs, type OpenedTarget, type Timeouts } from './opened-target.ts'
+import { secretReader } from './read-secret.ts'
 
 /**
  * Includes the time to pull images, add nodes and provision volumes; a resource that cannot become ready fails long
@@ -39,6 +40,7 @@ export async function openKubernetes(
     deadlines: { ...deadlines, ...deadlinesOf(timeouts) },
     prepare: (rendered, options) => target.prepare(rendered, { ...options, places: secretPlaces(context) }),
     callReference: referenceCaller(context.environment),
+    readSecret: secretReader(context.environment),
     capabilities: (signal) => readCapabilities(connection, signal),
     place: { connection, namespace, stack },
     apiRequests: () => connection.requests,

@@ -5,6 +5,7 @@ import { createLocalTarget, type LocalTarget } from '@windlass/local/local-targe
 import type { CommandContext } from '../command.ts'
 import { referenceCaller } from './call-reference.ts'
 import { deadlinesOf, type OpenedTarget, type Timeouts } from './opened-target.ts'
+import { secretReader } from './read-secret.ts'
 
 /** Names in the `imports` of package.json; the bundled package maps them to other files. */
 const entries: Readonly<Record<string, string>> = {
@@ -27,6 +28,7 @@ export function openLocal(context: CommandContext, timeouts: Timeouts = {}): Loc
     ...target,
     deadlines: deadlinesOf(timeouts),
     callReference: referenceCaller(environment),
+    readSecret: secretReader(environment),
     forget: (options) => target.deleteHome(options),
   }
 }

@@ -30,6 +30,8 @@ export function BlockGrid({ chain, most = chain.nodes.length }: { readonly chain
       const transactions = blocks.get(hash)?.transactions
       const title = `Block ${height} ${hash}: ${transactions ?? '?'} transactions`
       const branch = Math.min(3, branches.get(hash) ?? 0)
+      if (chain.hasOnlyHashes)
+        return <span key={height} class={`block branch-${branch}`} title={`Block ${height} ${hash}`} />
       return (
         <a key={height} class={`block branch-${branch}`} href={linkTo('chain', hash)} tabIndex={-1} title={title}>
           {transactions ? brief.format(transactions) : ''}

@@ -39,31 +39,33 @@ function ChainPanels({ chain }: { readonly chain: Chain }) {
           <Mark tone={tone} /> {sentence}
         </p>
         <BlockGrid chain={chain} />
-        <div class="figures">
-          <figure>
-            <figcaption>
-              Seconds between blocks: <strong>{mean.toFixed(1)}</strong> on average, {blockTimeSeconds} wanted, at most{' '}
-              {Math.max(0, ...pauses).toFixed(0)}
-            </figcaption>
-            <LineChart
-              x={heights.slice(1)}
-              y={pauses}
-              names={['Block', 'Seconds']}
-              label={`${mean.toFixed(1)} seconds between blocks on average`}
-            />
-          </figure>
-          <figure>
-            <figcaption>
-              Transactions in a block: at most <strong>{numberText(most)}</strong>
-            </figcaption>
-            <LineChart
-              x={heights}
-              y={transactions}
-              names={['Block', 'Transactions']}
-              label={`At most ${most} transactions in a block`}
-            />
-          </figure>
-        </div>
+        {!chain.hasOnlyHashes && (
+          <div class="figures">
+            <figure>
+              <figcaption>
+                Seconds between blocks: <strong>{mean.toFixed(1)}</strong> on average, {blockTimeSeconds} wanted, at
+                most {Math.max(0, ...pauses).toFixed(0)}
+              </figcaption>
+              <LineChart
+                x={heights.slice(1)}
+                y={pauses}
+                names={['Block', 'Seconds']}
+                label={`${mean.toFixed(1)} seconds between blocks on average`}
+              />
+            </figure>
+            <figure>
+              <figcaption>
+                Transactions in a block: at most <strong>{numberText(most)}</strong>
+              </figcaption>
+              <LineChart
+                x={heights}
+                y={transactions}
+                names={['Block', 'Transactions']}
+                label={`At most ${most} transactions in a block`}
+              />
+            </figure>
+          </div>
+        )}
       </Panel>
       <Panel title="Nodes" aside={component}>
         <table>
@@ -79,29 +81,31 @@ function ChainPanels({ chain }: { readonly chain: Chain }) {
           {chainId !== undefined && ` The ID of this chain is ${chainId}.`}
         </p>
       </Panel>
-      <Panel title="Latest blocks" aside={component}>
-        <table>
-          <Columns names={['Height', 'When', 'Transactions', 'Full', 'Made by']} details={['Made by']} />
-          <tbody>
-            {blocks.slice(0, 12).map(({ hash, height, atMs, transactions: count, fullness, miner }) => (
-              <tr key={hash}>
-                <td>
-                  <a href={linkTo('chain', hash)}>{numberText(height)}</a>
-                  {isForked(hash) && <span class="bad"> fork</span>}
-                </td>
-                <td>
-                  <Ago atMs={atMs} />
-                </td>
-                <td>{numberText(count)}</td>
-                <td>{Math.round(fullness * 100)} %</td>
-                <td class="detail">
-                  <Hash hash={miner} />
-                </td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      </Panel>
+      {!chain.hasOnlyHashes && (
+        <Panel title="Latest blocks" aside={component}>
+          <table>
+            <Columns names={['Height', 'When', 'Transactions', 'Full', 'Made by']} details={['Made by']} />
+            <tbody>
+              {blocks.slice(0, 12).map(({ hash, height, atMs, transactions: count, fullness, miner }) => (
+                <tr key={hash}>
+                  <td>
+                    <a href={linkTo('chain', hash)}>{numberText(height)}</a>
+                    {isForked(hash) && <span class="bad"> fork</span>}
+                  </td>
+                  <td>
+                    <Ago atMs={atMs} />
+                  </td>
+                  <td>{numberText(count)}</td>
+                  <td>{Math.round(fullness * 100)} %</td>
+                  <td class="detail">
+                    <Hash hash={miner} />
+                  </td>
+                </tr>
+              ))}
+            </tbody>
+          </table>
+        </Panel>
+      )}
     </>
   )
 }
@@ -122,7 +126,7 @@ function NodeRow({ node, isOnly }: { readonly node: ChainNode; readonly isOnly: 
       <th scope="row">{name}</th>
       <td>{numberText(height)}</td>
       <td class={peers === 0 && !isOnly ? 'bad' : ''}>{peers}</td>
-      <td>{numberText(poolTransactions ?? 0)}</td>
+      <td>{poolTransactions === undefined ? '-' : numberText(poolTransactions)}</td>
       <td>
         {isSyncing ? 'catches up' : isMining ? 'makes blocks' : 'follows'}
         {refusal !== undefined && <div class="warn text">refused a block: {refusal}</div>}

@@ -1,24 +1,19 @@
 import { z } from 'zod'
 import { callReplica, callRpc, jsonBody } from '../replica-call.ts'
+import { blockCall, blockSchema, quantitySchema } from './evm-blocks.ts'
 import type { AskNode } from './node-report.ts'
 
 /** Named port of the beacon API. */
 const beaconPort = 'beacon'
-
-export const quantitySchema = z
-  .string()
-  .regex(/^0x[0-9a-f]+$/)
-  .transform(Number)
-const blockSchema = z.object({ number: quantitySchema, hash: z.string(), timestamp: quantitySchema })
 
 const calls = [
   { method: 'web3_clientVersion', params: [] },
   { method: 'eth_chainId', params: [] },
   { method: 'net_peerCount', params: [] },
   { method: 'eth_getBlockTransactionCountByNumber', params: ['pending'] },
-  { method: 'eth_getBlockByNumber', params: ['0x0', false] },
-  { method: 'eth_getBlockByNumber', params: ['latest', false] },
-  { method: 'eth_getBlockByNumber', params: ['finalized', false] },
+  blockCall(0),
+  blockCall('latest'),
+  blockCall('finalized'),
   { method: 'eth_syncing', params: [] },
 ]
 /** Blocks that the client has yet to fetch; it answers `false` if it thinks that there are none. */

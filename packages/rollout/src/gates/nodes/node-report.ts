@@ -2,13 +2,15 @@ import type { AnyNodeStatus } from '@windlass/contract/node-status'
 import type { ChainGateSpec } from '@windlass/target/gate-spec'
 import type { callReplica } from '../replica-call.ts'
 
+export interface Silence {
+  readonly state: 'silent'
+  readonly reason: string
+  /** Whether the node was not reached, so that it may well serve. */
+  readonly isUnseen?: true
+}
+
 export type NodeReport =
-  | {
-      readonly state: 'silent'
-      readonly reason: string
-      /** Whether the node was not reached, so that it may well serve. */
-      readonly isUnseen?: true
-    }
+  | Silence
   | {
       readonly state: 'answers'
       readonly status: AnyNodeStatus
@@ -16,10 +18,34 @@ export type NodeReport =
       readonly notReady: readonly string[]
     }
 
-/** Asks one node for its state. There is one module for each kind of node. */
-export type AskNode = (
-  options: Omit<Parameters<typeof callReplica>[0], 'port' | 'request'> & {
-    readonly name: string
-    readonly spec: ChainGateSpec
-  },
-) => Promise<NodeReport>
+/** A node of the release, or with `reference` one of another operator. */
+export type AskedNode = Omit<Parameters<typeof callReplica>[0], 'port' | 'request'> & { readonly spec: ChainGateSpec }
+
+/** Asks one node for its state. */
+export type AskNode = (options: AskedNode & { readonly name: string }) => Promise<NodeReport>
+
+export interface Head {
+  readonly state: 'answered'
+  readonly height: number
+  readonly timeSeconds?: number | undefined
+  /** What the node calls its chain. */
+  readonly network?: string | undefined
+}
+
+interface Hashes {
+  readonly state: 'answered'
+  /** By height; without the heights at which the node has no block. */
+  readonly hashes: Readonly<Record<number, string>>
+}
+
+/** All that differs between kinds of nodes. Nothing else asks a node for its state or its hashes. */
+export interface NodeSource {
+  readonly status: AskNode
+  /** Needs only the port for clients, so that a reference node answers it too. */
+  head(node: AskedNode): Promise<Head | Silence>
+  hashesAt(node: AskedNode, heights: readonly number[]): Promise<Hashes | Silence>
+  /** Whether a node is ready only while it has peers and keeps up; others are ready as soon as they answer. */
+  readonly knowsReadiness: boolean
+  /** Whether the peers of a node, and those that make its blocks, may be of other operators. */
+  readonly hasStrangers: boolean
+}

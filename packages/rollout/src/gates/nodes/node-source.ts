@@ -1,0 +1,14 @@
+import type { ChainGateSpec } from '@windlass/target/gate-spec'
+import { describedNode } from './described-node.ts'
+import { askEthereumNode } from './ethereum-node.ts'
+import { evmBlocks } from './evm-blocks.ts'
+import type { NodeSource } from './node-report.ts'
+import { askWindlassNode } from './windlass-node.ts'
+
+/** How the nodes of a chain are asked. */
+export function sourceOf({ source, custom }: ChainGateSpec): NodeSource {
+  if (custom !== undefined) return describedNode(custom.requests)
+  return source === 'ethereum'
+    ? { ...evmBlocks, status: askEthereumNode, knowsReadiness: false, hasStrangers: true }
+    : { ...evmBlocks, status: askWindlassNode, knowsReadiness: true, hasStrangers: false }
+}

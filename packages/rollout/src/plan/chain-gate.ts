@@ -1,0 +1,22 @@
+import type { ChainGateSpec } from '@windlass/target/gate-spec'
+import type { Rendered, Workload } from '@windlass/target/resource'
+
+export function chainGateOf(workload: Workload | undefined): ChainGateSpec | undefined {
+  return workload?.gates.find((gate) => gate.kind === 'chain')
+}
+
+/** Whether the quorum of a chain is a share of its voting power, instead of a number of nodes. */
+export function countsPower({ custom }: ChainGateSpec): boolean {
+  return custom?.requests.power !== undefined && custom.quorum !== 'none'
+}
+
+/** The height from which the program of a chain runs in a release; undefined if its description names none. */
+export function haltHeightIn(rendered: Rendered | undefined, component: string): number | undefined {
+  return chainGateOf(rendered?.workloads.find((one) => one.component === component))?.custom?.halt?.height
+}
+
+/** The halt height at which a workload gets another program than the `previous` release has; undefined if there is none. */
+export function haltUpgradeOf(workload: Workload, previous: Rendered | undefined): number | undefined {
+  const height = chainGateOf(workload)?.custom?.halt?.height
+  return height === haltHeightIn(previous, workload.component) ? undefined : height
+}

@@ -1,0 +1,84 @@
+import { isDeepStrictEqual } from 'node:util'
+import { CodedError } from '@windlass/errors/coded-error'
+import { collectChainFacts } from '@windlass/rollout/chain-facts'
+import { systemClock } from '@windlass/rollout/clock'
+import type { Precondition } from '@windlass/rollout/release-context'
+import type { ComponentOf } from '@windlass/stack/component'
+import { parseStack, type Stack } from '@windlass/stack/stack'
+import type { Rendered } from '@windlass/target/resource'
+import type { Target } from '@windlass/target/target'
+
+/** Refuses a release whose gates could not log in to its nodes. */
+export function loginPrecondition(target: Target): Precondition {
+  return async ({ rendered }) => {
+    for (const gate of rendered.workloads.flatMap(({ gates }) => gates))
+      if (gate.kind === 'chain' && gate.custom?.auth) await target.readSecret?.(gate.custom.auth)
+  }
+}
+
+/** Refuses a description that returns to the program from before an upgrade. Throws `WINDLASS_OLD_PROGRAM`. */
+export function upgradedProgramPrecondition(next: Stack): Precondition {
+  const programOf = ({ image, run, args }: ComponentOf<'chain'>, upgrade?: ComponentOf<'chain'>['upgrade']) => [
+    upgrade?.run ?? run ?? upgrade?.image ?? image,
+    upgrade?.args ?? args,
+  ]
+  return ({ releases }) => {
+    for (const [name, wanted] of Object.entries(next.components)) {
+      if (wanted.kind !== 'chain' || wanted.facts === undefined) continue
+      for (const { description, number } of releases) {
+        const chain = description === null ? undefined : parseStack(description).components[name]
+        if (chain?.kind !== 'chain' || chain.upgrade === undefined) continue
+        const old = programOf(chain)
+        if (isDeepStrictEqual(old, programOf(chain, chain.upgrade))) continue
+        if (!isDeepStrictEqual(old, programOf(wanted, wanted.upgrade))) continue
+        const message = `${name} would return to the program that release ${number} replaced at height ${chain.upgrade.height}.`
+        throw new CodedError('WINDLASS_OLD_PROGRAM', message, {
+          hint: 'Nothing was changed. Keep `upgrade`, or move its program to the component. If the chain has not passed the height, pass --accept-consensus-risk.',
+        })
+      }
+    }
+  }
+}
+
+/**
+ * Why a component counts as a validator, whose data holds its last vote; undefined if it does not. A node that cannot say
+ * its voting power may have some.
+ */
+async function whySigning(
+  options: {
+    readonly stack: Stack
+    readonly rendered: Rendered
+    readonly target: Target
+    readonly signal: AbortSignal
+  },
+  component: string,
+): Promise<string | undefined> {
+  const { stack, rendered, target, signal } = options
+  const chain = stack.components[component]
+  const spec = rendered.workloads.find((one) => one.component === component)?.gates.find((one) => one.kind === 'chain')
+  if (chain?.kind !== 'chain' || chain.signs === false) return undefined
+  if (chain.signs) return 'it has `signs: true`'
+  if (spec?.custom?.requests.power === undefined) return undefined
+  const replicas = Array.from({ length: chain.replicas }, (_, ordinal) => ({
+    ordinal,
+    name: `${component}-${ordinal}`,
+  }))
+  const { nodes } = await collectChainFacts({ target, clock: systemClock, signal, component, spec, replicas })
+  const node = nodes.find((one) => one.state === 'silent' || one.status.custom?.power !== 0)
+  return node && `${node.name} ${node.state === 'silent' ? 'does not answer, and may have' : 'has'} voting power`
+}
+
+/** Refuses to replace the data of validators by older data. Throws `WINDLASS_NODE_SIGNS`. */
+export async function refuseOlderVotes(
+  options: Parameters<typeof whySigning>[0],
+  components: readonly string[],
+): Promise<void> {
+  for (const component of components) {
+    const why = await whySigning(options, component)
+    if (why === undefined) continue
+    const message = `${component} signs: ${why}. With an older last vote, a validator can sign twice.`
+    throw new CodedError('WINDLASS_NODE_SIGNS', message, {
+      hint: 'Nothing was changed. Restore with --beside, and copy all but the last vote. If no node has a key, or a remote signer keeps the vote, set `signs: false`.',
+    })
+  }
+}

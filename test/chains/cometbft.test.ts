@@ -1,0 +1,106 @@
+import { resolve } from 'node:path'
+import { expect, test } from 'vitest'
+import { parse, stringify } from 'yaml'
+import { healthText, needsNode, outcomeOf } from '../harness/other-chains.ts'
+import { Place } from '../harness/place.ts'
+
+/** Writes the stack of `init --from cometbft` with free ports, and returns a function that changes its nodes. */
+async function template(place: Place, validators = 4) {
+  await place.done(['init', '--from', 'cometbft'])
+  const stack = parse(place.read('windlass.yaml').replace('--v 4', `--v ${validators} --n ${4 - validators}`))
+  const { node } = stack.components
+  node.ports = { rpc: place.ports.rpc, p2p: place.ports.p2p }
+  const change = (more: object) =>
+    place.write(
+      'windlass.yaml',
+      stringify({ ...stack, components: { ...stack.components, node: { ...node, ...more } } }),
+    )
+  change({})
+  return { change, args: node.args as string[], run: node.run as string[] }
+}
+
+async function heightOf(place: Place): Promise<number> {
+  const { rows } = JSON.parse((await place.done(['status', '--json'])).stdout) as { rows: { height?: number }[] }
+  return Math.max(...rows.map(({ height = 0 }) => height))
+}
+
+test('four validators of CometBFT are replaced one at a time, and a release without peers goes back', async (context) => {
+  needsNode(context, 'cometbft')
+  await using place = await Place.make()
+  const { change, args } = await template(place)
+  await place.done(['up', '--detach'])
+  change({ args: [...args, '--moniker=second'] })
+  await place.done(['deploy'])
+  expect(await healthText(place)).toContain(' healthy: release')
+
+  change({ args: [...args, '--p2p.laddr=tcp://127.0.0.1:0', '--p2p.persistent_peers='] })
+  expect(await outcomeOf(place, ['deploy'])).toEqual([
+    3,
+    expect.stringMatching(/node-0 cannot peer.*node-1, node-2 and node-3 keep serving.*rolled back to release 2/),
+  ])
+})
+
+test('three validators cannot spare one, and a node without voting power does not help', async (context) => {
+  needsNode(context, 'cometbft')
+  await using place = await Place.make()
+  const { change, args } = await template(place, 3)
+  await place.done(['up', '--detach'])
+  change({ args: [...args, '--p2p.laddr=tcp://127.0.0.1:0', '--p2p.persistent_peers='] })
+  const [, refusal] = await outcomeOf(place, ['deploy'])
+  expect(refusal).toContain('node would halt: without node-0, validators with 2 of 3 voting power remain')
+
+  const [exitCode, report] = await outcomeOf(place, ['deploy', '--accept-quorum-loss'])
+  expect([exitCode, report]).toEqual([3, expect.stringMatching(/node-0 cannot peer.* run, but no block is made/)])
+  expect(report).not.toContain('keep serving')
+})
+
+test('a validator that is absent from the blocks does not count for the quorum', async (context) => {
+  needsNode(context, 'cometbft')
+  await using place = await Place.make()
+  const { change, args } = await template(place)
+  change({ replicas: 3 })
+  await place.done(['up', '--detach'])
+  await expect.poll(() => heightOf(place), { timeout: 60_000 }).toBeGreaterThan(4)
+  change({ replicas: 3, args: [...args, '--moniker=second'] })
+  expect((await outcomeOf(place, ['deploy']))[1]).toMatch(
+    /2 of 4 voting power remain.*lack the signature of [0-9A-F]{40}/,
+  )
+})
+
+test('an upgrade waits for its halt height, replaces all nodes together, and is never rolled back', async (context) => {
+  needsNode(context, 'cometbft')
+  await using place = await Place.make()
+  const { change, run } = await template(place)
+  const application = resolve(import.meta.dirname, '../fixtures/halting-app.ts')
+  const program = (haltHeight: string) => [
+    'sh',
+    '-ec',
+    `socket=$WINDLASS_DATA_DIR/app
+    rm -f "$socket"
+    "${process.execPath}" "${application}" "$socket" ${haltHeight} &
+    until [ -S "$socket" ]; do sleep 0.1; done
+    set -- "$@" --proxy_app "unix://$socket"
+    ${run[2]}`,
+    'start',
+  ]
+  const height = 30
+  const old = { run: program(String(height)) }
+  change(old)
+  await place.done(['up', '--detach'])
+
+  change({ ...old, upgrade: { height: 2, run: program('') } })
+  expect((await outcomeOf(place, ['deploy']))[1]).toContain('node did not halt at height 2')
+
+  change({ ...old, upgrade: { height, run: ['sh', '-c', 'echo "error: the new program is broken"; exit 1'] } })
+  expect((await outcomeOf(place, ['deploy']))[1]).toMatch(/node: halted at height (28|29|30).*It was not rolled back/)
+
+  change({ ...old, upgrade: { height, run: program('') } })
+  await place.done(['deploy'])
+  expect(await heightOf(place)).toBeGreaterThan(height)
+
+  expect((await outcomeOf(place, ['rollback', '1']))[1]).toContain('the earlier program cannot follow the chain')
+  change(old)
+  expect((await outcomeOf(place, ['deploy']))[1]).toContain('would return to the program that release 2 replaced')
+  change({ run: program('') })
+  expect((await outcomeOf(place, ['plan']))[1]).not.toContain('runs another revision')
+})
