@@ -66,7 +66,7 @@ export interface Trial {
   readonly replicas: number
   /** The resource that divides the requests, once for each share that the new version gets, in percent. */
   readonly steps: readonly { readonly percent: number; readonly route: Resource }[]
-  /** Pods whose metrics count the requests to both versions, with the labels of each version there. */
+  /** Pods whose metrics count the requests to both versions, with the labels of each; `*` is any text, `#` a number. */
   readonly counters: {
     readonly pods: PodChoice
     readonly old: readonly string[]

@@ -74,6 +74,11 @@ export function planTrial(
     const pair = { old: { component: workload.component, ordinal: 0 }, next: { component, ordinal: 0 } }
     gate({ kind: 'same-answers', port, ...pair }, `${component} must answer like ${workload.component}`)
   }
+  if (reached < 0 && steps[0]?.percent === 100)
+    gate(
+      { kind: 'usual-requests', trial: { ...rest, component } },
+      `the requests to ${workload.component} must be counted`,
+    )
   for (const { percent, route: divided } of steps.slice(Math.max(0, reached))) {
     add(apply(divided, `${percent}`, `${percent} % of requests go to ${component}`))
     // The old version stays for its time only once the new one gets everything.

@@ -75,6 +75,8 @@ const trialGateSchema = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('same-answers'), port: z.string(), old: replicaSchema, next: replicaSchema }),
   /** The chain and the detector that can stop a trial have been read, so that its steps see what is new. */
   z.strictObject({ kind: z.literal('baseline'), trial: z.custom<Omit<Trial, 'steps'>>() }),
+  /** The requests to the old version have been counted, before a switch that leaves it none. */
+  z.strictObject({ kind: z.literal('usual-requests'), trial: z.custom<Omit<Trial, 'steps'>>() }),
   /** A version gets no more requests, so that it can stop: ingress controllers need some seconds to follow a change. */
   z.strictObject({
     kind: z.literal('unused'),

@@ -1,5 +1,5 @@
 import type { Rendered } from '@windlass/target/resource'
-import { upgradeHorizonBlocks } from '../gates/chain-times.ts'
+import { paceSeconds, upgradeHorizonBlocks } from '../gates/chain-times.ts'
 import type { AnyOperation } from '../plan/action-operation.ts'
 import type { OperationOf } from '../plan/plan.ts'
 
@@ -45,6 +45,7 @@ export function deadlineMs(operation: AnyOperation, rendered: Rendered, deadline
       return deadlines.removeMs
     case 'gate': {
       if (operation.gate.kind === 'traffic') return 2 * (operation.gate.trial.stepMs + operation.gate.trial.keepMs)
+      if (operation.gate.kind === 'usual-requests') return deadlines.gateMs + operation.gate.trial.stepMs
       if (workload?.rolling.kind === 'once') return Math.max(deadlines.gateMs, workload.rolling.withinMs)
       const gates = [operation.gate, ...(workload?.gates ?? [])]
       return Math.max(deadlines.gateMs, turnoverMs) + Math.max(0, ...gates.map(chainTimeMs))
@@ -56,5 +57,6 @@ function chainTimeMs(gate: OperationOf<'gate'>['gate']): number {
   if (gate.kind !== 'chain') return 0
   // Blocks until the chain has passed an upgrade, at half of its target speed.
   const upgradeBlocks = gate.upgradeHeights.length > 0 ? 2 * (upgradeHorizonBlocks + 2) : 0
-  return (chainGateBlocks + upgradeBlocks) * gate.blockTimeSeconds * 1000
+  const blockSeconds = gate.observeBlocks > 0 ? gate.blockTimeSeconds : paceSeconds(gate)
+  return (chainGateBlocks + upgradeBlocks) * blockSeconds * 1000 + (gate.custom?.halt?.resumeMs ?? 0)
 }

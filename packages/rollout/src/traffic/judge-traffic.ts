@@ -1,12 +1,13 @@
 import type { Trial } from '@windlass/target/resource'
 import type { GateReport } from '../gates/verdict.ts'
+import { failuresText, grouped, moreFailures, slowerTail, type Worsening } from './compare-versions.ts'
 import type { TrafficDecision } from './decision.ts'
 import type { RequestCounts, VersionCounts } from './request-counts.ts'
 
-/** Failures that chance explains in fewer than one of 10,000 looks: a step looks hundreds of times. */
-const certainDeviations = 4
-/** With fewer failures nothing is certain. */
-const fewestFailures = 5
+/** While the new version looks worse and that is not certain, a step counts up to this many times its requests. */
+const mostRequestsTimes = 8
+/** Fewer requests to the old version are no measure. */
+const leastOldRequests = 30
 /** New answers may take this many times as long as the old ones, and this much longer. */
 const slowerTimes = 2
 const slowerSeconds = 0.05
@@ -33,21 +34,37 @@ export function judgeTraffic(options: {
   const { old, next } = counts
   const shares = `${percent} % of requests go to ${names.next}: ${failuresText(next)} failed (${names.old}: ${failuresText(old)})`
   const enough = next.requests >= trial.requests
-  const slow = enough && isSlower(next, old) ? [`an answer takes ${millis(next)} ms instead of ${millis(old)} ms`] : []
-  // Prometheus may scrape the new version first.
-  const isAlone = percent < 100 && old.requests === 0 && next.failed > 0
-  const doubts = [...slow, ...problems, ...(isAlone ? [`no request to ${names.old} was counted`] : [])]
+  const isCounted = next.requests >= mostRequestsTimes * trial.requests
+  const inWords = ({ what, ...sides }: Worsening) =>
+    `${failuresText(sides.next)} ${what} (${names.old}: ${failuresText(sides.old)})`
+  const [failures, tails] = [moreFailures(next, old), slowerTail(next, old)]
+  const [failure, tail] = [failures, tails].map((found) => found.find(({ grade }) => grade === 'certain'))
+  const slow = [
+    ...(enough && isSlower(next, old) ? [`an answer takes ${millis(next)} ms instead of ${millis(old)} ms`] : []),
+    ...(enough && tail ? [inWords(tail)] : []),
+  ]
+  const unmeasured =
+    old.requests === 0 ? `no request to ${names.old} was counted` : `too few requests to ${names.old} were counted`
+  const lacksMeasure = next.requests > 0 && old.requests < leastOldRequests
+  const doubts = [...slow, ...problems, ...(lacksMeasure ? [unmeasured] : [])]
   const report = (state: GateReport['state'], ...why: readonly string[]) => ({
     state,
     reason: [shares, ...why].join('; '),
   })
   if (decision?.answer === 'abort') return report('fail', `stopped by ${decision.by}`)
   if (harm !== undefined) return report('fail', harm)
-  if (!isAlone && failsMore(next, old)) return report('fail')
+  // Errors of the server need no explanation if there are no others.
+  const isPlain = /^(failed|had status 5)/.test(failure?.what ?? '') && failure?.next.failed === next.failed
+  if (failure) return report('fail', ...(isPlain ? [] : [inWords(failure)]))
+  if (lacksMeasure && percent === 100 && enough && 2 * next.failed > next.requests) return report('fail', unmeasured)
   if (decision !== undefined) return report('pass', `promoted by ${decision.by}`)
+  if (isCounted && slow.length > 0 && !trial.confirm) return report('fail', ...slow)
+  const [suspicion] = [...failures, ...tails]
   const goes = enough && doubts.length === 0 && !trial.confirm
   const endsMs = startedMs + trial.keepMs + (goes ? 0 : trial.stepMs)
   const wanted = `${grouped(trial.requests)} requests`
+  if (goes && nowMs >= endsMs && nowMs < endsMs + trial.stepMs && suspicion && !isCounted)
+    return report('waiting', `counts more requests, because ${inWords(suspicion)}`)
   if (nowMs >= endsMs) {
     if (goes) return report('pass')
     const lacks = trial.confirm ? 'it was not promoted in time' : `a judgement takes ${wanted}`
@@ -60,22 +77,6 @@ export function judgeTraffic(options: {
   return report('waiting', ...doubts, waits)
 }
 
-type Failures = Pick<RequestCounts, 'requests' | 'failed'>
-
-/** `31 of 1,204` */
-export function failuresText({ failed, requests }: Failures): string {
-  return `${grouped(failed)} of ${grouped(requests)}`
-}
-
-/** Whether more of the new requests fail than chance explains (two-proportion z-test, one-sided). */
-export function failsMore(next: Failures, old: Failures): boolean {
-  if (next.failed < fewestFailures) return false
-  if (old.requests === 0) return next.failed / next.requests > 0.01
-  const common = (next.failed + old.failed) / (next.requests + old.requests)
-  const deviation = Math.sqrt(common * (1 - common) * (1 / next.requests + 1 / old.requests))
-  return next.failed / next.requests - old.failed / old.requests > certainDeviations * deviation
-}
-
 function isSlower(next: RequestCounts, old: RequestCounts): boolean {
   if (old.requests === 0) return false
   const [slow, usual] = [next.seconds / next.requests, old.seconds / old.requests]
@@ -84,8 +85,4 @@ function isSlower(next: RequestCounts, old: RequestCounts): boolean {
 
 function millis({ seconds, requests }: RequestCounts): string {
   return grouped(Math.round((seconds / requests) * 1000))
-}
-
-function grouped(count: number): string {
-  return count.toLocaleString('en-US')
 }

@@ -1,15 +1,24 @@
 import type { Trial } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
+import { z } from 'zod'
 import { askPrometheus } from '../capacity/ask-prometheus.ts'
 
 /** Requests to one version, as an ingress controller counts them. */
-export interface RequestCounts {
-  readonly requests: number
-  /** Answered with a status of 500 or above, or not at all. */
-  readonly failed: number
+export const requestCountsSchema = z.object({
+  requests: z.number(),
+  /** Answered with a status of 400 or above, or not at all. */
+  failed: z.number(),
   /** Time that the answers took together. */
-  readonly seconds: number
-}
+  seconds: z.number(),
+  /** The failed ones by status. */
+  statuses: z.record(z.string(), z.number()),
+  /** Answers that took longer than each bound of the histogram, in seconds. */
+  slowerThan: z.record(z.string(), z.number()),
+})
+
+export type RequestCounts = z.infer<typeof requestCountsSchema>
+
+export const noRequests: RequestCounts = { requests: 0, failed: 0, seconds: 0, statuses: {}, slowerThan: {} }
 
 /** Both versions of a workload. */
 export interface VersionCounts {
@@ -18,7 +27,7 @@ export interface VersionCounts {
 }
 
 /** Metrics of Traefik, with the labels `code` and `service`. */
-const metric = /^traefik_service_(requests_total|request_duration_seconds_sum)\{(.*)\} (\S+)$/gm
+const metric = /^traefik_service_(requests_total|request_duration_seconds_(?:sum|bucket))\{(.*)\} (\S+)$/gm
 
 /** Reads the counters of each pod of the ingress controller, by its place in the answer; or those of the queries. */
 export async function readCounts(
@@ -31,8 +40,9 @@ export async function readCounts(
     return series.reduce((sum, { value }) => sum + (value?.[1] ?? 0), 0)
   }
   const queried = async ({ requests, failed, seconds }: Readonly<Record<string, string>>): Promise<RequestCounts> => ({
-    requests: await total(requests),
-    failed: await total(failed),
+    ...noRequests,
+    requests: Math.round(await total(requests)),
+    failed: Math.round(await total(failed)),
     seconds: await total(seconds),
   })
   if (queries) return [{ old: await queried(queries.old), next: await queried(queries.next) }]
@@ -40,19 +50,54 @@ export async function readCounts(
   return pages.map((page) => ({ old: countsIn(page, counters.old), next: countsIn(page, counters.next) }))
 }
 
-function countsIn(page: string, services: readonly string[]): RequestCounts {
-  const samples = [...page.matchAll(metric)].map(([, name, labels = '', value]) => {
+/** The requests to some services on a page of metrics. In their names, `*` stands for any text and `#` for a number. */
+export function countsIn(page: string, services: readonly string[]): RequestCounts {
+  const patterns = services.map((name) => name.replaceAll('.', '\\.').replaceAll('*', '.*').replaceAll('#', '\\d+'))
+  const own = new RegExp(`^(${patterns.join('|')})$`)
+  const counts = structuredClone(noRequests)
+  const within: Record<string, number> = {}
+  for (const [, name = '', labels = '', text] of page.matchAll(metric)) {
     const label = (key: string) => new RegExp(`(?:^|,)${key}="([^"]*)"`).exec(labels)?.[1] ?? ''
-    // The time of a WebSocket is how long it was open.
-    const isTime = name !== 'requests_total' && label('protocol') !== 'websocket'
-    return { name, isTime, code: Number(label('code')), service: label('service'), value: Number(value) }
-  })
-  const own = samples.filter(({ service }) => services.includes(service))
-  const total = (counted: typeof own) => counted.reduce((sum, { value }) => sum + value, 0)
-  const requests = own.filter(({ name }) => name === 'requests_total')
-  return {
-    requests: total(requests),
-    failed: total(requests.filter(({ code }) => code >= 500)),
-    seconds: total(own.filter(({ isTime }) => isTime)),
+    const [value, status] = [Number(text), label('code')]
+    if (!own.test(label('service'))) continue
+    if (name === 'requests_total') {
+      counts.requests += value
+      if (Number(status) < 400) continue
+      counts.failed += value
+      counts.statuses[status] = (counts.statuses[status] ?? 0) + value
+    }
+    // The time of a stream is how long it was open.
+    else if (['websocket', 'sse'].includes(label('protocol'))) continue
+    else if (name.endsWith('sum')) counts.seconds += value
+    else within[label('le')] = (within[label('le')] ?? 0) + value
   }
+  const { '+Inf': timed = 0, ...bounded } = within
+  for (const [bound, count] of Object.entries(bounded)) counts.slowerThan[bound] = timed - count
+  return counts
+}
+
+/** Sums over all pods. A pod that has restarted counts from zero again. */
+export function countedSince(
+  version: keyof VersionCounts,
+  before: readonly VersionCounts[] = [],
+  now: readonly VersionCounts[] = [],
+): RequestCounts {
+  return now.reduce((sum, pod, index) => {
+    const last = pod[version]
+    const known = before[index]?.[version] ?? noRequests
+    const start = known.requests > last.requests ? noRequests : known
+    const added = (read: (counts: RequestCounts) => number | undefined) =>
+      (read(sum) ?? 0) + Math.max(0, (read(last) ?? 0) - (read(start) ?? 0))
+    const each = (part: 'statuses' | 'slowerThan') =>
+      Object.fromEntries(
+        Object.keys({ ...sum[part], ...last[part] }).map((key) => [key, added((one) => one[part][key])]),
+      )
+    return {
+      requests: added(({ requests }) => requests),
+      failed: added(({ failed }) => failed),
+      seconds: added(({ seconds }) => seconds),
+      statuses: each('statuses'),
+      slowerThan: each('slowerThan'),
+    }
+  }, noRequests)
 }

@@ -7,8 +7,9 @@ import type { TargetContext } from '../plan/clock.ts'
 import type { OperationOf, TrialGate } from '../plan/plan.ts'
 import { readDecision, writeStep } from './decision.ts'
 import { judgeTraffic } from './judge-traffic.ts'
-import { type RequestCounts, readCounts, type VersionCounts } from './request-counts.ts'
+import { countedSince, noRequests, type RequestCounts, readCounts, type VersionCounts } from './request-counts.ts'
 import { sameAnswers } from './same-answers.ts'
+import { readUsual, usualRequestsCounted, writeUsual } from './usual-requests.ts'
 import { harmWatch, takeBaseline } from './watch-chain.ts'
 
 type AnyGate = OperationOf<'gate'>
@@ -44,6 +45,8 @@ export function runAnyGate(
       return numbers ? trafficServed(context, { ...operation, gate }, numbers) : []
     case 'baseline':
       return numbers ? baselineTaken({ ...context, ...gate.trial }) : []
+    case 'usual-requests':
+      return numbers ? usualRequestsCounted(context, gate.trial) : []
     case 'unused':
       return versionUnused(context, gate)
     default:
@@ -74,7 +77,7 @@ async function* versionUnused(
   for (let waitedMs = 0; waitedMs < longestUseMs; waitedMs += standstillMs) {
     await clock.sleep({ ms: standstillMs, signal })
     const now = await read()
-    const { requests } = since(version, last, now)
+    const { requests } = countedSince(version, last, now)
     if (requests === 0) break
     yield { state: 'waiting', reason: `it still got ${requests} requests in ${standstillMs / 1000} s` }
     last = now
@@ -105,6 +108,8 @@ async function* trafficServed(
   const names = { next: `release ${numbers.next}`, old: `release ${numbers.old}` }
   const lookForHarm = harmWatch({ ...context, ...trial })
   const startedMs = clock.nowMs()
+  const kept = { target, component, signal }
+  let usual: RequestCounts | undefined
   let first: readonly VersionCounts[] | undefined
   let now: readonly VersionCounts[] | undefined
   while (!signal.aborted) {
@@ -115,9 +120,9 @@ async function* trafficServed(
     }
     now = (await readCounts(target, trial, signal).catch(noting('the requests cannot be counted'))) ?? now
     first ??= now
-    // The old version gets no requests any more once the new one gets all: then its earlier ones are the measure.
-    const before = percent === 100 ? first?.map(({ next }) => ({ next, old: none })) : first
-    const counts = { old: since('old', before, now), next: since('next', before, now) }
+    if (percent === 100) usual ??= await readUsual(kept).catch(noting('the earlier requests cannot be read'))
+    const old = percent === 100 ? (usual ?? noRequests) : countedSince('old', first, now)
+    const counts = { old, next: countedSince('next', first, now) }
     const harm = await lookForHarm().catch(noting('the chain cannot be watched'))
     const decision = await readDecision(stored, step).catch(noting('decisions cannot be read'))
     const report = judgeTraffic({
@@ -131,30 +136,12 @@ async function* trafficServed(
       startedMs,
       nowMs: clock.nowMs(),
     })
+    // Without it, the last step has no measure and says so.
+    if (report.state === 'pass' && percent < 100) await writeUsual(kept, old).catch(() => undefined)
     const isOver = report.state === 'fail' || (report.state === 'pass' && percent === 100)
     // It only informs others, and is written again at the next look.
     await writeStep(stored, isOver ? null : { ...step, reason: report.reason }).catch(() => undefined)
     yield report
     await clock.sleep({ ms: lookMs, signal })
   }
-}
-
-const none: RequestCounts = { requests: 0, failed: 0, seconds: 0 }
-
-/** Sums over all pods. A pod that has restarted counts from zero again. */
-function since(
-  version: keyof VersionCounts,
-  before: readonly VersionCounts[] = [],
-  now: readonly VersionCounts[] = [],
-): RequestCounts {
-  return now.reduce((sum, pod, index) => {
-    const last = pod[version]
-    const known = before[index]?.[version] ?? none
-    const start = known.requests > last.requests ? none : known
-    return {
-      requests: sum.requests + last.requests - start.requests,
-      failed: sum.failed + last.failed - start.failed,
-      seconds: sum.seconds + last.seconds - start.seconds,
-    }
-  }, none)
 }

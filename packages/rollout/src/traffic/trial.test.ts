@@ -225,7 +225,10 @@ describe('a new version that is tried first', () => {
         JSON.stringify({ resources, workloads }).replaceAll(/"(sim\/)?api/g, '"$1shop'),
       ) as Rendered
       const own = renamed.resources.filter(({ id }) => id !== 'sim/route')
-      const counted = renamed.workloads.map((one) => ({ ...one, trial: { ...(one.trial as Trial), requests: 0 } }))
+      const counted = renamed.workloads.map((one) => ({
+        ...one,
+        trial: { ...(one.trial as Trial), counters: workloads[0]?.trial?.counters as Trial['counters'] },
+      }))
       return { resources: [...resources, ...own], workloads: [...workloads, ...counted] }
     }
     await deploy(withShop(1))

@@ -3,7 +3,7 @@ import type { Rendered, Trial } from '@windlass/target/resource'
 import { z } from 'zod'
 import { callReplica, callRpc } from '../gates/replica-call.ts'
 import type { TargetContext } from '../plan/clock.ts'
-import { failsMore, failuresText } from './judge-traffic.ts'
+import { failsMore, failuresText } from './compare-versions.ts'
 
 /** What can stop a trial. Everything here throws if the chain or the detector does not answer. */
 type Watch = TargetContext & Pick<Trial, 'component' | 'reverts' | 'detector'> & { readonly rendered: Rendered }

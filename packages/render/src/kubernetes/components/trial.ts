@@ -123,12 +123,16 @@ function copyOf({ name, replicas }: Tried, original: KubernetesObject): Kubernet
   }
 }
 
-/** Traefik counts requests through its own objects and those through an HTTPRoute under different labels. */
+/** Traefik counts requests through its own objects and those through an HTTPRoute under different labels; the last form is that from 3.7.6 on. */
 function countersOf(tried: Tried): Trial['counters'] {
   const labelsFor = (version: string) =>
-    frontsOf(tried).flatMap(({ name, port, portName }) => {
+    frontsOf(tried).flatMap(({ name, port }) => {
       const start = `${namespaceOf(tried.stack)}-${name}${version}`
-      return [`${start}-${port}@kubernetescrd`, `${start}-${portName}-${port}@kubernetesgateway`]
+      return [
+        `${start}-${port}@kubernetescrd`,
+        `${start}-http-${port}@kubernetesgateway`,
+        `httproute-*-svc-${start}-#@kubernetesgateway`,
+      ]
     })
   const { namespace, labels = { [nameLabel]: 'traefik' } } = tried.ingress.controller
   return { pods: { namespace, labels, port: metricsPort }, old: labelsFor(''), next: labelsFor(suffix) }

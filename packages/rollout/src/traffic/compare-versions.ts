@@ -1,0 +1,105 @@
+import type { RequestCounts } from './request-counts.ts'
+
+export type Failures = Pick<RequestCounts, 'requests' | 'failed'>
+
+/** Chance explains a certain difference this rarely. A release looks hundreds of times, at several kinds of failures. */
+const certainChance = 0.000_01
+/** A difference that chance explains this rarely is worth counting more requests. */
+const suspiciousChance = 0.2
+/** With fewer failures nothing is certain. */
+const fewestFailures = 5
+
+/** The chance that the new version has this many of the failures or more, if both are equally good (Fisher's exact test). */
+export function chanceOf(next: Failures, old: Failures): number {
+  const failures = next.failed + old.failed
+  if (next.failed * old.requests <= old.failed * next.requests) return 1
+  /** How much likelier `count + 1` of the failures are for the new version than `count`. */
+  const step = (count: number) =>
+    ((next.requests - count) * (failures - count)) / ((count + 1) * (old.requests - failures + count + 1))
+  const negligible = 1e-12
+  let [tail, rest] = [1, 0]
+  for (let count = next.failed, weight = step(count); weight > negligible; weight *= step(++count)) tail += weight
+  for (let count = next.failed - 1, weight = 1; count >= 0 && weight > negligible && rest < 1 / negligible; count--) {
+    weight /= step(count)
+    rest += weight
+  }
+  return tail / (tail + rest)
+}
+
+/** Whether certainly more of the new calls fail; if no old ones are known, more than one in a hundred. */
+export function failsMore(next: Failures, old: Failures): boolean {
+  if (old.requests === 0) return next.failed >= fewestFailures && next.failed / next.requests > 0.01
+  return gradeOf(next, old) === 'certain'
+}
+
+function gradeOf(next: Failures, old: Failures): Worsening['grade'] | undefined {
+  const chance = chanceOf(next, old)
+  if (chance < certainChance && next.failed >= fewestFailures) return 'certain'
+  return chance < suspiciousChance ? 'suspicious' : undefined
+}
+
+/** Something that happens to more of the requests to the new version. */
+export interface Worsening {
+  readonly grade: 'certain' | 'suspicious'
+  /** `were answered with 404` */
+  readonly what: string
+  readonly next: Failures
+  readonly old: Failures
+}
+
+function worsenings(next: RequestCounts, old: RequestCounts, kinds: readonly (readonly [string, number, number])[]) {
+  return kinds.flatMap(([what, nextFailed, oldFailed]): Worsening[] => {
+    const sides = {
+      next: { requests: next.requests, failed: nextFailed },
+      old: { requests: old.requests, failed: oldFailed },
+    }
+    const grade = gradeOf(sides.next, sides.old)
+    return grade === undefined ? [] : [{ grade, what, ...sides }]
+  })
+}
+
+/** Traefik's status for a request whose client left before the answer. */
+const abandoned = '499'
+
+/** Each status is also compared by itself: the usual 404s would hide a few abandoned requests. */
+export function moreFailures(next: RequestCounts, old: RequestCounts): readonly Worsening[] {
+  const statuses = Object.entries(next.statuses).map(
+    ([status, count]) =>
+      [
+        status === abandoned ? 'were abandoned by their client' : `had status ${status}`,
+        count,
+        old.statuses[status] ?? 0,
+      ] as const,
+  )
+  return worsenings(next, old, [...statuses, ['failed', next.failed, old.failed]])
+}
+
+/** A tail of fewer slow answers is that of a process that has just started. */
+const leastTailShare = 0.01
+
+/**
+ * Compares the answers above each bound of the histogram with the old ones above the bound before it: an answer that takes
+ * 105 ms instead of 95 ms is not slow.
+ */
+export function slowerTail(next: RequestCounts, old: RequestCounts): readonly Worsening[] {
+  const bounds = Object.keys(next.slowerThan).toSorted((one, other) => Number(one) - Number(other))
+  const kinds = bounds.slice(1).flatMap((bound, index) => {
+    const [slow = 0, usual = 0] = [next.slowerThan[bound], old.slowerThan[bounds[index] ?? '']]
+    return slow < leastTailShare * next.requests ? [] : [[`took more than ${bound} s`, slow, usual, bound] as const]
+  })
+  return kinds.toReversed().flatMap(([what, slow, usual, bound]) =>
+    worsenings(next, old, [[what, slow, usual]]).map((found) => ({
+      ...found,
+      old: { ...found.old, failed: old.slowerThan[bound] ?? 0 },
+    })),
+  )
+}
+
+/** `31 of 1,204` */
+export function failuresText({ failed, requests }: Failures): string {
+  return `${grouped(failed)} of ${grouped(requests)}`
+}
+
+export function grouped(count: number): string {
+  return count.toLocaleString('en-US')
+}

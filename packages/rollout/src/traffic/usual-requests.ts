@@ -1,0 +1,55 @@
+import type { Trial } from '@windlass/target/resource'
+import type { Target } from '@windlass/target/target'
+import type { GateReport } from '../gates/verdict.ts'
+import type { TargetContext } from '../plan/clock.ts'
+import { grouped } from './compare-versions.ts'
+import { countedSince, noRequests, type RequestCounts, readCounts, requestCountsSchema } from './request-counts.ts'
+
+// The old version gets no requests once the new one gets all. Its last ones before that are the measure, and are
+// recorded for a command that takes over.
+
+interface Stored {
+  readonly target: Target
+  readonly component: string
+  readonly signal: AbortSignal
+}
+
+export function writeUsual({ target, component, signal }: Stored, value: RequestCounts): Promise<void> {
+  return target.records.write({ name: `usual-requests-${component}`, value, signal })
+}
+
+export async function readUsual({ target, component, signal }: Stored): Promise<RequestCounts> {
+  const value = await target.records.read({ name: `usual-requests-${component}`, signal })
+  return requestCountsSchema.safeParse(value).data ?? noRequests
+}
+
+const lookMs = 2_000
+/** More requests make a better measure, and a busy service has them in this time. */
+const leastMs = 20_000
+/** A service without a request in this time has no clients now. */
+const idleMs = 60_000
+
+/** Counts the requests to the old version before a switch that leaves it none. */
+export async function* usualRequestsCounted(
+  { target, clock, signal }: TargetContext,
+  trial: Omit<Trial, 'steps'>,
+): AsyncGenerator<GateReport> {
+  const startedMs = clock.nowMs()
+  const read = () => readCounts(target, trial, signal).catch(() => undefined)
+  let first = await read()
+  let counts = noRequests
+  for (;;) {
+    await clock.sleep({ ms: lookMs, signal })
+    const now = await read()
+    first ??= now
+    if (now !== undefined) counts = countedSince('old', first, now)
+    const tookMs = clock.nowMs() - startedMs
+    const limitMs = counts.requests === 0 ? idleMs : counts.requests < trial.requests ? trial.stepMs : leastMs
+    const reason = `${grouped(counts.requests)} requests to the old version were counted`
+    if (tookMs >= limitMs) {
+      await writeUsual({ target, component: trial.component, signal }, counts)
+      return yield { state: 'pass', reason }
+    }
+    yield { state: 'waiting', reason: `${reason}; the new one is compared with ${grouped(trial.requests)} or more` }
+  }
+}
