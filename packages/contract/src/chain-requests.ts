@@ -80,6 +80,6 @@ export type QuorumRule = z.infer<typeof quorumRuleSchema>
 
 /** The least part of `total` nodes, or of that much voting power, with which a chain makes blocks. */
 export function leastQuorum(rule: QuorumRule, total: number): number {
-  if (rule === 'none') return 0
+  if (rule === 'none') return 1
   return Math.floor(rule === 'majority' ? total / 2 : (2 * total) / 3) + 1
 }

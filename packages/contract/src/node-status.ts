@@ -112,6 +112,8 @@ export const anyNodeStatusSchema = nodeStatusSchema
         isUnverified: z.boolean(),
         /** Blocks that the execution client has yet to fetch; omitted once it has them. */
         missingBlocks: z.int().min(0).optional(),
+        /** Its progress in other units than blocks, in words. */
+        stage: z.string().optional(),
       })
       .optional(),
     /** The last final block; omitted on chains without finality, and before the first one. */

@@ -24,7 +24,7 @@ export function chainWorkload(
   const custom = customOf(chain)
   const counted = leastQuorum(custom?.quorum ?? 'majority', chain.replicas + elsewhere) - elsewhere
   // Voting power is asked of the running nodes, before a release and before each replacement.
-  const needed = custom?.requests.power && custom.quorum !== 'none' ? 1 : counted
+  const needed = custom?.requests.power ? 1 : counted
   const quorum = Math.max(1, needed)
   const { minPeers, maxLagBlocks } = nodeSettingsSchema.parse(chain.config).readiness
   const { drainSeconds, startupSeconds } = chain.pod

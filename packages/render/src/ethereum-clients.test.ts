@@ -7,6 +7,7 @@ import { invalidStack } from '@windlass/stack/problem'
 import type { Stack } from '@windlass/stack/stack'
 import type { ProcessSet } from '@windlass/target/process-set'
 import type { IStatefulSet } from 'kubernetes-models/apps/v1'
+import type { INetworkPolicy } from 'kubernetes-models/networking.k8s.io/v1'
 import { describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
 import { askSync } from './kubernetes/components/ethereum-scripts.ts'
@@ -109,6 +110,26 @@ describe('a node of Ethereum', () => {
     })
   })
 
+  it('of Prysm has different UDP ports for discovery and QUIC, and opens both', async () => {
+    const chain = 'network: hoodi, client: geth, beacon: { client: prysm }'
+    const { cluster: words } = await wordsOf(chain)
+    expect(words).toEqual(expect.arrayContaining(['--p2p-udp-port=13000', '--p2p-quic-port=13001']))
+    const { resources } = renderKubernetes({ stack: (await stackOf(chain)).cluster })
+    const opening = resources.filter(({ body }) =>
+      /13001,("targetPort":13001,)?"protocol":"UDP"/.test(JSON.stringify(body)),
+    )
+    expect(opening.map(({ id }) => id.split('/').at(-2)).toSorted()).toEqual([
+      'NetworkPolicy',
+      'Service',
+      'StatefulSet',
+    ])
+  })
+
+  it('of Teku gets a heap that fits its limit', async () => {
+    const { cluster } = await stackOf('network: hoodi, client: geth, beacon: { client: teku }')
+    expect(JSON.stringify(renderKubernetes({ stack: cluster }))).toContain('{"name":"JAVA_OPTS","value":"-Xmx8192m"}')
+  })
+
   it('with a custom client needs its image', async () => {
     const { cluster } = await stackOf('network: hoodi, client: geth, beacon: { client: custom }')
     expect(() => renderKubernetes({ stack: cluster })).toThrow('a custom `beacon` needs an `image`')
@@ -183,6 +204,36 @@ describe('a validator of Ethereum', () => {
     expect(parse(readFileSync(join(data.path, 'validators/validator_definitions.yml'), 'utf8'))).toEqual([
       { enabled: true, voting_public_key: key, ...defined },
     ])
+  })
+
+  it.each([
+    ['https://signer.example.org', { to: [{ ipBlock: { cidr: '0.0.0.0/0' } }], ports: [{ port: 443 }] }],
+    ['http://signer:9000', { to: [{ namespaceSelector: {} }], ports: [{ port: 9000 }] }],
+  ])('may call its signer at %s', async (url, rule) => {
+    const described = validator.replace('http://signer:9000', url)
+    const { cluster } = await stackOf('network: hoodi, client: geth, beacon: { client: lodestar }', described)
+    const rules = renderKubernetes({ stack: cluster })
+      .resources.filter(({ component }) => component === 'validator')
+      .flatMap(({ body }) => (body as INetworkPolicy).spec?.egress ?? [])
+    expect(rules.find(({ ports }) => ports?.[0]?.port === rule.ports[0]?.port)).toMatchObject(rule)
+  })
+
+  it('creates a history only until the time for that is over', async () => {
+    using data = mkdtempDisposableSync(join(tmpdir(), 'windlass-'))
+    const keystore = join(data.path, 'keystore')
+    writeFileSync(keystore, JSON.stringify({ pubkey: key.slice(2) }))
+    const start = async (until: string) => {
+      const keys = `keys: { from: file, path: keys }\n    password: { from: file, path: password }\n    newHistoryUntil: '${until}'`
+      const described = validator.replace('lodestar', 'lighthouse').replace(/remoteSigner.*/, keys)
+      const { local } = await stackOf('network: hoodi, client: geth, beacon: { client: lighthouse }', described)
+      const set = renderProcesses({ stack: local }).resources.at(-1)?.body as ProcessSet
+      const files = { WINDLASS_DATA_DIR: data.path, KEYSTORE_0_FILE: keystore, PASSWORD_FILE: keystore }
+      const env = { ...process.env, ...set.environment, ...files }
+      return execFileSync('sh', set.arguments.toSpliced(3, 0, 'echo'), { env, stdio: 'pipe' }).toString()
+    }
+    await expect(start('2020-01-01T00:00:00Z')).rejects.toThrow('error: its volume has no slashing history, which')
+    expect(await start('2999-01-01T00:00:00Z')).toContain('--init-slashing-protection')
+    expect(await start('2020-01-01T00:00:00Z')).not.toContain('--init-slashing-protection')
   })
 
   it('is one process with a volume, which signs only after it has looked for another one', async () => {

@@ -10,6 +10,8 @@ export interface ClientArguments {
   readonly always: string
   readonly publicNetwork: string
   readonly privateNetwork: string
+  /** Moves or closes further ports that it opens by default, for replicas that share a machine. */
+  readonly sharedMachine?: string
   /** Announces the public address of a node to its peers. */
   readonly announce?: string
   /** Prepares the data directory for a private network, before each start. */
@@ -26,7 +28,7 @@ export const executionArguments = {
     always: `--datadir={data}/execution --ipcdisable --port={p2p} --discovery.port={p2p}
       --http --http.addr={listen} --http.port={rpc} --http.vhosts={hosts} --ws --ws.addr={listen} --ws.port={ws}
       --authrpc.port={engine} --authrpc.jwtsecret={data}/jwt.hex --metrics --metrics.addr={listen} --metrics.port={metrics}`,
-    publicNetwork: '--{network}',
+    publicNetwork: '--{network} --history.chain={history}',
     privateNetwork: '--networkid={chainId} --nat=extip:{address} --nodekeyhex={key} --bootnodes={peers}',
     announce: '--nat=extip:{public}',
     init: 'init --datadir={data}/execution {files}/genesis.json',
@@ -38,6 +40,7 @@ export const executionArguments = {
       --http --http.addr={listen} --http.port={rpc} --ws --ws.addr={listen} --ws.port={ws}
       --authrpc.port={engine} --authrpc.jwtsecret={data}/jwt.hex --metrics={listen}:{metrics}`,
     publicNetwork: '--chain={network}',
+    sharedMachine: '--ipcdisable --discovery.v5.port={discovery}',
     privateNetwork: `--chain={files}/genesis.json --nat=extip:{address} --p2p-secret-key-hex={key} --bootnodes={peers}`,
     announce: '--nat=extip:{public}',
     prune: 'prune --datadir={data}/execution --chain={network} --chain={files}/genesis.json',
@@ -78,6 +81,13 @@ export const executionMetrics: Readonly<Record<string, typeof usualMetrics>> = {
   nethermind: usualMetrics,
 }
 
+/** The metric with the peers of a consensus client. */
+export function beaconPeers(client: string | undefined) {
+  return client === 'prysm'
+    ? { name: 'p2p_peer_count', labels: { state: 'Connected' } }
+    : { name: 'libp2p_peers', labels: {} }
+}
+
 const lodestarHistory = `--dataDir={data} --beaconNodes={node} --file={history}
   --network={networkOrDev} --paramsFile={files}/config.yaml`
 
@@ -109,10 +119,10 @@ export const validatorArguments = {
     publicNetwork: '--network={network}',
     privateNetwork: '--network=dev --paramsFile={files}/config.yaml',
   },
-  // Its keys are listed in a file. It creates its history only if there is none.
+  // Its keys are listed in a file. It creates its history only when it is asked to.
   lighthouse: {
     always: `vc --datadir={data} --beacon-nodes={nodes} --suggested-fee-recipient={feeRecipient}
-      --enable-doppelganger-protection --init-slashing-protection --disable-auto-discover
+      --enable-doppelganger-protection {initHistory} --disable-auto-discover
       --metrics --metrics-address={listen} --metrics-port={metrics}`,
     publicNetwork: '--network={network}',
     privateNetwork: '--testnet-dir={files}',
@@ -146,7 +156,8 @@ export const consensusArguments = {
     publicNetwork: '--network={network}',
     privateNetwork: `--network=dev --paramsFile={files}/config.yaml --genesisStateFile={files}/genesis.ssz
       --listenAddress={listen} --enr.ip={address} --rest.namespace=*`,
-    announce: '--enr.ip={public} --enr.tcp={beacon-p2p} --enr.udp={beacon-p2p}',
+    // Without `--nat` it discards an address that none of its interfaces has.
+    announce: '--nat --enr.ip={public} --enr.tcp={beacon-p2p} --enr.udp={beacon-p2p}',
   },
   lighthouse: {
     entry: ['lighthouse'],
@@ -164,17 +175,20 @@ export const consensusArguments = {
   prysm: {
     entry: ['/app/cmd/beacon-chain/beacon-chain'],
     always: `--accept-terms-of-use --datadir={data}/consensus --p2p-tcp-port={beacon-p2p} --p2p-udp-port={beacon-p2p}
+      --p2p-quic-port={quic}
       --http-host={listen} --http-port={beacon} --monitoring-host={listen} --monitoring-port={beacon-metrics}
       --execution-endpoint=http://127.0.0.1:{engine} --jwt-secret={data}/jwt.hex --suggested-fee-recipient={feeRecipient}
       --checkpoint-sync-url={checkpointSync} --genesis-beacon-api-url={checkpointSync}`,
     publicNetwork: '--{network}',
     privateNetwork: '--chain-config-file={files}/config.yaml --genesis-state={files}/genesis.ssz',
+    sharedMachine: '--rpc-port={grpc}',
     announce: '--p2p-host-ip={public}',
   },
   teku: {
     entry: ['/opt/teku/bin/teku'],
     // Validators can look for a doppelganger only with liveness tracking.
     always: `--data-base-path={data}/consensus --p2p-port={beacon-p2p} --beacon-liveness-tracking-enabled=true
+      --p2p-quic-port={moved-quic}
       --rest-api-enabled=true --rest-api-interface={listen} --rest-api-port={beacon} --rest-api-host-allowlist={hosts}
       --metrics-enabled=true --metrics-interface={listen} --metrics-port={beacon-metrics} --metrics-host-allowlist={hosts}
       --ee-endpoint=http://127.0.0.1:{engine} --ee-jwt-secret-file={data}/jwt.hex

@@ -1,6 +1,8 @@
 import { createECDH, createHash } from 'node:crypto'
+import { omitEmpty } from '@windlass/contract/omit-empty'
 import { publicNetworks } from '@windlass/stack/chain'
 import type { ComponentOf } from '@windlass/stack/component'
+import { bytes } from '@windlass/stack/quantity'
 import { type ClientArguments, consensusArguments, executionArguments } from './ethereum-clients.ts'
 
 type Chain = ComponentOf<'chain'>
@@ -32,6 +34,30 @@ export function ethereumPorts({ ports: { rpc, ws, metrics, p2p }, beacon: { port
   return { rpc, ws, beacon, p2p, 'beacon-p2p': peers, engine, metrics, 'beacon-metrics': beaconMetrics }
 }
 
+/** The UDP port for QUIC, where Lodestar and Lighthouse put it by themselves. */
+export function quicPort(beaconPeerPort: number): number {
+  return beaconPeerPort + 1
+}
+
+const tekuQuicPort = 9001
+
+/** Ports that only some clients are given, because others derive them. `isShared`: several replicas run on one machine. */
+export function furtherPorts({ client, ports, beacon }: EthereumChain, isShared: boolean): Record<string, number> {
+  const quic = quicPort(beacon.ports.p2p)
+  return omitEmpty({
+    discovery: isShared && client === 'reth' ? ports.p2p + 1 : undefined,
+    quic: beacon.client === 'prysm' ? quic : undefined,
+    grpc: isShared && beacon.client === 'prysm' ? quic + 1 : undefined,
+    'moved-quic': beacon.client === 'teku' && (isShared || quic !== tekuQuicPort) ? quic : undefined,
+  }) as Record<string, number>
+}
+
+/** Java takes a quarter of a container's memory as its heap. Teku needs most of it; the database of Besu lives outside. */
+export function heapVariables(client: string, { limits }: Chain['resources']): Record<string, string> {
+  const share = { teku: 2 / 3, besu: 1 / 3 }[client]
+  return share === undefined ? {} : { JAVA_OPTS: `-Xmx${Math.round((share * bytes(limits.memory)) / 2 ** 20)}m` }
+}
+
 /**
  * Prepares the data directory `$1` of a node. It gets the secret that both clients share, which never leaves it. Then the
  * task in the file `$2` is done once (see `NodeTask`), and its result written to `$3`. The remaining arguments prune.
@@ -52,6 +78,8 @@ fi
 interface Surroundings {
   /** Number of each port, or a variable with it. */
   readonly port: (name: string) => string
+  /** Whether several replicas run on one machine. */
+  readonly isShared: boolean
   /** Own number, as a digit or a variable with it. */
   readonly ordinal: string
   /** Address and port of each node of a private network. */
@@ -81,18 +109,27 @@ export function ethereumCommands(
   const checkpoint = beacon.checkpointSync ?? (isPublic && publicNetworks[network].checkpointSync)
   const keys = nodeKeys(name)
   const values: Values = {
-    ...Object.fromEntries(Object.keys(ethereumPorts(chain)).map((port) => [port, around.port(port)])),
+    ...Object.fromEntries(
+      Object.keys({ ...ethereumPorts(chain), ...furtherPorts(chain, around.isShared) }).map((port) => [
+        port,
+        around.port(port),
+      ]),
+    ),
     ...around.values,
     key: `${keys.prefix}${around.ordinal}`,
     peers: around.nodes.map((at, ordinal) => `enode://${keys.publicKey(ordinal)}@${at}`).join(',') || undefined,
     feeRecipient: beacon.feeRecipient,
+    history: chain.history === 'postmerge' ? chain.history : undefined,
     checkpointSync: checkpoint || undefined,
     network: isPublic ? network : undefined,
     chainId: isPublic ? undefined : String(network.chainId),
   }
   const commandOf = (client: ClientArguments, own: readonly string[]): ClientCommand => ({
     ...client,
-    args: clientArguments(client, values, own),
+    args: [
+      ...clientArguments(client, values, own),
+      ...notIn(own, around.isShared ? filled(client.sharedMachine, values) : []),
+    ],
     announce: (address) => notIn(own, filled(client.announce, { ...values, public: address })),
     prune: filled(client.prune, values),
     init: client.init && !isPublic ? filled(client.init, values) : undefined,

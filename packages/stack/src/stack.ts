@@ -43,6 +43,8 @@ export const stackSchema = z.strictObject({
   portOffset: z.int().optional(),
   /** On a local target, by component: the settings of `pod` that the file sets. */
   localPods: z.record(nameSchema, localPodSchema).optional(),
+  /** Settings that the file leaves to their defaults, which running clients keep. It is never stored. */
+  unwritten: z.array(z.array(z.string())).optional(),
   components: z.record(nameSchema, componentSchema),
 })
 

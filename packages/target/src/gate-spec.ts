@@ -8,8 +8,20 @@ export type GateSpec =
   | { readonly kind: 'endpoint-answers'; readonly port: string; readonly path: string }
   /** The nodes form one live chain. */
   | ChainGateSpec
+  /** Attestations of a validator are included in blocks. */
+  | DutiesGateSpec
   /** The detector has scored transactions. */
   | { readonly kind: 'detector-scores'; readonly port: string; readonly minTransactions: number }
+
+export interface DutiesGateSpec {
+  readonly kind: 'validator-duties'
+  /** The chain whose consensus clients are asked, and their number. */
+  readonly chain: string
+  readonly nodes: number
+  readonly publicKeys: readonly string[]
+  /** If an attestation may take longer than this, it is not waited for. */
+  readonly waitMs: number
+}
 
 /** A URL of JSON-RPC, or where a command finds one that contains a secret. */
 export type ReferenceAddress = string | Exclude<CommandSecret, { readonly from: 'literal' }>

@@ -1,6 +1,6 @@
 import { kubeStateMetrics, prometheusMetrics } from '@windlass/contract/foreign-metrics'
 import { nodeMetrics } from '@windlass/contract/node-metrics'
-import { executionMetrics } from '../ethereum-clients.ts'
+import { beaconPeers, executionMetrics } from '../ethereum-clients.ts'
 import { select } from '../promql/select.ts'
 import { blocksRow, peersRow, refusalsRow, rpcRow, transactionsRow } from './chain-rows.ts'
 import { named, query, type Row, stat, timeseries } from './panel.ts'
@@ -108,6 +108,12 @@ function ethereumRow({ chains }: Subjects, bounds: PanelBounds): Row {
       queries: clients.flatMap(({ peers }) => byPod(peers)),
     }),
   ]
+  const peerMetrics = new Map(
+    chains.map(({ component }) => beaconPeers(component.beacon?.client)).map((one) => [one.name, one]),
+  )
+  const peerQueries = [...peerMetrics.values()].map(({ name, labels }) =>
+    query(select({ name }, { ...inPods, ...labels }), named),
+  )
   return {
     title: 'Ethereum',
     panels: [
@@ -117,7 +123,7 @@ function ethereumRow({ chains }: Subjects, bounds: PanelBounds): Row {
       timeseries('Final epoch', 'It stands still while a third of the validators of the network is missing.', {
         queries: byPod('beacon_finalized_epoch'),
       }),
-      timeseries('Peers', 'Peers of each consensus client.', { bounds: bounds.peers, queries: byPod('libp2p_peers') }),
+      timeseries('Peers', 'Peers of each consensus client.', { bounds: bounds.peers, queries: peerQueries }),
       ...(clients.length > 0 ? executionPanels : []),
     ],
   }

@@ -17,7 +17,7 @@ import {
 import { podTemplateOf } from '../object/demand.ts'
 import { type KubernetesObject, type OwnedObject, resourceId } from '../object/object.ts'
 import { customChainWorkload, withCustomChains } from '../object/with-custom-chains.ts'
-import { withValidators } from '../object/with-validators.ts'
+import { withDuties, withValidators } from '../object/with-validators.ts'
 import { withJobs } from '../with-jobs.ts'
 import { adjustObjects } from './adjust-objects.ts'
 import { brokerObjects } from './components/broker/broker.ts'
@@ -132,7 +132,11 @@ function renderedComponents(described: Stack): readonly RenderedComponent[] {
         needs: component.needs,
         objects: adjustObjects(name, component, [...policiesOf(name), ...withFailover(described, name, objects)]),
         switched,
-        workload: workload && { ...workload, ...turnoverOf(component), ...customChainWorkload(described, name) },
+        workload: workload && {
+          ...withDuties(workload, described, name),
+          ...turnoverOf(component),
+          ...customChainWorkload(described, name),
+        },
       }
     })
   const objects = components.flatMap((component) => component.objects)

@@ -4,8 +4,9 @@ import { localPort } from '@windlass/stack/replicas'
 import { keyedSource } from '@windlass/stack/secret'
 import type { Stack } from '@windlass/stack/stack'
 import { validatorKeysVariable } from '@windlass/target/ethereum-operations'
+import type { Workload } from '@windlass/target/resource'
 import { consensusArguments, historyArguments, validatorArguments } from '../ethereum-clients.ts'
-import { clientArguments, filled, networkDirectory, networkFiles } from '../ethereum-commands.ts'
+import { clientArguments, filled, heapVariables, networkDirectory, networkFiles } from '../ethereum-commands.ts'
 import { unrenderable } from '../unrenderable.ts'
 import { objectNameOf } from './context.ts'
 import { headlessServiceOf } from './service-names.ts'
@@ -20,18 +21,45 @@ type Validator = ComponentOf<'validator'>
 export function withValidators(stack: Stack): Stack {
   const components = Object.entries(stack.components).map(([name, component]): [string, Component] => [
     name,
-    component.kind === 'validator' ? programOf(stack, name, component) : component,
+    component.kind === 'validator'
+      ? Object.assign(programOf(stack, name, component), { [described]: component })
+      : component,
   ])
   return { ...stack, components: Object.fromEntries(components) }
+}
+
+/** A symbol is no part of any digest. */
+const described = Symbol('validator')
+
+/** The validator that a component was made of; undefined for all others. */
+export function validatorOf(component: Component): Validator | undefined {
+  return (component as { [described]?: Validator })[described]
+}
+
+const defaultDutySeconds = 360
+
+/** The gates of a workload, and for a validator that signs the one for its duties. */
+export function withDuties<W extends Pick<Workload, 'gates'>>(workload: W, { components }: Stack, name: string): W {
+  const validator = components[name]
+  if (validator?.kind !== 'validator' || !validator.signing) return workload
+  const { node, publicKeys, dutySeconds = defaultDutySeconds } = validator
+  const chain = components[node]
+  const nodes = chain?.kind === 'chain' ? chain.replicas : 0
+  const duties = { kind: 'validator-duties', chain: node, nodes, publicKeys, waitMs: dutySeconds * 1_000 }
+  return { ...workload, gates: [...workload.gates, duties] }
 }
 
 const dataVariable = variableOfKey('dataDir')
 const data = `$(${dataVariable})`
 const exported = 'slashing-history.json'
+/** A file on the volume of a validator that has started on it. */
+const started = 'started'
+const initHistory = '--init-slashing-protection'
 
 function programOf(stack: Stack, name: string, validator: Validator): ComponentOf<'database' | 'job'> {
-  const { client, node, publicKeys, remoteSigner, keys, password, slashingHistory, signing, feeRecipient, ...shared } =
+  const { client, node, publicKeys, remoteSigner, keys, password, slashingHistory, signing, feeRecipient, ...rest } =
     validator
+  const { newHistoryUntil, dutySeconds: _, ...shared } = rest
   const chain = stack.components[node]
   if (chain?.kind !== 'chain' || chain.beacon === undefined || chain.network === undefined)
     throw unrenderable(name, `\`${node}\` is not a chain with a consensus client`)
@@ -48,6 +76,7 @@ function programOf(stack: Stack, name: string, validator: Validator): ComponentO
     signer: remoteSigner,
     keys: remoteSigner && publicKeys.join(','),
     feeRecipient,
+    initHistory: newHistoryUntil === undefined ? initHistory : undefined,
     listen: isLocal ? '127.0.0.1' : '0.0.0.0',
     hosts: isLocal ? undefined : '*',
     metrics: String(shared.ports.metrics),
@@ -68,7 +97,12 @@ function programOf(stack: Stack, name: string, validator: Validator): ComponentO
       const [flag, value] = word.split('=')
       return value === publicKeys.join(',') ? publicKeys.map((key) => `${flag}=${key}`) : word
     }),
-    env: { ...shared.env, [dataVariable]: '/data', [validatorKeysVariable]: signing ? publicKeys.join(' ') : '' },
+    env: {
+      ...(isLocal ? undefined : heapVariables(client, shared.resources)),
+      ...shared.env,
+      [dataVariable]: '/data',
+      [validatorKeysVariable]: signing ? publicKeys.join(' ') : '',
+    },
     patches: [patch({ volumeMounts }, { volumes }), ...shared.patches],
     dataPath: '/data',
     metrics: signing ? { port: 'metrics', path: '/metrics' } : undefined,
@@ -82,9 +116,11 @@ function programOf(stack: Stack, name: string, validator: Validator): ComponentO
   const move = (words: string, file: string) => quoted([...entry, ...filled(words, { ...values, history: file })])
   const script = signing
     ? [
+        ...(newHistoryUntil === undefined ? [] : [guardHistory(newHistoryUntil, client)]),
         keys ? placeKeystores : '',
         client === 'lighthouse' ? defineKeys(remoteSigner) : '',
         slashingHistory ? move(history.import, '$(SLASHING_HISTORY_FILE)') : '',
+        ...(newHistoryUntil === undefined ? [] : [`touch "$${dataVariable}/${started}"`]),
         'exec "$@"',
       ]
     : [move(history.export, `${data}/export.json`), publishHistory, isLocal ? '' : 'trap exit TERM; sleep 999d & wait']
@@ -112,6 +148,16 @@ function programOf(stack: Stack, name: string, validator: Validator): ComponentO
     if (isLocal) return `http://127.0.0.1:${localPort(beacon?.ports.api ?? 0, ordinal)}`
     return `http://${objectNameOf(stack, node)}-${ordinal}.${headlessServiceOf(stack, node)}:${beacon?.ports.api}`
   }
+}
+
+/** Only the time tells a lost volume from a first start. Lighthouse creates its history only when it is asked to. */
+function guardHistory(until: string, client: Validator['client']): string {
+  const lost = `error: its volume has no slashing history, which it may create only until ${until}; see newHistoryUntil`
+  const isAllowed = `[ "$(date +%s)" -lt ${Math.floor(Date.parse(until) / 1_000)} ]`
+  const guard = `[ -e "$${dataVariable}/${started}" ] || ${isAllowed} || { echo '${lost}' >&2; exit 1; }`
+  if (client !== 'lighthouse') return guard
+  const database = `$${dataVariable}/validators/slashing_protection.sqlite`
+  return `${guard}\nif [ ! -e "${database}" ] && ${isAllowed}; then set -- "$@" ${initHistory}; fi`
 }
 
 /**

@@ -6,6 +6,7 @@ import {
   type EthereumChain,
   ethereumCommands,
   ethereumPorts,
+  furtherPorts,
   prepareNode,
 } from '../ethereum-commands.ts'
 import { joinPeers } from '../join-peers.ts'
@@ -40,7 +41,8 @@ const addressVariable = variableOfKey('address')
 /** The nodes of an Ethereum chain. Both clients of a node are one process group, so that they are replaced together. */
 export function ethereumProcesses(name: string, chain: EthereumChain): ProcessSet {
   const { network, beacon, replicas, addresses } = chain
-  const ports = ethereumPorts(chain)
+  const isShared = replicas > 1
+  const ports = { ...ethereumPorts(chain), ...furtherPorts(chain, isShared) }
   const files = typeof network === 'string' ? undefined : network.files
   if (typeof network !== 'string' && files === undefined)
     throw unrenderable(name, 'its `network` does not name the directory of its `files`')
@@ -48,6 +50,7 @@ export function ethereumProcesses(name: string, chain: EthereumChain): ProcessSe
   const eachNode = (addressOf: (ordinal: number) => string) =>
     Array.from({ length: replicas }, (_, at) => addressOf(at))
   const { execution, consensus } = ethereumCommands(name, chain, {
+    isShared,
     port: (port) => variable(portVariable(port)),
     values: { data, files, address: loopback, listen: loopback, hosts: undefined },
     ordinal: variable(ordinalVariable),

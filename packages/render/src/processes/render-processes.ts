@@ -7,7 +7,7 @@ import { phases, type Rendered, type Workload } from '@windlass/target/resource'
 import { chainWorkload } from '../chain-workload.ts'
 import { isEthereum } from '../ethereum-commands.ts'
 import { customChainWorkload, withCustomChains } from '../object/with-custom-chains.ts'
-import { withValidators } from '../object/with-validators.ts'
+import { withDuties, withValidators } from '../object/with-validators.ts'
 import { unrenderable } from '../unrenderable.ts'
 import { withJobs } from '../with-jobs.ts'
 import { chainProcesses } from './chain.ts'
@@ -34,7 +34,12 @@ export function renderProcesses(options: { readonly stack: Stack }): Rendered {
     const needs = component.needs.map(idOf).toSorted()
     return {
       resource: { id, component: name, phase: component.phase, needs, digest: digestOf(body), body },
-      workload: { component: name, resource: id, ...workload, ...customChainWorkload(options.stack, name) },
+      workload: {
+        component: name,
+        resource: id,
+        ...withDuties(workload, options.stack, name),
+        ...customChainWorkload(options.stack, name),
+      },
     }
   })
   return {

@@ -12,7 +12,8 @@ export const quorumGuard: Precondition = async ({ plan, rendered, current, chain
   for (const workload of rendered.workloads) {
     const { component, resource, replicas, gates } = workload
     const operations = plan.operations.filter((one) => one.resource === resource && one.kind !== 'gate')
-    if (operations.length === 0 || haltUpgradeOf(workload, current?.rendered) !== undefined) continue
+    const isUpgrade = plan.intent.kind !== 'rollback' && haltUpgradeOf(workload, current?.rendered) !== undefined
+    if (operations.length === 0 || isUpgrade) continue
     if (!gates.some((gate) => gate.kind === 'chain' && countsPower(gate))) continue
     const chain = (await chains()).find((one) => one.resource === resource)
     // A chain that makes no blocks has nothing to lose, and the only node of a chain can never be spared.
@@ -27,9 +28,10 @@ export const quorumGuard: Precondition = async ({ plan, rendered, current, chain
       const ordinals = leaving.map(({ ordinal }) => ordinal)
       const lack = lackOfPower(chain, ordinals)
       if (lack === undefined) continue
+      const flag = plan.intent.kind === 'rollback' ? '--emergency' : '--accept-quorum-loss'
       const names = listed(leaving.map(({ name }) => name))
       throw new CodedError('ROLLOUT_QUORUM', `${component} would halt: without ${names}, ${lack}.`, {
-        hint: 'Nothing was changed. Add validators or repair the absent ones first, or accept the halt with --accept-quorum-loss.',
+        hint: `Nothing was changed. Add validators or repair the absent ones first, or accept the halt with ${flag}.`,
         details: { component, replicas, ordinals },
       })
     }

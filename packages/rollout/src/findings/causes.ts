@@ -246,6 +246,11 @@ export const causes = {
     ['Read the logs of the nodes.', 'windlass logs {component}'],
     ['Deploy the fix; a stalled chain needs this option.', 'windlass deploy --accept-stalled-network'],
   ),
+  'duties-missed': advice(
+    'validator-misses-attestations',
+    'It has just started and looks for a doppelganger, cannot reach its signer, or its nodes are behind.',
+    ['Read its log.', 'windlass logs {component}'],
+  ),
   'cannot-peer': advice(
     'chain-peers-low',
     'It cannot find or reach the others: wrong names or P2P port, a network policy, or another genesis block.',

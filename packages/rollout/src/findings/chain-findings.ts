@@ -6,6 +6,7 @@ import {
   behindNetwork,
   describeStall,
   findRuleConflict,
+  headAgeMs,
   type RuleConflict,
   stallAtOneLook,
   whyRejecting,
@@ -20,7 +21,8 @@ import { type Finding, listed } from './finding.ts'
 /** A chain that produces no blocks although its nodes answer. Only valid for one that should have been running all along. */
 export function stallFindings({ component, spec, facts, isAdvancing }: ObservedChain): readonly Finding[] {
   const stall = isAdvancing ? undefined : stallAtOneLook(facts, spec)
-  const lack = isAdvancing || !facts.voters ? undefined : lackOfPower({ facts, spec }, [])
+  const isFresh = (headAgeMs(facts) ?? Number.POSITIVE_INFINITY) < 2_000 * spec.blockTimeSeconds
+  const lack = isAdvancing || isFresh || !facts.voters ? undefined : lackOfPower({ facts, spec }, [])
   const found = { cause: 'stalled-network', state: 'unhealthy', component } as const
   if (lack !== undefined)
     return [{ ...found, facts: `${stall ? describeStall(stall) : 'no block is made'}: ${lack}`, likely: tooFewVoters }]

@@ -24,6 +24,7 @@ export function findProblems(snapshot: ReleaseSnapshot): readonly Finding[] {
     ...chains.flatMap((chain) => [...stallFindings(chain), ...nodeFindings(chain)]),
     ...(endpoints ? endpointFindings(endpoints) : []),
     ...detectors,
+    ...(snapshot.duties ?? []),
     ...(survey ? usageFindings(survey) : []),
   ]
 }

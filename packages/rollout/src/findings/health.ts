@@ -88,7 +88,10 @@ export function judgeHealth(snapshot: ReleaseSnapshot): ReleaseHealth {
     }),
     notes: [
       ...findings
-        .filter(({ cause, state }) => notedCauses.has(cause) || (cause === 'not-seen' && state === 'healthy'))
+        .filter(
+          ({ cause, state }) =>
+            notedCauses.has(cause) || (['not-seen', 'duties-missed'].includes(cause) && state === 'healthy'),
+        )
         .map(({ facts }) => facts),
       ...(expected ? unseenParts(snapshot) : []),
     ],

@@ -7,6 +7,7 @@ import { expectedRelease, readRecentReleases } from '../releases/history.ts'
 import type { Release } from '../releases/release.ts'
 import { type ObservedChain, observeRunningChains } from './chain-findings.ts'
 import { askDetectors } from './detector-findings.ts'
+import { askDuties } from './duty-findings.ts'
 import type { Finding } from './finding.ts'
 import { type AskedRelease, askEndpoints, type EndpointsSeen } from './network-findings.ts'
 
@@ -20,6 +21,8 @@ export interface ReleaseSnapshot {
   readonly endpoints: EndpointsSeen | undefined
   /** Problems that ready detectors report. */
   readonly detectors?: readonly Finding[] | undefined
+  /** Attestations that validators have missed. */
+  readonly duties?: readonly Finding[] | undefined
   readonly survey: Survey | undefined
   /** Holder of the lock; `'free'` if it has none. */
   readonly holder: LeaseHolder | 'free' | undefined
@@ -90,7 +93,7 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
     const callMs = withinMs * callShare
     return attempt(what, (limited) => task({ target, clock, signal: limited, rendered: release, observation, callMs }))
   }
-  const [releases, observation, holder, survey, chains, endpoints, detectors] = await Promise.all([
+  const [releases, observation, holder, survey, chains, endpoints, detectors, duties] = await Promise.all([
     history,
     observed,
     attempt('the lock', async (limited) => (await target.lock.inspect({ signal: limited })) ?? ('free' as const)),
@@ -98,8 +101,9 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
     ask('the chain', observeRunningChains),
     isWhole ? ask('endpoints', askEndpoints) : undefined,
     isWhole ? ask('detectors', askDetectors) : undefined,
+    isWhole ? ask('validators', askDuties) : undefined,
   ])
-  return { atMs: clock.nowMs(), releases, observation, chains, endpoints, detectors, survey, holder, gaps }
+  return { atMs: clock.nowMs(), releases, observation, chains, endpoints, detectors, duties, survey, holder, gaps }
 }
 
 /** A measurement that takes too long is missing from the survey, like one that fails. */

@@ -77,8 +77,10 @@ export function describeStall(stall: NetworkStall): string {
 }
 
 /** How far a node is from its network, in blocks; for a consensus client of Ethereum, in slots. */
-export function missingOf({ status: { beacon, custom } }: AnsweringNode): number {
-  return Math.max(beacon?.distanceSlots ?? 0, beacon?.missingBlocks ?? 0, custom?.missingBlocks ?? 0)
+export function missingOf({ status: { beacon, custom, height } }: AnsweringNode, bestHeight: number): number {
+  // Not every custom chain knows what it lacks.
+  if (custom) return Math.max(custom.missingBlocks, bestHeight - height)
+  return Math.max(beacon?.distanceSlots ?? 0, beacon?.missingBlocks ?? 0)
 }
 
 /** Whether the peers of a node are those of other operators, because its stack has too few. */
@@ -93,13 +95,25 @@ const longSync = { leftMs: 600_000, measuredMs: 30_000, leastMissing: 64, unmeas
  * The progress of a node that needs long to reach its network, as in its first sync, in words; undefined if it
  * makes none, or is close.
  */
-export function longSyncOf(node: AnsweringNode, { watchedMs, nodes }: ChainProgress): string | undefined {
-  const { syncFrom, advancedAtMs = watchedMs } = nodes.get(node.ordinal) ?? {}
-  const missing = missingOf(node)
-  // An execution client first fetches all headers, and reports no progress meanwhile.
-  const hasBegun = node.status.height === 0 && node.status.beacon?.isUnverified && node.notReady.length === 0
-  if (hasBegun && missing < longSync.leastMissing && watchedMs - advancedAtMs >= longSync.unmeasuredMs)
-    return `${node.name} syncs: its execution client has peers, but does not say yet how far it is`
+export function longSyncOf(node: AnsweringNode, progress: ChainProgress): string | undefined {
+  const { advancedAtMs = progress.watchedMs } = progress.nodes.get(node.ordinal) ?? {}
+  const measured = measuredSyncOf(node, progress)
+  if (measured !== undefined || !isFirstSync(node) || progress.watchedMs - advancedAtMs < longSync.unmeasuredMs)
+    return measured
+  const { stage } = node.status.beacon ?? {}
+  return `${node.name} syncs: its execution client has peers, ${stage ? `and is at ${stage}` : 'but does not say yet how far it is'}`
+}
+
+/** An execution client fetches headers and state for hours, in which its head is block 0 and no number has to fall. */
+export function isFirstSync(node: AnsweringNode): boolean {
+  const { height, beacon } = node.status
+  const isFar = beacon !== undefined && (beacon.isUnverified || missingOf(node, height) >= longSync.leastMissing)
+  return height === 0 && isFar && node.notReady.length === 0
+}
+
+function measuredSyncOf(node: AnsweringNode, { watchedMs, nodes, bestHeight = 0 }: ChainProgress): string | undefined {
+  const { syncFrom } = nodes.get(node.ordinal) ?? {}
+  const missing = missingOf(node, bestHeight)
   const forMs = watchedMs - (syncFrom?.atMs ?? watchedMs)
   const perMs = ((syncFrom?.missing ?? missing) - missing) / forMs
   if (syncFrom === undefined || forMs < longSync.measuredMs || perMs <= 0) return undefined

@@ -15,6 +15,7 @@ import {
   describeStall,
   findStall,
   headAgeMs,
+  isFirstSync,
   judgeRefusals,
   longSyncOf,
   seeksStrangers,
@@ -205,7 +206,7 @@ function judgeLag(node: AnsweringNode, progress: ChainProgress, spec: ChainGateS
   const stillMs = progress.watchedMs - (known?.advancedAtMs ?? progress.watchedMs)
   const othersMoved = best - (known?.bestHeightThen ?? best)
   const standsStill = stillMs >= chainSpanMs('standstill', spec) && (othersMoved > spec.maxLagBlocks || rejecting)
-  if (!standsStill) return { state: 'waiting', reason: finding }
+  if (!standsStill || isFirstSync(node)) return { state: 'waiting', reason: finding }
   if (rejecting) return { state: 'fail', reason: rejecting }
   return {
     state: 'fail',

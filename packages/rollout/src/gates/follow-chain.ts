@@ -82,7 +82,9 @@ function followNode(options: {
     bestHeightThen: rose ? bestHeight : known.bestHeightThen,
     inStepHeight: inStep ? Math.min(known?.inStepHeight ?? height, height) : known?.inStepHeight,
     syncFrom:
-      missingOf(node) > spec.maxLagBlocks ? (known?.syncFrom ?? { atMs: nowMs, missing: missingOf(node) }) : undefined,
+      missingOf(node, bestHeight) > spec.maxLagBlocks
+        ? (known?.syncFrom ?? { atMs: nowMs, missing: missingOf(node, bestHeight) })
+        : undefined,
     lonelySinceMs: since(lonely && hasCompany, known?.lonelySinceMs),
     divergingSinceMs: since(!lonely && comparison === 'diverges', known?.divergingSinceMs),
   }

@@ -4,6 +4,7 @@ import { detectorScores } from './detector-scores.ts'
 import { endpointAnswers } from './endpoint-answers.ts'
 import type { GateContext } from './gate.ts'
 import { replicasReady } from './replicas-ready.ts'
+import { validatorDuties } from './validator-duties.ts'
 import type { GateReport } from './verdict.ts'
 
 /** Runs the gate of an operation and yields its reports. */
@@ -16,6 +17,8 @@ export function runGate(context: GateContext): AsyncIterable<GateReport> {
       return endpointAnswers(narrow(context, gate))
     case 'chain':
       return chain(narrow(context, gate))
+    case 'validator-duties':
+      return validatorDuties(narrow(context, gate))
     case 'detector-scores':
       return detectorScores(narrow(context, gate))
   }

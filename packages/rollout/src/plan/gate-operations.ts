@@ -89,6 +89,8 @@ function gateReason(spec: GateSpec, scope: GateScope, subject: string): string {
       return `${who} must answer ${spec.path} on port ${spec.port}`
     case 'chain':
       return `${who} must be in sync with the chain`
+    case 'validator-duties':
+      return `${who} must attest`
     case 'detector-scores':
       return `${who} must have scored ${spec.minTransactions === 1 ? 'a transaction' : `${spec.minTransactions} transactions`}`
   }

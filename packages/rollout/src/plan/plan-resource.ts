@@ -25,7 +25,9 @@ export function planResource(options: ResourceStep): ResourcePlan {
   if (workload?.rolling.kind === 'in-turn' && workload.replicas > 1)
     return planRolling({ ...known, workload, quorum: 1 })
   if (workload?.rolling.kind !== 'one-at-a-time') return planTogether(known)
-  if (observed && haltUpgradeOf(workload, context.previous) !== undefined)
+  // A rollback may return to a release with an upgrade, whose height the chain has long passed.
+  const isUpgrade = context.intent.kind !== 'rollback' && haltUpgradeOf(workload, context.previous) !== undefined
+  if (observed && isUpgrade)
     return planHaltUpgrade({ ...known, workload })
   const chain = chainGateOf(workload)
   const ignoresPower = chain !== undefined && countsPower(chain) && context.accept.quorumLoss

@@ -21,6 +21,13 @@ export const gateSpecSchema: z.ZodType<GateSpec> = z.discriminatedUnion('kind', 
   z.strictObject({ kind: z.literal('replicas-ready') }),
   z.strictObject({ kind: z.literal('endpoint-answers'), port: z.string(), path: z.string() }),
   chainGateSchema,
+  z.strictObject({
+    kind: z.literal('validator-duties'),
+    chain: z.string(),
+    nodes: z.int(),
+    publicKeys: z.array(z.string()),
+    waitMs: z.number(),
+  }),
   z.strictObject({ kind: z.literal('detector-scores'), port: z.string(), minTransactions: z.int().min(0) }),
 ])
 

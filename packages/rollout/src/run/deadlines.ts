@@ -46,6 +46,8 @@ export function deadlineMs(operation: AnyOperation, rendered: Rendered, deadline
     case 'gate': {
       if (operation.gate.kind === 'traffic') return 2 * (operation.gate.trial.stepMs + operation.gate.trial.keepMs)
       if (operation.gate.kind === 'usual-requests') return deadlines.gateMs + operation.gate.trial.stepMs
+      if (operation.gate.kind === 'validator-duties')
+        return Math.max(deadlines.gateMs, turnoverMs) + operation.gate.waitMs
       if (workload?.rolling.kind === 'once') return Math.max(deadlines.gateMs, workload.rolling.withinMs)
       const gates = [operation.gate, ...(workload?.gates ?? [])]
       return Math.max(deadlines.gateMs, turnoverMs) + Math.max(0, ...gates.map(chainTimeMs))

@@ -3,6 +3,7 @@ import { resolveComponents } from '../load/resolve.ts'
 import { formatPath } from '../path.ts'
 import { invalidStack, unknownComponent } from '../problem.ts'
 import { imageRepository, imagesOf } from '../references.ts'
+import { unwrittenSettings } from '../running-defaults.ts'
 import type { Stack } from '../stack.ts'
 
 /** Replaces the components of a stack and checks the result like a file. Throws `STACK_INVALID` if it is invalid. */
@@ -29,7 +30,10 @@ export function withComponents(options: {
     directory,
   })
   const errors = findings.filter(({ severity }) => severity !== 'warning')
-  if (errors.length === 0) return { ...stack, components }
+  // A stored client that lacks a setting has just got the present default, which it must not keep.
+  const unwritten = [...(stack.unwritten ?? []), ...unwrittenSettings(options.components, components)]
+  if (errors.length === 0)
+    return unwritten.length === 0 ? { ...stack, components } : { ...stack, components, unwritten }
   const file = `release of ${stack.name}`
   throw invalidStack(
     errors.map(({ path, at: _, ...finding }) => ({ severity: 'error', file, path: formatPath(path), ...finding })),
@@ -56,7 +60,8 @@ export function takeComponents(running: Stack | undefined, wanted: Stack, names:
     return pod ? [[name, pod] as const] : []
   })
   const localPods = pods.length > 0 ? Object.fromEntries(pods) : undefined
-  return withComponents({ stack: { ...(running ?? wanted), localPods }, components })
+  const stack = { ...(running ?? wanted), localPods }
+  return withComponents({ stack: wanted.unwritten ? { ...stack, unwritten: wanted.unwritten } : stack, components })
 }
 
 /**

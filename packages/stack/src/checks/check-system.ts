@@ -10,6 +10,7 @@ import {
   checkValidators,
 } from './chains.ts'
 import { checkImages, checkWritable } from './containers.ts'
+import { checkClientVersions, checkNetworkFiles } from './ethereum.ts'
 import { checkExposure, checkRights } from './exposure.ts'
 import { checkIngresses } from './ingress.ts'
 import { checkLocalForm, checkLocalPorts, checkVariableForms } from './local-form.ts'
@@ -35,10 +36,11 @@ const everywhere: readonly Check[] = [
   checkVariableForms,
 ]
 
-const onThisMachine: readonly Check[] = [checkLocalForm, checkLocalPorts]
+const onThisMachine: readonly Check[] = [checkLocalForm, checkLocalPorts, checkNetworkFiles]
 
 const onKubernetes: readonly Check[] = [
   checkImages,
+  checkClientVersions,
   checkResources,
   checkAutoscaling,
   checkVolumes,

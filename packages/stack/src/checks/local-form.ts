@@ -1,5 +1,5 @@
 import type { ComponentKind } from '../component.ts'
-import { customPorts } from '../components/custom-chain.ts'
+import { ownPorts } from '../components/custom-chain.ts'
 import type { Draft } from '../draft.ts'
 import type { StackFinding } from '../finding.ts'
 import { builtinPrograms, isBuiltinProgram, isProgramFile } from '../program.ts'
@@ -98,8 +98,7 @@ export function checkLocalPorts(system: System): Findings {
   for (const [name, draft] of system.drafts) {
     if (!('ports' in draft) || draft.ports === undefined) continue
     const replicas = ('replicas' in draft && draft.replicas) || 1
-    const ports = draft.kind === 'chain' && draft.facts ? customPorts(draft.ports) : draft.ports
-    for (const [port, base] of Object.entries<number>(ports))
+    for (const [port, base] of Object.entries(ownPorts(draft)))
       for (let ordinal = 0; ordinal < replicas; ordinal++) {
         const number = localPort(base, ordinal)
         const holder = holders.get(number)

@@ -1,3 +1,4 @@
+import { ownPorts } from '../components/custom-chain.ts'
 import type { Draft } from '../draft.ts'
 import { nameLimit } from '../name-limit.ts'
 import type { Path } from '../path.ts'
@@ -155,7 +156,7 @@ function containersOf(name: string, draft: Draft): readonly Taken[] {
 }
 
 function portsOf(draft: Draft) {
-  const own: Readonly<Record<string, number>> = ('ports' in draft ? draft.ports : undefined) ?? {}
+  const own = ownPorts(draft)
   // Only a replicated cache has the proxy that listens on `master`.
   const isSingleCache = draft.kind === 'cache' && draft.replicas === 1
   const used = Object.entries(own).filter(([port]) => !isSingleCache || port !== 'master')

@@ -1,3 +1,4 @@
+import { ownPorts } from '../components/custom-chain.ts'
 import { phases } from '../components/placement.ts'
 import type { Draft } from '../draft.ts'
 import { alternatives, type StackFinding } from '../finding.ts'
@@ -127,7 +128,7 @@ function checkHealthPath(draft: Draft): Findings {
 }
 
 function checkPort(path: Path, port: string | undefined, draft: Draft | undefined): Findings {
-  const ports = draft && 'ports' in draft && draft.ports ? Object.keys(draft.ports) : undefined
+  const ports = draft && 'ports' in draft && draft.ports ? Object.keys(ownPorts(draft)) : undefined
   if (port === undefined || ports === undefined || ports.includes(port)) return []
   const message = `the component has no port named \`${port}\``
   return { path, message, hint: 'Use one of its ports, or add this one.', ...alternatives(port, ports) }

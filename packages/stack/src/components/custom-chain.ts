@@ -79,6 +79,17 @@ export function customPorts({ rpc, ...others }: Readonly<Record<string, number>>
   return { rpc, ...Object.fromEntries(own) } as Record<string, number>
 }
 
+/** The ports that a component listens on, by name. */
+export function ownPorts(component: {
+  readonly kind: string
+  readonly client?: unknown
+  readonly beacon?: unknown
+  readonly ports?: object | undefined
+}): Record<string, number> {
+  const { client, beacon, ports = {} } = component
+  return client !== 'custom' || beacon !== undefined || !('rpc' in ports) ? { ...ports } : customPorts(ports as { rpc: number })
+}
+
 /** With slower blocks, a replaced node passes once it has the same head as the others. */
 const slowBlockSeconds = 60
 

@@ -10,14 +10,14 @@ import { resourcesDefault } from './workload.ts'
 /** Images and ports of the execution clients, as their projects publish them. */
 const executionClients = {
   geth: { image: 'ethereum/client-go:v1.17.10', metrics: 6060 },
-  reth: { image: 'ghcr.io/paradigmxyz/reth:v1.11.1', metrics: 9001 },
-  besu: { image: 'hyperledger/besu:26.8.1', metrics: 9545 },
-  nethermind: { image: 'nethermind/nethermind:1.39.3', metrics: 9091 },
+  reth: { image: 'ghcr.io/paradigmxyz/reth:v2.11.0', metrics: 9001 },
+  besu: { image: 'hyperledger/besu:26.11.1', metrics: 9545 },
+  nethermind: { image: 'nethermind/nethermind:2.2.2', metrics: 9091 },
   custom: { image: undefined, metrics: 6060 },
 } as const
 
 const consensusClients = {
-  lodestar: { image: 'chainsafe/lodestar:v1.46.0', ports: { api: 9596, p2p: 9000, metrics: 8008 } },
+  lodestar: { image: 'chainsafe/lodestar:v1.50.1', ports: { api: 9596, p2p: 9000, metrics: 8008 } },
   lighthouse: { image: 'sigp/lighthouse:v8.3.3', ports: { api: 5052, p2p: 9000, metrics: 5054 } },
   prysm: {
     image: 'gcr.io/offchainlabs/prysm/beacon-chain:v7.3.1',
@@ -33,6 +33,23 @@ const validatorClients = {
   prysm: { image: 'gcr.io/offchainlabs/prysm/validator:v7.3.1', program: 'validator' },
   teku: { image: consensusClients.teku.image, program: 'teku' },
 } as const
+
+/** Defaults of earlier versions of Windlass, which running clients keep. */
+const formerTags: Readonly<Record<string, string>> = {
+  reth: 'v1.11.1',
+  besu: '26.8.1',
+  nethermind: '1.39.3',
+  lodestar: 'v1.46.0',
+}
+
+/** Whether the tag of an image is the default of a client, or was it. */
+export function isDefaultTag(client: unknown, tag: string): boolean {
+  const clients: Readonly<Record<string, { readonly image: string | undefined }>> = {
+    ...executionClients,
+    ...consensusClients,
+  }
+  return formerTags[String(client)] === tag || (clients[String(client)]?.image?.endsWith(`:${tag}`) ?? false)
+}
 
 /** Whether an image is the default of a client of Ethereum. */
 export function isClientImage(image: string): boolean {
@@ -121,6 +138,10 @@ export const ethereumFields = {
     .union([z.url({ protocol: /^https?$/ }), fromVariable, fromFile])
     .optional()
     .describe('Node of another operator, to compare blocks with: a URL, or the variable or file with a secret one'),
+  history: z
+    .enum(['all', 'postmerge'])
+    .optional()
+    .describe('Blocks that go-ethereum keeps; a new node of mainnet or Sepolia drops those before the merge'),
   addresses: z
     .array(z.ipv4())
     .optional()
@@ -148,7 +169,7 @@ export function checkClients(chain: Fields, context: z.RefinementCtx): void {
   else refuseCustomFields(chain, refuse)
   if (chain['build'] !== undefined) refuse('build', 'is not supported for the nodes of a chain')
   if (chain['client'] === 'windlass' && !isCustom) {
-    for (const key of ['network', 'beacon', 'reference', 'addresses', 'args', 'run'])
+    for (const key of ['network', 'beacon', 'reference', 'addresses', 'args', 'run', 'history'])
       if (chain[key] !== undefined) refuse(key, 'needs an execution client of Ethereum, such as client: geth')
     return
   }
@@ -161,6 +182,7 @@ export function checkClients(chain: Fields, context: z.RefinementCtx): void {
     refuse('config', 'expected only `readiness`: settings of the clients are `args`')
   if (backup?.['method'] === 'archive')
     refuse('backup', 'expected method: snapshot, because clients do not stream data')
+  if (chain['history'] !== undefined && chain['client'] !== 'geth') refuse('history', 'needs client: geth')
   if (isCustom) return
   if (addresses && typeof network === 'object')
     refuse('addresses', 'is for public networks: nodes of a private one announce their own addresses')
@@ -181,11 +203,25 @@ export function checkClients(chain: Fields, context: z.RefinementCtx): void {
         refuse(key, 'is missing: an execution client follows a network with a consensus client')
 }
 
+/** Decrypting a keystore takes 1.3 s of CPU time, and Lodestar answers only after the last. */
+const keystoreSeconds = 3
+const quickKeystores = 200
+
+/** All blocks of mainnet do not fit into the default volume. A node that runs every block needs them. */
+function dropsOldBlocks({ client, network, args }: Fields): boolean {
+  const needsAll = /--(gcmode|history\.chain|syncmode[=,]full)/.test(String(args))
+  return client === 'geth' && (network === 'mainnet' || network === 'sepolia') && !needsAll
+}
+
 /** Defaults that follow from the clients and the network of a component as written; undefined if it has no such client. */
 export function ethereumDefaults(written: Fields, isLocal: boolean): Fields | undefined {
   const { kind, client: name } = written
   const validator = kind === 'validator' && validatorClients[name as keyof typeof validatorClients]
-  if (validator) return { image: validator.image, run: isLocal ? [validator.program] : undefined }
+  if (validator) {
+    const keys = Array.isArray(written['publicKeys']) && written['keys'] ? written['publicKeys'].length : 0
+    const pod = { startupSeconds: keys > quickKeystores ? keys * keystoreSeconds : undefined }
+    return { image: validator.image, run: isLocal ? [validator.program] : undefined, pod }
+  }
   const client = kind === 'chain' && executionClients[name as keyof typeof executionClients]
   if (!client) return undefined
   const beacon = (written['beacon'] ?? {}) as Fields
@@ -196,6 +232,7 @@ export function ethereumDefaults(written: Fields, isLocal: boolean): Fields | un
     image: client.image,
     run: isLocal ? [name] : undefined,
     replicas: network ? 1 : undefined,
+    history: dropsOldBlocks(written) ? 'postmerge' : undefined,
     beacon: partner && { image: partner.image, run: isLocal ? [program] : undefined, ports: partner.ports },
     ports: { p2p: 30303, rpc: 8545, ws: 8546, metrics: client.metrics },
     // A node that is cut off counts its peers for half a minute more: its lag shows the trouble first.

@@ -35,6 +35,16 @@ export const validatorSchema = z
       .boolean()
       .default(true)
       .describe('false stops it and exports its history, so that its keystores can move'),
+    newHistoryUntil: z.iso
+      .datetime()
+      .optional()
+      .describe('Until this time it may start with an empty volume; by default two hours after its first deploy'),
+    dutySeconds: z
+      .int()
+      .min(0)
+      .max(86_400)
+      .optional()
+      .describe('Longest time that a release waits for an attestation, by default 360; mainnet needs 2700'),
     feeRecipient: addressSchema.describe('Address that receives the fees of proposed blocks'),
     ports: z.strictObject({ metrics: tcpPortSchema.default(5064) }).prefault({}),
     ...workloadFields,

@@ -11,6 +11,7 @@ import { alternatives, type StackFinding } from '../finding.ts'
 import { formatPath, isRecord, type Path, recordAt, valueAt } from '../path.ts'
 import { inFileOrder, isError, type Problem } from '../problem.ts'
 import { imageRepository, imagesOf } from '../references.ts'
+import { unwrittenSettings } from '../running-defaults.ts'
 import { schemaFindings } from '../schema-findings.ts'
 import type { Stack } from '../stack.ts'
 import { clusterFindings, inCluster, nodesElsewhere } from './clusters.ts'
@@ -186,6 +187,8 @@ function assemble(source: Source, placeName: string, options: LoadOptions) {
     stack = { name, environment, target, tier, mesh, quota, preflight, timeouts, components }
     const localPods = target === 'local' ? writtenPods(merged.components, components) : {}
     if (Object.keys(localPods).length > 0) stack = { ...stack, localPods }
+    const unwritten = unwrittenSettings(merged.components, components)
+    if (unwritten.length > 0) stack = { ...stack, unwritten }
     if (cluster !== undefined) stack = inCluster({ ...stack, cluster, elsewhere }, settings)
   }
   const description = source.value

@@ -12,6 +12,7 @@ import type { CommandContext } from '../command.ts'
 import { chooseReporter } from '../reporters/choose-reporter.ts'
 import type { RolloutReporter } from '../reporters/rollout-reporter.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
+import { keepClientDefaults } from './client-defaults.ts'
 import { kindPrecondition, permissionPrecondition } from './cluster-preconditions.ts'
 import { rolePrecondition } from './clusters.ts'
 import { codeOptionsOf } from './code-options.ts'
@@ -63,7 +64,7 @@ export async function deployStack(options: {
   const signal = context.interruption.drain
   const isLocal = options.stack.target === 'local'
   const { releases } = isLocal ? { releases: [] } : await readUsableReleases({ records: target.records, signal })
-  const stack = await renderCharts(options.stack, {
+  const stack = await renderCharts(await keepClientDefaults(options.stack, target, context), {
     former: latestRelease(releases)?.description,
     capabilities: target.capabilities,
     signal,

@@ -3,10 +3,11 @@ import type { Precondition } from '@windlass/rollout/release-context'
 import { parseStack } from '@windlass/stack/stack'
 import type { CommandContext } from '../command.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
+import { refuseLostHistory } from './slashing-history.ts'
 
-/** Refuses to start a validator with a key that another one signs with, on this machine or in the cluster. */
+/** Refuses to start a validator with a key that another one signs with, on this machine or in the cluster, or without its history. */
 export function keysPrecondition(description: unknown, target: OpenedTarget, context: CommandContext): Precondition {
-  return async ({ plan }) => {
+  return async ({ plan, releases }) => {
     if (!JSON.stringify(description ?? null).includes('"publicKeys"')) return
     const { components, target: kind } = parseStack(description)
     const { findSigners } = await import('@windlass/local/stray-processes')
@@ -25,5 +26,6 @@ export function keysPrecondition(description: unknown, target: OpenedTarget, con
         })
       }
     }
+    refuseLostHistory(description, releases)
   }
 }

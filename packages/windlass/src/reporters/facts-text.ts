@@ -9,6 +9,8 @@ export function factsText(facts: GateFacts): string {
     }
     case 'endpoint':
       return `${facts.answering} of ${facts.wanted} answer`
+    case 'duties':
+      return facts.summary
     case 'detector':
       return `${facts.scoredTransactions} transactions scored`
     case 'chain': {

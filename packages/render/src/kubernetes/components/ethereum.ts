@@ -6,9 +6,12 @@ import {
   type EthereumChain,
   ethereumCommands,
   ethereumPorts,
+  furtherPorts,
+  heapVariables,
   networkDirectory,
   networkFiles,
   prepareNode,
+  quicPort,
 } from '../../ethereum-commands.ts'
 import { joinPeers } from '../../join-peers.ts'
 import type { ComponentContext } from '../../object/context.ts'
@@ -46,7 +49,8 @@ export function ethereumPods(context: ComponentContext<'chain'>, chain: Ethereum
     (_, ordinal) => `${objectName}-${ordinal}.${headlessServiceOf(stack, name)}.${namespace}.svc`,
   )
   const { execution, consensus } = ethereumCommands(name, chain, {
-    port: (port) => String(ports[port as keyof typeof ports]),
+    isShared: false,
+    port: (port) => String({ ...furtherPorts(chain, false), ...ports }[port as keyof typeof ports]),
     values: {
       data: dataDirectory,
       files: isPrivate ? networkDirectory : undefined,
@@ -63,7 +67,11 @@ export function ethereumPods(context: ComponentContext<'chain'>, chain: Ethereum
     volumes: [{ name: 'tasks', configMap: { name: `${objectName}-tasks`, optional: true } }],
     mounts: [{ name: 'tasks', mountPath: taskDirectory, readOnly: true }],
   }
-  const env = [...placeVariables, ...secrets.env, ...plainVariables(chain.env)]
+  const env = [
+    ...placeVariables,
+    ...secrets.env,
+    ...plainVariables({ ...heapVariables(chain.client, chain.resources), ...chain.env }),
+  ]
   const client = { image: chain.image, env, resources: chain.resources }
   const { command, args } = startOf(execution, { command: pod.command, addresses, hosts })
   const probes = probeActions({ probes: chain.probes, ports })
@@ -100,7 +108,7 @@ export function ethereumPods(context: ComponentContext<'chain'>, chain: Ethereum
       name: 'beacon',
       image,
       args: beaconStart.args,
-      env: [...placeVariables, ...plainVariables(beacon.env)],
+      env: [...placeVariables, ...plainVariables({ ...heapVariables(beacon.client, beacon.resources), ...beacon.env })],
       probes: probeActions({ probes: {}, ports: { beacon: ports.beacon } }),
       resources: beacon.resources,
     },
@@ -147,19 +155,23 @@ function listening(container: IContainer, preStopSeconds: number, ports: Readonl
     ...container,
     ports: [
       ...entries.map(([name, containerPort]) => ({ name, containerPort })),
-      ...entries
-        .filter(([name]) => isForPeers(name))
-        .map(([name, containerPort]) => ({ name: `${name}-udp`, containerPort, protocol: 'UDP' as const })),
+      ...peerPorts(ports)
+        .filter(({ protocol }) => protocol === 'UDP')
+        .map(({ name, port, protocol }) => ({ name, containerPort: port, protocol })),
     ],
     lifecycle: { preStop: { sleep: { seconds: preStopSeconds } } },
   }
 }
 
-/** Both protocols of the ports for peers. */
-function peerPorts(ports: Ports) {
+/** Both protocols of the ports for peers, and QUIC of the consensus client. */
+function peerPorts(ports: Readonly<Record<string, number>>) {
   return Object.entries(ports)
     .filter(([name]) => isForPeers(name))
-    .flatMap(([name, port]) => (['TCP', 'UDP'] as const).map((protocol) => ({ name, port, protocol })))
+    .flatMap(([name, port]) => [
+      { name, port, protocol: 'TCP' as const },
+      { name: `${name}-udp`, port, protocol: 'UDP' as const },
+      ...(name === 'beacon-p2p' ? [{ name: 'beacon-quic', port: quicPort(port), protocol: 'UDP' as const }] : []),
+    ])
 }
 
 /** An address outside the cluster for the peers of one replica: they have to reach the node that they found. */
@@ -176,7 +188,7 @@ function peerAddress(context: ComponentContext<'chain'>, ports: Ports, ordinal: 
       publishNotReadyAddresses: true,
       selector: { ...selector, 'statefulset.kubernetes.io/pod-name': pod },
       ports: peerPorts(ports).map(({ name, port, protocol }) => ({
-        name: protocol === 'TCP' ? name : `${name}-udp`,
+        name,
         port,
         targetPort: port,
         protocol,

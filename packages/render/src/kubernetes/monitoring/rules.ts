@@ -5,12 +5,14 @@ import { omitEmpty } from '@windlass/contract/omit-empty'
 import type { Component } from '@windlass/stack/component'
 import { type ComponentContext, objectNameOf } from '../../object/context.ts'
 import type { Manifest } from '../../object/object.ts'
+import { validatorOf } from '../../object/with-validators.ts'
 import { recordedMetrics } from '../../promql/recorded-metrics.ts'
 import { select } from '../../promql/select.ts'
 import { type Claims, claimsOf, type Pods, podsOf, podsOfStack } from '../../promql/series-labels.ts'
 import { type Alert, runbookPage } from './alerts/alert.ts'
 import { chainAlerts } from './alerts/chain-alerts.ts'
 import { detectorAlerts } from './alerts/detector-alerts.ts'
+import { validatorAlerts } from './alerts/validator-alerts.ts'
 import {
   autoscalerAtMaximum,
   backupAlerts,
@@ -98,7 +100,9 @@ function alertsOf(context: MonitoringContext, name: string, component: Component
   const pods = podsOf(namespace, objectName)
   const { thresholds } = monitoring
   const backup = 'backup' in component ? component.backup : undefined
+  const validator = validatorOf(component)
   return [
+    ...(validator?.signing ? validatorAlerts(pods, validator.client) : []),
     ...(component.kind === 'chain' ? chainAlerts(pods, component, thresholds) : []),
     ...(component.kind === 'detector' ? detectorAlerts(pods, component, thresholds) : []),
     ...(component.kind === 'cache' ? cacheAlerts(pods, component) : []),

@@ -5,9 +5,10 @@ import { kubeletMetrics, kubeStateMetrics, redisExporterMetrics } from '@windlas
 import { nodeMetrics } from '@windlass/contract/node-metrics'
 import { processMetrics } from '@windlass/contract/process-metrics'
 import { describe, expect, it } from 'vitest'
+import { withValidators } from '../../object/with-validators.ts'
 import { recordedMetrics } from '../../promql/recorded-metrics.ts'
 import { runbookPage } from './alerts/alert.ts'
-import { alertsOf, stackOf, testStacks } from './testing/test-stacks.ts'
+import { alertsOf, stackOf, stakingStack, testStacks } from './testing/test-stacks.ts'
 
 const directory = join(import.meta.dirname, '../../../../../docs/runbooks')
 const files = readdirSync(directory)
@@ -15,9 +16,7 @@ const pages = files.filter((page) => page !== 'README.md').toSorted()
 const read = (page: string) => readFileSync(join(directory, page), 'utf8')
 
 const alerts = new Map(
-  Object.values(testStacks)
-    .flatMap(alertsOf)
-    .map((rule) => [rule.alert, rule]),
+  [...Object.values(testStacks), withValidators(stakingStack)].flatMap(alertsOf).map((rule) => [rule.alert, rule]),
 )
 
 const catalogues = [

@@ -68,6 +68,17 @@ export function detectorEdges(from: OwnPods, detector: ComponentOf<'detector'>):
   ]
 }
 
+/** Connections of a client of Ethereum to the URLs among `words`. A name without dots is a Service of its own namespace. */
+export function clientEdges(from: OwnPods, words: readonly string[], namespace: string): readonly Edge[] {
+  const hosts = words
+    .flatMap((word) => word.match(/\b(https?|wss?):\/\/[^\s,]+/g) ?? [])
+    .filter((url) => URL.canParse(url))
+    .map(hostOf)
+    .filter(({ host }) => !/^(localhost$|127\.|\[::1\])/.test(host))
+    .map(({ host, port }) => ({ host: /[.:]/.test(host) ? host : `${host}.${namespace}.svc`, port }))
+  return hostEdges({ from, hosts, title: 'what its description names', why: 'calls what its description names' })
+}
+
 /** Connections to the server that keeps copies of backups. */
 export function copiesEdges(from: OwnPods, to: string): readonly Edge[] {
   if (to.startsWith('claim:')) return []

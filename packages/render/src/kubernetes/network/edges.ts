@@ -1,8 +1,9 @@
 import type { Component, ComponentOf } from '@windlass/stack/component'
 import { moves } from '@windlass/stack/failover'
 import type { Stack } from '@windlass/stack/stack'
-import { objectNameOf } from '../../object/context.ts'
+import { namespaceOf, objectNameOf } from '../../object/context.ts'
 import { type ComponentPort, portsOf } from '../../object/ports.ts'
+import { validatorOf } from '../../object/with-validators.ts'
 import {
   type Caller,
   companionPodsOf,
@@ -15,6 +16,7 @@ import {
 } from './edge.ts'
 import {
   anyKubernetesApiEdge,
+  clientEdges,
   copiesEdges,
   detectorEdges,
   dnsEdges,
@@ -75,10 +77,36 @@ function componentEdges(stack: Stack, name: string, component: Component): reado
     ...egressEdges(pods, component.egress),
     ...(component.kind === 'detector' ? detectorEdges(pods, component) : []),
     ...(component.kind === 'chain' ? publicEdges(pods, component) : []),
+    ...namedEdges(stack, name, component),
     ...otherClusterEdges(pods, stack.elsewhere?.[name]),
     ...replicationEdges(pods, component, stack.failover?.replicated?.[name]?.addresses),
     ...(component.kind === 'broker' ? topicEdges(stack, name, component) : []),
     ...backupEdges(stack, name, component),
+  ]
+}
+
+/** The addresses that a description tells a client of Ethereum to call: a signer, a checkpoint server, a builder. */
+function namedEdges(stack: Stack, name: string, component: PodComponent): readonly Edge[] {
+  const validator = validatorOf(component)
+  const chain = component.kind === 'chain' && component.beacon ? component : undefined
+  const words = [
+    validator?.remoteSigner,
+    validator?.args,
+    chain?.args,
+    chain?.beacon?.args,
+    chain?.beacon?.checkpointSync,
+  ]
+    .flat()
+    .filter((word) => typeof word === 'string')
+  // A component of the stack has to admit the call, too.
+  const hosts = words.flatMap((word) => [...word.matchAll(/:\/\/([a-z0-9-]+)/g)].map(([, host]) => host))
+  const talksTo = Object.keys(stack.components).filter(
+    (other) =>
+      hosts.includes(objectNameOf(stack, other)) && ![...component.needs, ...component.talksTo].includes(other),
+  )
+  return [
+    ...clientEdges(podsOf(stack, name), words, namespaceOf(stack)),
+    ...callEdges(stack, name, { ...component, needs: [], talksTo }),
   ]
 }
 

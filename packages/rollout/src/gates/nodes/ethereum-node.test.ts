@@ -262,6 +262,13 @@ describe('a node of go-ethereum and Lodestar', () => {
     })
   })
 
+  it('keeps a first sync in which no number falls, beside nodes that go on', async () => {
+    const syncing = { height: 0, isOptimistic: true, missing: 24_000_000 }
+    const looks = Array.from({ length: 14 }, (_, step) => [10 * step, three(500 + 3 * step, syncing)] as const)
+    expect(await judge(looks.slice(0, 10))).toMatchObject({ state: 'waiting' })
+    expect(await judge(looks)).toMatchObject({ state: 'pass', reason: expect.stringContaining('node-2 syncs') })
+  })
+
   it.each([
     { isOffline: false, state: 'pass', reason: 'does not say yet how far it is' },
     { isOffline: true, state: 'waiting', reason: 'the consensus client cannot reach the execution client' },

@@ -16,10 +16,25 @@ const calls = [
   blockCall('finalized'),
   { method: 'eth_syncing', params: [] },
 ]
-/** Blocks that the client has yet to fetch; it answers `false` if it thinks that there are none. */
-const missingSchema = z
-  .object({ currentBlock: quantitySchema, highestBlock: quantitySchema })
-  .transform(({ currentBlock, highestBlock }) => Math.max(0, highestBlock - currentBlock))
+const countSchema = z.union([z.number(), quantitySchema])
+
+/** How far a sync has come. A client answers `false` if it thinks that it lacks nothing. */
+const progressSchema = z
+  .object({
+    currentBlock: quantitySchema,
+    highestBlock: quantitySchema,
+    // reth reports its highest block as the current one, and its progress by stage.
+    stages: z.array(z.object({ name: z.string(), block: countSchema })).catch([]),
+    warpChunksAmount: countSchema.catch(0),
+    warpChunksProcessed: countSchema.catch(0),
+  })
+  .transform(({ currentBlock, highestBlock, stages, warpChunksAmount, warpChunksProcessed }) => {
+    const executed = stages.find(({ name }) => name === 'Execution')?.block ?? currentBlock
+    return {
+      missingBlocks: Math.max(0, Math.max(highestBlock, ...stages.map(({ block }) => block)) - executed),
+      stage: warpChunksAmount > 0 ? `part ${warpChunksProcessed} of ${warpChunksAmount} of the state` : undefined,
+    }
+  })
   .optional()
   .catch(undefined)
 
@@ -34,7 +49,7 @@ const answersSchema = z.tuple([
   blockSchema,
   // An error before the first final block
   blockSchema.nullish(),
-  missingSchema,
+  progressSchema,
 ])
 
 const slotsSchema = z.string().regex(/^\d+$/).transform(Number)
@@ -75,7 +90,7 @@ export const askEthereumNode: AskNode = async (options) => {
   if (!answers.success) return { state: 'silent', reason: 'its execution client is still starting' }
   if (!syncing.success || !peers.success) return { state: 'silent', reason: 'its consensus client is still starting' }
 
-  const [version, chainId, executionPeers, pending, genesis, head, final, missingBlocks] = answers.data
+  const [version, chainId, executionPeers, pending, genesis, head, final, progress] = answers.data
   const { sync_distance: distanceSlots, is_syncing, is_optimistic, el_offline } = syncing.data.data
   const isUnverified = is_optimistic || el_offline
   const beaconPeers = peers.data.data
@@ -100,7 +115,7 @@ export const askEthereumNode: AskNode = async (options) => {
       // Validators make the blocks.
       mining: false,
       poolTransactions: pending ?? 0,
-      beacon: { distanceSlots, isUnverified, missingBlocks },
+      beacon: { distanceSlots, isUnverified, missingBlocks: progress?.missingBlocks, stage: progress?.stage },
     },
     notReady: [
       ...(executionPeers === 0 ? ['the execution client has no peers'] : []),

@@ -1,10 +1,11 @@
 import { expect, it } from 'vitest'
+import { withValidators } from '../../../object/with-validators.ts'
 import { select } from '../../../promql/select.ts'
 import { rulesOf } from '../rules.ts'
 import { type AlertCase, namespace } from '../testing/alert-case.ts'
 import { hasPromtool, promtool } from '../testing/promtool.ts'
 import { ruleTests } from '../testing/rule-tests.ts'
-import { monitoringOf, stackOf } from '../testing/test-stacks.ts'
+import { monitoringOf, stackOf, stakingStack } from '../testing/test-stacks.ts'
 
 const labels = { component: 'node', pod: 'demo-node-0' }
 
@@ -45,5 +46,19 @@ it.skipIf(!hasPromtool)('alerts of an Ethereum node watch both of its clients (n
   const node = { kind: 'chain', client: 'geth', network: { chainId: 7 }, beacon: { client: 'lodestar' } }
   const groups = rulesOf(monitoringOf(stackOf({ node, watch: { kind: 'monitoring' } })))
   const { files, names } = ruleTests({ stack: 'demo', groups, cases, recordings: [] })
+  expect(promtool(['test', 'rules', ...names], files)).toBe('')
+})
+
+it.skipIf(!hasPromtool)('a validator that runs and sends no attestations is reported (needs promtool)', () => {
+  const pod = 'demo-validators-0'
+  const series = (name: string, values: string) => ({ [select({ name }, { namespace, pod })]: values })
+  const up = series('up', '1x60')
+  const silent = [up, { ...up, ...series('vc_published_attestations_total', '7x60') }].map((seen) => ({
+    alert: 'ValidatorMissesAttestations',
+    fires: { series: seen, atMinute: 35, labels: { component: 'validators', pod } },
+    quiet: { series: { ...up, ...series('vc_published_attestations_total', '0x24 1+1x35') }, atMinute: 35 },
+  }))
+  const groups = rulesOf(monitoringOf(withValidators(stakingStack)))
+  const { files, names } = ruleTests({ stack: 'demo', groups, cases: silent, recordings: [] })
   expect(promtool(['test', 'rules', ...names], files)).toBe('')
 })

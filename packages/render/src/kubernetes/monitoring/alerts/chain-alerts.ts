@@ -4,7 +4,7 @@ import { nodeMetrics } from '@windlass/contract/node-metrics'
 import { publicNetworks } from '@windlass/stack/chain'
 import type { ComponentOf } from '@windlass/stack/component'
 import { slotSeconds, stalledSeconds } from '../../../chain-workload.ts'
-import { executionMetrics } from '../../../ethereum-clients.ts'
+import { beaconPeers, executionMetrics } from '../../../ethereum-clients.ts'
 import { recordedMetrics } from '../../../promql/recorded-metrics.ts'
 import { select } from '../../../promql/select.ts'
 import type { Pods } from '../../../promql/series-labels.ts'
@@ -18,7 +18,6 @@ const { leastPeers } = alertBounds
 const beaconMetrics = {
   headSlot: { name: 'beacon_head_slot' },
   finalizedEpoch: { name: 'beacon_finalized_epoch' },
-  peers: { name: 'libp2p_peers' },
 } as const
 
 export function chainAlerts(pods: Pods, chain: ComponentOf<'chain'>, thresholds: Thresholds): readonly Alert[] {
@@ -31,7 +30,7 @@ export function chainAlerts(pods: Pods, chain: ComponentOf<'chain'>, thresholds:
 /** What differs in the alerts that nodes with other clients have, too. */
 function ethereumForms(
   pods: Pods,
-  { network, client }: ComponentOf<'chain'>,
+  { network, client, beacon }: ComponentOf<'chain'>,
   { syncLagBlocks }: Thresholds,
 ): Readonly<Record<string, Partial<Alert>>> {
   const head = select(beaconMetrics.headSlot, pods)
@@ -43,10 +42,11 @@ function ethereumForms(
       : `max by (namespace) (${head}) - on (namespace) group_right ()`
   const lag = `${newest} max by (namespace, pod) (${head})`
   const behind = [`${lag} > ${syncLagBlocks}`]
-  const peers: string[] = [beaconMetrics.peers.name]
+  const { name, labels } = beaconPeers(beacon?.client)
+  const peers = [select({ name }, { ...pods, ...labels })]
   const execution = executionMetrics[client]
   if (execution) {
-    peers.push(execution.peers)
+    peers.push(select({ name: execution.peers }, pods))
     // A consensus client follows the network even if its execution client is stuck. A first sync stays at height 0.
     const height = select({ name: execution.height }, pods)
     const isStuck = `changes(${height}[10m]) == 0 and ${height} > 0`
@@ -54,7 +54,7 @@ function ethereumForms(
       `max by (namespace, pod) (floor(delta(${head}[10m]))) > ${syncLagBlocks} and on (namespace, pod) (${isStuck})`,
     )
   }
-  const lonely = peers.map((name) => `max by (namespace, pod) (${select({ name }, pods)}) < ${leastPeers}`)
+  const lonely = peers.map((series) => `max by (namespace, pod) (${series}) < ${leastPeers}`)
   return {
     ChainNodeDown: {},
     ChainPeersLow: { expr: lonely.join(' or ') },

@@ -45,6 +45,20 @@ export const testStacks = {
   }),
 } as const satisfies Record<string, Stack>
 
+export const stakingStack = stackOf({
+  node: { kind: 'chain', client: 'geth', network: { chainId: 7 }, beacon: { client: 'lodestar' } },
+  validators: {
+    kind: 'validator',
+    client: 'lodestar',
+    image: 'chainsafe/lodestar:v1.5.1',
+    node: 'node',
+    publicKeys: [`0x${'ab'.repeat(48)}`],
+    remoteSigner: 'https://signer.example.org',
+    feeRecipient: `0x${'11'.repeat(20)}`,
+  },
+  watch: monitoring,
+})
+
 /** The monitoring component of a stack, whatever its name. */
 export function monitoringOf(stack: Stack): ComponentContext<'monitoring'> {
   for (const [name, component] of Object.entries(stack.components))

@@ -1,0 +1,87 @@
+import type { CallOptions, Target } from '@windlass/target/target'
+import { expect, it } from 'vitest'
+import { simulate } from '../../testing/simulation.ts'
+import { askDuties } from '../findings/duty-findings.ts'
+import { operationOn } from '../plan/plan-context.ts'
+import { validatorDuties } from './validator-duties.ts'
+
+const { signal } = new AbortController()
+const publicKeys = ['aa', 'bb'].map((byte) => `0x${byte.repeat(48)}`)
+const spec = { kind: 'validator-duties', chain: 'node', nodes: 1, publicKeys, waitMs: 360_000 } as const
+
+interface Network {
+  readonly slotSeconds: number
+  /** Whether a validator attests in an epoch. The release begins in epoch 10. */
+  readonly attests: (index: number, epoch: number) => boolean
+  readonly hasRewards: boolean
+  readonly activationEpoch?: number
+}
+
+function contextOf({ slotSeconds, attests, hasRewards, activationEpoch = 0 }: Network) {
+  const { clock } = simulate()
+  const beganMs = clock.nowMs()
+  const slot = () => 80 + Math.floor((clock.nowMs() - beganMs) / 1_000 / slotSeconds)
+  const reward = (index: number, epoch: number) => (attests(index, epoch) ? 70 : -50)
+  const answer = (path: string): unknown => {
+    const number = Number(/\/(\d+)(\/|$)/.exec(path)?.[1])
+    if (path.endsWith('/spec')) return { SLOTS_PER_EPOCH: '8', SECONDS_PER_SLOT: `${slotSeconds}` }
+    if (path.endsWith('/syncing')) return { head_slot: `${slot()}`, sync_distance: '0' }
+    const each = publicKeys.map((pubkey, index) => ({
+      index: `${index}`,
+      validator: { pubkey, activation_epoch: `${activationEpoch}`, exit_epoch: '18446744073709551615' },
+      balance: `${32_000_000_123 + (number % 8 === 0 ? reward(index, number / 8 - 2) : 0)}`,
+      validator_index: `${index}`,
+      source: `${reward(index, number)}`,
+      target: `${reward(index, number)}`,
+    }))
+    if (path.includes('/rewards/')) return hasRewards ? { total_rewards: each } : undefined
+    return hasRewards && path.includes('balances') ? undefined : each
+  }
+  const call = async ({ request }: CallOptions) => ({
+    status: 200,
+    body: JSON.stringify({ data: answer(request.path) }),
+  })
+  const workload = {
+    component: 'validators',
+    resource: 'v',
+    replicas: 1,
+    rolling: { kind: 'together' },
+    gates: [spec],
+  } as const
+  return { target: { call } as Target, clock, signal, rendered: { resources: [], workloads: [workload] } }
+}
+
+async function verdictOf(network: Network): Promise<string | undefined> {
+  const place = operationOn({ id: 'v', component: 'validators', phase: 'core' }, [])
+  const judged = { gate: spec, scope: { kind: 'component' }, stalledNetwork: 'fail' } as const
+  const operation = { ...place, ...judged, id: 'gate', kind: 'gate', reason: '' } as const
+  for await (const { state, reason } of validatorDuties({ ...contextOf(network), operation }))
+    if (state !== 'waiting') return `${state}: ${reason}`
+  return undefined
+}
+
+it.each([true, false])('reports attestations of the new process only, with the rewards API: %s', async (hasRewards) => {
+  const attests = (_: number, epoch: number) => epoch <= 10 || epoch >= 14
+  expect(await verdictOf({ slotSeconds: 3, attests, hasRewards })).toBe(
+    'pass: 2 of 2 attestations of epoch 14 were included',
+  )
+  expect(await verdictOf({ slotSeconds: 3, attests: (_, epoch) => epoch <= 10, hasRewards })).toBe(
+    'fail: it runs, but signs nothing: 0 of 2 attestations of epoch 14 were included',
+  )
+})
+
+it('says why it could not wait', async () => {
+  const network = { slotSeconds: 3, attests: () => false, hasRewards: true }
+  expect(await verdictOf({ ...network, slotSeconds: 48 })).toMatch(/^pass: could not wait .* up to 45 minutes/)
+  expect(await verdictOf({ ...network, activationEpoch: 99 })).toMatch(
+    /^pass: could not wait .* none of its keys is active/,
+  )
+})
+
+it('lets health name the keys that missed an epoch', async () => {
+  const context = contextOf({ slotSeconds: 12, attests: (index) => index === 0, hasRewards: true })
+  const observation = await simulate().target.observe({ signal })
+  expect(await askDuties({ ...context, observation })).toMatchObject([
+    { state: 'degraded', facts: 'validators missed 1 of 2 attestations in epoch 8: 0xbbbbbbbb…' },
+  ])
+})
