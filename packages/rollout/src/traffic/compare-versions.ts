@@ -35,7 +35,8 @@ export function failsMore(next: Failures, old: Failures): boolean {
 function gradeOf(next: Failures, old: Failures): Worsening['grade'] | undefined {
   const chance = chanceOf(next, old)
   if (chance < certainChance && next.failed >= fewestFailures) return 'certain'
-  return chance < suspiciousChance ? 'suspicious' : undefined
+  const isNew = old.requests > 0 && old.failed === 0 && next.failed > 1
+  return chance < suspiciousChance || isNew ? 'suspicious' : undefined
 }
 
 /** Something that happens to more of the requests to the new version. */

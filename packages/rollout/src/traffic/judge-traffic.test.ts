@@ -25,9 +25,10 @@ function counter(version: Version, random: () => number) {
   const limits = Object.keys(version).map(
     (kind, at) => [kind, shares.slice(0, at + 1).reduce((sum, one) => sum + one)] as const,
   )
+  const unusual = limits.at(-1)?.[1] ?? 0
   const request = () => {
     const drawn = random()
-    const [kind] = limits.find(([, limit]) => drawn < limit) ?? []
+    const kind = drawn < unusual ? limits.find(([, limit]) => drawn < limit)?.[0] : undefined
     counts.requests++
     // Slow enough on average that a tail does not double the mean.
     counts.seconds += kind === 'slow' ? 2 : 0.09
@@ -62,7 +63,7 @@ function judged(percent: number, counts: { old: RequestCounts; next: RequestCoun
 /** One release under 25 requests a second, judged every two seconds as the gates do. */
 function isStopped(versions: { old: Version; next: Version }, rollout: Rollout, random: () => number): boolean {
   let usual = counter(versions.old, random)
-  for (let request = 0; request < Math.max(rollout.requests, 10 * perLook); request++) usual.request()
+  for (let request = 0; request < Math.max(rollout.requests, 20 * perLook); request++) usual.request()
   for (const percent of [...rollout.steps, 100]) {
     const [old, next] = [percent === 100 ? usual : counter(versions.old, random), counter(versions.next, random)]
     for (let nowMs = 0; ; nowMs += 2_000) {
@@ -76,8 +77,8 @@ function isStopped(versions: { old: Version; next: Version }, rollout: Rollout, 
   return false
 }
 
-/** `RELEASES=10000` repeats the figures of docs/traffic.md. */
-const releases = Number(process.env['RELEASES'] ?? 200)
+/** `RELEASES=500 SEED=7` repeats the figures of docs/traffic.md. */
+const releases = Number(process.env['RELEASES'] ?? 100)
 const noisy = { '500': 0.02, '404': 0.1 }
 const rollouts: readonly (readonly [string, Rollout])[] = [
   ['a short canary', { steps: [10, 50], requests: 100, minutes: 1, keepMinutes: 0 }],

@@ -5,7 +5,7 @@ import type { TrafficDecision } from './decision.ts'
 import type { RequestCounts, VersionCounts } from './request-counts.ts'
 
 /** While the new version looks worse and that is not certain, a step counts up to this many times its requests. */
-const mostRequestsTimes = 8
+const mostRequestsTimes = 12
 /** Fewer requests to the old version are no measure. */
 const leastOldRequests = 30
 /** New answers may take this many times as long as the old ones, and this much longer. */

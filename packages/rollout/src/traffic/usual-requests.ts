@@ -25,7 +25,7 @@ export async function readUsual({ target, component, signal }: Stored): Promise<
 
 const lookMs = 2_000
 /** More requests make a better measure, and a busy service has them in this time. */
-const leastMs = 20_000
+const leastMs = 40_000
 /** A service without a request in this time has no clients now. */
 const idleMs = 60_000
 
