@@ -14,10 +14,11 @@ interface Network {
   /** Whether a validator attests in an epoch. The release begins in epoch 10. */
   readonly attests: (index: number, epoch: number) => boolean
   readonly hasRewards: boolean
+  readonly hasBalances?: boolean
   readonly activationEpoch?: number
 }
 
-function contextOf({ slotSeconds, attests, hasRewards, activationEpoch = 0 }: Network) {
+function contextOf({ slotSeconds, attests, hasRewards, hasBalances = !hasRewards, activationEpoch = 0 }: Network) {
   const { clock } = simulate()
   const beganMs = clock.nowMs()
   const slot = () => 80 + Math.floor((clock.nowMs() - beganMs) / 1_000 / slotSeconds)
@@ -35,7 +36,7 @@ function contextOf({ slotSeconds, attests, hasRewards, activationEpoch = 0 }: Ne
       target: `${reward(index, number)}`,
     }))
     if (path.includes('/rewards/')) return hasRewards ? { total_rewards: each } : undefined
-    return hasRewards && path.includes('balances') ? undefined : each
+    return !hasBalances && path.includes('balances') ? [] : each
   }
   const call = async ({ request }: CallOptions) => ({
     status: 200,
@@ -84,4 +85,9 @@ it('lets health name the keys that missed an epoch', async () => {
   expect(await askDuties({ ...context, observation })).toMatchObject([
     { state: 'degraded', facts: 'validators missed 1 of 2 attestations in epoch 8: 0xbbbbbbbb…' },
   ])
+})
+
+it('does not take an empty list of balances for attestations', async () => {
+  const network = { slotSeconds: 3, attests: () => false, hasRewards: false, hasBalances: false }
+  expect(await verdictOf(network)).toMatch(/could not wait .* does not say what was included/)
 })

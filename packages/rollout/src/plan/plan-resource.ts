@@ -27,8 +27,7 @@ export function planResource(options: ResourceStep): ResourcePlan {
   if (workload?.rolling.kind !== 'one-at-a-time') return planTogether(known)
   // A rollback may return to a release with an upgrade, whose height the chain has long passed.
   const isUpgrade = context.intent.kind !== 'rollback' && haltUpgradeOf(workload, context.previous) !== undefined
-  if (observed && isUpgrade)
-    return planHaltUpgrade({ ...known, workload })
+  if (observed && isUpgrade) return planHaltUpgrade({ ...known, workload })
   const chain = chainGateOf(workload)
   const ignoresPower = chain !== undefined && countsPower(chain) && context.accept.quorumLoss
   return planRolling({ ...known, workload, quorum: ignoresPower ? 0 : workload.rolling.quorum })

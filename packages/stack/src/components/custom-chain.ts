@@ -87,7 +87,9 @@ export function ownPorts(component: {
   readonly ports?: object | undefined
 }): Record<string, number> {
   const { client, beacon, ports = {} } = component
-  return client !== 'custom' || beacon !== undefined || !('rpc' in ports) ? { ...ports } : customPorts(ports as { rpc: number })
+  return client !== 'custom' || beacon !== undefined || !('rpc' in ports)
+    ? { ...ports }
+    : customPorts(ports as { rpc: number })
 }
 
 /** With slower blocks, a replaced node passes once it has the same head as the others. */

@@ -91,8 +91,9 @@ export async function askAttestations(
   )
   if (due === undefined) return undefined
   if (due.length === 0 || epoch < 0) return { epoch, due: due.length, missed: [] }
+  const keys = due.map(({ validator }) => validator.pubkey)
   const indexes = due.map(({ index }) => index)
-  const fined = (await finedByRewards(beacon, epoch, indexes)) ?? (await finedByBalance(beacon, indexes))
+  const fined = (await finedByRewards(beacon, epoch, indexes)) ?? (await finedByBalance(beacon, keys))
   const missed = due.filter(({ index }) => fined?.includes(index)).map(({ validator }) => validator.pubkey)
   return fined && { epoch, due: due.length, missed }
 }
@@ -100,19 +101,34 @@ export async function askAttestations(
 /** A late attestation is fined for its source, and one for a wrong block for its target: only a missing one for both. */
 async function finedByRewards({ ask }: Beacon, epoch: number, indexes: readonly string[]) {
   const rewards = await ask(rewardsSchema, `/eth/v1/beacon/rewards/attestations/${epoch}`, indexes)
-  return rewards?.total_rewards
+  if (rewards?.total_rewards.length !== indexes.length) return undefined
+  return rewards.total_rewards
     .filter(({ source, target }) => source < 0n && target < 0n)
     .map((one) => one.validator_index)
 }
 
-/** For clients without the rewards API: fines are taken when an epoch begins. */
-async function finedByBalance(beacon: Beacon, indexes: readonly string[]) {
-  const slot = beacon.headEpoch * beacon.slotsPerEpoch
-  const [before, after] = await Promise.all(
-    [slot - 1, slot].map((at) =>
-      askEach(beacon, balancesSchema, `/eth/v1/beacon/states/${at}/validator_balances`, indexes),
-    ),
-  )
+/** A slot without a block may have no state. */
+const triedSlots = [0, 1, 2]
+
+/** For clients without the rewards API: fines are taken when an epoch begins. Lodestar 1.5.1 ignores indexes here. */
+async function finedByBalance(beacon: Beacon, publicKeys: readonly string[]) {
+  const first = beacon.headEpoch * beacon.slotsPerEpoch
+  const balancesAt = async (slots: readonly number[]) => {
+    for (const slot of slots) {
+      const balances = await askEach(
+        beacon,
+        balancesSchema,
+        `/eth/v1/beacon/states/${slot}/validator_balances`,
+        publicKeys,
+      )
+      if (balances?.length === publicKeys.length) return balances
+    }
+    return undefined
+  }
+  const [before, after] = await Promise.all([
+    balancesAt(triedSlots.map((distance) => first - 1 - distance)),
+    balancesAt(triedSlots.map((distance) => first + distance)),
+  ])
   if (before === undefined || after === undefined) return undefined
   const earlier = new Map(before.map(({ index, balance }) => [index, balance]))
   // A withdrawal leaves whole ether.
