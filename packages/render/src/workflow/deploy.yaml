@@ -72,6 +72,10 @@ jobs:
         name: Install Windlass
         run: |
           set -euo pipefail
+          if [ ! -f package-lock.json ] && [ ! -f npm-shrinkwrap.json ]; then
+            echo '::error::The repository has no package-lock.json. Add Windlass with npm install --save-dev, from its archive or its Git address.'
+            exit 1
+          fi
           npm ci
       - name: Check the stack file
         run: |
@@ -208,6 +212,8 @@ jobs:
         with:
           role-to-assume: ${{ vars.AWS_ROLE_ARN }}
           aws-region: ${{ vars.AWS_REGION }}
+          # As long as the job of the deploy may take.
+          role-duration-seconds: ${{ vars.AWS_ROLE_SECONDS || 7200 }}
       - &google
         name: Log in to Google Cloud
         if: ${{ vars.GCP_WORKLOAD_IDENTITY_PROVIDER }}
@@ -322,8 +328,12 @@ jobs:
         run: |
           set -euo pipefail
           npx --no windlass history --json --file "$STACK_FILE" --env "$ENVIRONMENT" > "$RUNNER_TEMP/history.json"
-          release=$(jq --raw-output '[.releases[] | select(.status == "deployed")] | last | .number // empty' \
+          # A number, or for several clusters words such as eu=3.
+          release=$(jq --raw-output '
+            def running: [.releases[] | select(.status == "deployed")] | last | .number // "";
+            if .clusters then [.clusters | to_entries[] | "\(.key)=\(.value | running)"] | join(" ") else running end' \
             "$RUNNER_TEMP/history.json")
+          echo "$release" > "$RUNNER_TEMP/release"
           echo "release=$release" >> "$GITHUB_OUTPUT"
       - name: Deploy
         id: deploy
@@ -343,6 +353,8 @@ jobs:
             130) outcome=interrupted ;;
             *) outcome=failed ;;
           esac
+          # The clusters before the one that has failed run the new release.
+          if [ "$outcome" = rolled-back ] && grep -qs = "$RUNNER_TEMP/release"; then outcome=failed; fi
           echo "outcome=$outcome" >> "$GITHUB_OUTPUT"
           exit "$code"
       - name: Verify
@@ -369,19 +381,30 @@ jobs:
           RELEASE: ${{ steps.before.outputs.release }}
         run: |
           set -euo pipefail
-          if [ -z "$RELEASE" ]; then
-            echo '::error::There is no earlier release to roll back to.'
-            echo 'outcome=failed' >> "$GITHUB_OUTPUT"
-            exit 1
+          roll_back() {
+            if [ -z "$1" ]; then
+              echo "::error::There is no earlier release to roll back to in $2."
+              outcome=failed
+              return 1
+            fi
+            for attempt in {1..12}; do
+              status=0
+              npx --no windlass rollback "$1" --file "$STACK_FILE" --env "$2" || status=$?
+              # The lock of a killed deploy expires.
+              if [ "$status" -ne 4 ] || [ "$attempt" -eq 12 ]; then break; fi
+              sleep 10
+            done
+            if [ "$status" -ne 0 ]; then outcome=rollback-failed; fi
+            return "$status"
+          }
+          code=0
+          outcome=rolled-back
+          if [[ "$RELEASE" == *=* ]]; then
+            read -ra clusters <<< "$RELEASE"
+            for cluster in "${clusters[@]}"; do roll_back "${cluster#*=}" "$ENVIRONMENT/${cluster%=*}" || code=$?; done
+          else
+            roll_back "$RELEASE" "$ENVIRONMENT" || code=$?
           fi
-          for attempt in {1..12}; do
-            code=0
-            npx --no windlass rollback "$RELEASE" --file "$STACK_FILE" --env "$ENVIRONMENT" || code=$?
-            # The lock of a killed deploy expires.
-            if [ "$code" -ne 4 ] || [ "$attempt" -eq 12 ]; then break; fi
-            sleep 10
-          done
-          if [ "$code" -eq 0 ]; then outcome=rolled-back; else outcome=rollback-failed; fi
           echo "outcome=$outcome" >> "$GITHUB_OUTPUT"
           exit "$code"
       - *cleanup

@@ -186,6 +186,26 @@ describe('a deploy', () => {
   })
 })
 
+describe('an environment with clusters', () => {
+  it('records the release of each, and rolls all of them back if one fails', ({ skip }) => {
+    skip(noJq, withoutJq)
+    const running = (number: number) => ({ releases: [{ number, status: 'deployed' }] })
+    runner.program('npx', `echo '${JSON.stringify({ clusters: { eu: running(3), us: running(5) } })}'`)
+    const env = { RELEASE: runner.run({ job: 'deploy', step: 'Record the running release' }).outputs['release'] ?? '' }
+    runner.write('plan/arguments', 'deploy\n')
+    runner.program('npx', '[ "$3" = rollback ] || exit 3')
+    expect(runner.run({ job: 'deploy', step: 'Deploy' }).outputs).toEqual({ outcome: 'failed' })
+    runner.write('npx.arguments', '')
+    expect(runner.run({ job: 'deploy', step: 'Roll back', env }).outputs).toEqual({ outcome: 'rolled-back' })
+    expect(runner.argumentsOf('npx').join(' ')).toMatch(/rollback 3 .* production\/eu .*rollback 5 .* production\/us$/)
+  })
+})
+
+it('a repository without a lockfile is given the way to install Windlass', () => {
+  const { exitCode, stdout } = runner.run({ job: 'check', step: 'Install Windlass' })
+  expect([exitCode, stdout]).toEqual([1, expect.stringContaining('from its archive or its Git address')])
+})
+
 describe('a rollback', () => {
   it.each([
     { code: 0, outcome: 'rolled-back' },

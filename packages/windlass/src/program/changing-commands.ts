@@ -54,7 +54,7 @@ export function addChangingCommands(program: Command, run: Run): void {
       .option('--no-backup', 'do not back up data that the release may migrate')
   setting(set.command('image').argument('<component>').argument('<image>'))
     .description('set the image of a component, or its program on this machine')
-    .action(run(async () => (await import('../commands/set.ts')).setImage))
+    .action(run(async () => onEveryCluster((await import('../commands/set.ts')).setImage, { isChanging: true })))
   setting(set.command('config').argument('<component>').argument('<key=value...>'))
     .description('set configuration keys of a component: mining.maxHashesPerSecond=9000')
     .action(run(async () => (await import('../commands/set.ts')).setConfig))
