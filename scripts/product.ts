@@ -18,6 +18,7 @@ export const data: Readonly<Record<string, string>> = {
   data: 'packages/detect/data',
   'docs/errors.md': 'docs/errors.md',
   'src/programs/deploy.yaml': 'packages/render/src/workflow/deploy.yaml',
+  'src/programs/backup-scripts': 'packages/render/src/kubernetes/components/backup-scripts',
   ...Object.fromEntries(globSync('stacks/*.yaml', { cwd: root }).map((path) => [path, path])),
 }
 

@@ -350,9 +350,21 @@ environments:
       oliver006/redis_exporter:v1.80.0: "@sha256:6f03db2c8e83e7eef5f97fc80513a6144b9bac96783f2e248d62ca34310520d2"
       haproxy:3.2: "@sha256:1ec7a95ec8fd1f4d0c35f7a1eeb9b4e2ac8d9f7b6b9a35d2c8e2d6f9c0a4b713"
       alpine/k8s:1.34.2: "@sha256:c6d28d01bc53656341d6e9a3bf7f55ccc2ff699d4a6064e3fc1f300e1e6b6e80"
+      restic/restic:0.18.1: "@sha256:5b2c0e7a91d34f68a0c7e1b9d24f8a63c5e09b7d1f4a28c6e3b5d7091a2c4e6f"
     preflight: { minNodes: 3, minNodeCpus: 4, minNodeMemoryGi: 8, minFreeStorageGi: 200 }
     overrides:
       components:
+        mongodb: &copied
+          backup:
+            copies: &copies # encrypted, outside the cluster: they survive the loss of the namespace or of the region
+              to: s3:https://s3.example.com/lucid-copies
+              password: { from: external, store: vault, key: lucid/copies, property: password }
+              secrets:
+                aws-access-key-id: { from: external, store: vault, key: lucid/copies, property: access-key-id }
+                aws-secret-access-key: { from: external, store: vault, key: lucid/copies, property: secret-access-key }
+              class: fast-temporary # like `fast`, but it deletes released volumes
+        elasticsearch: *copied
+        redis: { backup: { copies: { <<: *copies, class: null } } }
         entry: { form: gateway } # an Ingress cannot divide requests
         api-gateway: { rollout: { strategy: canary, steps: [5, 25, 50] } }
         admin-interface: { rollout: { strategy: blue-green, confirm: true } } # too few requests for a canary

@@ -63,9 +63,20 @@ environments:
     images: &released # by digest, so that exactly the tested images run; these digests are examples
       ghcr.io/example/windlass/node:0.1.0: "@sha256:f78b9d9e72d99ae7a3f7b6bfb17890ba60b463c0cc9ebe63fc9ae914d897edb2"
       alpine/k8s:1.34.2: "@sha256:c6d28d01bc53656341d6e9a3bf7f55ccc2ff699d4a6064e3fc1f300e1e6b6e80"
+      restic/restic:0.18.1: "@sha256:5b2c0e7a91d34f68a0c7e1b9d24f8a63c5e09b7d1f4a28c6e3b5d7091a2c4e6f"
     preflight: { minNodes: 3, minNodeCpus: 4, minNodeMemoryGi: 8, minFreeStorageGi: 200 }
     overrides:
       components:
+        node:
+          backup:
+            copies: # encrypted, outside the cluster: they survive the loss of the namespace or of the region
+              to: s3:https://s3.example.com/xai-copies
+              password: { from: external, store: vault, key: xai-blockchain/copies, property: password }
+              secrets:
+                aws-access-key-id: { from: external, store: vault, key: xai-blockchain/copies, property: access-key-id }
+                aws-secret-access-key:
+                  { from: external, store: vault, key: xai-blockchain/copies, property: secret-access-key }
+              class: fast-temporary # like `fast`, but it deletes released volumes
         entry: { form: gateway } # nodes need no `rollout`: one with a new image must answer like an old one
 
   staging:

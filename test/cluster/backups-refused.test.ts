@@ -69,12 +69,12 @@ describe('the copies of a release', { tags: 'rare' }, () => {
 
   test('are passed over if they are foreign or incomplete, and refused if they are newer', async () => {
     const save = 'restic --no-cache backup --stdin --host data-tested-two-0 --tag windlass'
-    const planned = async () => (await place.json<{ restores: object[] }>('restore', 'two', '--dry-run')).restores
-    const [{ volumes }] = (await planned()) as [{ volumes: object[] }]
+    const { backups } = await place.json<{ backups: { id: string }[] }>('backup', 'list', 'two')
     await shell('vault', `echo | ${save},format=1,environment=staging`)
     const partial = /snapshot (\w+) saved/.exec(await shell('vault', `echo | ${save},format=1,environment=test`))?.[1]
     await shell('vault', `echo | restic --no-cache backup --stdin --tag windlass,incomplete=${partial}`)
-    expect(await planned()).toMatchObject([{ volumes }])
+    const { restores } = await place.json<{ restores: object[] }>('restore', 'two', '--beside')
+    expect(restores).toMatchObject([{ volumes: [{ id: backups[0]?.id }] }])
     const newer = /snapshot (\w+) saved/.exec(await shell('vault', `echo | ${save},format=2,environment=test`))?.[1]
     expect((await place.ends(1, 'restore', 'two', '--yes')).stderr).toContain('a newer version of Windlass wrote it')
     await shell('vault', `restic --no-cache forget ${newer}`)

@@ -2,9 +2,24 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { apiServer } from './harness/api-server.ts'
 import { CommandPlace } from './harness/command-place.ts'
 import { kubectl } from './harness/kubectl.ts'
+import { lookingOnly } from './harness/looking-only.ts'
 import { postgres } from './harness/postgres.ts'
 
 const psql = ['psql', '-h', '/tmp', '-U', 'postgres']
+
+const db = {
+  ...postgres,
+  backup: {
+    method: 'snapshot',
+    image: 'backup-tools:1',
+    check: [...psql, '-c', 'select 1/count(*) from orders'],
+    copies: {
+      to: 'claim:vault/shop',
+      password: { from: 'literal', value: 'for-tests', test: true },
+      image: 'backup-tools:1',
+    },
+  },
+}
 
 describe('the rows of a database', () => {
   let place: CommandPlace
@@ -14,19 +29,6 @@ describe('the rows of a database', () => {
   const rows = () => sql("select count(*) || ' ' || sum(i) from orders")
 
   beforeAll(async () => {
-    const db = {
-      ...postgres,
-      backup: {
-        method: 'snapshot',
-        image: 'backup-tools:1',
-        check: [...psql, '-c', 'select 1/count(*) from orders'],
-        copies: {
-          to: 'claim:vault/shop',
-          password: { from: 'literal', value: 'for-tests', test: true },
-          image: 'backup-tools:1',
-        },
-      },
-    }
     place = await CommandPlace.make({ stack: { components: { db } } })
     await place.ends(0, 'deploy')
     const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } }
@@ -42,8 +44,35 @@ describe('the rows of a database', () => {
     await sql('delete from orders where i > 10')
     await place.ends(0, 'restore', 'db', '--from', from, '--yes')
     expect(await rows()).toBe('1000 500500')
-    await place.ends(0, 'restore', 'db', '--undo')
+    const { stdout } = await place.ends(0, 'restore', 'db', '--undo')
     expect(await rows()).toBe('10 55')
+    const [, kept] = /what was written to them: (\S+)/.exec(stdout) ?? []
+    expect(await place.names('/api/v1', 'persistentvolumeclaims')).toContain(kept)
+  })
+
+  test('stay through a restart, which the history lists', async () => {
+    const uid = async () =>
+      (await place.objects('/api/v1', 'pods')).find(({ metadata }) => metadata.name === 'tested-db-0')?.metadata.uid
+    const before = [await uid(), await rows()]
+    expect(await place.json('restart', 'db-0')).toMatchObject({ restarted: ['tested-db-0'] })
+    expect(await uid()).not.toBe(before[0])
+    expect(await rows()).toBe(before[1])
+    const { releases, actions } = await place.json<Record<string, readonly object[]>>('history')
+    expect([releases?.length, actions?.at(-1)]).toMatchObject([1, { what: 'restart db-0', status: 'done' }])
+  })
+
+  test('are left alone by commands that only look, with and without a release', async () => {
+    using looking = await lookingOnly()
+    await using lost = await CommandPlace.make({ stack: { components: { db } } })
+    const dryRuns = ['deploy', 'restart', 'restore', 'drill'].map((command) => [command, '--dry-run'])
+    const run = (where: CommandPlace, words: readonly string[]) =>
+      where.start(words, { environment: looking.environment }).ended
+    for (const words of [...dryRuns, ['plan'], ['history']])
+      expect(await run(place, words), words.join(' ')).toMatchObject({ exitCode: 0 })
+    // These cannot reach the pods this way, and report that.
+    for (const command of ['status', 'health', 'diagnose']) await run(place, [command])
+    expect(await run(lost, ['restore', '--dry-run'])).toMatchObject({ exitCode: 0 })
+    expect(looking.writes).toEqual([])
   })
 
   test('are proven by a drill, which leaves nothing behind', async () => {

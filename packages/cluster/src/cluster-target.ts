@@ -16,6 +16,7 @@ import { ServedKinds } from './api/live/served-kinds.ts'
 import { SharedInformers } from './api/live/shared-informers.ts'
 import { SilentKinds } from './api/live/silent-kinds.ts'
 import type { Place } from './api/ownership.ts'
+import { clusterVolumes } from './backups/cluster-volumes.ts'
 import { applyResource } from './change/apply/apply-resource.ts'
 import { expandClaims } from './change/apply/claim-sizes.ts'
 import { listSigners, runTask } from './change/ethereum-operations.ts'
@@ -81,14 +82,16 @@ export interface ClusterTarget extends Target, Disposable {
  */
 export function createClusterTarget(options: ClusterTargetOptions): ClusterTarget {
   const { connection, namespace, stack, limits = {}, now = () => connection.now() } = options
-  const lock = new KubernetesLock(
-    { connection, namespace, stack },
-    {
-      now: options.now ?? Date.now,
-      randomId: randomUUID,
-      delay: async (ms, signal) => void (await delay(ms, undefined, { signal })),
-    },
-  )
+  const lockOf = (name: string) =>
+    new KubernetesLock(
+      { connection, namespace, stack: name },
+      {
+        now: options.now ?? Date.now,
+        randomId: randomUUID,
+        delay: async (ms, signal) => void (await delay(ms, undefined, { signal })),
+      },
+    )
+  const lock = lockOf(stack)
   const place: Place = { connection: permittedWrites(connection, lock), namespace, stack }
   const informers = new SharedInformers(connection)
   const caller = new PodCaller(place, informers)
@@ -112,6 +115,10 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
   }
   const mirror = new Mirror(context)
   const records = new SecretRecords(place, { randomId: randomUUID })
+  const apply: Target['apply'] = async (request) => {
+    await keeper.write(request.resource, request.signal)
+    mirror.applied(await applyResource(context, request))
+  }
   return {
     description: `kubernetes (${connection.context}, namespace ${namespace})`,
     records: {
@@ -128,10 +135,15 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
     applied: (request) => appliedObjects(context, request),
     survey: (request) => surveyPlace(context, request),
     watch: ({ signal }) => mirror.watch(signal),
-    async apply(request) {
-      await keeper.write(request.resource, request.signal)
-      mirror.applied(await applyResource(context, request))
-    },
+    apply,
+    volumes: clusterVolumes({
+      place,
+      // No name of a stack has a dot.
+      drillLock: lockOf(`${stack}.drill`),
+      apply,
+      dataOf: (name) => keeper.dataOf(name),
+      open: (other) => createClusterTarget({ ...other, connection }),
+    }),
     async remove(request) {
       const isKept = await keeper.keep(request.id, request.signal)
       return isKept ? [] : removeResource(context, request)

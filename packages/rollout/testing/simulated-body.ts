@@ -14,6 +14,8 @@ export interface SimulatedBody {
   readonly startsApartMs?: number
   /** `crash`: fails for good instead of becoming ready; `stuck`: never becomes ready. */
   readonly behaviour: 'good' | 'crash' | 'stuck'
+  /** Whether each replica has a volume with snapshots and copies. */
+  readonly hasBackups?: boolean
   /** Set if the replicas are nodes of a chain. */
   readonly node?: {
     /** First height at which it holds other blocks than the network. */

@@ -1,6 +1,7 @@
 import type { Observation } from '@windlass/target/observation'
 import type { Survey } from '@windlass/target/survey'
-import type { ObserveOptions, Target } from '@windlass/target/target'
+import type { ObserveOptions, Target, Volumes } from '@windlass/target/target'
+import { simulatedVolumes } from './simulated-volumes.ts'
 import type { SimulatedWorld } from './simulated-world.ts'
 
 /** The fault of one call: it fails or its caller is killed, before or after the call has taken effect. */
@@ -20,6 +21,7 @@ export class SimulatedTarget implements Target {
   readonly #world: SimulatedWorld
   readonly #faultAt: (call: number, method: string) => Fault | undefined
   readonly killed: Promise<void>
+  readonly volumes: Volumes
   #calls = 0
   #dead = false
   #die: () => void
@@ -30,6 +32,7 @@ export class SimulatedTarget implements Target {
     const { promise, resolve } = Promise.withResolvers<void>()
     this.killed = promise
     this.#die = resolve
+    this.volumes = simulatedVolumes(world, (...step) => this.#change(...step), this.#lockOn('drillLease'))
   }
 
   get calls(): number {
@@ -57,27 +60,31 @@ export class SimulatedTarget implements Target {
       }),
   }
 
-  readonly lock: Target['lock'] = {
-    acquire: ({ holder, ttlMs }) =>
-      this.#call('lock.acquire', () => {
-        const world = this.#world
-        const present = world.lease
-        const nowMs = world.clock.nowMs()
-        if (present?.alive() && present.expiresAtMs > nowMs) return { state: 'held', by: present }
-        const lost = new AbortController()
-        const taken = { holder, acquiredAtMs: nowMs, expiresAtMs: nowMs + ttlMs, alive: () => !this.#dead }
-        world.lease = taken
-        const ours = () => world.lease?.acquiredAtMs === taken.acquiredAtMs && world.lease.holder === holder
-        const renew = async () => {
-          if (!ours()) return lost.abort(new Error('the lock was taken over'))
-          world.lease = { ...taken, expiresAtMs: world.clock.nowMs() + ttlMs }
-        }
-        const release = async () => {
-          if (!this.#dead && ours()) world.lease = undefined
-        }
-        return { state: 'acquired', lease: { holder, lost: lost.signal, renew, [Symbol.asyncDispose]: release } }
-      }),
-    inspect: () => this.#call('lock.inspect', () => (this.#world.lease?.alive() ? this.#world.lease : undefined)),
+  readonly lock = this.#lockOn('lease')
+
+  #lockOn(field: 'lease' | 'drillLease'): Target['lock'] {
+    return {
+      acquire: ({ holder, ttlMs }) =>
+        this.#call('lock.acquire', () => {
+          const world = this.#world
+          const present = world[field]
+          const nowMs = world.clock.nowMs()
+          if (present?.alive() && present.expiresAtMs > nowMs) return { state: 'held', by: present }
+          const lost = new AbortController()
+          const taken = { holder, acquiredAtMs: nowMs, expiresAtMs: nowMs + ttlMs, alive: () => !this.#dead }
+          world[field] = taken
+          const ours = () => world[field]?.acquiredAtMs === taken.acquiredAtMs && world[field].holder === holder
+          const renew = async () => {
+            if (!ours()) return lost.abort(new Error('the lock was taken over'))
+            world[field] = { ...taken, expiresAtMs: world.clock.nowMs() + ttlMs }
+          }
+          const release = async () => {
+            if (!this.#dead && ours()) world[field] = undefined
+          }
+          return { state: 'acquired', lease: { holder, lost: lost.signal, renew, [Symbol.asyncDispose]: release } }
+        }),
+      inspect: () => this.#call('lock.inspect', () => (this.#world[field]?.alive() ? this.#world[field] : undefined)),
+    }
   }
 
   observe(_: ObserveOptions): Promise<Observation> {
@@ -139,10 +146,11 @@ export class SimulatedTarget implements Target {
   evidence: Target['evidence'] = ({ component }) =>
     this.#call('evidence', () => ({ 'log.txt': `last output of ${component}` }))
 
-  async #change(method: string, signal: AbortSignal, effect: () => void): Promise<void> {
-    await this.#call(method, effect)
+  async #change<Result>(method: string, signal: AbortSignal, effect: () => Result): Promise<Result> {
+    const result = await this.#call(method, effect)
     await this.#world.clock.sleep({ ms: changeMs, signal })
     if (this.#dead) await this.#silence()
+    return result
   }
 
   async #call<T>(method: string, effect: () => T): Promise<T> {

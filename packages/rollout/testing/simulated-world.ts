@@ -6,6 +6,7 @@ import type { CallOptions, CallReply, LeaseHolder } from '@windlass/target/targe
 import { type SimulatedBody, type SimulatedReplica, sameProgram } from './simulated-body.ts'
 import type { SimulatedClock } from './simulated-clock.ts'
 import { SimulatedNetwork } from './simulated-network.ts'
+import { SimulatedStorage } from './simulated-storage.ts'
 
 interface SimulatedSet {
   readonly component: string
@@ -22,6 +23,8 @@ export class SimulatedWorld {
   readonly changes = new EventEmitter().setMaxListeners(0)
   readonly network: SimulatedNetwork
   lease: (LeaseHolder & { readonly alive: () => boolean }) | undefined
+  drillLease: SimulatedWorld['lease']
+  readonly storage = new SimulatedStorage()
   readonly warnings: string[] = []
   /** By resource id: the finalizer that blocks its deletion. */
   readonly finalizers = new Map<string, string>()
@@ -90,6 +93,12 @@ export class SimulatedWorld {
       replica.ordinal === ordinal ? this.#start(resource, ordinal) : replica,
     )
     this.#set(id, { ...set, replicas })
+  }
+
+  /** Stops these replicas until their resource is applied again. */
+  stopReplicas(id: string, names: readonly string[]): void {
+    const set = this.#sets.get(id)
+    if (set) this.#set(id, { ...set, digest: '', replicas: set.replicas.filter(({ name }) => !names.includes(name)) })
   }
 
   /** Makes one replica fail permanently. */

@@ -7,6 +7,8 @@ export interface Drill {
   readonly atMs: number
   readonly from: BackupPlace
   readonly isProven: boolean
+  /** Whether the backup could be read; omitted by earlier versions. */
+  readonly isRestored?: boolean
   /** Why the restored data is not proven, or what proves it. */
   readonly detail: string
   /** From the start of the restore until the component had passed its checks. */
@@ -15,6 +17,11 @@ export interface Drill {
   readonly lostMs: number
   readonly allowedTookMs: number
   readonly allowedLostMs: number
+}
+
+/** Whether a drill proved that the objectives of a backup are met. */
+export function isGoodDrill({ isProven, tookMs, allowedTookMs, lostMs, allowedLostMs }: Drill): boolean {
+  return isProven && tookMs <= allowedTookMs && lostMs <= allowedLostMs
 }
 
 /** Start of the names of the records with the last drill of each component. */

@@ -4,6 +4,7 @@ import type { CommandSecret, ReferenceAddress } from './gate-spec.ts'
 import type { Observation } from './observation.ts'
 import type { AppliedResource, PodChoice, Resource } from './resource.ts'
 import type { Survey, SurveyPart } from './survey.ts'
+import type { VolumeOperations } from './volumes.ts'
 
 export interface ObserveOptions {
   readonly wanted?: readonly Resource[]
@@ -23,6 +24,8 @@ export interface Target {
   readonly description: string
   readonly records: RecordStore
   readonly lock: LeaseLock
+  /** Omitted by targets that keep no backups. */
+  readonly volumes?: Volumes | undefined
 
   /**
    * With `wanted`, also reports what applying these resources would change, if the target can tell; with
@@ -126,6 +129,11 @@ export interface Target {
     readonly component: string
     readonly signal: AbortSignal
   }): Promise<Readonly<Record<string, string>>>
+}
+
+export interface Volumes extends VolumeOperations<Target> {
+  /** Held by a drill instead of the lock of the release. */
+  readonly drillLock: LeaseLock
 }
 
 /** A request to one replica, made from inside the target. */

@@ -1,4 +1,5 @@
 import { styleText } from 'node:util'
+import { withoutPasswords } from '@windlass/stack/copies-address'
 
 export interface Output {
   readonly isTerminal: boolean
@@ -52,7 +53,8 @@ function outputTo(stream: NodeJS.WriteStream): Output {
     stream,
     abandoned: abandoned.signal,
     write: (text) => {
-      if (!abandoned.signal.aborted) stream.write(text)
+      // A release of an earlier version may have a password in the destination of its copies, and many commands show releases.
+      if (!abandoned.signal.aborted) stream.write(withoutPasswords(text))
     },
   }
 }

@@ -25,11 +25,11 @@ metadata:
     app.kubernetes.io/managed-by: windlass
 spec:
   hard:
-    requests.cpu: 16450m
-    requests.memory: 28000Mi
-    limits.cpu: 91625m
-    limits.memory: 96000Mi
-    pods: "134"
+    requests.cpu: 17200m
+    requests.memory: 29920Mi
+    limits.cpu: 106625m
+    limits.memory: 111360Mi
+    pods: "142"
 ---
 apiVersion: v1
 kind: LimitRange
@@ -224,7 +224,9 @@ metadata:
     app.kubernetes.io/part-of: lucid
     app.kubernetes.io/managed-by: windlass
   annotations:
-    windlass.dev/addresses: "0.0.0.0/0 port 443, 6443: the Kubernetes API"
+    windlass.dev/addresses: |-
+      0.0.0.0/0 port 443, 6443: the Kubernetes API
+      0.0.0.0/0 port 443: copies backups
 spec:
   podSelector:
     matchLabels:
@@ -553,6 +555,33 @@ rules:
   - get
   - list
   - watch
+- apiGroups:
+  - ""
+  resources:
+  - podtemplates
+  verbs:
+  - get
+- apiGroups:
+  - batch
+  resources:
+  - jobs
+  verbs:
+  - create
+  - delete
+  - get
+- apiGroups:
+  - ""
+  resources:
+  - pods
+  verbs:
+  - get
+  - list
+- apiGroups:
+  - ""
+  resources:
+  - pods/log
+  verbs:
+  - get
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -577,7 +606,7 @@ subjects:
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: lucid-mongodb-backup-config-a3c374b1
+  name: lucid-mongodb-backup-config-7aeca22b
   namespace: lucid
   labels:
     app.kubernetes.io/name: mongodb-backup
@@ -586,6 +615,151 @@ metadata:
     app.kubernetes.io/part-of: lucid
     app.kubernetes.io/managed-by: windlass
 data:
+  take-snapshots: |
+    #!/bin/sh
+    # Backs up the volume of each replica of one component: take-backup [quick]
+    # Beside this file are snapshots.json, if snapshots are taken, and one file for each word of `before` and `after`.
+    # Lists of names are split at spaces, which no name of Kubernetes has.
+    # shellcheck disable=SC2086
+    set -eu
+
+    files=$(dirname "$0")
+    deadline=$(($(date +%s) + BACKUP_LIMIT_SECONDS))
+
+    # Ends with a reason that Kubernetes keeps.
+    fail() {
+      printf '%s\n' "$1" | tail -c 2000 | tee "${TERMINATION_LOG:-/dev/termination-log}"
+      exit 1
+    }
+
+    # call NAME: runs the command `before` or `after` in each replica, in all of them even if one fails.
+    call() {
+      name=$1
+      set --
+      for file in "$files/$name"-*; do
+        [ -e "$file" ] || return 0
+        # The dot keeps line breaks at the end of a word.
+        word=$(cat "$file" && echo .)
+        set -- "$@" "${word%.}"
+      done
+      result=0
+      for pod in $BACKUP_REPLICAS; do kubectl exec "$pod" -c "$BACKUP_CONTAINER" -- "$@" || result=1; done
+      return "$result"
+    }
+
+    release() {
+      trap - EXIT
+      call after
+    }
+
+    # Waits for a condition of the snapshots in $taken. A large volume may take hours; an error that lasts 15 minutes ends it.
+    until_snapshots() {
+      errors=0
+      until reason=$(kubectl wait --for=jsonpath="$1" --timeout=15s $taken 2>&1); do
+        error=$(kubectl get $taken -o jsonpath='{..error.message}') || error=$reason
+        if [ -n "$error" ]; then errors=$((errors + 1)); else errors=0; fi
+        case $error in *'snapshot class'* | *SnapshotClass*) errors=60 ;; esac
+        if [ "$errors" -ge 60 ] || [ "$(date +%s)" -ge "$deadline" ]; then
+          # They hold nothing, and would count among those that are kept.
+          kubectl delete --wait=false $taken || true
+          fail "The snapshots are not usable: ${error:-$reason}"
+        fi
+        echo "Waiting for the storage to complete the snapshots. $error"
+        sleep 1
+      done
+    }
+
+    copy_pods() { kubectl get pods -l "job-name=$BACKUP_COPY_JOB" -o "$1"; }
+
+    # Creates the Job that standard input has. It has one name, so that only one copy of the component runs at a time.
+    start_copy() {
+      job=$(cat)
+      while :; do
+        owner=$(kubectl get job "$BACKUP_COPY_JOB" --ignore-not-found -o jsonpath='{.metadata.ownerReferences[0].name}')
+        pods=$(copy_pods name)
+        if [ -n "$owner" ]; then
+          phase=$(kubectl get pod "$owner" --ignore-not-found -o jsonpath='{.status.phase}')
+          [ "$phase" = Running ] && [ "$owner" != "$POD_NAME" ] || kubectl delete job "$BACKUP_COPY_JOB" --ignore-not-found --wait=false
+          echo "Waiting for the copy that $owner has started."
+        elif [ -n "$pods" ]; then
+          echo "Waiting for the end of $pods."
+        elif refusal=$(printf '%s\n' "$job" | kubectl create --validate=false -f - 2>&1); then
+          return
+        else
+          # Another backup may have been faster.
+          kubectl get job "$BACKUP_COPY_JOB" >/dev/null 2>&1 || fail "$refusal"
+        fi
+        [ "$(date +%s)" -lt "$deadline" ] || fail 'An earlier copy has not ended.'
+        sleep 2
+      done
+    }
+
+    # copy CLAIM TIME FIELDS: runs one copy to its end. FIELDS are the fields of its pod that select the volume, as JSON.
+    copy() {
+      template=$(kubectl get podtemplate "$BACKUP_COPY_TEMPLATE" -o jsonpath='{.template}')
+      owner=$(printf '{"apiVersion":"v1","kind":"Pod","name":"%s","uid":"%s"}' "$POD_NAME" "$POD_UID")
+      patch=$(printf '{"spec":{"template":{"spec":{"hostname":"%s","containers":[{"name":"copies","args":["backup","%s","%s"]}],%s}}}}' \
+        "$BACKUP_COPY_JOB" "$1" "$2" "$3")
+      job=$(printf '{"apiVersion":"batch/v1","kind":"Job","metadata":{"name":"%s","ownerReferences":[%s]},"spec":{"backoffLimit":0,"activeDeadlineSeconds":%s,"template":%s}}' \
+        "$BACKUP_COPY_JOB" "$owner" "$BACKUP_LIMIT_SECONDS" "$template" | kubectl patch --local -f - -p "$patch" -o json)
+      printf '%s\n' "$job" | start_copy
+      state=
+      rounds=0
+      # Other conditions, such as SuccessCriteriaMet, come before the end.
+      until echo "$state" | grep -qwE 'Complete|Failed'; do
+        sleep 2
+        state=$(kubectl get job "$BACKUP_COPY_JOB" -o jsonpath='{.status.conditions[?(@.status=="True")].type}')
+        rounds=$((rounds + 1))
+        [ $((rounds % 5)) != 0 ] || echo "Copying $1: $(copy_progress)"
+      done
+      output=$(kubectl logs -l "job-name=$BACKUP_COPY_JOB" --tail=50 2>/dev/null) || true
+      ending=$(copy_pods 'jsonpath={range .items[*].status.containerStatuses[*].state.terminated}{.reason}, exit code {.exitCode}{end}')
+      kubectl delete job "$BACKUP_COPY_JOB" --wait=false >/dev/null
+      case $state in *Complete*) printf '%s\n' "$output" ;; *) fail "$output
+    The pod that copies $1 has failed: ${ending:-it was deleted, or did not start in time}." ;; esac
+    }
+
+    # The last line of the pod that copies, or why it has not started.
+    copy_progress() {
+      kubectl logs -l "job-name=$BACKUP_COPY_JOB" --tail=1 2>/dev/null | grep . ||
+        copy_pods 'jsonpath={..phase} {..conditions[?(@.type=="PodScheduled")].message}{..waiting.message}'
+    }
+
+    copy_snapshot() {
+      facts=$(kubectl get "$1" -o jsonpath='{.spec.source.persistentVolumeClaimName} {.metadata.name} {.status.creationTime} {.status.restoreSize}')
+      set -- $facts
+      # Storage may have rounded the volume up. A size of 0 is unknown.
+      size=
+      [ "${4:-0}" = 0 ] || size=$(printf ',"resources":{"requests":{"storage":"%s"}}' "$4")
+      copy "$1" "$(echo "${3%Z}" | tr T ' ')" \
+        "$(printf '"volumes":[{"name":"data","ephemeral":{"volumeClaimTemplate":{"spec":{"dataSource":{"name":"%s"}%s}}}}]' "$2" "$size")"
+    }
+
+    # A volume that is in use can only be mounted on the node of its replica.
+    copy_volume() {
+      beside=$(printf '{"labelSelector":{"matchLabels":{"statefulset.kubernetes.io/pod-name":"%s"}},"topologyKey":"kubernetes.io/hostname"}' "$1")
+      copy "data-$1" "$(date -u '+%F %T')" \
+        "$(printf '"volumes":[{"name":"data","persistentVolumeClaim":{"claimName":"data-%s"}}],"affinity":{"podAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":[%s]}}' "$1" "$beside")"
+    }
+
+    trap release EXIT
+    trap 'exit 143' TERM
+    call before
+    if [ ! -e "$files/snapshots.json" ]; then
+      for replica in $BACKUP_REPLICAS; do copy_volume "$replica"; done
+      release
+      exit
+    fi
+    taken=$(kubectl create --validate=false -f "$files/snapshots.json" -o name)
+    [ ! -e "$files/after-000" ] || until_snapshots '{.status.creationTime}'
+    release
+    until_snapshots '{.status.readyToUse}=true'
+    # A release that waits for its backup only needs the snapshots.
+    if [ -n "${BACKUP_COPY_JOB-}" ] && [ "$*" != quick ]; then
+      for snapshot in $taken; do copy_snapshot "$snapshot"; done
+    fi
+    all=$(kubectl get volumesnapshots -l "$BACKUP_SELECTOR" --sort-by=.metadata.creationTimestamp -o name)
+    echo "$all" | head -n "-$BACKUP_KEEP_SNAPSHOTS" | xargs -r kubectl delete
   snapshots.json: |
     {
       "apiVersion": "v1",
@@ -613,23 +787,6 @@ data:
         }
       ]
     }
-  take-snapshots: |
-    set -eu
-    until_snapshots() {
-      for _ in $(seq 60); do
-        reason=$(kubectl wait --for=jsonpath="$1" --timeout=15s $taken 2>&1) && return
-        error=$(kubectl get $taken -o jsonpath='{..error.message}' || true)
-        # Other errors may pass. Snapshots without a class hold nothing, and would count among those that are kept.
-        case $error in *"snapshot class"* | *SnapshotClass*) kubectl delete --wait=false $taken; break ;; esac
-      done
-      echo "The snapshots are not usable: ${error:-$reason}" | tee /dev/termination-log
-      return 1
-    }
-    taken=$(kubectl create --validate=false -f /etc/windlass/snapshots.json -o name)
-    # A snapshot that does not become usable is a backup that failed.
-    until_snapshots '{.status.readyToUse}=true'
-    kubectl get volumesnapshots -l app.kubernetes.io/name=mongodb-backup,app.kubernetes.io/instance=lucid --sort-by=.metadata.creationTimestamp -o name |
-      head -n -28 | xargs -r kubectl delete
 ---
 apiVersion: batch/v1
 kind: CronJob
@@ -686,6 +843,28 @@ spec:
             env:
             - name: HOME
               value: /tmp
+            - name: BACKUP_REPLICAS
+              value: lucid-mongodb-0
+            - name: BACKUP_CONTAINER
+              value: mongodb
+            - name: BACKUP_LIMIT_SECONDS
+              value: "43200"
+            - name: BACKUP_SELECTOR
+              value: app.kubernetes.io/name=mongodb-backup,app.kubernetes.io/instance=lucid
+            - name: BACKUP_KEEP_SNAPSHOTS
+              value: "28"
+            - name: BACKUP_COPY_TEMPLATE
+              value: lucid-mongodb-backup-copy
+            - name: BACKUP_COPY_JOB
+              value: lucid-mongodb-backup-copy-b9ab8f
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            - name: POD_UID
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.uid
             resources:
               requests:
                 cpu: 50m
@@ -713,7 +892,344 @@ spec:
               sizeLimit: 256Mi
           - name: config
             configMap:
-              name: lucid-mongodb-backup-config-a3c374b1
+              name: lucid-mongodb-backup-config-7aeca22b
+---
+apiVersion: external-secrets.io/v1
+kind: ExternalSecret
+metadata:
+  name: lucid-mongodb-backup-external-secrets
+  namespace: lucid
+  labels:
+    app.kubernetes.io/name: mongodb-backup
+    app.kubernetes.io/instance: lucid
+    app.kubernetes.io/component: backup
+    app.kubernetes.io/part-of: lucid
+    app.kubernetes.io/managed-by: windlass
+spec:
+  refreshInterval: 1h
+  target:
+    name: lucid-mongodb-backup-external-secrets
+    creationPolicy: Owner
+  data:
+  - secretKey: aws-access-key-id
+    remoteRef:
+      key: lucid/copies
+      property: access-key-id
+    sourceRef:
+      storeRef:
+        name: vault
+        kind: ClusterSecretStore
+  - secretKey: aws-secret-access-key
+    remoteRef:
+      key: lucid/copies
+      property: secret-access-key
+    sourceRef:
+      storeRef:
+        name: vault
+        kind: ClusterSecretStore
+  - secretKey: password
+    remoteRef:
+      key: lucid/copies
+      property: password
+    sourceRef:
+      storeRef:
+        name: vault
+        kind: ClusterSecretStore
+---
+apiVersion: v1
+kind: PodTemplate
+metadata:
+  name: lucid-mongodb-backup-copy
+  namespace: lucid
+  labels:
+    app.kubernetes.io/name: mongodb-backup
+    app.kubernetes.io/instance: lucid
+    app.kubernetes.io/component: backup
+    app.kubernetes.io/part-of: lucid
+    app.kubernetes.io/managed-by: windlass
+template:
+  metadata:
+    labels:
+      app.kubernetes.io/name: mongodb-backup
+      app.kubernetes.io/instance: lucid
+      app.kubernetes.io/component: backup
+      app.kubernetes.io/part-of: lucid
+      app.kubernetes.io/managed-by: windlass
+    annotations:
+      kubectl.kubernetes.io/default-container: copies
+  spec:
+    serviceAccountName: lucid-mongodb-backup
+    automountServiceAccountToken: false
+    enableServiceLinks: false
+    restartPolicy: Never
+    terminationGracePeriodSeconds: 35
+    securityContext:
+      runAsNonRoot: true
+      runAsUser: 999
+      runAsGroup: 999
+      fsGroup: 999
+      fsGroupChangePolicy: OnRootMismatch
+      seccompProfile:
+        type: RuntimeDefault
+    containers:
+    - name: copies
+      image: restic/restic:0.18.1@sha256:5b2c0e7a91d34f68a0c7e1b9d24f8a63c5e09b7d1f4a28c6e3b5d7091a2c4e6f
+      imagePullPolicy: IfNotPresent
+      command:
+      - sh
+      - -c
+      - |
+        #!/bin/sh
+        # Runs restic for the copies of one component:
+        #   backup CLAIM TIME | list | restore ID | mark CLUSTER | active | guard CLUSTER NAMESPACE
+        # Kubernetes rewrites two dollar signs in a row in a command, so this file has none.
+        set -eu
+
+        data=${COPIES_DATA:-/data}
+        # The only file in the copy of an empty volume; it is not restored.
+        empty_mark=.windlass-empty-volume
+        # The mark names the active cluster. It lies beside the copies, which all clusters reach even if they do not reach each other.
+        mark_host=active-in-$COPIES_ENVIRONMENT
+        own_tags=environment=$COPIES_ENVIRONMENT${COPIES_CLUSTER:+,cluster=$COPIES_CLUSTER}
+        # Exit codes of restic.
+        no_repository=10
+        locked=11
+        wrong_password=12
+
+        # Why the repository does not open goes to the log at once, also where other output is collected.
+        exec 3>&2
+
+        option=
+        if [ -n "${COPIES_SSH_HOST-}" ]; then
+          printf '* %s\n' "${COPIES_HOST_KEY-}" >"$HOME/known_hosts"
+          # ssh needs the line break at the end, which a shell removes from a variable.
+          (umask 077 && { cat "$COPIES_SSH_KEY_FILE" && echo; } >"$HOME/ssh-key")
+          # Some servers end a session without a status, which restic would take for a failure.
+          cat >"$HOME/sftp" <<'SFTP'
+        ssh -i "$HOME/ssh-key" -o UserKnownHostsFile="$HOME/known_hosts" -o BatchMode=yes \
+          -p "$COPIES_SSH_PORT" -l "$COPIES_SSH_USER" -s -- "$COPIES_SSH_HOST" sftp || true
+        SFTP
+          option="--option=sftp.command=sh $HOME/sftp"
+        fi
+
+        restic() { command restic --no-cache ${option:+"$option"} "$@"; }
+
+        # Restic retries a refused request for 15 minutes, and prints the cause each time.
+        restic_briefly() { timeout "${COPIES_ANSWER_SECONDS:-60}" restic --no-cache ${option:+"$option"} "$@"; }
+
+        # Returns 0 if the repository opens, $no_repository only if there certainly is none, and otherwise another code.
+        open_repository() {
+          opened=0
+          restic_briefly --no-lock cat config >/dev/null || opened=$?
+          case $opened in
+          0 | "$no_repository") ;;
+          "$wrong_password") echo 'The password does not open the copies: wrong password.' >&2 ;;
+          *)
+            # Before version 0.17 all failures have one code. Only a repository that is missing can be created.
+            case $(restic version) in 'restic 0.1'[0-6].*) restic_briefly init >&2 && return ;; esac
+            echo 'The copies cannot be reached: check the destination and its credentials.' >&2
+            ;;
+          esac
+          return "$opened"
+        }
+
+        # Prints the entries that the arguments select, as JSON.
+        snapshots() {
+          status=0
+          open_repository 2>&3 || status=$?
+          case $status in
+          0) restic --no-lock snapshots --json "$@" ;;
+          "$no_repository") echo '[]' ;;
+          *) return "$status" ;;
+          esac
+        }
+
+        # Prints the name of the active cluster; nothing before the first failover.
+        active_cluster() {
+          status=0
+          found=$(snapshots --host "$mark_host" --latest 1 2>"$HOME/warnings") || status=$?
+          cat "$HOME/warnings" >&2
+          [ "$status" = 0 ] || return "$status"
+          # Restic passes over an entry that it cannot read, and succeeds. That entry may be the mark.
+          ! grep -q '^Ignoring' "$HOME/warnings" || return 1
+          case $found in '[]' | null) return 0 ;; esac
+          printf '%s\n' "$found" | sed -n 's/.*"tags":\["\([^"]*\)".*/\1/p' | grep .
+        }
+
+        # Removes stale locks. All pods that copy this component have one host name and run one at a time, so restic knows at once
+        # that the lock of a killed one is stale. It tries twice, because the first process may have the ID of the killed one.
+        unlock() {
+          { restic_briefly unlock "$@" && restic_briefly unlock "$@"; } 2>/dev/null ||
+            echo 'Old locks cannot be removed. Let the destination delete below locks/, or they pile up.'
+        }
+
+        backup() {
+          status=0
+          open_repository || status=$?
+          [ "$status" != "$wrong_password" ] || exit "$status"
+          # This also creates a bucket that is missing, and never touches a repository that exists.
+          [ "$status" = 0 ] || restic_briefly init
+          unlock
+          cd "$data"
+          # The directory of the file system belongs to root. Every other one of this name is data.
+          excluded=$(find "$PWD" -mindepth 1 -maxdepth 1 -name lost+found ! -user "$(id -u)")
+          # Restic refuses a copy without files.
+          if [ -z "$(find "$PWD" -mindepth 1 -maxdepth 1 ! -path "$excluded")" ]; then
+            cd "$(mktemp -d)"
+            touch "$empty_mark"
+          fi
+          # A lock that another machine has left is stale after 30 minutes.
+          for _ in $(seq 100); do
+            status=0
+            restic backup --host "$1" --time "$2" --tag "windlass,format=1,$own_tags" ${excluded:+"--exclude=$excluded"} . \
+              >"$HOME/output" || status=$?
+            [ "$status" = "$locked" ] || break
+            echo "Waiting for a lock on the copies, which another machine holds. If it is gone, run \`restic unlock --remove-all\`."
+            sleep 20
+            unlock
+          done
+          if [ "$status" != 0 ]; then
+            discard_incomplete
+            exit 1
+          fi
+          cat "$HOME/output"
+          [ -z "${COPIES_KEEP_DAYS-}" ] || delete_old "$1"
+        }
+
+        # An incomplete copy must not be taken for a backup. Where it cannot be deleted, a note says so.
+        discard_incomplete() {
+          partial=$(sed -n 's/^snapshot \(.*\) saved$/\1/p' "$HOME/output")
+          [ -n "$partial" ] || return 0
+          echo incomplete | restic backup --stdin --tag "windlass,incomplete=$partial" >/dev/null || true
+          [ -z "${COPIES_KEEP_DAYS-}" ] || restic forget "$partial" >/dev/null || true
+        }
+
+        # Other environments may share the repository, and have claims of the same name.
+        delete_old() {
+          status=0
+          restic forget --host "$1" --tag "windlass,$own_tags" --group-by host,tags --keep-within 2d --keep-daily "$COPIES_KEEP_DAYS" \
+            --keep-weekly "$COPIES_KEEP_WEEKS" --keep-monthly "$COPIES_KEEP_MONTHS" --prune || status=$?
+          [ "$status" = "$locked" ] || return "$status"
+          echo 'The copy is complete. Old copies are deleted next time, because another machine holds a lock.'
+        }
+
+        # Lets a pod start only in the active cluster. As long as that is unknown, it waits.
+        guard() {
+          # A drill runs in a closed namespace.
+          [ "$NAMESPACE" = "$2" ] || return 0
+          until cluster=$(active_cluster); do
+            [ $? != "$wrong_password" ] || exit "$wrong_password"
+            echo 'Waiting until the copies say which cluster is active.'
+            sleep 5
+          done
+          [ "${cluster:-$1}" = "$1" ] || { echo "$cluster has taken over; this data is outdated" && exit 1; }
+        }
+
+        case $1 in
+        backup) backup "$2" "$3" ;;
+        list) snapshots --tag windlass ;;
+        # The data is at the root of each copy, so that restoring it does not touch the mount point, which belongs to root.
+        restore)
+          open_repository
+          restic --no-lock restore "$2" --sparse --exclude "/$empty_mark" --target "$data"
+          ;;
+        mark)
+          open_repository
+          # A cluster that held a lock is stopped or lost.
+          unlock --remove-all
+          echo "$2" | restic backup --stdin --host "$mark_host" --tag "$2"
+          ;;
+        active)
+          # Commands read the whole log as the name.
+          active_cluster 2>"$HOME/errors" 3>&2 || { cat "$HOME/errors" >&2 && exit 1; }
+          ;;
+        guard) guard "$2" "$3" ;;
+        *) echo "Unknown command $1." >&2 && exit 64 ;;
+        esac
+      - copies
+      args:
+      - backup
+      - the-claim
+      - the-time
+      env:
+      - name: HOME
+        value: /tmp
+      - name: COPIES_ENVIRONMENT
+        value: production
+      - name: RESTIC_REPOSITORY
+        value: s3:https://s3.example.com/lucid-copies/lucid-mongodb-backup
+      - name: RESTIC_PASSWORD_FILE
+        value: /run/secrets/windlass/password
+      - name: COPIES_KEEP_DAYS
+        value: "14"
+      - name: COPIES_KEEP_WEEKS
+        value: "8"
+      - name: COPIES_KEEP_MONTHS
+        value: "12"
+      - name: AWS_ACCESS_KEY_ID
+        valueFrom:
+          secretKeyRef:
+            name: lucid-mongodb-backup-external-secrets
+            key: aws-access-key-id
+      - name: AWS_SECRET_ACCESS_KEY
+        valueFrom:
+          secretKeyRef:
+            name: lucid-mongodb-backup-external-secrets
+            key: aws-secret-access-key
+      resources:
+        requests:
+          cpu: 100m
+          memory: 256Mi
+          ephemeral-storage: 64Mi
+        limits:
+          cpu: "2"
+          memory: 2Gi
+          ephemeral-storage: 1Gi
+      securityContext:
+        allowPrivilegeEscalation: false
+        capabilities:
+          drop:
+          - ALL
+        readOnlyRootFilesystem: true
+      volumeMounts:
+      - name: tmp
+        mountPath: /tmp
+      - name: secrets
+        mountPath: /run/secrets/windlass
+        readOnly: true
+      - name: data
+        mountPath: /data
+    volumes:
+    - name: tmp
+      emptyDir:
+        sizeLimit: 256Mi
+    - name: secrets
+      projected:
+        defaultMode: 288
+        sources:
+        - secret:
+            name: lucid-mongodb-backup-external-secrets
+            items:
+            - key: aws-access-key-id
+              path: aws-access-key-id
+            - key: aws-secret-access-key
+              path: aws-secret-access-key
+            - key: password
+              path: password
+    - name: data
+      ephemeral:
+        volumeClaimTemplate:
+          spec:
+            accessModes:
+            - ReadWriteOnce
+            storageClassName: fast-temporary
+            resources:
+              requests:
+                storage: 50Gi
+            dataSource:
+              apiGroup: snapshot.storage.k8s.io
+              kind: VolumeSnapshot
+              name: the-snapshot
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

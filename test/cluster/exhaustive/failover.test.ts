@@ -4,22 +4,15 @@ import { postgres, resources } from '../harness/postgres.ts'
 import { registryImage } from '../harness/registry-image.ts'
 import { mirror, twoRegions } from '../harness/two-regions.ts'
 
-const tools = 'backup-tools:1'
-
 /** Each test continues the one before. */
 describe('a release with a standby', () => {
-  const { eu, us, outside, start, ends, sql, reach, write, remove } = twoRegions()
+  const { eu, us, outside, start, ends, sql, reach, write, serveCopies, remove } = twoRegions()
   const rowsIn = (namespace: string) => sql(namespace, 'select count(*) from orders')
   const running = async (namespace: string) =>
     (await kubectl(namespace, 'get', 'statefulsets,deployments,cronjobs', '-o', 'name')).split('\n').filter(Boolean)
 
   beforeAll(async () => {
-    await kubectl(outside, 'create', 'namespace', outside)
-    const serve = ['rclone', 'serve', 'restic', '--addr', ':8000', '/tmp/copies']
-    await kubectl(outside, 'run', 'copies', '--image', tools, '--port', '8000', '--expose', '--', ...serve)
-    const password = { from: 'literal', value: 'for-tests', test: true }
-    const copies = { to: `rest:http://copies.${outside}.svc.cluster.local:8000/shop`, password, image: tools }
-    const backup = { method: 'snapshot', schedule: '0 0 1 1 *', recoveryPointHours: 9000, image: tools, copies }
+    const backup = await serveCopies()
     await write({
       db: { ...postgres, backup },
       api: { kind: 'service', image: await registryImage('stand-in'), ports: { http: 8080 }, needs: ['db'], resources },

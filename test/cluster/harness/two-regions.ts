@@ -53,10 +53,21 @@ export function twoRegions() {
     await reach('eu', 'us')
   }
 
+  /** Starts a server for copies outside, and returns a `backup` that uses it. */
+  async function serveCopies() {
+    const tools = 'backup-tools:1'
+    await kubectl(outside, 'create', 'namespace', outside)
+    const serve = ['rclone', 'serve', 'restic', '--addr', ':8000', '/tmp/copies']
+    await kubectl(outside, 'run', 'copies', '--image', tools, '--port', '8000', '--expose', '--', ...serve)
+    const password = { from: 'literal', value: 'for-tests', test: true }
+    const copies = { to: `rest:http://copies.${outside}.svc.cluster.local:8000/shop`, password, image: tools }
+    return { method: 'snapshot', schedule: '0 0 1 1 *', recoveryPointHours: 9000, image: tools, copies }
+  }
+
   async function remove() {
     await kubectl(outside, 'delete', 'namespace', eu, us, outside, '--wait=false', '--ignore-not-found')
     await rm(directory, { recursive: true })
   }
 
-  return { eu, us, outside, start, ends, sql, reach, write, remove }
+  return { eu, us, outside, start, ends, sql, reach, write, serveCopies, remove }
 }

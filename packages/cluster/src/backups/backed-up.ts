@@ -1,10 +1,12 @@
-import { CodedError } from '@windlass/errors/coded-error'
+import { canonicalJson } from '@windlass/target/canonical-json'
 import type { BackupPlace } from '@windlass/target/drill'
 import type { Rendered, Resource } from '@windlass/target/resource'
+import type { BackedUpComponent } from '@windlass/target/volumes'
 import type { IStatefulSet } from 'kubernetes-models/apps/v1'
 import type { ICronJob } from 'kubernetes-models/batch/v1'
 import type { IPersistentVolumeClaim, IPodTemplate, IPodTemplateSpec, IResourceQuota } from 'kubernetes-models/v1'
 import { parseResourceId } from '../api/live/live-object.ts'
+import { secretsOfPods } from '../pods/referenced.ts'
 
 /** A component whose volumes have backups, as its release describes it. */
 export interface BackedUp {
@@ -46,13 +48,30 @@ export function backedUpOf({ resources, workloads }: Rendered): readonly BackedU
         backup,
         method,
         copies: (bodyOf(`v1/PodTemplate/${setName}-backup-copy`) as IPodTemplate | undefined)?.template,
-        companions: resources.filter(({ id, component }) => {
-          const { kind, name } = parseResourceId(id)
-          return component === workload.component && kind !== 'CronJob' && name.startsWith(`${setName}-backup`)
-        }),
+        companions: companionsOf(resources, workload.component, setName),
       },
     ]
   })
+}
+
+function companionsOf(resources: readonly Resource[], owner: string, setName: string): readonly Resource[] {
+  return resources.filter(({ id, component }) => {
+    const { kind, name } = parseResourceId(id)
+    return component === owner && kind !== 'CronJob' && name.startsWith(`${setName}-backup`)
+  })
+}
+
+const copiesId = /^v1\/PodTemplate\/(.*)-backup-copy$/
+
+/** The pods that run restic for a component, and what they need. A standby has these, too. */
+export function copiesOf(
+  { resources }: Rendered,
+  component: string,
+): Pick<BackedUp, 'setName' | 'companions'> & { readonly template: IPodTemplateSpec } {
+  const found = resources.find((resource) => resource.component === component && copiesId.test(resource.id))
+  const setName = copiesId.exec(found?.id ?? '')?.[1] ?? ''
+  const { template = {} } = (found?.body ?? {}) as IPodTemplate
+  return { setName, template, companions: companionsOf(resources, component, setName) }
 }
 
 function methodOf({ spec }: IPodTemplateSpec): BackupPlace | undefined {
@@ -72,30 +91,78 @@ export function replicaOf({ claim }: { readonly claim: string }): string {
   return claim.replace('data-', '')
 }
 
-/** The quota with which earlier versions of Windlass left no room for a restored volume, and the same without that limit. */
-export function storageQuota({ resources }: Rendered) {
-  const resource = resources.find(({ id }) => id.startsWith('v1/ResourceQuota/'))
-  const body = resource?.body as IResourceQuota | undefined
+/** Whether this is the claim of a replica of the StatefulSet. */
+export function isClaimOf(setName: string, claim: string): boolean {
+  return claim.replace(/-\d+$/, '') === `data-${setName}`
+}
+
+export function summaryOf(backedUp: BackedUp): BackedUpComponent {
+  const { component, set, method, copies, replicas } = backedUp
+  return {
+    component,
+    resource: set.id,
+    places: method === 'snapshot' && copies ? [method, 'copy'] : [method],
+    replicas: Array.from({ length: replicas }, (_, ordinal) => {
+      const claim = claimOf(backedUp, ordinal)
+      return { ordinal, name: replicaOf({ claim }), claim }
+    }),
+  }
+}
+
+/** The pods that run restic; with `formerSet`, on the repository that the component had under that name. */
+export function copiesUnder(
+  { copies, setName }: BackedUp,
+  formerSet: string | undefined,
+): IPodTemplateSpec | undefined {
+  if (copies === undefined || formerSet === undefined) return copies
+  const changed = structuredClone(copies)
+  const repository = changed.spec?.containers[0]?.env?.find(({ name }) => name === 'RESTIC_REPOSITORY')
+  if (repository?.value)
+    repository.value = `${repository.value.slice(0, -`${setName}-backup`.length)}${formerSet}-backup`
+  return changed
+}
+
+/** By component: a text that changes with the secrets that open its copies. */
+export function accessOf({ resources }: Rendered): ReadonlyMap<string, string> {
+  const templates = resources.filter(({ id }) => copiesId.test(id))
+  return new Map(
+    templates.map(({ component, body }) => {
+      const spec = (body as IPodTemplate).template?.spec ?? { containers: [] }
+      const names = [...secretsOfPods([{ spec }])].toSorted()
+      const sources = resources.flatMap(({ id, body: secret }) => {
+        const { kind, name } = parseResourceId(id)
+        const { stringData, spec: fetched } = secret as { readonly stringData?: unknown; readonly spec?: unknown }
+        return /^(External)?Secret$/.test(kind) && names.includes(name) ? [stringData ?? fetched] : []
+      })
+      return [
+        component,
+        canonicalJson([spec.volumes?.find(({ name }) => name === 'secrets'), ...sources.filter(Boolean)]),
+      ]
+    }),
+  )
+}
+
+/**
+ * Without a release, copies are read from its namespace, and a later deploy keeps these objects. The quota of earlier
+ * versions of Windlass left no room for a restored volume, so it is lifted meanwhile.
+ */
+export function preparationOf(
+  rendered: Rendered,
+  isApplied: boolean,
+): { readonly before: readonly Resource[]; readonly after: readonly Resource[] } {
+  const { resources } = rendered
+  if (!isApplied) {
+    const basics = resources.filter(({ id }) =>
+      /\/(Namespace|StorageClass|PersistentVolume|PriorityClass|NetworkPolicy)\//.test(id),
+    )
+    return {
+      before: [...new Set([...basics, ...backedUpOf(rendered).flatMap(({ companions }) => companions)])],
+      after: [],
+    }
+  }
+  const quota = resources.find(({ id }) => id.startsWith('v1/ResourceQuota/'))
+  const body = quota?.body as IResourceQuota | undefined
   const { 'requests.storage': limit, persistentvolumeclaims: _, ...hard } = body?.spec?.hard ?? {}
-  return resource && limit ? { resource, lifted: { ...resource, body: { ...body, spec: { hard } } } } : undefined
-}
-
-/** One replica or all of them: `database`, `database-0`. */
-export interface Chosen extends BackedUp {
-  readonly ordinals: readonly number[]
-}
-
-/** Throws `CLUSTER_NO_BACKUP` if `name` is no component with backups, and no replica of one. */
-export function choose(all: readonly BackedUp[], name: string | undefined): readonly Chosen[] {
-  const whole = all.filter(({ component }) => name === undefined || component === name)
-  if (whole.length > 0)
-    return whole.map((found) => ({ ...found, ordinals: Array.from({ length: found.replicas }, (_, index) => index) }))
-  const [, wanted = '', ordinal] = /^(.*)-(\d+)$/.exec(name ?? '') ?? []
-  const found = all.find(({ component, replicas }) => component === wanted && Number(ordinal) < replicas)
-  if (found !== undefined) return [{ ...found, ordinals: [Number(ordinal)] }]
-  const known = all.map(({ component }) => component).join(', ')
-  const remedy = known === '' ? 'Add `backup` to a component with a volume, and deploy it.' : `Choose one of ${known}.`
-  throw new CodedError('CLUSTER_NO_BACKUP', `${name ?? 'The release'} has no backups that Windlass can read.`, {
-    hint: `${remedy} Archives of other programs are restored with these programs.`,
-  })
+  if (quota === undefined || limit === undefined) return { before: [], after: [] }
+  return { before: [{ ...quota, body: { ...body, spec: { hard } } }], after: [quota] }
 }

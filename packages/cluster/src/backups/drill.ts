@@ -1,5 +1,6 @@
-import { CodedError, isCodedError } from '@windlass/errors/coded-error'
-import { type BackupPlace, type Drill, drillPrefix } from '@windlass/target/drill'
+import { CodedError } from '@windlass/errors/coded-error'
+import type { Target } from '@windlass/target/target'
+import type { DrillRequest, VolumeRequest } from '@windlass/target/volumes'
 import type { IStatefulSet } from 'kubernetes-models/apps/v1'
 import { createObject, patchObject, readObject, requestDeletion } from '../api/live/collection.ts'
 import { untilGone, untilObject } from '../api/live/informer.ts'
@@ -7,79 +8,47 @@ import type { Place } from '../api/ownership.ts'
 import { podsPath } from '../pods/component-pods.ts'
 import { secretsOfPods } from '../pods/referenced.ts'
 import type { LivePod } from '../pods/stateful-set.ts'
-import { claimOf } from './backed-up.ts'
+import { type BackedUp, claimOf } from './backed-up.ts'
 import { bindVolumes } from './bind-volumes.ts'
-import { fillVolumes, lastRestore, planRestore, type RestoreOptions, undoRestore } from './restore.ts'
+import { lastWarning } from './run-pod.ts'
 
-export interface DrillOptions extends Omit<RestoreOptions, 'purpose'> {
-  /** Defaults to the copy outside, which the worst day depends on. */
-  readonly from?: BackupPlace | undefined
-  readonly allowedTookMs: number
-  readonly allowedLostMs: number
-  /** Command that must succeed in the restored replica. */
-  readonly check?: readonly string[] | undefined
-  /** Runs only `check`, for a program that cannot start without its other replicas. */
-  readonly isIdle?: boolean
-  /** Judges the restored replica once it runs, and returns what proves it. If omitted, it must become ready. */
-  readonly judge?: ((restored: Place, backupMs: number, signal: AbortSignal) => Promise<string>) | undefined
+interface DrillOptions extends DrillRequest<Target> {
+  readonly place: Place
+  readonly backedUp: BackedUp
 }
 
 /** Annotation on the namespace of a drill: the namespace whose release it restores. */
 const drillAnnotation = 'windlass.dev/drill-of'
 
-/**
- * Restores one replica into a namespace of its own, from which nothing else can be reached, and checks it there. The
- * result is recorded, and everything is deleted again, also what an interrupted drill left.
- */
-export async function drill(options: DrillOptions): Promise<Drill> {
-  const { place, target, backedUp, allowedTookMs, allowedLostMs, signal, say } = options
-  const from = options.from ?? (backedUp.copies ? 'copy' : backedUp.method)
-  const { connection, namespace } = place
-  const there: Place = { ...place, namespace: `${namespace}-drill` }
-  const restoring: RestoreOptions = { ...options, purpose: 'drill' }
-  const cleanUp = async (during: AbortSignal) => {
-    await deleteNamespace(there, namespace, during)
-    const left = { ...restoring, signal: during }
-    if ((await lastRestore(left)) !== undefined) await undoRestore(left)
-  }
-  await cleanUp(signal)
-  const startedMs = connection.now()
-  let backupMs = startedMs
-  const resultOf = (isProven: boolean, detail: string): Drill => ({
-    component: backedUp.component,
-    atMs: startedMs,
-    from,
-    isProven,
-    detail,
-    allowedTookMs,
-    allowedLostMs,
-    tookMs: connection.now() - startedMs,
-    lostMs: Math.max(0, startedMs - backupMs),
-  })
-  let result: Drill
-  try {
-    const { volumes } = await fillVolumes(restoring, await planRestore({ ...restoring, from }))
-    backupMs = volumes[0]?.atMs ?? backupMs
-    await createNamespace(options, there)
-    const claim = claimOf(backedUp, 0)
-    const bindings = volumes.map(({ restored = '' }) => ({ claim, volume: restored, labels: backedUp.claim.labels }))
-    await bindVolumes(there, bindings, signal, 'Delete')
-    say(`${backedUp.component}: starting it in ${there.namespace}`)
-    await start(options, there)
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(Math.max(allowedTookMs, 600_000))])
-    result = resultOf(true, await (options.judge ?? untilReady(options))(there, backupMs, limit))
-  } catch (error) {
-    if (signal.aborted) await cleanUp(AbortSignal.any([connection.closed, AbortSignal.timeout(120_000)]))
-    signal.throwIfAborted()
-    result = resultOf(false, isCodedError(error) ? error.message : 'it did not pass its checks in time')
-  }
-  await target.records.write({ name: `${drillPrefix}${backedUp.component}`, value: result, signal })
-  await cleanUp(signal)
-  return result
+function drillPlace(place: Place): Place {
+  return { ...place, namespace: `${place.namespace}-drill` }
+}
+
+/** Starts one replica with a restored volume in a namespace of its own, from which nothing can be reached, and checks it. */
+export async function startDrill(
+  place: Place,
+  backedUp: BackedUp,
+  request: DrillRequest<Target> & { readonly open: (place: Place) => Target & Disposable },
+): Promise<string> {
+  const { volume, allowedMs, judge, report, signal } = request
+  const options = { ...request, place, backedUp }
+  const there = drillPlace(place)
+  await createNamespace(options, there)
+  await bindVolumes(there, [{ claim: claimOf(backedUp, 0), volume, labels: backedUp.claim.labels }], signal, 'Delete')
+  report(`starting it in ${there.namespace}`)
+  await start(options, there)
+  const limit = AbortSignal.any([signal, AbortSignal.timeout(Math.max(allowedMs, 600_000))])
+  if (judge === undefined) return untilReady({ ...options, signal: limit }, there)
+  using restored = request.open(there)
+  return await judge(restored, limit)
 }
 
 /** Prometheus cannot read records. It sees when a Lease was renewed: at the last drill, or long ago if that failed. */
-export async function publishDrill({ place, backedUp, signal }: DrillOptions, isGood: boolean): Promise<void> {
+export async function publishDrill(
+  place: Place,
+  backedUp: BackedUp,
+  { isGood, signal }: VolumeRequest & { readonly isGood: boolean },
+): Promise<void> {
   const path = `/apis/coordination.k8s.io/v1/namespaces/${place.namespace}/leases`
   const name = `${backedUp.setName}-backup-drill`
   const spec = { renewTime: new Date(isGood ? place.connection.now() : 1_000).toISOString().replace('Z', '000Z') }
@@ -88,11 +57,12 @@ export async function publishDrill({ place, backedUp, signal }: DrillOptions, is
 }
 
 /** Deletes the namespace of an earlier drill. Throws `CLUSTER_DRILL_FOREIGN` if the namespace is another's. */
-async function deleteNamespace({ connection, namespace }: Place, owner: string, signal: AbortSignal): Promise<void> {
+export async function endDrill(place: Place, signal: AbortSignal): Promise<void> {
+  const { connection, namespace } = drillPlace(place)
   const path = '/api/v1/namespaces'
   const found = await readObject({ connection, path: `${path}/${namespace}`, signal })
   if (found === undefined) return
-  if (found.metadata.annotations?.[drillAnnotation] !== owner)
+  if (found.metadata.annotations?.[drillAnnotation] !== place.namespace)
     throw new CodedError('CLUSTER_DRILL_FOREIGN', `The namespace ${namespace} exists and belongs to no drill.`, {
       hint: 'Rename or delete it: a drill needs this namespace for itself.',
     })
@@ -155,21 +125,21 @@ async function start({ place, backedUp, check, isIdle, signal }: DrillOptions, t
 }
 
 /** Only the program itself must become ready: its sidecars may wait for what cannot be reached. */
-function untilReady({ backedUp, check }: DrillOptions) {
-  return async (there: Place, _: number, signal: AbortSignal): Promise<string> => {
-    const mainOf = (pod?: LivePod) =>
-      pod?.status?.containerStatuses?.find(({ name }) => name === pod.spec?.containers[0]?.name)
-    const is = (pod: LivePod | undefined) => mainOf(pod)?.ready === true || (mainOf(pod)?.restartCount ?? 0) >= 3
-    const pod = await untilObject({
-      connection: there.connection,
-      path: podsPath(there),
-      name: `${backedUp.setName}-0`,
-      is,
-      signal,
-    })
-    if (mainOf(pod)?.ready) return check === undefined ? 'it became ready' : `\`${check.join(' ')}\` succeeded`
-    throw new CodedError('CLUSTER_BACKUP_POD_FAILED', 'it crashes with the restored data', {
-      hint: 'Drill again, and read its log.',
-    })
-  }
+async function untilReady({ backedUp, check, allowedMs, signal }: DrillOptions, there: Place): Promise<string> {
+  const mainOf = (pod?: LivePod) =>
+    pod?.status?.containerStatuses?.find(({ name }) => name === pod.spec?.containers[0]?.name)
+  const hasEnded = (pod?: LivePod) => mainOf(pod)?.ready === true || (mainOf(pod)?.restartCount ?? 0) >= 3
+  const until = (is: (pod: LivePod | undefined) => boolean, during: AbortSignal) =>
+    untilObject({ ...there, path: podsPath(there), name: `${backedUp.setName}-0`, is, signal: during })
+  const started = await until((pod) => hasEnded(pod) || mainOf(pod)?.started === true, signal)
+  // A database may replay its log before it answers. A check that fails for longer does so because of the data.
+  const patienceMs = Math.ceil(Math.max(allowedMs / 10, 30_000))
+  const patience = check === undefined ? signal : AbortSignal.any([signal, AbortSignal.timeout(patienceMs)])
+  const pod = await until(hasEnded, patience).catch(() => signal.throwIfAborted())
+  if (pod && mainOf(pod)?.ready) return check === undefined ? 'it became ready' : `\`${check.join(' ')}\` succeeded`
+  const output = started && (await lastWarning(there, started, signal))?.replace(/^Readiness probe failed:\s*/, '')
+  const reason = pod
+    ? 'it crashes with the restored data'
+    : `\`${check?.join(' ')}\` failed for ${Math.round(patienceMs / 1_000)} s: ${output || 'it printed nothing'}`
+  throw new CodedError('CLUSTER_BACKUP_POD_FAILED', reason, { hint: 'Drill again, and read its log.' })
 }

@@ -1,28 +1,17 @@
+import { jsonIn } from '@windlass/contract/json-text'
 import { CodedError } from '@windlass/errors/coded-error'
-import type { BackupPlace } from '@windlass/target/drill'
+import { type FoundBackup, type ListRequest, newerFormat } from '@windlass/target/volumes'
+import { z } from 'zod'
 import { listCollection } from '../api/live/collection.ts'
 import { type LiveObject, timeMs } from '../api/live/live-object.ts'
 import type { Place } from '../api/ownership.ts'
-import { type BackedUp, claimOf, replicaOf } from './backed-up.ts'
-import { runPod } from './run-pod.ts'
+import { type BackedUp, claimOf, copiesUnder, isClaimOf } from './backed-up.ts'
+import { type LoneRun, runAlone } from './run-alone.ts'
+import { type PodRun, runPod } from './run-pod.ts'
 
-/** A backup of one volume. */
-export interface FoundBackup {
-  /** Claim of the volume: `data-shop-database-0`. */
-  readonly claim: string
-  readonly from: BackupPlace
-  /** Name of the VolumeSnapshot, ID of the copy, or path of the archive. */
-  readonly id: string
-  /** When the data was as in the backup. */
-  readonly atMs: number
-  /** Size of the volume that a snapshot needs. */
-  readonly size?: string | undefined
-  /** Why it cannot be restored. */
-  readonly problem?: string | undefined
-}
+type Listing = ListRequest & Pick<LoneRun, 'dataOf'>
 
 const incomplete = 'it is not complete'
-const newer = 'a newer version of Windlass wrote it'
 
 interface VolumeSnapshot extends LiveObject {
   readonly spec: { readonly source: { readonly persistentVolumeClaimName?: string } }
@@ -34,19 +23,37 @@ interface VolumeSnapshot extends LiveObject {
   }
 }
 
-/** The places that a component has backups in, the fastest first. */
-export function placesOf({ method, copies }: BackedUp): readonly BackupPlace[] {
-  return method === 'snapshot' && copies ? [method, 'copy'] : [method]
-}
-
-/** The backups of a component in one place, the newest first. Throws `CLUSTER_NO_BACKUP` if it keeps none there. */
-export async function listBackups(place: Place, backedUp: BackedUp, from: BackupPlace, signal: AbortSignal) {
+/** The backups of a component in one place, the newest first. */
+export async function listBackups(place: Place, backedUp: BackedUp, request: Listing): Promise<readonly FoundBackup[]> {
+  const { from, formerName } = request
   const list = { snapshot: listSnapshots, copy: listCopies, archive: listArchives }[from]
-  return (await list(place, backedUp, signal)).toSorted((one, other) => other.atMs - one.atMs)
+  const setName = formerName === undefined ? backedUp.setName : `${place.stack}-${formerName}`
+  // An archive is on a volume of the component, whatever its name was.
+  const owner = from === 'archive' ? backedUp.setName : setName
+  return (await list(place, backedUp, request))
+    .filter(({ claim }) => isClaimOf(owner, claim))
+    .map((backup) => ({
+      ...backup,
+      claim: backup.claim.replace(`data-${owner}`, `data-${backedUp.setName}`),
+      formerName,
+    }))
+    .toSorted((one, other) => other.atMs - one.atMs)
 }
 
-async function listSnapshots(place: Place, { component }: BackedUp, signal: AbortSignal) {
+/** Runs a pod that only reads. */
+function read(
+  place: Place,
+  { companions }: BackedUp,
+  run: Listing & Pick<PodRun, 'name' | 'template' | 'command' | 'args'>,
+): Promise<string> {
+  if (!run.isApplied) return runAlone(place, { ...run, companions })
+  run.report(`starting the temporary pod ${run.name}, which is deleted afterwards`)
+  return runPod(place, run)
+}
+
+async function listSnapshots(place: Place, backedUp: BackedUp, { formerName, signal }: Listing) {
   const { connection, namespace, stack } = place
+  const component = formerName ?? backedUp.component
   const labelSelector = `app.kubernetes.io/name=${component}-backup,app.kubernetes.io/instance=${stack}`
   const path = `/apis/snapshot.storage.k8s.io/v1/namespaces/${namespace}/volumesnapshots`
   const { objects } = await listCollection({
@@ -67,12 +74,12 @@ async function listSnapshots(place: Place, { component }: BackedUp, signal: Abor
 }
 
 /** An archive has the chain of any one node, and so suits all of them. Its name starts with its time. */
-async function listArchives(place: Place, backedUp: BackedUp, signal: AbortSignal): Promise<readonly FoundBackup[]> {
+async function listArchives(place: Place, backedUp: BackedUp, request: Listing): Promise<readonly FoundBackup[]> {
   const { setName, backup: template, replicas } = backedUp
   const name = `${setName}-archives-${Date.now().toString(36)}`
   // The image of the command has no shell.
   const command = ['/usr/local/bin/node', '-p', "fs.globSync('/backup/**/*.snapshot').join('\\n')"]
-  const output = await runPod(place, { name, template, command, args: [], signal })
+  const output = await read(place, backedUp, { ...request, name, template, command, args: [] })
   return [...output.matchAll(/^.*\/([\d-]{10})T(\d\d)-(\d\d)-(\d\d)Z-block-.*$/gm)].flatMap(([id, day, ...time]) => {
     const atMs = Date.parse(`${day}T${time.join(':')}Z`)
     return Array.from({ length: replicas }, (_, index) => ({
@@ -84,72 +91,44 @@ async function listArchives(place: Place, backedUp: BackedUp, signal: AbortSigna
   })
 }
 
-async function listCopies(place: Place, { component, setName, copies }: BackedUp, signal: AbortSignal) {
-  if (copies === undefined)
-    throw new CodedError('CLUSTER_NO_BACKUP', `${component} has no copies outside the cluster.`, {
-      hint: 'Add `copies` to its backup, and deploy it.',
-    })
-  const name = `${setName}-copies-${Date.now().toString(36)}`
-  const output = await runPod(place, { name, template: copies, args: ['list'], signal })
-  const json = output.split('\n').find((line) => line.startsWith('[')) ?? '[]'
-  const listed = JSON.parse(json) as readonly { id: string; time: string; hostname: string; tags: string[] }[]
-  const own = copies.spec?.containers[0]?.env?.find(({ name }) => name === 'COPIES_ENVIRONMENT')?.value
+const entriesSchema = z.array(
+  z.object({ id: z.string(), time: z.string(), hostname: z.string(), tags: z.array(z.string()).default([]) }),
+)
+
+async function listCopies(place: Place, backedUp: BackedUp, request: Listing): Promise<readonly FoundBackup[]> {
+  const { formerName } = request
+  const template = copiesUnder(backedUp, formerName && `${place.stack}-${formerName}`)
+  if (template === undefined) return []
+  const name = `${backedUp.setName}-copies-${Date.now().toString(36)}`
+  const output = await read(place, backedUp, { ...request, name, template, args: ['list'] })
+  const lines = output.split('\n')
+  const entries = entriesSchema.safeParse(jsonIn(lines.findLast((line) => line.startsWith('[')) ?? '')).data
+  if (entries === undefined)
+    throw new CodedError(
+      'CLUSTER_BACKUP_POD_FAILED',
+      `The pod ${name} has printed no list of copies: ${output.slice(-300)}`,
+      {
+        hint: 'Check that `copies.image` has restic, and run the command again.',
+      },
+    )
+  // Restic passes over an entry that it cannot read.
+  for (const warning of lines.filter((line) => line.startsWith('Ignoring'))) request.report(`warning: ${warning}`)
+  const variable = (wanted: string) => template.spec?.containers[0]?.env?.find((one) => one.name === wanted)?.value
   const problemOf = (id: string, tags: readonly string[]) => {
     // The first copies had no tags with values.
-    const { format = '1', environment = own } = Object.fromEntries(tags.map((tag) => tag.split('=')))
-    if (listed.some((note) => note.tags.includes(`incomplete=${id.slice(0, 8)}`))) return incomplete
-    if (environment !== (own ?? environment)) return `it is of the environment ${environment}`
-    return format === '1' ? undefined : newer
+    const values: Readonly<Record<string, string>> = Object.fromEntries(tags.map((tag) => tag.split('=')))
+    if (entries.some((note) => note.tags.includes(`incomplete=${id.slice(0, 8)}`))) return incomplete
+    for (const owner of ['environment', 'cluster']) {
+      const own = variable(`COPIES_${owner.toUpperCase()}`)
+      if (own !== undefined && (values[owner] ?? own) !== own) return `it is of the ${owner} ${values[owner]}`
+    }
+    return (values['format'] ?? '1') === '1' ? undefined : newerFormat
   }
-  return listed
-    .map(
-      ({ id, time, hostname: claim, tags }): FoundBackup => ({
-        claim,
-        from: 'copy',
-        id,
-        atMs: Date.parse(time),
-        problem: problemOf(id, tags),
-      }),
-    )
-    .filter((copy) => replicaOf(copy).startsWith(`${setName}-`))
-}
-
-/** Limits the backups to choose from. */
-export interface BackupChoice {
-  readonly sinceMs?: number | undefined
-  readonly atMs?: number | undefined
-  readonly from?: BackupPlace | undefined
-}
-
-/**
- * The newest usable backup of each claim that is not later than `atMs`. Snapshots are preferred, because they are
- * restored faster. Throws `CLUSTER_NO_BACKUP`.
- */
-export async function chooseBackups(
-  place: Place,
-  options: BackupChoice & {
-    readonly backedUp: BackedUp
-    readonly claims: readonly string[]
-    readonly signal: AbortSignal
-  },
-): Promise<readonly FoundBackup[]> {
-  const { backedUp, claims, sinceMs = 0, atMs = Number.POSITIVE_INFINITY, from, signal } = options
-  const found: FoundBackup[] = []
-  for (const kind of from ? [from] : placesOf(backedUp)) {
-    const listed = await listBackups(place, backedUp, kind, signal)
-    found.push(...listed.filter((one) => claims.includes(one.claim) && one.atMs >= sinceMs && one.atMs <= atMs))
-    // Passing over a complete backup of this release would silently lose data.
-    const whole = found.filter(({ problem }) => problem === undefined || problem === newer)
-    const chosen = claims.flatMap((claim) => whole.find((backup) => backup.claim === claim) ?? [])
-    if (chosen.length === claims.length && chosen.every(({ problem }) => problem === undefined)) return chosen
-  }
-  const bad = found.find(({ problem }) => problem !== undefined)
-  const why = bad ? ` The ${bad.from} of ${new Date(bad.atMs).toISOString()} is refused: ${bad.problem}.` : ''
-  throw new CodedError(
-    'CLUSTER_NO_BACKUP',
-    `There is no usable backup of ${claims.join(', ')}.${why} Nothing was changed.`,
-    {
-      hint: '`windlass backup list` shows all backups; --at chooses an earlier one.',
-    },
-  )
+  return entries.map(({ id, time, hostname: claim, tags }) => ({
+    claim,
+    from: 'copy',
+    id,
+    atMs: Date.parse(time),
+    problem: problemOf(id, tags),
+  }))
 }

@@ -1,17 +1,21 @@
+import { setTimeout as delay } from 'node:timers/promises'
 import { CodedError } from '@windlass/errors/coded-error'
-import type { IPod, IPodTemplateSpec, IVolume } from 'kubernetes-models/v1'
-import { createObject, patchObject, requestDeletion } from '../api/live/collection.ts'
+import type { VolumeRequest } from '@windlass/target/volumes'
+import type { IEvent, IPod, IPodTemplateSpec, IPreferredSchedulingTerm, IVolume } from 'kubernetes-models/v1'
+import { createObject, listObjects, readObject, requestDeletion } from '../api/live/collection.ts'
 import { untilObject } from '../api/live/informer.ts'
-import { hasEnded, type Live } from '../api/live/live-object.ts'
+import { hasEnded, type Live, timeMs } from '../api/live/live-object.ts'
 import { type Place, probeLabel } from '../api/ownership.ts'
 import { podsPath } from '../pods/component-pods.ts'
 import { podReadiness } from '../readiness/pod.ts'
-import type { BackedUp } from './backed-up.ts'
 
 /** Time for a volume to be created, a node to be found and an image to be pulled. */
 const startMs = 600_000
+const reportMs = 10_000
+/** Time to delete what an interrupted command has created. */
+export const cleanUpMs = 10_000
 
-export interface PodRun {
+export interface PodRun extends Pick<VolumeRequest, 'report' | 'signal'> {
   /** Names the run: the same one is continued, not started again. */
   readonly name: string
   readonly template: IPodTemplateSpec
@@ -19,55 +23,106 @@ export interface PodRun {
   readonly args?: readonly string[] | undefined
   /** The volume at `/data`; omitted if the pod needs none. */
   readonly data?: Omit<IVolume, 'name'>
-  /** Runs there if possible, so that the volume is created near it. */
-  readonly node?: string | undefined
-  readonly signal: AbortSignal
-}
-
-/**
- * Takes a backup as the schedule does. It counts as a run of the CronJob, which alerts and checks look at. `isQuick`
- * leaves out the copies if there are snapshots, and does not count. Throws `CLUSTER_BACKUP_POD_FAILED`.
- */
-export async function takeBackup(
-  place: Place,
-  { setName, method, backup: template }: BackedUp,
-  { isQuick, signal }: { readonly isQuick?: boolean; readonly signal: AbortSignal },
-): Promise<void> {
-  const { connection, namespace } = place
-  const name = `${setName}-backup`
-  const args = isQuick && method !== 'archive' ? ['quick'] : undefined
-  await runPod(place, { name: `${name}-${Date.now().toString(36)}`, template, args, signal })
-  if (isQuick) return
-  const status = { lastSuccessfulTime: new Date(connection.now()).toISOString() }
-  const path = `/apis/batch/v1/namespaces/${namespace}/cronjobs/${name}/status`
-  await patchObject(connection, path, { status }, { answers: [403, 404], signal })
+  /** Runs on a node with this label if possible, so that the volume is created there. */
+  readonly near?: { readonly label: string; readonly value: string } | undefined
+  /** Whether it goes on after an interruption, for the next command to continue. */
+  readonly outlives?: boolean
 }
 
 /** Runs a pod to its end, deletes it and returns what it printed. Throws `CLUSTER_BACKUP_POD_FAILED`. */
 export async function runPod(place: Place, run: PodRun): Promise<string> {
   const { connection } = place
   const { name, signal } = run
+  const path = `${podsPath(place)}/${name}`
+  await createObject(connection, podsPath(place), podOf(run), { answers: [409], signal })
+  const ended = new AbortController()
+  // A report that cannot be made does not fail the run.
+  reportProgress(place, { ...run, signal: AbortSignal.any([signal, ended.signal]) }).catch(() => undefined)
+  try {
+    const pod = await untilEnded(place, run)
+    const exitCode = pod && exitCodeOf(run, pod)
+    if (pod !== undefined && exitCode === 0) {
+      const output = await readLog(place, pod, { signal })
+      await requestDeletion(connection, path, { gracePeriodSeconds: 0 }, { signal })
+      if (output !== undefined) return output
+    }
+    const reason = pod === undefined ? 'it was deleted' : await stateInWords(place, pod, { tailLines: 6, signal })
+    await requestDeletion(connection, path, exitCode === undefined ? {} : { gracePeriodSeconds: 0 }, { signal })
+    throw new CodedError('CLUSTER_BACKUP_POD_FAILED', `The pod ${name} failed: ${reason}`, {
+      hint: 'Nothing that runs was changed. Correct the cause, and run the command again.',
+    })
+  } finally {
+    ended.abort()
+    if (signal.aborted && !run.outlives)
+      await requestDeletion(connection, path, {}, { signal: AbortSignal.timeout(cleanUpMs) }).catch(() => undefined)
+  }
+}
+
+/** The pod once it has ended, or cannot start; `undefined` if it was deleted. */
+async function untilEnded(place: Place, run: PodRun): Promise<Live<IPod> | undefined> {
+  const { connection } = place
+  const { name, signal } = run
   const path = podsPath(place)
-  await createObject(connection, path, podOf(run), { answers: [409], signal })
-  const until = (is: (pod: Live<IPod> | undefined) => boolean, during: AbortSignal) =>
-    untilObject<Live<IPod>>({ connection, path, name, is, signal: during })
-  const readinessOf = (pod: Live<IPod>) => podReadiness({ pod, events: [], restartBudget: 0, nowMs: connection.now() })
+  const until = (is: (pod: Live<IPod>) => boolean, during: AbortSignal) =>
+    untilObject<Live<IPod>>({ connection, path, name, is: (pod) => !pod || is(pod), signal: during })
+  const hasFailed = (pod: Live<IPod>) =>
+    podReadiness({ pod, events: [], restartBudget: 0, nowMs: connection.now() }).state === 'failed'
   const late = AbortSignal.any([signal, AbortSignal.timeout(startMs)])
-  const begun = await until((pod) => !pod || hasRun(pod) || readinessOf(pod).state === 'failed', late).catch(() => {
-    signal.throwIfAborted()
-    return undefined
-  })
-  const isOver = (pod: Live<IPod> | undefined) => !pod || hasEnded(pod) || exitCodeOf(run, pod) !== undefined
-  const ended = begun && hasRun(begun) ? await until(isOver, signal) : undefined
-  const log = { method: 'GET', path: `${path}/${name}/log`, accept: '*/*', answers: [400, 404], signal } as const
-  const output = ended ? String((await connection.request(log)).body) : ''
-  await requestDeletion(connection, `${path}/${name}`, ended ? { gracePeriodSeconds: 0 } : {}, { signal })
-  if (ended && exitCodeOf(run, ended) === 0) return output
-  const reason =
-    output.trim().split('\n').slice(-5).join('\n') || (begun ? readinessOf(begun).detail : 'it did not start')
-  throw new CodedError('CLUSTER_BACKUP_POD_FAILED', `The pod ${name} failed: ${reason}`, {
-    hint: 'Nothing that runs was changed. Correct the cause, and run the command again.',
-  })
+  const begun = await until((pod) => hasRun(pod) || hasFailed(pod), late).catch(() =>
+    readObject<Live<IPod>>({ connection, path: `${path}/${name}`, signal }),
+  )
+  if (begun === undefined || !hasRun(begun)) return begun
+  return until((pod) => hasEnded(pod) || exitCodeOf(run, pod) !== undefined, signal)
+}
+
+async function reportProgress(place: Place, { name, report, signal }: PodRun): Promise<void> {
+  for (;;) {
+    await delay(reportMs, undefined, { signal })
+    const pod = await readObject<Live<IPod>>({ ...place, path: `${podsPath(place)}/${name}`, signal })
+    if (pod !== undefined) report(`pod ${name}: ${await stateInWords(place, pod, { tailLines: 1, signal })}`)
+  }
+}
+
+interface LogRequest {
+  readonly tailLines?: number
+  readonly signal: AbortSignal
+}
+
+/** The last lines of a pod, or why it has none. */
+async function stateInWords(place: Place, pod: Live<IPod>, request: LogRequest): Promise<string> {
+  const output = (await readLog(place, pod, request))?.trim()
+  if (output) return output.slice(-2_000)
+  const ending = pod.status?.containerStatuses?.[0]?.state?.terminated
+  if (ending !== undefined) return `it ended with code ${ending.exitCode} (${ending.reason})`
+  if (hasRun(pod) && !hasEnded(pod)) return 'it is running'
+  const { detail } = podReadiness({ pod, events: [], restartBudget: 0, nowMs: place.connection.now() })
+  return (await lastWarning(place, pod, request.signal)) ?? detail
+}
+
+/** The log of the container that a pod has reached; `undefined` if it has none. */
+async function readLog(place: Place, pod: Live<IPod>, { tailLines, signal }: LogRequest): Promise<string | undefined> {
+  const guard = pod.status?.initContainerStatuses?.find(({ name }) => name === 'guard')
+  const container = guard && guard.state?.terminated?.exitCode !== 0 ? guard.name : pod.spec?.containers[0]?.name
+  const path = `${podsPath(place)}/${pod.metadata.name}/log`
+  const request = { method: 'GET', path, query: { container, tailLines }, accept: '*/*', signal } as const
+  const { status, body } = await place.connection.request({ ...request, answers: [400, 404] })
+  return status === 200 ? String(body ?? '') : undefined
+}
+
+/** The message of the latest warning about a pod. */
+export async function lastWarning(
+  { connection, namespace }: Place,
+  { metadata }: Live<IPod>,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const path = `/api/v1/namespaces/${namespace}/events`
+  const fieldSelector = `involvedObject.uid=${metadata.uid},type=Warning`
+  const events = await listObjects<Live<IEvent>>({ connection, path, fieldSelector, ifAllowed: true, signal })
+  const atMs = (event: Live<IEvent>) => timeMs(event.lastTimestamp ?? event.metadata.creationTimestamp)
+  return events
+    .toSorted((one, other) => atMs(one) - atMs(other))
+    .at(-1)
+    ?.message?.trim()
 }
 
 /** A program that ends at once may have done so before the pod counts as running. */
@@ -82,21 +137,23 @@ function exitCodeOf({ template }: PodRun, { status }: Live<IPod>): number | unde
   return main?.state?.terminated?.exitCode
 }
 
-function podOf({ name, template, command, args, data, node }: PodRun) {
+function podOf({ name, template, command, args, data, near }: PodRun) {
   const { metadata, spec } = template
   const [container] = spec?.containers ?? []
   const isKept = (volume: { readonly name: string }) => volume.name !== 'data'
-  const near = { matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values: [node] }] }
+  // The nodes that the replicas may run on are those that their volumes must be created on.
+  const allowed = spec?.affinity?.nodeAffinity
+  const preferred: readonly IPreferredSchedulingTerm[] = [
+    ...(allowed?.preferredDuringSchedulingIgnoredDuringExecution ?? []),
+    ...(near ? [{ weight: 100, preference: { matchExpressions: [inValues(near)] } }] : []),
+  ]
   return {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name, labels: { ...metadata?.labels, [probeLabel]: 'restore' } },
     spec: {
       ...spec,
-      affinity:
-        node === undefined
-          ? undefined
-          : { nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, preference: near }] } },
+      affinity: { nodeAffinity: { ...allowed, preferredDuringSchedulingIgnoredDuringExecution: preferred } },
       containers: [
         {
           ...container,
@@ -111,4 +168,8 @@ function podOf({ name, template, command, args, data, node }: PodRun) {
       volumes: [...(spec?.volumes ?? []).filter(isKept), ...(data ? [{ name: 'data', ...data }] : [])],
     },
   }
+}
+
+function inValues({ label, value }: NonNullable<PodRun['near']>) {
+  return { key: label, operator: 'In' as const, values: [value] }
 }

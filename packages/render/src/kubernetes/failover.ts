@@ -4,6 +4,7 @@ import type { IContainer, IPodSpec, IPodTemplate } from 'kubernetes-models/v1'
 import { type ComponentObjects, namespaceOf, objectNameOf } from '../object/context.ts'
 import { podTemplateOf } from '../object/demand.ts'
 import type { KubernetesObject } from '../object/object.ts'
+import { dnsAnnotations } from './objects/services.ts'
 
 /** What a standby has of a component that moves: everything that its pods and its restore need, and nothing that runs. */
 const standbyKinds: ReadonlySet<string> = new Set([
@@ -65,7 +66,7 @@ export function withFailover(
 /** external-dns creates the record. Its lifetime is short, because clients keep the old address for that long. */
 function withDnsRecord(object: KubernetesObject, host: string): KubernetesObject {
   if (object.kind !== 'Ingress' && object.kind !== 'HTTPRoute') return object
-  const record = { 'external-dns.alpha.kubernetes.io/hostname': host, 'external-dns.alpha.kubernetes.io/ttl': '60' }
+  const record = dnsAnnotations({ hostname: host, ttl: '60' })
   return { ...object, metadata: { ...object.metadata, annotations: { ...object.metadata.annotations, ...record } } }
 }
 

@@ -5,8 +5,8 @@ import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { gateOperations } from '../plan/gate-operations.ts'
 import type { GateScope } from '../plan/plan.ts'
 import { operationOn, type PlanContext, planContext } from '../plan/plan-context.ts'
+import { membersOf, quorumWhileStopping } from '../plan/quorum.ts'
 import { orderResources } from '../plan/resource-order.ts'
-import { membersOf, quorumWhileStopping } from './quorum.ts'
 
 export interface RestartOptions {
   readonly rendered: Rendered

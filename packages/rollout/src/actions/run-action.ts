@@ -1,7 +1,9 @@
+import { CodedError } from '@windlass/errors/coded-error'
 import type { Observation } from '@windlass/target/observation'
+import type { LeaseLock } from '@windlass/target/target'
 import type { ProcedureOptions } from '../deploy/release-context.ts'
 import { collectEvidence } from '../findings/collect-evidence.ts'
-import type { RunnablePlan } from '../plan/action-operation.ts'
+import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import {
   type Action,
   actionRecordName,
@@ -9,12 +11,13 @@ import {
   readActions,
   writeAction,
 } from '../releases/action-history.ts'
-import { expectedRelease, readRecentReleases } from '../releases/history.ts'
+import { expectedRelease, readUsableReleases } from '../releases/history.ts'
 import { Journal } from '../releases/journal.ts'
 import type { Release } from '../releases/release.ts'
 import { withLock } from '../releases/with-lock.ts'
 import type { Failure, RolloutEvent } from '../run/rollout-event.ts'
 import { runPlan } from '../run/run-plan.ts'
+import { discardFilled } from '../run/volume-operations.ts'
 
 export type ActionContext = Omit<ProcedureOptions, 'environment'>
 
@@ -33,6 +36,10 @@ export interface WantedAction {
   readonly plan: (facts: ActionFacts) => RunnablePlan | Promise<RunnablePlan>
   /** Asks the user whether the plan may run. */
   readonly agrees?: ((plan: RunnablePlan) => Promise<boolean>) | undefined
+  /** Number of the release that the caller has read before the lock was taken. It must still be the one that runs. */
+  readonly release?: number | undefined
+  /** A lock to hold instead of that of the release, for an action that leaves what runs alone. */
+  readonly lock?: LeaseLock | undefined
   /** Only plans, without the lock. */
   readonly isDryRun?: boolean | undefined
 }
@@ -47,29 +54,43 @@ export type ActionResult =
  */
 export async function runAction(context: ActionContext, wanted: WantedAction): Promise<ActionResult> {
   if (wanted.isDryRun) return { state: 'planned', plan: await wanted.plan(await readFacts(context)) }
-  return withLock({ ...context, task: (lost) => runLockedAction(context, wanted, lost) })
+  return withLock({ ...context, lock: wanted.lock, task: (lost) => runLockedAction(context, wanted, lost) })
 }
 
-async function runLockedAction(context: ActionContext, wanted: WantedAction, lost: AbortSignal): Promise<ActionResult> {
+/** Like {@link runAction}, for a caller that holds the lock. `lost` aborts when that is taken over. */
+export async function runLockedAction(
+  context: ActionContext,
+  wanted: WantedAction,
+  lost: AbortSignal,
+): Promise<ActionResult> {
   const { target, clock, holder: by } = context
   const facts = await readFacts({ ...context, signal: AbortSignal.any([context.signal, lost]) })
+  const release = expectedRelease(facts.releases)?.number
+  if (wanted.release !== undefined && wanted.release !== release)
+    throw new CodedError('ROLLOUT_LOCKED', `Another command has replaced release ${wanted.release} meanwhile.`, {
+      hint: 'Nothing was changed. Run the command again.',
+    })
   const plan = await wanted.plan(facts)
   if (plan.operations.length === 0) return { state: 'unchanged', plan }
   if (wanted.agrees && !(await wanted.agrees(plan))) return { state: 'declined', plan }
 
   const stored = { records: target.records, signal: lost }
+  const hasOwnLock = wanted.lock && true
   // This command holds the lock, so the commands of these were killed.
-  for (const killed of (await readActions(stored)).filter(({ status }) => status === 'running'))
+  const wasKilled = (other: Action) => other.status === 'running' && other.hasOwnLock === hasOwnLock
+  for (const killed of (await readActions(stored)).filter(wasKilled))
     await writeAction(stored, { ...killed, status: 'interrupted' })
   const started: Action = {
     version: 1,
     number: await nextActionNumber(stored),
     status: 'running',
     what: wanted.what,
-    release: expectedRelease(facts.releases)?.number,
+    release,
+    hasOwnLock,
     by,
     createdAtMs: clock.nowMs(),
-    operations: [...plan.operations],
+    // The history has no need of whole objects.
+    operations: plan.operations.map(withoutVersion),
   }
   await writeAction(stored, started)
 
@@ -84,13 +105,21 @@ async function runLockedAction(context: ActionContext, wanted: WantedAction, los
   const state = ran.state === 'completed' ? 'done' : ran.state
   const explained =
     ran.state === 'failed' ? await explain({ ...context, signal: lost }, started, { ...ran, plan, events }) : started
+  if (explained.failure?.code === 'CLUSTER_BACKUP_POD_FAILED') await discardFilled(plan, target, lost)
   const action: Action = { ...explained, status: state, finishedAtMs: clock.nowMs() }
   await writeAction(stored, action)
   return { state, plan, action }
 }
 
+function withoutVersion(operation: AnyOperation): AnyOperation {
+  if (operation.kind !== 'apply') return operation
+  const { version: _, ...rest } = operation
+  return rest
+}
+
 async function readFacts({ target, signal }: ActionContext): Promise<ActionFacts> {
-  const releases = await readRecentReleases({ records: target.records, signal })
+  // A damaged record must not stand in the way of a recovery.
+  const { releases } = await readUsableReleases({ records: target.records, signal })
   return { releases, observation: await target.observe({ signal }), signal }
 }
 

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { type Operation, operationFields, operationSchema, type Plan } from './plan.ts'
+import { purposeSchema, restoreSchema } from './restore-record.ts'
 
 /** Operations that only actions have. They never enter the record of a release, which older commands must read. */
 const actionOperationSchema = z.discriminatedUnion('kind', [
@@ -14,10 +15,47 @@ const actionOperationSchema = z.discriminatedUnion('kind', [
     /** Work that an Ethereum node does on its data before it starts: `resync` or `prune`, with arguments. */
     task: z.strictObject({ id: z.string(), words: z.array(z.string()) }).optional(),
   }),
+  /** Takes a backup as the schedule does. */
+  z.strictObject({ kind: z.literal('back-up'), ...operationFields }),
+  /** Fills new volumes from backups, beside those in use. */
+  z.strictObject({
+    kind: z.literal('fill-volumes'),
+    ...operationFields,
+    purpose: purposeSchema,
+    restore: restoreSchema,
+  }),
+  /** Deletes filled volumes that no replica has used. */
+  z.strictObject({ kind: z.literal('discard-volumes'), ...operationFields }),
+  /** Gives replicas the filled volumes, or those from before. Deletes none. */
+  z.strictObject({
+    kind: z.literal('exchange-volumes'),
+    ...operationFields,
+    direction: z.enum(['restore', 'undo']),
+    replicas: z.array(z.strictObject({ ordinal: z.int(), name: z.string() })),
+    /** Whether the replicas exist, so that they are stopped and started again. */
+    isDeployed: z.boolean(),
+    keepsQuorum: z.boolean(),
+  }),
+  /** Writes the name of the active cluster beside the copies. */
+  z.strictObject({ kind: z.literal('mark-copies'), ...operationFields, cluster: z.string() }),
+  /** Restores one replica where it reaches nothing, and records what that proves. */
+  z.strictObject({
+    kind: z.literal('drill'),
+    ...operationFields,
+    from: z.enum(['snapshot', 'copy', 'archive']),
+    claim: z.string(),
+    allowedTookMs: z.number(),
+    allowedLostMs: z.number(),
+    /** Command that must succeed in the restored replica. */
+    check: z.array(z.string()).optional(),
+    /** Runs only `check`, for a program that cannot start without its other replicas. */
+    isIdle: z.boolean(),
+  }),
 ])
 
 export const anyOperationSchema = z.union([operationSchema, actionOperationSchema])
 
+export type VolumeOperation = Exclude<ActionOperation, { kind: 'restart-replica' }>
 type ActionOperation = z.infer<typeof actionOperationSchema>
 export type AnyOperation = Operation | ActionOperation
 export type AnyOperationOf<Kind extends AnyOperation['kind']> = Extract<AnyOperation, { kind: Kind }>

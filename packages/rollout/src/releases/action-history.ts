@@ -15,6 +15,8 @@ const actionSchema = z.object({
   what: z.string(),
   /** The release that ran meanwhile. */
   release: z.int().optional(),
+  /** Set if it held a lock of its own instead of that of the release. */
+  hasOwnLock: z.literal(true).optional(),
   by: z.string(),
   createdAtMs: z.number(),
   finishedAtMs: z.number().optional(),

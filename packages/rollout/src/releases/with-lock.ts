@@ -1,5 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
-import type { LeaseHolder } from '@windlass/target/target'
+import type { LeaseHolder, LeaseLock } from '@windlass/target/target'
 import type { TargetContext } from '../plan/clock.ts'
 
 const ttlMs = 30_000
@@ -13,11 +13,13 @@ const ttlMs = 30_000
 export async function withLock<T>(
   options: TargetContext & {
     readonly holder: string
+    /** Another lock than that of the release. */
+    readonly lock?: LeaseLock | undefined
     readonly task: (lost: AbortSignal) => Promise<T>
   },
 ): Promise<T> {
-  const { target, clock, holder, signal, task } = options
-  const result = await target.lock.acquire({ holder, ttlMs, signal })
+  const { target, clock, holder, signal, task, lock = target.lock } = options
+  const result = await lock.acquire({ holder, ttlMs, signal })
   if (result.state === 'held') throw lockedError(result.by)
   await using lease = result.lease
   const done = new AbortController()

@@ -40,6 +40,13 @@ export function deadlineMs(operation: AnyOperation, rendered: Rendered, deadline
       return Math.max(deadlines.replaceMs, turnoverMs)
     case 'restart-replica':
       return operation.task ? dataWorkMs : Math.max(deadlines.replaceMs, turnoverMs)
+    case 'back-up':
+    case 'fill-volumes':
+    case 'discard-volumes':
+    case 'exchange-volumes':
+    case 'mark-copies':
+    case 'drill':
+      return dataWorkMs
     case 'remove':
     case 'grow-volumes':
       return deadlines.removeMs

@@ -1,6 +1,6 @@
 import type { Observation, ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import type { Verdict } from '../gates/verdict.ts'
-import type { AnyOperation } from '../plan/action-operation.ts'
+import type { AnyOperation, VolumeOperation } from '../plan/action-operation.ts'
 import type { Operation } from '../plan/plan.ts'
 import { runAnyGate } from '../traffic/trial-gates.ts'
 import { replacementDecisions, type WaitContext } from './replacement-decision.ts'
@@ -23,8 +23,8 @@ export async function* operationWaits(operation: Operation, context: WaitContext
   yield* changeWaits(operation, context)
 }
 
-/** An operation that changes something: everything but a gate. */
-export type ChangeOperation = Exclude<AnyOperation, { kind: 'gate' }>
+/** An operation that changes something: everything but a gate, and work on volumes, which reports its waits itself. */
+export type ChangeOperation = Exclude<AnyOperation, { kind: 'gate' } | VolumeOperation>
 
 /** Yields what a change in progress waits for, each time it differs, until `signal` aborts. */
 export async function* changeWaits(operation: ChangeOperation, context: WaitContext): AsyncGenerator<Verdict> {

@@ -1,12 +1,14 @@
 import type { Resource } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import type { GateReport, Verdict } from '../gates/verdict.ts'
-import type { AnyOperation, AnyOperationOf, RunnablePlan } from '../plan/action-operation.ts'
+import type { AnyOperation, AnyOperationOf, RunnablePlan, VolumeOperation } from '../plan/action-operation.ts'
 import type { Clock } from '../plan/clock.ts'
 import type { OperationOf } from '../plan/plan.ts'
 import { type ReleaseNumbers, runAnyGate } from '../traffic/trial-gates.ts'
+import { drillBackup } from './drill-backup.ts'
 import { type ChangeOperation, changeWaits } from './operation-waits.ts'
 import { replacementDecisions } from './replacement-decision.ts'
+import { discardVolumes, exchangeVolumes, fillVolumes, volumesOf } from './volume-operations.ts'
 
 export interface OperationContext {
   readonly plan: RunnablePlan
@@ -52,6 +54,30 @@ export async function runOperation(operation: AnyOperation, context: OperationCo
       return runGrowth(operation, context)
     case 'gate':
       return passGate(operation, context)
+    default:
+      await runOnVolumes(operation, context)
+      return { state: 'done' }
+  }
+}
+
+/** This work can take hours, and the same command continues it. So an interruption ends all of it but an exchange. */
+async function runOnVolumes(operation: VolumeOperation, context: OperationContext): Promise<unknown> {
+  const { target, plan, clock, stopSignal, abandonSignal } = context
+  const report = (reason: string) => context.report({ state: 'waiting', reason })
+  const work = { target, rendered: plan.rendered, component: operation.component, report, signal: stopSignal }
+  switch (operation.kind) {
+    case 'back-up':
+      return volumesOf(target).takeBackup(work)
+    case 'fill-volumes':
+      return fillVolumes(operation, work)
+    case 'discard-volumes':
+      return discardVolumes('restore', work)
+    case 'exchange-volumes':
+      return exchangeVolumes(operation, { ...work, signal: abandonSignal })
+    case 'mark-copies':
+      return volumesOf(target).markActive({ ...work, cluster: operation.cluster })
+    case 'drill':
+      return drillBackup(operation, { ...work, clock, abandonSignal })
   }
 }
 

@@ -240,7 +240,7 @@ class PlanRun {
   #mayGoLater({ kind, resource }: AnyOperation): boolean {
     const { plan, stage } = this.#options
     const isCreatedAgain = plan.operations.some((other) => other.kind === 'apply' && other.resource === resource)
-    return kind === 'remove' && stage !== 'removal' && !isCreatedAgain
+    return kind === 'remove' && stage !== 'removal' && stage !== 'action' && !isCreatedAgain
   }
 
   /**

@@ -1,4 +1,6 @@
+import { hasPassword } from '../copies-address.ts'
 import type { Draft } from '../draft.ts'
+import type { StackFinding } from '../finding.ts'
 import type { Path } from '../path.ts'
 import { parseSchedule } from '../schedule.ts'
 import { eachComponent, type Findings } from './system.ts'
@@ -7,7 +9,7 @@ import { eachComponent, type Findings } from './system.ts'
 export const checkBackups = eachComponent(({ draft }) => {
   const backup = 'backup' in draft ? draft.backup : undefined
   if (backup === undefined) return []
-  return [checkVolume(draft), checkCopies(backup), checkPause(backup)]
+  return [checkVolume(draft), checkCopies(backup), checkDestination(draft, backup), checkPause(backup)]
 })
 
 type DraftBackup = NonNullable<Extract<Draft, { readonly kind: 'database' }>['backup']>
@@ -34,6 +36,38 @@ function checkCopies(backup: DraftBackup): Findings {
     const allowed = ['env', 'existing', 'external']
     return { path: at, message: 'is not supported for copies', hint: 'Read the value from a variable.', allowed }
   })
+}
+
+/** Warnings only: a release that runs with such copies can still be deployed and restored. */
+function checkDestination(draft: Draft, backup: DraftBackup): Findings {
+  const copies = 'copies' in backup ? backup.copies : undefined
+  if (copies?.to === undefined) return []
+  const warning = (message: string, hint: string): StackFinding => ({
+    path: ['backup', 'copies', 'to'],
+    at: 'key',
+    severity: 'warning',
+    message,
+    hint,
+  })
+  const storage = 'storage' in draft ? draft.storage : undefined
+  const isRetained = backup.method === 'snapshot' && storage?.class !== undefined && storage.reclaim === 'Retain'
+  return [
+    hasPassword(copies.to)
+      ? warning(
+          'contains a password, which everyone who may read pods can see; a first deploy refuses it',
+          'Set restic-rest-username and restic-rest-password under `secrets` instead.',
+        )
+      : [],
+    copies.to.startsWith('sftp:') && (copies.hostKey === undefined || copies.secrets?.['ssh-key'] === undefined)
+      ? warning('cannot be reached without both keys', 'Set `hostKey`, and ssh-key under `secrets`.')
+      : [],
+    isRetained && copies.class === undefined
+      ? warning(
+          `each copy is read from a temporary volume of the class ${storage.class}, and leaves it behind if that retains volumes`,
+          'Set `copies.class` to a class of the same driver that deletes released volumes.',
+        )
+      : [],
+  ]
 }
 
 function checkPause({ schedule: text, recoveryPointHours }: DraftBackup): Findings {

@@ -53,7 +53,9 @@ export const copiesSchema = z
       .describe('Never delete copies from the cluster: the destination refuses it, and others delete old copies'),
     class: objectNameSchema
       .optional()
-      .describe('StorageClass of the temporary volumes that copies are read from; it must delete released volumes'),
+      .describe(
+        'StorageClass of the temporary volumes that copies are read from, by default that of `storage`; it must delete released volumes',
+      ),
     image: z.string().min(1).default('restic/restic:0.18.1').describe('Image with sh and restic, and ssh for SFTP'),
   })
   .meta({ id: 'copies', description: 'Encrypted copies outside the cluster, made by restic' })

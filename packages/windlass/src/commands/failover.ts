@@ -1,39 +1,32 @@
 import type { CheckResult } from '@windlass/cluster/check-result'
-import { withLock } from '@windlass/rollout/with-lock'
-import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
+import type { Roles } from '@windlass/rollout/roles'
+import { type CommandContext, type CommandResult, done, exitCode, usageError } from '../command.ts'
 import { agrees } from '../release/agrees.ts'
-import {
-  type Cluster,
-  type Clusters,
-  openStandbys,
-  type Roles,
-  readRoles,
-  silentCluster,
-  withActive,
-  writeRoles,
-} from '../release/clusters.ts'
+import { type Cluster, type Clusters, openStandbys, silentCluster, withActive } from '../release/clusters.ts'
 import { compareChains } from '../release/compare-clusters.ts'
 import { deployResult } from '../release/deploy-result.ts'
 import { deployStack } from '../release/deploy-stack.ts'
-import { fence, markedCluster, takeOver } from '../release/move-data.ts'
-import { procedureOf } from '../release/procedure.ts'
+import { decideFailover, type Failover, type FailoverChoice, failoverSteps, move } from '../release/failover-move.ts'
 import { checkReplication } from '../release/replication.ts'
 import type { RunningFlags } from '../release/running-release.ts'
-import { type ActiveForm, activeForm, checkCopies, checkPlace, type Steps } from '../release/standby.ts'
+import { activeForm, checkCopies, checkPlace } from '../release/standby.ts'
 import { runningStack } from '../release/wanted-stack.ts'
 import { checkLines } from '../reporters/check-lines.ts'
 import { durationText } from '../reporters/duration-text.ts'
+import { type StepReporter, stepReporter } from '../reporters/step-reporter.ts'
 import { sayTarget } from '../target/open-target.ts'
 import { mirrorOf } from './preflight.ts'
 
-interface FailoverFlags extends RunningFlags {
+interface FailoverFlags extends RunningFlags, FailoverChoice {
   readonly mirror?: readonly string[]
-  readonly to: string
-  /** Clusters that a person knows to be off. */
-  readonly lost?: readonly string[]
-  /** Milliseconds since the epoch. */
-  readonly at?: number | undefined
   readonly yes: boolean
+}
+
+/** What the steps of the command share. */
+interface Run {
+  readonly options: FailoverFlags
+  readonly context: CommandContext
+  readonly reporter: StepReporter
 }
 
 /**
@@ -43,52 +36,79 @@ interface FailoverFlags extends RunningFlags {
 export async function failover(options: FailoverFlags, context: CommandContext): Promise<CommandResult> {
   const startedMs = Date.now()
   await using clusters = await openStandbys(options, context)
+  using reporter = stepReporter(context)
+  const run = { options, context, reporter }
   const signal = context.interruption.drain
-  const say = (step: string) => void context.terminal.stderr.write(`${step}\n`)
   const next = await activeForm(destinationOf(clusters, options), signal)
   sayTarget(next.target, context, 'failover', `to ${next.name}`)
-  const roles = await wantedRoles(clusters.roles, next, options, signal)
-  const { active, moving } = roles
-  const isMoved = moving !== undefined && active !== next.name
-  const former = isMoved && !moving.isLost ? clusters.answering.find(({ name }) => name === active) : undefined
-  const last = former && (await activeForm(former, signal))
-  if (isMoved && clusters.roles.moving?.to !== next.name) {
-    const checks = [
-      ...(await checkCopies(next, signal)),
-      ...(await checkReplication(next, signal)),
-      // After a loss nothing is left to protect, and every minute counts.
-      ...(moving.isLost ? [] : await checkPlace(next, (options.mirror ?? []).map(mirrorOf), context)),
-    ]
-    if (checks.length > 0) say(checkLines(checks).slice(0, -1).join('\n'))
-    if (checks.some(({ state }) => state === 'fail'))
-      return unchanged('refused', checks, `${next.name} is not ready to take over; nothing was changed`)
-    const how = moving.isLost ? `What ${active} saved since then is lost.` : `Nothing serves meanwhile.`
-    if (!(await agrees(`Move everything from ${active} to ${next.name}? ${how}`, options.yes, context)))
-      return unchanged('declined', checks, 'nothing was changed')
+  const decided = await decideFailover({ clusters, next, choice: options }, { say: reporter.step, signal })
+  if (options.dryRun) {
+    const steps = await failoverSteps(decided, signal)
+    return done({ state: 'planned', from: decided.roles.active, to: next.name, steps }, steps)
   }
-  const { restored = [] } = await withLocks(clusters.answering, context, signal, (locked) =>
-    move({ clusters, last, next, roles, flags: options }, { signal: locked, say }),
-  )
+  const refusal = decided.isNew ? await checkAndAsk(decided, run) : undefined
+  if (refusal !== undefined) return refusal
+  const { restored = [] } = await move(decided, context, reporter)
+  reporter.rest()
   const started = await deployRole(next, next.name, context)
   const tookMs = Date.now() - startedMs
-  const releases = new Map([[next.name, started]])
-  for (const other of clusters.answering.filter(({ name }) => name !== next.name && !options.lost?.includes(name))) {
-    if (signal.aborted) break
-    say(`${other.name}: becoming a standby`)
+  const releases = new Map([[next.name, started], ...(await makeStandbys(decided, run))])
+  const chains = await compareChains(clusters.answering, signal)
+  return resultOf(decided, { releases, restored, chains, tookMs })
+}
+
+/** The result of a failover that must not begin; `undefined` if the standby is ready and the user agrees. */
+async function checkAndAsk({ next, roles }: Failover, run: Run): Promise<CommandResult | undefined> {
+  const { options, context, reporter } = run
+  const signal = context.interruption.drain
+  const { active, moving } = roles
+  const checks = [
+    ...(await checkCopies(next, { say: reporter.step, signal })),
+    ...(await checkReplication(next, signal)),
+    // After a loss nothing is left to protect, and every minute counts.
+    ...(moving?.isLost ? [] : await checkPlace(next, (options.mirror ?? []).map(mirrorOf), context)),
+  ]
+  if (checks.length > 0) reporter.step(checkLines(checks).slice(0, -1).join('\n'))
+  reporter.rest()
+  if (checks.some(({ state }) => state === 'fail'))
+    return unchanged('refused', checks, `${next.name} is not ready to take over; nothing was changed`)
+  const how = moving?.isLost ? `What ${active} saved since then is lost.` : `Nothing serves meanwhile.`
+  if (await agrees(`Move everything from ${active} to ${next.name}? ${how}`, options.yes, context)) return undefined
+  return unchanged('declined', checks, 'nothing was changed')
+}
+
+async function makeStandbys({ clusters, next, lost }: Failover, { context, reporter }: Run) {
+  const releases = new Map<string, CommandResult>()
+  for (const other of clusters.answering.filter(({ name }) => name !== next.name && !lost.includes(name))) {
+    if (context.interruption.drain.aborted) break
+    reporter.step(`${other.name}: becoming a standby`)
+    reporter.rest()
     releases.set(other.name, await deployRole(other, next.name, context))
   }
-  const chains = await compareChains(clusters.answering, signal)
+  return releases
+}
+
+function resultOf(
+  { next, roles, lost }: Failover,
+  outcome: {
+    readonly releases: ReadonlyMap<string, CommandResult>
+    readonly restored: NonNullable<Roles['restored']>
+    readonly chains: readonly CheckResult[]
+    readonly tookMs: number
+  },
+): CommandResult {
+  const { releases, restored, chains, tookMs } = outcome
   const failed = [...releases.values()].find((release) => release.exitCode !== exitCode.done)
   const lostBlocks = chains.length > 0 ? 'blocks that only it has are lost; ' : ''
   const again = `windlass failover --to ${next.name}`
   return {
     exitCode: failed?.exitCode ?? exitCode.done,
-    data: { state: failed ? 'failed' : 'active', from: active, to: next.name, tookMs, restored, chains },
+    data: { state: failed ? 'failed' : 'active', from: roles.active, to: next.name, tookMs, restored, chains },
     lines: [
       ...[...releases].flatMap(([name, { lines }]) => lines.map((line, index) => (index ? line : `${name}: ${line}`))),
       ...restored.map(lossText),
       ...chains.map(({ title, detail }) => `${title}: ${detail}`),
-      ...(options.lost ?? []).map((name) => `${name}: ${lostBlocks}once it answers, run \`${again}\``),
+      ...lost.map((name) => `${name}: ${lostBlocks}once it answers, run \`${again}\``),
       failed
         ? `not finished: correct the cause, and run \`${again}\``
         : `${next.name} is active after ${durationText(tookMs)}`,
@@ -115,66 +135,6 @@ function destinationOf({ answering, silent }: Clusters, { to, lost = [] }: Failo
         `It may still serve and write. Make sure that it is off, then add --lost ${name}.`,
       )
   return next
-}
-
-/** The record of this failover: that of an interrupted one, a new one, or no failover if `next` has the newest data. */
-async function wantedRoles(known: Roles, next: ActiveForm, flags: FailoverFlags, signal: AbortSignal): Promise<Roles> {
-  // A cluster that was lost still believes that it is active.
-  const isBelieved = known.moving === undefined && known.active === next.name
-  const active = (isBelieved && (await markedCluster(next, signal))) || known.active
-  if (isBelieved && active === next.name) return later(known, known)
-  const open = known.moving?.to === next.name ? known.moving : undefined
-  const isLost = (open?.isLost ?? false) || (flags.lost?.includes(active) ?? false)
-  const moving = { to: next.name, startedAtMs: open?.startedAtMs ?? Date.now(), isLost }
-  return later(known, { active, moving })
-}
-
-/** A record that replaces `known`, and those of lost clusters that were made before now. */
-function later(known: Roles, roles: Omit<Roles, 'version' | 'atMs'>): Roles {
-  return { ...roles, version: 1, atMs: Math.max(known.atMs + 1, Date.now()) }
-}
-
-/** Fences all other clusters, and moves the data to the next one. From then on, the records name it as the active one. */
-async function move(
-  plan: {
-    readonly clusters: Clusters
-    /** The active cluster, if it takes a last backup. */
-    readonly last: ActiveForm | undefined
-    readonly next: ActiveForm
-    readonly roles: Roles
-    readonly flags: FailoverFlags
-  },
-  steps: Steps,
-): Promise<Roles> {
-  const { clusters, last, next, roles, flags } = plan
-  const { active, moving } = roles
-  const record = async (value: Roles) => {
-    await Promise.all(clusters.answering.map(({ target }) => writeRoles(target, value, steps.signal)))
-    return value
-  }
-  for (const { target, roles: before } of clusters.answering)
-    if ((await readRoles(target, steps.signal))?.atMs !== before?.atMs)
-      throw usageError('Another failover was made meanwhile; this one changed nothing.', 'See `windlass health`.')
-  await record(roles)
-  const restore = moving && active !== next.name ? { ...moving, atMs: flags.at } : undefined
-  // The next one too: if it was lost before, it may still have the replicas of its time as the active one.
-  for (const cluster of clusters.answering.filter(({ name }) => restore || name !== next.name)) {
-    const isLost = flags.lost?.includes(cluster.name) ?? false
-    await fence(cluster, { ...steps, last: cluster.name === last?.name ? last : undefined, isLost })
-  }
-  if (moving === undefined) return roles
-  return record(later(roles, { active: next.name, restored: await takeOver(next, { ...steps, restore }) }))
-}
-
-function withLocks<Result>(
-  [first, ...rest]: readonly Cluster[],
-  context: CommandContext,
-  signal: AbortSignal,
-  task: (signal: AbortSignal) => Promise<Result>,
-): Promise<Result> {
-  if (first === undefined) return task(signal)
-  const procedure = procedureOf('failover', first.target, context, { emit: () => undefined })
-  return withLock({ ...procedure, task: (lost) => withLocks(rest, context, AbortSignal.any([signal, lost]), task) })
 }
 
 /** Deploys the release of a cluster again, in its new role. A rollback would give it the former one. */

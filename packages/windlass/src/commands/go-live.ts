@@ -8,9 +8,10 @@ import { renderObjects } from '@windlass/render/kubernetes/render-kubernetes'
 import { expectedRelease, readHistory } from '@windlass/rollout/history'
 import type { Release } from '@windlass/rollout/release'
 import type { Drill } from '@windlass/target/drill'
+import { isGoodDrill } from '@windlass/target/drill'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
 import { readConfirmations, recordConfirmations, withConfirmation } from '../release/confirmations.ts'
-import { drillText, isGood, readDrills } from '../release/drills.ts'
+import { drillText, readDrills } from '../release/drills.ts'
 import { renderCharts } from '../release/render-charts.ts'
 import { loadWanted } from '../release/wanted-stack.ts'
 import { checkLines } from '../reporters/check-lines.ts'
@@ -111,7 +112,7 @@ function printed({ remedy, ...result }: CheckResult): GoLiveResult {
 function withDrill(result: CheckResult, drill: Drill, releases: readonly Release[]): CheckResult {
   const detail = `${drillText(drill)}, on ${new Date(drill.atMs).toISOString().slice(0, 10)}`
   const remedy = `Run \`windlass drill ${drill.component}\` again.`
-  if (!isGood(drill)) return { ...result, state: 'fail', detail, remedy }
+  if (!isGoodDrill(drill)) return { ...result, state: 'fail', detail, remedy }
   const [then, now] = [releases.filter(({ createdAtMs }) => createdAtMs <= drill.atMs), releases].map((known) =>
     expectedRelease(known)
       ?.rendered.resources.flatMap(({ component, digest }) => (component === drill.component ? [digest] : []))

@@ -16,7 +16,7 @@ import { undoneResult } from '../release/action-result.ts'
 import { agrees } from '../release/agrees.ts'
 import { procedureOf } from '../release/procedure.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
-import { stepReporter } from '../reporters/choose-reporter.ts'
+import { stepReporter } from '../reporters/step-reporter.ts'
 import { replicaSelection } from './restart.ts'
 import { verifyRunning } from './verify.ts'
 
@@ -50,6 +50,7 @@ export function nodeTask(kind: keyof typeof tasks): Execute<TaskFlags> {
       },
       agrees: () => agrees(`Stop ${options.replica} and ${effect}?`, options.yes, context),
     })
+    reporter.rest()
     const failure = result.state === 'failed' ? result.action.failure : undefined
     if (failure !== undefined)
       throw new CodedError('WINDLASS_TASK_FAILED', failure.detail, {

@@ -6,6 +6,7 @@ import { loadEveryStack, loadStack } from '@windlass/stack/load-stack'
 import { describeProblem, invalidStack, unknownComponent } from '@windlass/stack/problem'
 import type { Stack } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
+import { refusePasswordInAddress } from '../release/copies-preconditions.ts'
 import { renderCharts } from '../release/render-charts.ts'
 import { stackFiles } from '../release/text-file.ts'
 import { writeRendered } from '../release/write-rendered.ts'
@@ -34,6 +35,7 @@ export async function render(options: RenderOptions, context: CommandContext): P
   const heading = `${stack.name}, environment ${stack.environment}`
   context.terminal.stderr.write(`${[...loaded.warnings.map(describeProblem), heading].join('\n')}\n`)
   if (stack.target === 'local') return renderProcessSets(stack, options)
+  refusePasswordInAddress(stack)
   if (options.goLive === true) return renderGoLive(stack, options)
   const objects = selected(renderObjects({ stack }), options)
   if (options.split !== undefined) {
@@ -61,6 +63,7 @@ async function renderKustomize(
   if (!loaded.ok) throw invalidStack(loaded.problems)
   for (const warning of loaded.warnings) context.terminal.stderr.write(`${describeProblem(warning)}\n`)
   const stacks = await Promise.all(loaded.stacks.map((stack) => renderCharts(stack, { signal })))
+  for (const stack of stacks) refusePasswordInAddress(stack)
   const environments = stacks
     .filter(({ target }) => target !== 'local')
     .map((stack) => ({

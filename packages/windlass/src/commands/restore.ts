@@ -1,23 +1,17 @@
-import { choose, replicaOf } from '@windlass/cluster/backups/backed-up'
-import {
-  exchangeVolumes,
-  fillVolumes,
-  lastRestore,
-  planRestore,
-  type Restore,
-  type RestoreOptions,
-  replacedName,
-  restoredName,
-  undoRestore,
-} from '@windlass/cluster/backups/restore'
-import { isCodedError } from '@windlass/errors/coded-error'
+import { chooseBackedUp } from '@windlass/rollout/choose-backups'
+import { type ComponentRestore, replicasOf } from '@windlass/rollout/plan-restore'
+import { type Restore, replacedName, restoredName } from '@windlass/rollout/restore-record'
+import { type BackedUpRelease, restoreVolumes } from '@windlass/rollout/restore-volumes'
 import type { Rendered } from '@windlass/target/resource'
-import { type CommandContext, type CommandResult, done, exitCode, usageError } from '../command.ts'
+import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
+import { throwFailure, undoneResult } from '../release/action-result.ts'
 import { agrees } from '../release/agrees.ts'
 import { commandWords } from '../release/command-words.ts'
 import { refuseOlderVotes } from '../release/custom-chains.ts'
+import { type BackupFlags, type OpenedBackups, openBackups } from '../release/open-backups.ts'
+import { procedureOf } from '../release/procedure.ts'
 import { durationText } from '../reporters/duration-text.ts'
-import { type BackupFlags, openBackups } from './backup.ts'
+import { stepReporter } from '../reporters/step-reporter.ts'
 import { verifyRunning } from './verify.ts'
 
 interface RestoreFlags extends BackupFlags {
@@ -28,6 +22,8 @@ interface RestoreFlags extends BackupFlags {
   /** Starts the replicas as this release describes them. The caller deploys the rest of it, and verifies it. */
   readonly startAs?: Rendered | undefined
   readonly from?: 'snapshot' | 'copy' | undefined
+  readonly formerName?: string | undefined
+  readonly acceptQuorumLoss?: boolean | undefined
   readonly beside: boolean
   readonly undo: boolean
   readonly dryRun: boolean
@@ -39,81 +35,104 @@ interface RestoreFlags extends BackupFlags {
  * started with them. An interrupted restore is continued by the same command.
  */
 export async function restore(options: RestoreFlags, context: CommandContext): Promise<CommandResult> {
+  const { component: name, sinceMs, from, formerName, acceptQuorumLoss } = options
+  if (formerName !== undefined && name === undefined)
+    throw usageError('--former-name is for one component.', 'Name the component that has had this name.')
   await using opened = await openBackups(options, context, 'restore')
-  const { target, place, isDeployed, say, locked } = opened
-  const { sinceMs, from } = options
-  const chosen = choose(opened.all, options.component).map((backedUp) => ({
-    ...backedUp,
-    set: options.startAs?.resources.find(({ id }) => id === backedUp.set.id) ?? backedUp.set,
-  }))
-  const components = options.beside ? [] : chosen.map(({ component }) => component)
-  await refuseOlderVotes(opened, components)
-  const { windlass } = commandWords(options, undefined, context)
-  const result = await locked(async (signal): Promise<CommandResult | readonly Restore[]> => {
-    const steps = chosen.map(
-      (backedUp): RestoreOptions => ({ place, target, backedUp, purpose: 'restore', signal, say }),
-    )
-    if (options.undo && options.dryRun) throw usageError('--undo has no plan to show.', 'Omit --dry-run.')
-    if (options.undo) {
-      for (const step of steps) await undoRestore(step)
-      return []
-    }
-    const planned: Restore[] = []
-    for (const step of steps) {
-      const last = await lastRestore(step)
-      const isOpen = last !== undefined && last.state !== 'restored'
-      if (isOpen)
-        say(`${step.backedUp.component}: continuing the restore of ${new Date(last.startedAtMs).toISOString()}`)
-      planned.push(isOpen ? last : await planRestore({ ...step, atMs: options.at, sinceMs, from }))
-    }
-    const lines = planned.flatMap((plan) => planLines(plan, place.connection.now()))
-    if (options.dryRun) return done({ state: 'planned', restores: planned }, lines)
-    for (const line of lines) say(line)
-    const names = chosen.map(({ component }) => component).join(', ')
-    const question = `Replace the data of ${names}? The present data is kept beside it.`
-    if (isDeployed && !options.beside && !(await agrees(question, options.yes, context)))
-      return { exitCode: exitCode.failed, data: { state: 'declined' }, lines: ['nothing was changed'] }
-    const restored: Restore[] = []
-    for (const [step, filled] of await fillAll(steps, planned)) {
-      if (options.beside) await target.records.remove({ name: `restore-of-${step.backedUp.component}`, signal })
-      restored.push(options.beside ? filled : await exchangeVolumes(step, filled))
-    }
-    return restored
+  const { target, volumes } = opened
+  const signal = context.interruption.drain
+  const chosen = options.beside ? [] : chooseBackedUp(volumes.backedUp(opened.release.rendered), name)
+  await refuseOlderVotes(
+    { ...opened, ...opened.release, signal },
+    chosen.map(({ component }) => component),
+  )
+  using reporter = stepReporter(context)
+  const mode = options.undo ? 'undo' : options.beside ? 'beside' : 'restore'
+  const { result, restores } = await restoreVolumes(procedureOf('restore', target, context, reporter), {
+    release: startedAs(opened, options),
+    name,
+    mode,
+    atMs: options.at,
+    sinceMs,
+    from,
+    formerName,
+    acceptQuorumLoss,
+    isDryRun: options.dryRun,
+    report: reporter.step,
+    async agrees(planned) {
+      if (mode !== 'undo') for (const line of backupLines(planned, volumes.nowMs())) reporter.step(line)
+      reporter.rest()
+      return !opened.release.isApplied || mode === 'beside' || confirm(planned, options, context)
+    },
   })
-  if ('lines' in result) return result
-  const volumes = result.flatMap(({ id, volumes: filled }) => filled.map((volume) => ({ ...volume, id })))
-  if (options.beside)
-    return done(
-      { state: 'beside', restores: result },
-      volumes.map(({ claim, id }) => `the data of ${claim} is in the claim ${restoredName(claim, id)}`),
-    )
-  const words = `restore ${options.component ?? ''}`.trim()
-  if (!isDeployed) return done({ state: 'restored', restores: result }, ['the data is restored; deploy the stack now'])
-  const verified = options.startAs ? done({ restores: result }, []) : await verifyRunning(target, context)
-  const replaced = volumes.flatMap(({ claim, id, replaced: had }) => (had ? [replacedName(claim, id)] : []))
-  const kept = [
-    `the replaced volumes are kept; to return to them: ${windlass(`${words} --undo`)}`,
-    `to delete them: kubectl -n ${place.namespace} delete pvc ${replaced.join(' ')}`,
-  ]
-  return { ...verified, lines: [...verified.lines, ...(replaced.length > 0 ? kept : [])] }
+  reporter.rest()
+  throwFailure(result)
+  const undone = undoneResult(result, target)
+  if (undone === undefined) return await finished(opened, restores.map(recordOf), { options, context })
+  if (result.state !== 'planned') return undone
+  const backups = mode === 'undo' ? [] : backupLines(restores, volumes.nowMs())
+  const data = { ...(undone.data as object), restores: restores.map(recordOf) }
+  return done(data, [...backups, ...undone.lines])
 }
 
-/** Reads every backup before any volume is exchanged. If one is damaged, the volumes from the others are deleted too. */
-async function fillAll(steps: readonly RestoreOptions[], planned: readonly Restore[]) {
-  const filled = new Map<RestoreOptions, Restore>()
-  try {
-    for (const [index, step] of steps.entries()) filled.set(step, await fillVolumes(step, planned[index] as Restore))
-  } catch (error) {
-    if (isCodedError(error, 'CLUSTER_BACKUP_POD_FAILED'))
-      for (const [step, { state }] of filled) if (state === 'filling') await undoRestore(step)
-    throw error
+/** The release, with the chosen components as `startAs` describes them. */
+function startedAs({ release, volumes }: OpenedBackups, { startAs, component }: RestoreFlags): BackedUpRelease {
+  const { rendered } = release
+  const chosen = chooseBackedUp(volumes.backedUp(rendered), component).map(({ resource }) => resource)
+  const resources = rendered.resources.map(
+    (resource) => startAs?.resources.find(({ id }) => id === resource.id && chosen.includes(id)) ?? resource,
+  )
+  return { ...release, rendered: { ...rendered, resources } }
+}
+
+/** Scripts have always undone without `--yes`, and an undo deletes nothing, so it asks only on a terminal. */
+function confirm(chosen: readonly ComponentRestore[], { undo, yes }: RestoreFlags, context: CommandContext) {
+  const names = chosen.map(({ backedUp }) => backedUp.component).join(', ')
+  const what = undo ? `Return to the data that ${names} had before the restore?` : `Replace the data of ${names}?`
+  return agrees(`${what} The present data is kept beside it.`, yes, context, undo ? 'agree' : 'refuse')
+}
+
+function recordOf({ restore: { previous: _, ...record } }: ComponentRestore): Restore {
+  return record
+}
+
+function backupLines(restores: readonly ComponentRestore[], nowMs: number): readonly string[] {
+  return restores.flatMap((one) =>
+    one.restore.volumes.map(({ claim, from, atMs }) => {
+      const { name = claim } = replicasOf(one).find((replica) => replica.claim === claim) ?? {}
+      return `${name}: ${from} of ${new Date(atMs).toISOString()}, ${durationText(Math.max(0, nowMs - atMs))} old`
+    }),
+  )
+}
+
+/** Verifies the release, and says where the data is that the replicas no longer have. */
+async function finished(
+  { target, release }: OpenedBackups,
+  restores: readonly Restore[],
+  { options, context }: { readonly options: RestoreFlags; readonly context: CommandContext },
+): Promise<CommandResult> {
+  const volumes = restores.flatMap(({ id, state, volumes: all }) => all.map((volume) => ({ ...volume, id, state })))
+  if (options.beside && !options.undo) {
+    const lines = volumes.map(({ claim, id }) => `the data of ${claim} is in the claim ${restoredName(claim, id)}`)
+    return done({ state: 'beside', restores }, lines)
   }
-  return filled
-}
-
-function planLines({ volumes }: Restore, nowMs: number): readonly string[] {
-  return volumes.map((volume) => {
-    const age = durationText(Math.max(0, nowMs - volume.atMs))
-    return `${replicaOf(volume)}: ${volume.from} of ${new Date(volume.atMs).toISOString()}, ${age} old`
+  const kept = volumes.flatMap(({ claim, id, state, replaced }) => {
+    if (options.undo) return state === 'filling' ? [] : restoredName(claim, id)
+    return replaced === undefined ? [] : replacedName(claim, id)
   })
+  const undo = commandWords(options, undefined, context).windlass(
+    `${`restore ${options.component ?? ''}`.trim()} --undo`,
+  )
+  const keptLines = [
+    options.undo
+      ? `the restored volumes are kept, with what was written to them: ${kept.join(', ')}`
+      : `the replaced volumes are kept; to return to them: ${undo}`,
+    `to delete them: kubectl -n ${target.place?.namespace} delete pvc ${kept.join(' ')}`,
+  ]
+  const ended = !release.isApplied
+    ? done({ state: 'restored', restores }, ['the data is restored; deploy the stack now'])
+    : options.startAs
+      ? done({ restores }, [])
+      : await verifyRunning(target, context)
+  return { ...ended, lines: [...ended.lines, ...(kept.length > 0 ? keptLines : [])] }
 }

@@ -7,6 +7,7 @@ import type { RunningFlags } from '../release/running-release.ts'
 import { activeForm, checkCopies, checkPlace, checkVersions } from '../release/standby.ts'
 import { runningStack } from '../release/wanted-stack.ts'
 import { checkLines } from '../reporters/check-lines.ts'
+import { stepReporter } from '../reporters/step-reporter.ts'
 import { mirrorOf } from './preflight.ts'
 
 /** Checks whose warnings mean that a standby is behind. Those of the others do not keep it from taking over. */
@@ -20,6 +21,7 @@ export async function standby(
   await using clusters = await openStandbys(options, context)
   const { answering, silent, roles } = clusters
   const signal = context.interruption.drain
+  using reporter = stepReporter(context)
   const active = answering.find(({ name }) => name === roles.active)
   const running = active && (await runningStack(active.target.records, signal))
   const found = new Map<string, readonly CheckResult[]>()
@@ -27,7 +29,7 @@ export async function standby(
   for (const cluster of answering.filter((other) => other !== active)) {
     const form = await activeForm(cluster, signal)
     found.set(cluster.name, [
-      ...(await checkCopies(form, signal)),
+      ...(await checkCopies(form, { say: reporter.step, signal })),
       ...(await checkReplication(form, signal)),
       ...(await compareChains([cluster, ...(active ? [active] : [])], signal)),
       ...(running ? [checkVersions(form, running)] : []),

@@ -19,13 +19,18 @@ export function addBackupCommands(program: Command, run: Run): void {
           return (options: object, context) => commands[execute]({ ...options, ...backup.opts() }, context)
         }),
       )
-  inner('list', 'backupList').description('list the snapshots and the copies outside the cluster')
+  const formerName = ['--former-name <name>', 'use the backups from when the component had this name'] as const
+  inner('list', 'backupList')
+    .option(...formerName)
+    .description('list the snapshots and the copies outside the cluster')
   inner('password', 'backupPassword').description('create the password of the copies, and show it once')
 
   running(program.command('restore'))
     .argument('[component]', 'only this component, or one replica of it: database, database-0')
     .option('--at <time>', 'latest backup that is not later than this: 2026-03-31T14:00Z', timeMs)
     .addOption(new Option('--from <place>', 'where to restore from').choices(['snapshot', 'copy']))
+    .option(...formerName)
+    .option('--accept-quorum-loss', 'stop a node even if too few others serve', false)
     .option('--beside', 'only create volumes with the data; the release keeps its own', false)
     .option('--undo', 'return to the data before the last restore, or before one that was interrupted', false)
     .option('--dry-run', 'only show what would be restored', false)
@@ -36,6 +41,7 @@ export function addBackupCommands(program: Command, run: Run): void {
   running(program.command('drill'))
     .argument('[component]', 'only this component')
     .addOption(new Option('--from <place>', 'where to restore from').choices(['snapshot', 'copy']))
+    .option('--dry-run', 'only show the plan', false)
     .description('prove that backups can be restored, in a closed namespace of its own')
     .action(run(async () => onEveryCluster((await import('../commands/drill.ts')).drill)))
 
@@ -52,6 +58,7 @@ export function addBackupCommands(program: Command, run: Run): void {
     .option('--lost <cluster>', 'confirm that this cluster is off; may be repeated', collect)
     .option('--at <time>', 'restore the latest copies that are not later than this', timeMs)
     .addOption(mirror)
+    .option('--dry-run', 'only show the plan', false)
     .option('--yes', 'do not ask for confirmation', false)
     .description('move a release to a standby cluster, planned or after a loss')
     .action(run(async () => (await import('../commands/failover.ts')).failover))

@@ -1,3 +1,4 @@
+import { CodedError } from '@windlass/errors/coded-error'
 import type { RunnablePlan } from '@windlass/rollout/action-operation'
 import type { ActionResult } from '@windlass/rollout/run-action'
 import { type CommandResult, done, exitCode } from '../command.ts'
@@ -33,9 +34,15 @@ export function undoneResult(
   }
 }
 
+/** Throws the error that made an action fail, if it has a code. */
+export function throwFailure(result: ActionResult): void {
+  const failure = result.state === 'failed' ? result.action.failure : undefined
+  if (failure?.code !== undefined) throw new CodedError(failure.code, failure.detail, { hint: failure.hint ?? '' })
+}
+
 /** The steps of an action in the order in which they run. */
 function actionPlanLines({ operations, warnings }: RunnablePlan): readonly string[] {
-  if (operations.length === 0) return ['Nothing to do.']
+  if (operations.length + warnings.length === 0) return ['Nothing to do.']
   return [
     ...warnings.map((warning) => `warning: ${warning}`),
     ...operations.map(({ kind, reason, safety }) =>

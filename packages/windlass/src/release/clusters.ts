@@ -1,10 +1,10 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
 import type { Precondition } from '@windlass/rollout/release-context'
+import { type Roles, readRoles, writeRoles } from '@windlass/rollout/roles'
 import { withLock } from '@windlass/rollout/with-lock'
 import { parseStack, type Stack, stackSchema } from '@windlass/stack/stack'
 import type { Target } from '@windlass/target/target'
-import { z } from 'zod'
 import { type CommandContext, usageError } from '../command.ts'
 import { openTarget } from '../target/open-target.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
@@ -12,22 +12,6 @@ import { procedureOf } from './procedure.ts'
 import type { RunningFlags } from './running-release.ts'
 import { clustersOf } from './stack-file.ts'
 import { loadWanted } from './wanted-stack.ts'
-
-/** Which cluster is active. Every cluster keeps this record, and the latest one counts. */
-const rolesSchema = z.object({
-  version: z.literal(1),
-  atMs: z.number(),
-  /** The cluster with the newest data. */
-  active: z.string(),
-  /** A failover that has not moved the data yet. `isLost`: the active cluster takes no last backup. */
-  moving: z.object({ to: z.string(), startedAtMs: z.number(), isLost: z.boolean() }).optional(),
-  /** What the last failover has restored: the time of the data, and how long before the failover that was. */
-  restored: z.array(z.object({ component: z.string(), atMs: z.number(), lostMs: z.number() })).optional(),
-})
-
-export type Roles = z.infer<typeof rolesSchema>
-
-const record = 'roles'
 
 /** A cluster that needs longer to answer does not count. */
 const answerMs = 15_000
@@ -98,14 +82,6 @@ export async function openStandbys({ file, env = '' }: RunningFlags, context: Co
     `No standby is deployed for ${env === '' ? 'this machine' : env}.`,
     'Pass --env with an environment that has `clusters` and `failover`, and deploy it first.',
   )
-}
-
-export async function readRoles({ records }: Target, signal: AbortSignal): Promise<Roles | undefined> {
-  return rolesSchema.optional().parse(await records.read({ name: record, signal }))
-}
-
-export function writeRoles({ records }: Target, value: Roles, signal: AbortSignal): Promise<void> {
-  return records.write({ name: record, value, signal })
 }
 
 /** `stack` as it is while `active` is the active cluster. */

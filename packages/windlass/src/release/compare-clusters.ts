@@ -17,7 +17,8 @@ async function judgeRoles({ answering, roles }: Clusters, signal: AbortSignal): 
   if (roles === undefined) return undefined
   const { active, moving } = roles
   const remedy = `Run \`windlass failover --to ${moving?.to ?? active}\`.`
-  if (moving !== undefined) return fails(`The failover from ${active} to ${moving.to} is not finished.`, remedy)
+  const back = `${remedy} To serve from ${active} again, run \`windlass failover --to ${active}\`.`
+  if (moving !== undefined) return fails(`The failover from ${active} to ${moving.to} is not finished.`, back)
   for (const { name, target } of answering) {
     const running = await runningStack(target.records, signal)
     if (running !== undefined && isStandby(running) === (name === active))

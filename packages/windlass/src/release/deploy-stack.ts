@@ -18,6 +18,7 @@ import { rolePrecondition } from './clusters.ts'
 import { codeOptionsOf } from './code-options.ts'
 import { commandWords } from './command-words.ts'
 import { consensusPrecondition, keepRules } from './consensus-rules.ts'
+import { accessPrecondition, addressPrecondition, restorePrecondition } from './copies-preconditions.ts'
 import { loginPrecondition, upgradedProgramPrecondition } from './custom-chains.ts'
 import { fundingBeforeJobs } from './fund-before-jobs.ts'
 import { procedureOf } from './procedure.ts'
@@ -106,6 +107,7 @@ export async function deployStack(options: {
     preconditions: [
       sameStackPrecondition(stack),
       ...(acceptConsensusRisk ? [] : [consensusPrecondition(stack), upgradedProgramPrecondition(stack)]),
+      addressPrecondition(stack),
     ],
   })
   const former = currentRelease(releases)
@@ -140,6 +142,7 @@ export async function deployRendered(
   const permitted = await target.leaveForeignBounds?.(rendered, signal)
   const missing: string[] = []
   const report = options.until === 'planned' ? (text: string) => void missing.push(text) : undefined
+  const first = backup && { ...backup, target, signal, isPlanned: !!report, say: report ?? backup.say }
   const result = await rollOut(
     { ...procedureOf(command, target, context, options), environment },
     { ...options, rendered: permitted?.rendered ?? rendered, warnings: [...warnings, ...(permitted?.warnings ?? [])] },
@@ -154,6 +157,7 @@ export async function deployRendered(
         kindPrecondition(target, signal, report),
         permissionPrecondition(target, signal, report),
         loginPrecondition(target),
+        restorePrecondition(target, signal, report),
         awaitHaltHeights({
           target,
           clock: systemClock,
@@ -162,7 +166,7 @@ export async function deployRendered(
           acceptsRisk: options.accept?.consensusRisk ?? false,
           say: report ?? options.say ?? (() => undefined),
         }),
-        ...(backup ? [backupFirst({ ...backup, target, signal, isPlanned: !!report, say: report ?? backup.say })] : []),
+        ...(first ? [accessPrecondition(first), backupFirst(first)] : []),
       ],
     },
   )

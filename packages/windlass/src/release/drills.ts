@@ -9,14 +9,10 @@ export async function readDrills(records: RecordStore, signal: AbortSignal): Pro
   return found.filter((drill) => drill !== undefined)
 }
 
-/** Whether a drill proved that the objectives of a backup are met. */
-export function isGood({ isProven, tookMs, allowedTookMs, lostMs, allowedLostMs }: Drill): boolean {
-  return isProven && tookMs <= allowedTookMs && lostMs <= allowedLostMs
-}
-
 /** `restored in 4 min 2 s of 1 h 0 min allowed, 2 h 10 min of data lost of 12 h 0 min allowed` */
 export function drillText({ isProven, detail, ...drill }: Drill): string {
-  if (!isProven) return `the ${drill.from} could not be restored: ${detail}`
+  if (!isProven)
+    return `the ${drill.from} ${drill.isRestored ? 'was restored, but is not proven' : 'could not be restored'}: ${detail}`
   const took = `${durationText(drill.tookMs)} of ${durationText(drill.allowedTookMs)} allowed`
   return `restored in ${took}, ${durationText(drill.lostMs)} of data lost of ${durationText(drill.allowedLostMs)} allowed`
 }

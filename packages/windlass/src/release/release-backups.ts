@@ -2,9 +2,8 @@ import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import type { Plan } from '@windlass/rollout/plan'
 import type { Precondition } from '@windlass/rollout/release-context'
 import type { Stack } from '@windlass/stack/stack'
-import type { RecordStore } from '@windlass/target/target'
+import type { RecordStore, Target } from '@windlass/target/target'
 import { z } from 'zod'
-import type { OpenedTarget } from '../target/opened-target.ts'
 
 const name = 'backups-before-releases'
 const keptBackups = 50
@@ -46,20 +45,17 @@ export function changedData({ components }: Stack, { operations }: Plan): Readon
  */
 export function backupFirst(options: {
   readonly stack: Stack
-  readonly target: Pick<OpenedTarget, 'place' | 'records'>
+  readonly target: Pick<Target, 'volumes' | 'records'>
   readonly isPlanned: boolean
   readonly say: (line: string) => void
   readonly signal: AbortSignal
 }): Precondition {
   const { stack, target, isPlanned, say, signal } = options
-  const { place, records } = target
+  const { volumes, records } = target
   return async ({ plan, current }) => {
-    if (place === undefined || current === undefined || plan.obstacles.length > 0) return
-    // A release on this machine must not wait for these to load.
-    const { backedUpOf } = await import('@windlass/cluster/backups/backed-up')
-    const { listBackups } = await import('@windlass/cluster/backups/find-backups')
-    const { takeBackup } = await import('@windlass/cluster/backups/run-pod')
-    const all = backedUpOf(current.rendered)
+    if (volumes === undefined || current === undefined || plan.obstacles.length > 0) return
+    const { rendered } = current
+    const all = volumes.backedUp(rendered)
     for (const [component, why] of changedData(stack, plan)) {
       const backedUp = all.find((found) => found.component === component)
       const hasData = current.rendered.workloads.some(
@@ -67,7 +63,8 @@ export function backupFirst(options: {
       )
       if (hasData) say(`${component} ${backedUp ? 'is backed up first' : 'has no `backup` to return to'}: ${why}.`)
       if (backedUp === undefined || isPlanned) continue
-      await takeBackup(place, backedUp, { isQuick: true, signal }).catch((cause: unknown) => {
+      const request = { rendered, component, report: say, signal }
+      await volumes.takeBackup({ ...request, isQuick: true }).catch((cause: unknown) => {
         if (!isCodedError(cause)) throw cause
         throw new CodedError(
           'WINDLASS_BACKUP_FAILED',
@@ -78,8 +75,11 @@ export function backupFirst(options: {
           },
         )
       })
-      const found = await listBackups(place, backedUp, backedUp.method, signal)
-      const times = found.slice(0, backedUp.replicas).map(({ atMs }) => atMs)
+      const found = await volumes.listBackups({ ...request, from: backedUp.places[0] ?? 'snapshot', isApplied: true })
+      const times = found
+        .filter(({ problem }) => problem === undefined)
+        .slice(0, backedUp.replicas.length)
+        .map(({ atMs }) => atMs)
       const taken = { component, release: current.number, sinceMs: Math.min(...times), atMs: Math.max(...times) }
       const backups = [...(await readBackups(records, signal)), taken].slice(-keptBackups)
       await records.write({ name, value: { version: 1, backups }, signal })

@@ -1,26 +1,25 @@
-import { backedUpOf, type Chosen, choose, claimOf } from '@windlass/cluster/backups/backed-up'
-import { listBackups } from '@windlass/cluster/backups/find-backups'
 import { type CheckResult, fails, type Outcome, passes, warns } from '@windlass/cluster/check-result'
 import { type PreflightOptions, runPreflight } from '@windlass/cluster/preflight'
 import { describeError } from '@windlass/errors/describe-error'
 import { expectedRelease, readRecentReleases } from '@windlass/rollout/history'
+import type { ActiveRelease } from '@windlass/rollout/plan-failover'
 import { moves } from '@windlass/stack/failover'
 import { imagesOf } from '@windlass/stack/references'
 import { parseStack, type Stack } from '@windlass/stack/stack'
-import type { Rendered } from '@windlass/target/resource'
+import type { Volumes } from '@windlass/target/target'
+import type { BackedUpComponent } from '@windlass/target/volumes'
 import { type CommandContext, usageError } from '../command.ts'
 import { durationText } from '../reporters/duration-text.ts'
 import { secretPlaces } from '../target/open-kubernetes.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
+import { clientsFirst } from './clients-first.ts'
 import { type Cluster, withActive } from './clusters.ts'
 import { renderStack } from './render-stack.ts'
 
 /** A cluster with its release as it is, or would be, while it is the active one. */
-export interface ActiveForm extends Omit<Cluster, 'roles'> {
+export interface ActiveForm extends Omit<Cluster, 'roles'>, ActiveRelease {
   readonly place: NonNullable<OpenedTarget['place']>
-  readonly rendered: Rendered
-  /** The components whose data moves through their copies. */
-  readonly copied: readonly Chosen[]
+  readonly volumes: Volumes
 }
 
 export interface Steps {
@@ -31,17 +30,19 @@ export interface Steps {
 
 /** Begins with the release of the cluster and the secrets that it has, so that a failover needs nothing but access. */
 export async function activeForm({ name, target }: Cluster, signal: AbortSignal): Promise<ActiveForm> {
-  const { place, records } = target
+  const { place, records, volumes } = target
   const running = expectedRelease(await readRecentReleases({ records, signal }))
   const stack = running?.description ? withActive(parseStack(running.description), name) : undefined
-  if (place === undefined || stack?.failover === undefined)
+  if (place === undefined || volumes === undefined || stack?.failover === undefined)
     throw usageError(
       `${name} has no release with \`failover\`.`,
       'Deploy the stack file there first. If it was stopped for good, pass it to --lost.',
     )
   const rendered = await target.prepare(await renderStack(stack, running), { missing: 'keep', signal })
-  const moving = backedUpOf(rendered).filter(({ component, copies }) => copies && moves(stack, component))
-  return { name, stack, target, place, rendered, copied: moving.length === 0 ? [] : choose(moving, undefined) }
+  const moving = volumes
+    .backedUp(rendered)
+    .filter(({ component, places }) => places.includes('copy') && moves(stack, component))
+  return { name, stack, target, place, volumes, rendered, copied: clientsFirst(stack, moving) }
 }
 
 /** Whether the cluster has the images, secrets, volumes and room that it needs; other checks only if they fail. */
@@ -58,15 +59,17 @@ export async function checkPlace(
 
 /** How far each component is behind: the cluster reads the copies itself, as it will in a failover. */
 export function checkCopies(
-  { stack, place, copied }: ActiveForm,
-  signal: AbortSignal,
+  { name, stack, volumes, rendered, copied }: ActiveForm,
+  { say, signal }: Steps,
 ): Promise<readonly CheckResult[]> {
-  const judge = async (backedUp: Chosen): Promise<Outcome> => {
-    const copies = (await listBackups(place, backedUp, 'copy', signal)).filter(({ problem }) => problem === undefined)
-    const newest = backedUp.ordinals.map((ordinal) => copies.find(({ claim }) => claim === claimOf(backedUp, ordinal)))
+  const judge = async (backedUp: BackedUpComponent): Promise<Outcome> => {
+    const report = (wait: string) => say(`${name}: ${wait}`)
+    const request = { rendered, component: backedUp.component, from: 'copy', isApplied: true, report, signal } as const
+    const copies = (await volumes.listBackups(request)).filter(({ problem }) => problem === undefined)
+    const newest = backedUp.replicas.map((replica) => copies.find(({ claim }) => claim === replica.claim))
     const remedy = `See why with \`windlass backup ${backedUp.component}\` in the active cluster.`
     if (newest.includes(undefined)) return fails('There is no copy of its data.', remedy)
-    const ageMs = Math.max(0, ...newest.map((copy) => place.connection.now() - (copy?.atMs ?? 0)))
+    const ageMs = Math.max(0, ...newest.map((copy) => volumes.nowMs() - (copy?.atMs ?? 0)))
     const component = stack.components[backedUp.component]
     const allowedMs = ((component && 'backup' in component && component.backup?.recoveryPointHours) || 0) * 3_600_000
     const behind = `${durationText(ageMs)} behind, of ${durationText(allowedMs)} allowed`

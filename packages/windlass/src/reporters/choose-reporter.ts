@@ -13,11 +13,6 @@ export async function chooseReporter(context: CommandContext): Promise<RolloutRe
   return liveReporter(terminal)
 }
 
-/** Like {@link chooseReporter}, but without a live view, which would draw over a question to the user. */
-export function stepReporter({ terminal, format }: CommandContext): RolloutReporter {
-  return format === 'json' ? eventLineReporter(terminal) : plainReporter(terminal)
-}
-
 /** Every event as one line of JSON, for programs. */
 function eventLineReporter(terminal: Terminal): RolloutReporter {
   return {

@@ -1,4 +1,5 @@
 import type { Backup } from '@windlass/stack/backup'
+import { moves } from '@windlass/stack/failover'
 import type { Pod } from '@windlass/stack/pod'
 import type { SecretSource } from '@windlass/stack/secret'
 import type { Storage } from '@windlass/stack/workload'
@@ -14,9 +15,15 @@ import { cronJob } from '../objects/workloads.ts'
 import { plainVariables } from '../pods/main-container.ts'
 import { podTemplate } from '../pods/pod-template.ts'
 import { copyObjects } from './copy-job.ts'
-import { type ScriptedBackup, scriptFiles, scriptRights } from './snapshot-files.ts'
+import { type ScriptedBackup, scriptInput, scriptRights } from './snapshot-files.ts'
 
 const resources = { requests: { cpu: '50m', memory: '64Mi' }, limits: { cpu: '1', memory: '512Mi' } } as const
+
+/** The pod owns the Jobs that it starts, so that they end with it. */
+const podIdentity = [
+  { name: 'POD_NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } },
+  { name: 'POD_UID', valueFrom: { fieldRef: { fieldPath: 'metadata.uid' } } },
+]
 
 /** Directory that archives are written to. */
 const archiveDirectory = '/backup'
@@ -43,22 +50,25 @@ function scripted(context: BackupContext, backup: ScriptedBackup): KubernetesObj
   const companion = companionContext(context, 'backup')
   const rights = scriptRights(backup)
   const pod = companionPod(described, rights)
-  const files = scriptFiles({ context, companion, backup })
+  const { script, files, variables } = scriptInput({ context, companion, backup })
   const config = componentConfig(companion, files)
-  const command = ['sh', `${configDirectory}/${backup.method === 'copy' ? 'take-copies' : 'take-snapshots'}`]
+  const command = ['sh', `${configDirectory}/${script}`]
   const template = podTemplate({
     context: companion,
     pod: { ...pod, command },
-    container: { name: 'backup', image: backup.image, env: plainVariables({ HOME: '/tmp' }), resources },
+    container: { name: 'backup', image: backup.image, env: [...plainVariables(variables), ...podIdentity], resources },
     volumes: [config],
     restartPolicy: 'Never',
   })
   const { method, copies } = backup
+  const isShared = moves(context.stack, context.name)
   return [
     ...serviceAccount(companion, rights),
     ...config.objects,
     cronJob({ context: companion, schedule: backup.schedule, template }),
-    ...(copies && storage ? copyObjects({ companion, pod: companionPod(described, []), storage, method, copies }) : []),
+    ...(copies && storage
+      ? copyObjects({ companion, pod: companionPod(described, []), storage, method, copies, isShared })
+      : []),
   ]
 }
 

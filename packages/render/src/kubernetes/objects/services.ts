@@ -49,7 +49,7 @@ export function loadBalancer(
   const externalTrafficPolicy = callers === 'known' ? 'Local' : 'Cluster'
   // An address needs no record.
   const isPublished = port === 'p2p' && stack.domain !== undefined && !/^[\d.]+$/.test(stack.domain)
-  const annotations = isPublished ? { 'external-dns.alpha.kubernetes.io/hostname': `${name}.${stack.domain}` } : {}
+  const annotations = isPublished ? dnsAnnotations({ hostname: `${name}.${stack.domain}` }) : {}
   // The only node of a cluster becomes ready once the nodes of other clusters have reached it.
   const publishNotReadyAddresses = (port === 'p2p' && stack.cluster !== undefined) || undefined
   const spec = omitEmpty<ServiceSpec>({ type: 'LoadBalancer', externalTrafficPolicy, publishNotReadyAddresses })
@@ -108,4 +108,11 @@ function service(
       })),
     },
   }
+}
+
+/** Annotations for external-dns, which reads them under one prefix before version 0.22, and under another since. */
+export function dnsAnnotations(record: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
+  const prefixes = ['external-dns.alpha.kubernetes.io', 'external-dns.kubernetes.io']
+  const fields = Object.entries(record)
+  return Object.fromEntries(prefixes.flatMap((prefix) => fields.map(([name, value]) => [`${prefix}/${name}`, value])))
 }

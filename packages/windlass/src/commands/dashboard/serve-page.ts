@@ -5,12 +5,13 @@ import { startDashboard } from '@windlass/dashboard/start-dashboard'
 import { findPortHolder } from '@windlass/local/port-holder'
 import { writeDecision } from '@windlass/rollout/traffic-decision'
 import type { Stack } from '@windlass/stack/stack'
+import { isGoodDrill } from '@windlass/target/drill'
 import type { CallRequest } from '@windlass/target/target'
 import type { CommandContext } from '../../command.ts'
 import { callDetector } from '../../release/call-detector.ts'
 import { commandWords } from '../../release/command-words.ts'
 import { currentUser } from '../../release/confirmations.ts'
-import { drillText, isGood, readDrills } from '../../release/drills.ts'
+import { drillText, readDrills } from '../../release/drills.ts'
 import { nextSteps } from '../../release/next-steps.ts'
 import { runningStack } from '../../release/wanted-stack.ts'
 import type { OpenedTarget } from '../../target/opened-target.ts'
@@ -77,7 +78,11 @@ export async function servePage(options: {
       },
       clusters: async (_, ended) => (await options.clusters?.(ended)) ?? [],
       drills: async (_, ended) =>
-        (await readDrills(target.records, ended)).map((one) => ({ ...one, isGood: isGood(one), text: drillText(one) })),
+        (await readDrills(target.records, ended)).map((one) => ({
+          ...one,
+          isGood: isGoodDrill(one),
+          text: drillText(one),
+        })),
     },
     words,
     signal,

@@ -1,7 +1,6 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { ObservedResource } from '@windlass/target/observation'
 import type { Workload } from '@windlass/target/resource'
-import { listed } from '../findings/finding.ts'
 
 /** A replica at the moment of a step. One whose state is unknown may serve, and counts as serving. */
 interface Member {
@@ -44,7 +43,7 @@ export function quorumWhileStopping(
   const losesQuorum = left < quorum && left + taken.length >= quorum && others.length >= quorum
   const stopsLast = left === 0 && down.length > 0
   if (!losesQuorum && !stopsLast) return Math.min(quorum, left)
-  const names = (some: readonly Member[]) => listed(some.map(({ name }) => name))
+  const names = (some: readonly Member[]) => some.map(({ name }) => name).join(', ')
   throw new CodedError(
     'ROLLOUT_QUORUM',
     `${workload.component} would lose its quorum: without ${names(taken)}, ${left} of its replicas would serve, and ${quorum} must. Not ready: ${names(down)}.`,

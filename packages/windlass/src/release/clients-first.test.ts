@@ -1,6 +1,6 @@
 import { stackSchema } from '@windlass/stack/stack'
 import { expect, test } from 'vitest'
-import { clientsFirst } from './move-data.ts'
+import { clientsFirst } from './clients-first.ts'
 
 function orderOf(links: Readonly<Record<string, object>>) {
   const components = Object.entries(links).map(([name, link]) => [

@@ -1,0 +1,92 @@
+import { CodedError } from '@windlass/errors/coded-error'
+import type { Rendered } from '@windlass/target/resource'
+import type { LeaseLock, Target, Volumes } from '@windlass/target/target'
+import type { VolumeRequest } from '@windlass/target/volumes'
+import { patchObject } from '../api/live/collection.ts'
+import type { Place } from '../api/ownership.ts'
+import type { SecretData } from '../state/secrets/resolve-secrets.ts'
+import { accessOf, type BackedUp, backedUpOf, copiesOf, preparationOf, summaryOf } from './backed-up.ts'
+import { endDrill, publishDrill, startDrill } from './drill.ts'
+import { exchangeVolumes } from './exchange-volumes.ts'
+import { discardVolume, fillVolume } from './fill-volume.ts'
+import { listBackups } from './find-backups.ts'
+import { runAlone } from './run-alone.ts'
+import { runPod } from './run-pod.ts'
+
+/** The volumes of a release in a namespace: claims, VolumeSnapshots, and pods that run restic. */
+export function clusterVolumes(options: {
+  readonly place: Place
+  readonly drillLock: LeaseLock
+  readonly apply: Target['apply']
+  /** The values of a Secret of the release, if they were resolved here. */
+  readonly dataOf: (name: string) => SecretData | undefined
+  /** Opens the target of another namespace. */
+  readonly open: (place: Place) => Target & Disposable
+}): Volumes {
+  const { place, drillLock, apply, dataOf, open } = options
+  const { connection, namespace } = place
+  const withCopies = async (request: VolumeRequest, args: readonly string[]) => {
+    const { setName, copies: template } = chosen(request)
+    const name = `${setName}-${args[0]}-${Date.now().toString(36)}`
+    return template && (await runPod(place, { ...request, name, template, args }))
+  }
+  return {
+    drillLock,
+    nowMs: () => connection.now(),
+    backedUp: (rendered) => backedUpOf(rendered).map(summaryOf),
+    preparation: preparationOf,
+    changedAccess,
+    listBackups: (request) => listBackups(place, chosen(request), { ...request, dataOf }),
+    async tryAccess(request) {
+      const { setName, template, companions } = copiesOf(request.rendered, request.component)
+      const name = `${setName}-access-${Date.now().toString(36)}`
+      await runAlone(place, { ...request, name, template, args: ['list'], companions, dataOf })
+    },
+    takeBackup: (request) => takeBackup(place, chosen(request), request),
+    fill: (request) => fillVolume(place, chosen(request), request),
+    discard: ({ claim, signal }) => discardVolume(place, claim, signal),
+    exchange: (request) => exchangeVolumes(place, chosen(request), { ...request, apply }),
+    startDrill: (request) => startDrill(place, chosen(request), { ...request, open }),
+    endDrill: ({ signal }) => endDrill(place, signal),
+    publishDrill: (request) => publishDrill(place, chosen(request), request),
+    markActive: async (request) => void (await withCopies(request, ['mark', request.cluster])),
+    markedActive: async (request) => (await withCopies(request, ['active']))?.trim() || undefined,
+    async createPassword({ name, key, password, signal }) {
+      const content = { apiVersion: 'v1', kind: 'Secret', metadata: { name }, stringData: { [key]: password } }
+      const path = `/api/v1/namespaces/${namespace}/secrets`
+      const body = { type: 'application/json', content }
+      return (await connection.request({ method: 'POST', path, body, answers: [409], signal })).status !== 409
+    },
+  }
+}
+
+function chosen({ rendered, component }: VolumeRequest): BackedUp {
+  const found = backedUpOf(rendered).find((backedUp) => backedUp.component === component)
+  if (found !== undefined) return found
+  throw new CodedError('CLUSTER_BACKUP_POD_FAILED', `The release has no pods that back up ${component}.`, {
+    hint: 'Add `backup` to it, and deploy it.',
+  })
+}
+
+function changedAccess(running: Rendered, next: Rendered): readonly string[] {
+  const before = accessOf(running)
+  return [...accessOf(next)].flatMap(([component, access]) =>
+    (before.get(component) ?? access) === access ? [] : component,
+  )
+}
+
+/** A backup that is not quick counts as a run of the CronJob, which alerts and checks look at. */
+async function takeBackup(
+  place: Place,
+  { setName, method, backup: template }: BackedUp,
+  { isQuick, report, signal }: VolumeRequest & { readonly isQuick?: boolean },
+): Promise<void> {
+  const { connection, namespace } = place
+  const name = `${setName}-backup`
+  const args = isQuick && method !== 'archive' ? ['quick'] : undefined
+  await runPod(place, { name: `${name}-${Date.now().toString(36)}`, template, args, report, signal })
+  if (isQuick) return
+  const status = { lastSuccessfulTime: new Date(connection.now()).toISOString() }
+  const path = `/apis/batch/v1/namespaces/${namespace}/cronjobs/${name}/status`
+  await patchObject(connection, path, { status }, { answers: [403, 404], signal })
+}

@@ -1,0 +1,84 @@
+import { quantityOf } from '@windlass/contract/quantities'
+import { CodedError } from '@windlass/errors/coded-error'
+import type { FoundBackup, VolumeRequest } from '@windlass/target/volumes'
+import { createObject, listObjects, readObject, requestDeletion } from '../api/live/collection.ts'
+import type { Place } from '../api/ownership.ts'
+import { podsPath } from '../pods/component-pods.ts'
+import { type LivePod, ordinalOf } from '../pods/stateful-set.ts'
+import { type BackedUp, copiesUnder, replicaOf } from './backed-up.ts'
+import { claimsPath, type LiveClaim } from './bind-volumes.ts'
+import { type PodRun, runPod } from './run-pod.ts'
+
+interface FillRequest extends VolumeRequest {
+  readonly backup: FoundBackup
+  /** Name of the new claim. */
+  readonly claim: string
+}
+
+/** Creates a claim with the data of a backup. Returns its volume, and the one that the replica has now. */
+export async function fillVolume(
+  place: Place,
+  backedUp: BackedUp,
+  request: FillRequest,
+): Promise<{ readonly restored: string; readonly replaced: string | undefined }> {
+  const { connection, stack } = place
+  const { backup, claim: name, report, signal } = request
+  const live = await readObject<LiveClaim>({ connection, path: claimsPath(place, backup.claim), signal })
+  const described = backedUp.claim.spec?.resources?.requests?.['storage']
+  const dataSource = { apiGroup: 'snapshot.storage.k8s.io', kind: 'VolumeSnapshot', name: backup.id }
+  const spec = {
+    ...backedUp.claim.spec,
+    dataSource: backup.from === 'snapshot' ? dataSource : undefined,
+    resources: { requests: { storage: largest([described, live?.status?.capacity?.['storage'], backup.size]) } },
+  }
+  const metadata = { name, labels: backedUp.claim.labels }
+  const claim = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec }
+  await createObject(connection, claimsPath(place), claim, { answers: [409], signal })
+  const near = await placeOfReplica(place, replicaOf(backup), signal)
+  const data = { persistentVolumeClaim: { claimName: name } }
+  await runPod(place, { name, data, near, outlives: true, report, signal, ...readerOf(backedUp, backup, stack) })
+  const filled = await readObject<LiveClaim>({ connection, path: claimsPath(place, name), signal })
+  const restored = filled?.spec?.volumeName
+  if (restored !== undefined) return { restored, replaced: live?.spec?.volumeName }
+  throw new CodedError('CLUSTER_BACKUP_POD_FAILED', `The claim ${name} was deleted while it was filled.`, {
+    hint: 'Nothing that runs was changed. Run the command again.',
+  })
+}
+
+/** Deletes a claim that was filled, and the pod that may still fill it. */
+export async function discardVolume(place: Place, name: string, signal: AbortSignal): Promise<void> {
+  await requestDeletion(place.connection, `${podsPath(place)}/${name}`, {}, { signal })
+  await requestDeletion(place.connection, claimsPath(place, name), {}, { signal })
+}
+
+/** Volumes grow, storage rounds them up, and a driver that does not know the size of a snapshot says 0. */
+function largest(sizes: readonly (string | number | undefined)[]): string | undefined {
+  const known = sizes.flatMap((size) => (size === undefined ? [] : String(size)))
+  return known.toSorted((one, other) => quantityOf(other) - quantityOf(one))[0]
+}
+
+function readerOf(
+  backedUp: BackedUp,
+  { from, id, formerName }: FoundBackup,
+  stack: string,
+): Pick<PodRun, 'template' | 'command' | 'args'> {
+  const template = backedUp.backup
+  const copies = copiesUnder(backedUp, formerName && `${stack}-${formerName}`)
+  if (from === 'copy' && copies !== undefined) return { template: copies, args: ['restore', id] }
+  if (from === 'archive') return { template, args: ['node', 'restore', id, '--data-dir', '/data'] }
+  // A volume is created once a pod needs it.
+  return { template, command: ['sh', '-c', 'test -n "$(ls -A /data)" || { echo "the snapshot is empty"; exit 1; }'] }
+}
+
+const zoneLabel = 'topology.kubernetes.io/zone'
+
+/** The node of a replica. Those that do not exist get the zones in turn, because a volume stays in its zone. */
+async function placeOfReplica(place: Place, name: string, signal: AbortSignal): Promise<PodRun['near']> {
+  const { connection } = place
+  const pod = await readObject<LivePod>({ connection, path: `${podsPath(place)}/${name}`, signal })
+  if (pod?.spec?.nodeName) return { label: 'kubernetes.io/hostname', value: pod.spec.nodeName }
+  const nodes = await listObjects({ connection, path: '/api/v1/nodes', detail: 'metadata', ifAllowed: true, signal })
+  const zones = [...new Set(nodes.flatMap(({ metadata }) => metadata.labels?.[zoneLabel] ?? []))].toSorted()
+  const value = zones[ordinalOf({ metadata: { name } }) % zones.length]
+  return value === undefined ? undefined : { label: zoneLabel, value }
+}

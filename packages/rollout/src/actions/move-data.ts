@@ -1,0 +1,166 @@
+import { CodedError } from '@windlass/errors/coded-error'
+import type { ObservedResource } from '@windlass/target/observation'
+import { readRestore } from '../plan/restore-record.ts'
+import { withLock } from '../releases/with-lock.ts'
+import { findBackups, newestBackups } from '../run/choose-backups.ts'
+import { volumesOf } from '../run/volume-operations.ts'
+import { type ActiveRelease, planFence, planMarks, planProof } from './plan-failover.ts'
+import { type ComponentRestore, planRestore } from './plan-restore.ts'
+import { refuseOpenRestores } from './restore-volumes.ts'
+import { laterRoles, type Roles, readRoles, writeRoles } from './roles.ts'
+import { type ActionContext, type ActionFacts, runLockedAction, type WantedAction } from './run-action.ts'
+
+/** A cluster that answers. */
+export interface Site {
+  readonly name: string
+  readonly context: ActionContext
+  /** Its record when the failover was decided. */
+  readonly roles: Roles | undefined
+  readonly isActiveOnly: (resource: ObservedResource) => boolean
+  /** Called with what the planning waits for. */
+  readonly report: (wait: string) => void
+}
+
+export interface Move {
+  readonly sites: readonly Site[]
+  /** The record of this failover. */
+  readonly roles: Roles
+  /** Whether an earlier command has begun it. */
+  readonly isContinued: boolean
+  readonly next: ActiveRelease & { readonly site: Site }
+  /** The active cluster, if it takes a last backup. */
+  readonly last: (ActiveRelease & { readonly site: Site }) | undefined
+  /** Clusters that a person knows to be off. */
+  readonly lost: readonly string[]
+  /** Restores the latest copies that are not later than this. */
+  readonly atMs?: number | undefined
+  /** The time of the data of each database with its own replication, once none is older than `wantedMs`. */
+  readonly untilReplicated: (wantedMs: number, signal: AbortSignal) => Promise<readonly DataTime[]>
+}
+
+interface DataTime {
+  readonly component: string
+  readonly atMs: number
+}
+
+/** A move while it holds the locks of all clusters. */
+interface LockedMove extends Move {
+  /** Aborts when one of them is lost. */
+  readonly held: AbortSignal
+}
+
+/**
+ * Stops all other clusters and moves the data to the next one, in one plan for each cluster and step. From then on the
+ * records name it as the active one. Every step can be repeated. Throws `ROLLOUT_FAILOVER_STOPPED` if one does not succeed.
+ */
+export function moveData(move: Move): Promise<Roles> {
+  return withLocks(move.sites, [], (held) => moveLocked({ ...move, held }))
+}
+
+async function moveLocked(move: LockedMove): Promise<Roles> {
+  const { sites, roles, next, last, isContinued } = move
+  const { active, moving } = roles
+  const isMoved = moving !== undefined && active !== next.site.name
+  await refuseOtherFailover(move)
+  if (last !== undefined && !isContinued) {
+    await refuseOpenRestores(last.site.context.target, last.rendered, move.held)
+    await runStep(move, last.site, 'prove', (facts) => planProof(last, activeOnly(last.site, facts)))
+  }
+  await recordRoles(move, roles)
+  // The next one too: if it was lost before, it may still have the replicas of its time as the active one.
+  for (const site of sites.filter((other) => isMoved || other !== next.site)) {
+    const how = { last: site === last?.site ? last : undefined, isLost: move.lost.includes(site.name) }
+    await runStep(move, site, 'stop', (facts) => planFence(activeOnly(site, facts), how))
+  }
+  if (moving === undefined) return roles
+  const { clock, signal } = next.site.context
+  // All clients have stopped by now. The active cluster still sends what they wrote, unless it is lost.
+  const wantedMs = moving.isLost ? 0 : clock.nowMs()
+  const replicated = isMoved ? await move.untilReplicated(wantedMs, AbortSignal.any([signal, move.held])) : []
+  await runStep(move, next.site, 'mark', () => planMarks(next, next.site.name))
+  const copied = isMoved ? await restoreCopies(move, moving.startedAtMs) : []
+  // The time of a copy is in whole seconds.
+  const lostMs = ({ atMs }: DataTime) => Math.max(0, moving.startedAtMs - atMs - 1_000)
+  const restored = [...replicated, ...copied].map((data) => ({ ...data, lostMs: lostMs(data) }))
+  return recordRoles(move, laterRoles(roles, { active: next.site.name, restored }, clock.nowMs()))
+}
+
+function withLocks<Result>(
+  [first, ...rest]: readonly Site[],
+  held: readonly AbortSignal[],
+  task: (held: AbortSignal) => Promise<Result>,
+): Promise<Result> {
+  if (first === undefined) return task(AbortSignal.any([...held]))
+  return withLock({ ...first.context, task: (lost) => withLocks(rest, [...held, lost], task) })
+}
+
+async function refuseOtherFailover({ sites, held }: LockedMove): Promise<void> {
+  for (const { context, roles } of sites)
+    if ((await readRoles(context.target, held))?.atMs !== roles?.atMs)
+      throw new CodedError(
+        'ROLLOUT_FAILOVER_STOPPED',
+        'Another failover was made meanwhile; this one changed nothing.',
+        {
+          hint: 'See `windlass health`.',
+          details: { step: 'begin' },
+        },
+      )
+}
+
+async function recordRoles({ sites, held }: LockedMove, roles: Roles): Promise<Roles> {
+  await Promise.all(sites.map(({ context }) => writeRoles(context.target, roles, held)))
+  return roles
+}
+
+function activeOnly({ isActiveOnly }: Site, { observation }: ActionFacts): readonly ObservedResource[] {
+  return observation.resources.filter(isActiveOnly)
+}
+
+/** Fills the volumes of the next cluster from the copies. The restores of one failover have its time as their ID. */
+async function restoreCopies(move: LockedMove, startedAtMs: number): Promise<readonly DataTime[]> {
+  const { site, rendered, copied } = move.next
+  const { target } = site.context
+  const id = startedAtMs.toString(36)
+  const restores: ComponentRestore[] = []
+  await runStep(move, site, 'restore', async ({ observation, signal }) => {
+    const choices = copied.map(async (backedUp): Promise<ComponentRestore> => {
+      const { component, replicas } = backedUp
+      const begun = await readRestore({ records: target.records, purpose: 'restore', component, signal })
+      if (begun?.id === id) return { backedUp, restore: begun }
+      const request = { rendered, component, isApplied: true, report: site.report, signal }
+      const claims = replicas.map(({ claim }) => claim)
+      const volumes = [...newestBackups(await findBackups(volumesOf(target), ['copy'], request), claims, move)]
+      return { backedUp, restore: { version: 2, id, startedAtMs, state: 'filling', isDeployed: false, volumes } }
+    })
+    restores.push(...(await Promise.all(choices)))
+    const open = restores.filter(({ restore }) => restore.state !== 'restored')
+    return planRestore({ rendered, observation, restores: open, acceptQuorumLoss: true })
+  })
+  return restores.map(({ backedUp: { component }, restore }) => ({
+    component,
+    atMs: Math.min(...restore.volumes.map(({ atMs }) => atMs)),
+  }))
+}
+
+async function runStep(
+  { next, roles, held }: LockedMove,
+  site: Site,
+  step: 'prove' | 'stop' | 'mark' | 'restore',
+  plan: WantedAction['plan'],
+): Promise<void> {
+  const to = next.site.name
+  const result = await runLockedAction(site.context, { what: `failover to ${to}: ${step}`, plan }, held)
+  site.context.signal.throwIfAborted()
+  if (result.state !== 'failed') return
+  const { failure, operations } = result.action
+  const { kind } = operations.find(({ id }) => id === failure?.operation) ?? {}
+  const again = `Correct the cause, and run \`windlass failover --to ${to}\` again.`
+  const back =
+    roles.active === to ? '' : ` To serve from ${roles.active} again, run \`windlass failover --to ${roles.active}\`.`
+  const lost = ` If the machines of ${site.name} are certainly off, add --lost ${site.name}.`
+  const hints = { prove: `Nothing was stopped. ${again}${lost}`, stop: `${again}${lost}${back}` }
+  throw new CodedError('ROLLOUT_FAILOVER_STOPPED', `The failover stopped in ${site.name}: ${failure?.detail}`, {
+    hint: step === 'prove' || step === 'stop' ? hints[step] : `${again}${back}`,
+    details: { step, cluster: site.name, kind, resource: failure?.resource, code: failure?.code },
+  })
+}

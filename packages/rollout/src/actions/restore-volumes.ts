@@ -1,0 +1,150 @@
+import { CodedError } from '@windlass/errors/coded-error'
+import type { Rendered } from '@windlass/target/resource'
+import type { Target } from '@windlass/target/target'
+import type { BackedUpComponent } from '@windlass/target/volumes'
+import type { RunnablePlan } from '../plan/action-operation.ts'
+import { readRestore } from '../plan/restore-record.ts'
+import { type BackupChoice, chooseBackedUp, findBackups, newestBackups, placesToSearch } from '../run/choose-backups.ts'
+import { noRestore, volumesOf } from '../run/volume-operations.ts'
+import { type ComponentRestore, planRestore, planUndo, withPreparation } from './plan-restore.ts'
+import { type ActionContext, type ActionFacts, type ActionResult, runAction, type WantedAction } from './run-action.ts'
+
+/** The release whose volumes a command works on. */
+export interface BackedUpRelease {
+  readonly rendered: Rendered
+  /** `false` if no release runs: `rendered` is then what a deploy would apply. */
+  readonly isApplied: boolean
+  /** Its number, if the command has read it before it took the lock. */
+  readonly number?: number | undefined
+}
+
+export interface RestoreRequest extends BackupChoice, Pick<WantedAction, 'isDryRun'> {
+  readonly release: BackedUpRelease
+  /** A component or a replica; all components if omitted. */
+  readonly name?: string | undefined
+  readonly mode: 'restore' | 'beside' | 'undo'
+  readonly acceptQuorumLoss?: boolean | undefined
+  /** Asks the user whether these restores may be made, or undone. */
+  readonly agrees?: (restores: readonly ComponentRestore[]) => Promise<boolean>
+  /** Called with what the planning waits for. */
+  readonly report: (wait: string) => void
+}
+
+/**
+ * Restores volumes from their backups, or undoes that. The same call continues an interrupted one. Returns the restores
+ * as far as they have come. Throws, with nothing changed: `ROLLOUT_LOCKED`, `ROLLOUT_QUORUM`, `CLUSTER_NO_BACKUP`,
+ * `CLUSTER_NO_RESTORE`, `ROLLOUT_RESTORE_OPEN`, and the errors of reading the list of backups.
+ */
+export async function restoreVolumes(
+  context: ActionContext,
+  request: RestoreRequest,
+): Promise<{ readonly result: ActionResult; readonly restores: readonly ComponentRestore[] }> {
+  const { target, signal } = context
+  const { release, name, mode, isDryRun, agrees } = request
+  const { rendered, isApplied } = release
+  const volumes = volumesOf(target)
+  const chosen = chooseBackedUp(volumes.backedUp(rendered), name)
+  const restores: ComponentRestore[] = []
+  const plan = async (facts: ActionFacts): Promise<RunnablePlan> => {
+    const warnings: string[] = []
+    for (const backedUp of chosen) {
+      const step = { ...request, target, backedUp, warnings, signal: facts.signal }
+      restores.push(...(await (mode === 'undo' ? restoreToUndo(step) : restoreToMake(step))))
+    }
+    if (mode === 'undo' && restores.length === 0) throw noRestore(name ?? 'the release')
+    const options = { ...request, rendered, observation: facts.observation, restores, isBeside: mode === 'beside' }
+    const planned = mode === 'undo' ? planUndo(options) : planRestore(options)
+    return { ...withPreparation(planned, volumes.preparation(rendered, isApplied)), warnings }
+  }
+  const what = ['restore', name, mode !== 'restore' && `--${mode}`].filter(Boolean).join(' ')
+  const wanted = { what, plan, isDryRun, release: release.number, agrees: agrees && (() => agrees(restores)) }
+  const result = await runAction(context, wanted)
+  if (result.state !== 'done' || mode === 'undo') return { result, restores }
+  const recorded = restores.map(async ({ backedUp, restore }) => {
+    const record = { records: target.records, purpose: mode, component: backedUp.component, signal }
+    return { backedUp, restore: (await readRestore(record)) ?? restore }
+  })
+  return { result, restores: await Promise.all(recorded) }
+}
+
+interface ComponentStep extends RestoreRequest {
+  readonly target: Target
+  /** With the chosen replicas only. */
+  readonly backedUp: BackedUpComponent
+  readonly warnings: string[]
+  readonly signal: AbortSignal
+}
+
+/** A recorded restore may be of other replicas than those chosen now. */
+function whole({ target, release, backedUp }: ComponentStep): BackedUpComponent {
+  const all = volumesOf(target).backedUp(release.rendered)
+  return all.find(({ component }) => component === backedUp.component) ?? backedUp
+}
+
+async function restoreToUndo(step: ComponentStep): Promise<readonly ComponentRestore[]> {
+  const { target, backedUp, signal } = step
+  const { component } = backedUp
+  const restore = await readRestore({ records: target.records, purpose: 'restore', component, signal })
+  return restore === undefined ? [] : [{ backedUp: whole(step), restore }]
+}
+
+async function restoreToMake(step: ComponentStep): Promise<readonly ComponentRestore[]> {
+  const { target, release, backedUp, mode, isDryRun, warnings, report, signal } = step
+  const { component } = backedUp
+  const purpose = mode === 'beside' ? mode : 'restore'
+  const last = await readRestore({ records: target.records, purpose, component, signal })
+  if (last?.state === 'undoing') throw openRestore(component, last.state)
+  if (last !== undefined && last.state !== 'restored') {
+    report(`${component}: continuing the restore of ${new Date(last.startedAtMs).toISOString()}`)
+    return [{ backedUp: whole(step), restore: last }]
+  }
+  const volumes = volumesOf(target)
+  const wanted = placesToSearch(backedUp, step)
+  // A backup from a known time is the same in every place.
+  const searched = step.sinceMs === undefined ? wanted : wanted.slice(0, 1)
+  const places = searched.filter((place) => !isDryRun || place === 'snapshot')
+  const found = await findBackups(volumes, places, { ...step, ...release, component })
+  if (places.length < searched.length) {
+    warnings.push(
+      `${component}: a dry run starts no pod, so it cannot read the ${searched.includes('copy') ? 'copies' : 'archives'}. The newest backup is restored; \`windlass backup list\` shows all.`,
+    )
+    if (!found.some(({ atMs, problem }) => problem === undefined && atMs <= (step.atMs ?? atMs))) return []
+  }
+  const claims = backedUp.replicas.map(({ claim }) => claim)
+  const startedAtMs = volumes.nowMs()
+  const restore = {
+    version: 2 as const,
+    id: startedAtMs.toString(36),
+    startedAtMs,
+    state: 'filling' as const,
+    isDeployed: release.isApplied,
+    volumes: [...newestBackups(found, claims, step)],
+    previous: purpose === 'restore' ? last : undefined,
+  }
+  return [{ backedUp: whole(step), restore }]
+}
+
+function openRestore(component: string, state: string): CodedError {
+  const command = `windlass restore ${component}`
+  return new CodedError('ROLLOUT_RESTORE_OPEN', `The restore of ${component} is not finished.`, {
+    hint:
+      state === 'undoing'
+        ? `Nothing was changed. Finish it with \`${command} --undo\`.`
+        : `Nothing was changed. Finish it with \`${command}\`, or go back with \`${command} --undo\`.`,
+  })
+}
+
+/**
+ * Throws `ROLLOUT_RESTORE_OPEN` if a component that `rendered` runs has an unfinished restore. Its claims may be missing,
+ * so that it would start with empty volumes.
+ */
+export async function refuseOpenRestores(target: Target, rendered: Rendered, signal: AbortSignal): Promise<void> {
+  const { records } = target
+  const prefix = 'restore-of-'
+  for (const name of await records.list({ prefix, signal })) {
+    const component = name.slice(prefix.length)
+    if (!rendered.workloads.some((workload) => workload.component === component)) continue
+    const restore = await readRestore({ records, purpose: 'restore', component, signal })
+    if (restore !== undefined && restore.state !== 'restored') throw openRestore(component, restore.state)
+  }
+}

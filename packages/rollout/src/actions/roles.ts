@@ -1,0 +1,57 @@
+import type { Target } from '@windlass/target/target'
+import { z } from 'zod'
+
+/** Which cluster is active. Every cluster keeps this record, and the latest one counts. */
+const rolesSchema = z.object({
+  version: z.literal(1),
+  atMs: z.number(),
+  /** The cluster with the newest data. */
+  active: z.string(),
+  /** A failover that has not moved the data yet. `isLost`: the active cluster takes no last backup. */
+  moving: z.object({ to: z.string(), startedAtMs: z.number(), isLost: z.boolean() }).optional(),
+  /** What the last failover has restored: the time of the data, and how long before the failover that was. */
+  restored: z.array(z.object({ component: z.string(), atMs: z.number(), lostMs: z.number() })).optional(),
+})
+
+export type Roles = z.infer<typeof rolesSchema>
+
+const record = 'roles'
+
+export async function readRoles({ records }: Target, signal: AbortSignal): Promise<Roles | undefined> {
+  return rolesSchema.optional().parse(await records.read({ name: record, signal }))
+}
+
+export function writeRoles({ records }: Target, value: Roles, signal: AbortSignal): Promise<void> {
+  return records.write({ name: record, value, signal })
+}
+
+/** A record that replaces `known`, and those of lost clusters that were made before now. */
+export function laterRoles(known: Roles, roles: Omit<Roles, 'version' | 'atMs'>, nowMs: number): Roles {
+  return { ...roles, version: 1, atMs: Math.max(known.atMs + 1, nowMs) }
+}
+
+/** Whether the records name `to` as the active cluster. One that was lost believes so, too: only the mark knows better. */
+export function isBelievedActive(known: Roles, to: string): boolean {
+  return known.moving === undefined && known.active === to
+}
+
+/**
+ * The record of a failover: that of an interrupted one, a new one, or no failover if `to` has the newest data. Pure.
+ * `marked` is the cluster that the mark beside the copies names; it is only needed if {@link isBelievedActive}.
+ */
+export function rolesOfFailover(
+  known: Roles,
+  options: {
+    readonly to: string
+    readonly lost: readonly string[]
+    readonly marked: string | undefined
+    readonly nowMs: number
+  },
+): Roles {
+  const { to, lost, marked, nowMs } = options
+  const active = marked ?? known.active
+  if (isBelievedActive(known, to) && active === to) return laterRoles(known, known, nowMs)
+  const open = known.moving?.to === to ? known.moving : undefined
+  const isLost = (open?.isLost ?? false) || lost.includes(active)
+  return laterRoles(known, { active, moving: { to, startedAtMs: open?.startedAtMs ?? nowMs, isLost } }, nowMs)
+}

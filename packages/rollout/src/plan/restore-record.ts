@@ -1,0 +1,80 @@
+import { CodedError } from '@windlass/errors/coded-error'
+import type { RecordStore } from '@windlass/target/target'
+import { z } from 'zod'
+
+const volumeSchema = z.object({
+  claim: z.string(),
+  from: z.enum(['snapshot', 'copy', 'archive']),
+  id: z.string(),
+  atMs: z.number(),
+  size: z.string().optional(),
+  formerName: z.string().optional(),
+  /** Volume with the restored data, once it is complete. */
+  restored: z.string().optional(),
+  /** Volume that the claim had before. */
+  replaced: z.string().optional(),
+})
+
+/** A restore of one component, recorded so that it can be continued and undone. */
+export const restoreSchema = z.object({
+  /** Version 1 had no number, no `undoing` and no `previous`. */
+  version: z.literal(2).default(2),
+  id: z.string(),
+  startedAtMs: z.number(),
+  /** `filled`: the volumes may be exchanged at any time from now on. `undoing`: they may be exchanged back. */
+  state: z.enum(['filling', 'filled', 'restored', 'undoing']),
+  /** Whether there are replicas to stop and start again. */
+  isDeployed: z.boolean(),
+  volumes: z.array(volumeSchema),
+  /** The finished restore before it, which can still be undone if this one is given up while it fills. */
+  previous: z.unknown().optional(),
+})
+
+export type Restore = z.infer<typeof restoreSchema>
+
+/** What volumes are filled for. Only those of a `restore` are ever given to the replicas. */
+export const purposeSchema = z.enum(['restore', 'beside', 'drill'])
+
+/** The record of one component. */
+export interface RestoreRecord {
+  readonly records: RecordStore
+  readonly purpose: z.infer<typeof purposeSchema>
+  readonly component: string
+  readonly signal: AbortSignal
+}
+
+function nameOf({ purpose, component }: RestoreRecord): string {
+  return `${purpose}-of-${component}`
+}
+
+/** The restore that was not finished, or the last one. Throws `ROLLOUT_RECORD_INVALID`. */
+export async function readRestore(record: RestoreRecord): Promise<Restore | undefined> {
+  const name = nameOf(record)
+  const parsed = restoreSchema.optional().safeParse(await record.records.read({ name, signal: record.signal }))
+  if (parsed.success) return parsed.data
+  throw new CodedError(
+    'ROLLOUT_RECORD_INVALID',
+    `The record ${name} cannot be read: ${z.prettifyError(parsed.error)}`,
+    {
+      hint: 'It is damaged, or a newer version of Windlass wrote it. Run the command with that version.',
+      details: { record: name },
+    },
+  )
+}
+
+/** Stores a restore, or with `undefined` deletes its record. */
+export function writeRestore(record: RestoreRecord, value: Restore | undefined): Promise<void> {
+  const { records, signal } = record
+  const name = nameOf(record)
+  return value === undefined ? records.remove({ name, signal }) : records.write({ name, value, signal })
+}
+
+/** Name of the claim with the restored data while the replica does not have it. */
+export function restoredName(claim: string, id: string): string {
+  return `${claim}-restored-${id}`
+}
+
+/** Name of the claim that keeps the data from before a restore. */
+export function replacedName(claim: string, id: string): string {
+  return `${claim}-replaced-${id}`
+}

@@ -1,0 +1,99 @@
+import { CodedError, isCodedError } from '@windlass/errors/coded-error'
+import type { BackupPlace } from '@windlass/target/drill'
+import type { Volumes } from '@windlass/target/target'
+import { type BackedUpComponent, type FoundBackup, type ListRequest, newerFormat } from '@windlass/target/volumes'
+
+/** Limits the backups to choose from. */
+export interface BackupChoice {
+  readonly sinceMs?: number | undefined
+  readonly atMs?: number | undefined
+  readonly from?: BackupPlace | undefined
+  readonly formerName?: string | undefined
+}
+
+/**
+ * One component, one replica of it (`database-0`), or without `name` all components. Throws `CLUSTER_NO_BACKUP` if there
+ * is none of this name with backups.
+ */
+export function chooseBackedUp(
+  all: readonly BackedUpComponent[],
+  name: string | undefined,
+): readonly BackedUpComponent[] {
+  const whole = all.filter(({ component }) => name === undefined || component === name)
+  if (whole.length > 0) return whole
+  for (const backedUp of all) {
+    const replicas = backedUp.replicas.filter(({ ordinal }) => `${backedUp.component}-${ordinal}` === name)
+    if (replicas.length > 0) return [{ ...backedUp, replicas }]
+  }
+  const known = all.map(({ component }) => component).join(', ')
+  const remedy = known === '' ? 'Add `backup` to a component with a volume, and deploy it.' : `Choose one of ${known}.`
+  throw new CodedError('CLUSTER_NO_BACKUP', `${name ?? 'The release'} has no backups that Windlass can read.`, {
+    hint: `${remedy} Archives of other programs are restored with these programs.`,
+  })
+}
+
+/** The places to look in. Throws `CLUSTER_NO_BACKUP` if copies are wanted of a component without any. */
+export function placesToSearch(
+  { component, places }: BackedUpComponent,
+  { from }: BackupChoice,
+): readonly BackupPlace[] {
+  if (from === 'copy' && !places.includes(from))
+    throw new CodedError('CLUSTER_NO_BACKUP', `${component} has no copies outside the cluster.`, {
+      hint: 'Add `copies` to its backup, and deploy it.',
+    })
+  return from === undefined ? places : [from]
+}
+
+/** All backups in these places. A place that cannot be read may have the newest one, so that is an error. */
+export async function findBackups(
+  volumes: Volumes,
+  places: readonly BackupPlace[],
+  request: Omit<ListRequest, 'from'>,
+): Promise<readonly FoundBackup[]> {
+  const found: FoundBackup[] = []
+  for (const from of places) {
+    try {
+      found.push(...(await volumes.listBackups({ ...request, from })))
+    } catch (cause) {
+      if (from === places[0] || !isCodedError(cause)) throw cause
+      const hint = `A newer backup may be there. Correct the cause, or pass --from ${places[0]} to do without it.`
+      throw new CodedError(cause.code, cause.message, { hint, cause })
+    }
+  }
+  return found
+}
+
+/**
+ * The newest usable backup of each claim, wherever it is. Of two with the same time the earlier one in `found` wins,
+ * which is restored faster. Pure. Throws `CLUSTER_NO_BACKUP`.
+ */
+export function newestBackups(
+  found: readonly FoundBackup[],
+  claims: readonly string[],
+  { sinceMs = 0, atMs = Number.POSITIVE_INFINITY }: BackupChoice,
+): readonly FoundBackup[] {
+  const own = found.filter(({ claim }) => claims.includes(claim)).toSorted((one, other) => other.atMs - one.atMs)
+  const inTime = own.filter((backup) => backup.atMs >= sinceMs && backup.atMs <= atMs)
+  // Passing over a complete backup of this release would silently lose data.
+  const whole = inTime.filter(({ problem }) => problem === undefined || problem === newerFormat)
+  const chosen = claims.flatMap((claim) => whole.find((backup) => backup.claim === claim) ?? [])
+  if (chosen.length === claims.length && chosen.every(({ problem }) => problem === undefined)) return chosen
+
+  const timeOf = (backup: FoundBackup) => new Date(backup.atMs).toISOString()
+  const bad = [...chosen, ...inTime].find(({ problem }) => problem !== undefined)
+  const why = bad ? ` The ${bad.from} of ${timeOf(bad)} is refused: ${bad.problem}.` : ''
+  const oldest = own.findLast(({ problem }) => problem === undefined)
+  const remedy =
+    oldest === undefined
+      ? 'If the component had another name, pass that to --former-name.'
+      : oldest.atMs > atMs
+        ? `The oldest is of ${timeOf(oldest)}.`
+        : '--at chooses an earlier one.'
+  throw new CodedError(
+    'CLUSTER_NO_BACKUP',
+    `There is no usable backup of ${claims.join(', ')}.${why} Nothing was changed.`,
+    {
+      hint: `\`windlass backup list\` shows all backups. ${remedy}`,
+    },
+  )
+}

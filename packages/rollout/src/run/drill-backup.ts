@@ -1,0 +1,82 @@
+import { isCodedError } from '@windlass/errors/coded-error'
+import { type Drill, drillPrefix, isGoodDrill } from '@windlass/target/drill'
+import type { Target } from '@windlass/target/target'
+import { compareRestoredBlocks } from '../gates/restored-blocks.ts'
+import type { AnyOperationOf } from '../plan/action-operation.ts'
+import type { Clock } from '../plan/clock.ts'
+import { findBackups, newestBackups } from './choose-backups.ts'
+import { discardVolumes, fillVolumes, type VolumeWork, volumesOf } from './volume-operations.ts'
+
+interface DrillWork extends VolumeWork {
+  readonly clock: Clock
+  /** Aborts only when nothing may be changed any more, so that an interrupted drill can clean up. */
+  readonly abandonSignal: AbortSignal
+}
+
+/**
+ * Restores one replica where it reaches nothing, checks it there, and records the result. Everything is deleted again,
+ * also what a killed drill has left. Data that is not proven is a result, not an error.
+ */
+export async function drillBackup(operation: AnyOperationOf<'drill'>, work: DrillWork): Promise<void> {
+  const { target, component, signal, abandonSignal } = work
+  const volumes = volumesOf(target)
+  const cleanUp = async () => {
+    await volumes.endDrill({ signal: abandonSignal })
+    await discardVolumes('drill', { ...work, signal: abandonSignal })
+  }
+  await cleanUp()
+  try {
+    const result = await attempt(operation, work)
+    await target.records.write({ name: `${drillPrefix}${component}`, value: result, signal })
+    await volumes.publishDrill({ ...work, isGood: isGoodDrill(result) })
+  } finally {
+    await cleanUp()
+  }
+}
+
+async function attempt(operation: AnyOperationOf<'drill'>, work: DrillWork): Promise<Drill> {
+  const { from, claim, allowedTookMs, allowedLostMs, check, isIdle } = operation
+  const { target, component, report, signal } = work
+  const volumes = volumesOf(target)
+  const atMs = volumes.nowMs()
+  let backupMs = atMs
+  let isRestored = false
+  const resultOf = (isProven: boolean, detail: string): Drill => ({
+    component,
+    atMs,
+    from,
+    isProven,
+    isRestored,
+    detail,
+    allowedTookMs,
+    allowedLostMs,
+    tookMs: volumes.nowMs() - atMs,
+    lostMs: Math.max(0, atMs - backupMs),
+  })
+  try {
+    const chosen = newestBackups(await findBackups(volumes, [from], { ...work, isApplied: true }), [claim], {})
+    backupMs = chosen[0]?.atMs ?? atMs
+    report(`restoring the ${from} of ${new Date(backupMs).toISOString()}`)
+    const planned = {
+      version: 2,
+      id: atMs.toString(36),
+      startedAtMs: atMs,
+      state: 'filling',
+      isDeployed: false,
+    } as const
+    const filled = await fillVolumes({ purpose: 'drill', restore: { ...planned, volumes: [...chosen] } }, work)
+    isRestored = true
+    const volume = filled.volumes[0]?.restored ?? ''
+    const { gates = [] } = work.rendered.workloads.find((workload) => workload.component === component) ?? {}
+    const spec = gates.find((gate) => gate.kind === 'chain')
+    const judge =
+      spec &&
+      ((restored: Target, limit: AbortSignal) =>
+        compareRestoredBlocks({ ...work, signal: limit, spec, restored, backupMs }))
+    const request = { ...work, volume, allowedMs: allowedTookMs, check, isIdle, judge }
+    return resultOf(true, await volumes.startDrill(request))
+  } catch (error) {
+    signal.throwIfAborted()
+    return resultOf(false, isCodedError(error) ? error.message : 'it did not pass its checks in time')
+  }
+}

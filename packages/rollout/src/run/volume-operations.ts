@@ -1,0 +1,112 @@
+import { CodedError } from '@windlass/errors/coded-error'
+import type { Target, Volumes } from '@windlass/target/target'
+import type { VolumeRequest } from '@windlass/target/volumes'
+import type { AnyOperationOf, RunnablePlan } from '../plan/action-operation.ts'
+import { membersOf, quorumWhileStopping } from '../plan/quorum.ts'
+import {
+  type Restore,
+  type RestoreRecord,
+  readRestore,
+  replacedName,
+  restoredName,
+  restoreSchema,
+  writeRestore,
+} from '../plan/restore-record.ts'
+
+/** An operation on the volumes of one component. */
+export interface VolumeWork extends VolumeRequest {
+  readonly target: Target
+}
+
+/** The volumes of a target. Throws `ROLLOUT_NO_VOLUMES` if it keeps no backups. */
+export function volumesOf({ volumes, description }: Target): Volumes {
+  if (volumes !== undefined) return volumes
+  throw new CodedError('ROLLOUT_NO_VOLUMES', `There are no backups on ${description}.`, {
+    hint: 'Name a stack file and an environment on a cluster with --file and --env.',
+  })
+}
+
+function recordOf({ target, component, signal }: VolumeWork, purpose: RestoreRecord['purpose']): RestoreRecord {
+  return { records: target.records, purpose, component, signal }
+}
+
+/** Fills new volumes while everything keeps running. Only those that the restore still lacks are filled. */
+export async function fillVolumes(
+  { restore, purpose }: Pick<AnyOperationOf<'fill-volumes'>, 'restore' | 'purpose'>,
+  work: VolumeWork,
+): Promise<Restore> {
+  const record = recordOf(work, purpose)
+  let current = restore
+  await writeRestore(record, current)
+  for (const backup of restore.volumes.filter(({ restored }) => restored === undefined)) {
+    const claim = restoredName(backup.claim, restore.id)
+    const filled = { ...backup, ...(await volumesOf(work.target).fill({ ...work, backup, claim })) }
+    current = { ...current, volumes: current.volumes.map((other) => (other === backup ? filled : other)) }
+    await writeRestore(record, current)
+  }
+  if (purpose === 'beside') await writeRestore(record, { ...current, state: 'restored' })
+  return current
+}
+
+/** Gives up a restore that no replica has used: its volumes hold nothing but what the backups have. */
+export async function discardVolumes(purpose: RestoreRecord['purpose'], work: VolumeWork): Promise<void> {
+  const { target, signal } = work
+  const record = recordOf(work, purpose)
+  const restore = await readRestore(record)
+  if (restore?.state !== 'filling') return
+  for (const { claim } of restore.volumes)
+    await volumesOf(target).discard({ claim: restoredName(claim, restore.id), signal })
+  await writeRestore(record, restoreSchema.optional().parse(restore.previous))
+}
+
+/** Gives the replicas the restored volumes, or those from before. The volumes that they had are kept. */
+export async function exchangeVolumes(operation: AnyOperationOf<'exchange-volumes'>, work: VolumeWork): Promise<void> {
+  const { replicas, isDeployed, direction } = operation
+  const record = recordOf(work, 'restore')
+  const found = await readRestore(record)
+  if (found === undefined) throw noRestore(work.component)
+  // Filling may have taken hours. An exchange that has begun is finished in any case.
+  const hasBegun = found.state === 'filled' || found.state === 'undoing'
+  if (operation.keepsQuorum && !hasBegun) await requireQuorum(operation, work)
+  const isUndo = direction === 'undo'
+  const restore: Restore = { ...found, isDeployed, previous: undefined, state: isUndo ? 'undoing' : 'filled' }
+  await writeRestore(record, restore)
+  const bindings = restore.volumes
+    .flatMap(({ claim, restored, replaced }) => [
+      { claim, volume: isUndo ? replaced : restored },
+      isUndo
+        ? { claim: restoredName(claim, restore.id), volume: restored }
+        : { claim: replacedName(claim, restore.id), volume: replaced },
+    ])
+    .flatMap(({ claim, volume }) => (volume === undefined ? [] : { claim, volume }))
+  const restarted = isDeployed ? replicas.map(({ name }) => name) : []
+  await volumesOf(work.target).exchange({ ...work, bindings, restarted })
+  await writeRestore(record, isUndo ? undefined : { ...restore, state: 'restored' })
+}
+
+async function requireQuorum(
+  { resource, replicas }: AnyOperationOf<'exchange-volumes'>,
+  { target, rendered, signal }: VolumeWork,
+): Promise<void> {
+  const workload = rendered.workloads.find((candidate) => candidate.resource === resource)
+  const observed = (await target.observe({ isQuick: true, signal })).resources.find(({ id }) => id === resource)
+  const stopped = replicas.map(({ ordinal }) => ordinal)
+  quorumWhileStopping(workload, membersOf(workload, observed), stopped)
+}
+
+export function noRestore(component: string): CodedError {
+  return new CodedError('CLUSTER_NO_RESTORE', `There is no restore of ${component} to undo.`, {
+    hint: 'A restore can be undone once, if the component had volumes before it, and until these are deleted.',
+  })
+}
+
+/**
+ * Gives up the restores of a plan that has met a backup which cannot be read. Continuing would fail in the same way, so
+ * the next attempt chooses again.
+ */
+export async function discardFilled(plan: RunnablePlan, target: Target, signal: AbortSignal): Promise<void> {
+  for (const operation of plan.operations.filter((one) => one.kind === 'fill-volumes')) {
+    const { purpose, component } = operation
+    await discardVolumes(purpose, { target, rendered: plan.rendered, component, report() {}, signal })
+  }
+}

@@ -1,0 +1,131 @@
+import type { BackupPlace } from './drill.ts'
+import type { Rendered, Resource } from './resource.ts'
+
+/** A component whose volumes have backups. */
+export interface BackedUpComponent {
+  readonly component: string
+  /** Id of the resource with the replicas. */
+  readonly resource: string
+  /** Where it has backups, the fastest first. */
+  readonly places: readonly BackupPlace[]
+  readonly replicas: readonly BackedUpReplica[]
+}
+
+export interface BackedUpReplica {
+  readonly ordinal: number
+  /** `shop-database-0` */
+  readonly name: string
+  /** Name under which it finds its volume: `data-shop-database-0`. */
+  readonly claim: string
+}
+
+/** A backup of one volume. */
+export interface FoundBackup {
+  readonly claim: string
+  readonly from: BackupPlace
+  /** Name of the VolumeSnapshot, ID of the copy, or path of the archive. */
+  readonly id: string
+  /** When the data was as in the backup. */
+  readonly atMs: number
+  /** Size of the volume that a snapshot needs. */
+  readonly size?: string | undefined
+  /** Why it cannot be restored. */
+  readonly problem?: string | undefined
+  /** The name that the component had when it was taken, if that is another one. */
+  readonly formerName?: string | undefined
+}
+
+/** The problem of a backup that is complete, so that passing over it would lose data. */
+export const newerFormat = 'a newer version of Windlass wrote it'
+
+/** A request about the volumes of one component of a release. */
+export interface VolumeRequest {
+  readonly rendered: Rendered
+  readonly component: string
+  /** Called with what it waits for, at least every 15 seconds. */
+  readonly report: (wait: string) => void
+  readonly signal: AbortSignal
+}
+
+export interface ListRequest extends VolumeRequest {
+  readonly from: BackupPlace
+  readonly formerName?: string | undefined
+  /** `false` if the target lacks the objects of `rendered`: what the list needs is then created, and deleted again. */
+  readonly isApplied: boolean
+}
+
+/** A claim, and the volume that it is to have. */
+export interface VolumeBinding {
+  readonly claim: string
+  readonly volume: string
+}
+
+/** `Restored` is the target in which the restored replica runs. */
+export interface DrillRequest<Restored> extends VolumeRequest {
+  /** The volume with the restored data of the first replica. It is deleted by {@link VolumeOperations.endDrill}. */
+  readonly volume: string
+  readonly allowedMs: number
+  /** Command that must succeed in the restored replica. */
+  readonly check?: readonly string[] | undefined
+  /** Runs only `check`, for a program that cannot start without its other replicas. */
+  readonly isIdle: boolean
+  /** Judges the restored replica once it runs, and returns what proves it. If omitted, it must become ready. */
+  readonly judge?: ((restored: Restored, signal: AbortSignal) => Promise<string>) | undefined
+}
+
+/** Operations on the volumes of a target and on their backups. Each can be repeated after any failure or `kill -9`. */
+export interface VolumeOperations<Restored> {
+  /** The time by the clock that dates the backups. */
+  nowMs(): number
+
+  /** The components of a release whose volumes can be restored. Pure. */
+  backedUp(rendered: Rendered): readonly BackedUpComponent[]
+  /** What must be applied before volumes are filled or backed up, and what again afterwards. Pure. */
+  preparation(
+    rendered: Rendered,
+    isApplied: boolean,
+  ): { readonly before: readonly Resource[]; readonly after: readonly Resource[] }
+  /** The components whose copies `next` opens with other secrets than `running`. Pure. */
+  changedAccess(running: Rendered, next: Rendered): readonly string[]
+
+  /** The backups in one place, the newest first. All but snapshots are read by a temporary pod. Throws if they are unknown. */
+  listBackups(request: ListRequest): Promise<readonly FoundBackup[]>
+  /** Opens the copies with the secrets of a release that is not applied yet, and throws if that fails. */
+  tryAccess(request: VolumeRequest): Promise<void>
+  /** Takes a backup as the schedule does. `isQuick` leaves out the copies if there are snapshots. */
+  takeBackup(request: VolumeRequest & { readonly isQuick?: boolean }): Promise<void>
+
+  /**
+   * Creates the claim `claim` with the data of a backup. Returns its volume, and the one that the replica has now. Throws
+   * `CLUSTER_BACKUP_POD_FAILED` if the backup cannot be read.
+   */
+  fill(
+    request: VolumeRequest & { readonly backup: FoundBackup; readonly claim: string },
+  ): Promise<{ readonly restored: string; readonly replaced: string | undefined }>
+  /** Deletes a claim that `fill` has created, with its volume. */
+  discard(request: { readonly claim: string; readonly signal: AbortSignal }): Promise<void>
+  /** Gives claims other volumes, and deletes none. The replicas `restarted` are stopped meanwhile. */
+  exchange(
+    request: VolumeRequest & { readonly bindings: readonly VolumeBinding[]; readonly restarted: readonly string[] },
+  ): Promise<void>
+
+  /** Starts one replica with restored data where it reaches nothing. Returns what proves the data, or throws why not. */
+  startDrill(request: DrillRequest<Restored>): Promise<string>
+  /** Deletes what `startDrill` has created. */
+  endDrill(request: Pick<VolumeRequest, 'signal'>): Promise<void>
+  /** Lets alerts see the result of a drill. */
+  publishDrill(request: VolumeRequest & { readonly isGood: boolean }): Promise<void>
+
+  /** Writes the name of the active cluster beside the copies, so that no other one starts the component or backs it up. */
+  markActive(request: VolumeRequest & { readonly cluster: string }): Promise<void>
+  /** The cluster that the mark names; `undefined` before the first failover. Throws if that is unknown. */
+  markedActive(request: VolumeRequest): Promise<string | undefined>
+
+  /** Stores the password of copies in a Secret. Returns `false` if that exists, and leaves it as it is. */
+  createPassword(request: {
+    readonly name: string
+    readonly key: string
+    readonly password: string
+    readonly signal: AbortSignal
+  }): Promise<boolean>
+}

@@ -1,0 +1,71 @@
+import { CodedError, isCodedError } from '@windlass/errors/coded-error'
+import type { Precondition } from '@windlass/rollout/release-context'
+import { refuseOpenRestores } from '@windlass/rollout/restore-volumes'
+import { hasPassword } from '@windlass/stack/copies-address'
+import { copiesOf } from '@windlass/stack/failover'
+import { type Stack, stackSchema } from '@windlass/stack/stack'
+import type { Target } from '@windlass/target/target'
+
+/** Refuses a release while a restore is unfinished. A plan only warns. */
+export function restorePrecondition(target: Target, signal: AbortSignal, warn?: (text: string) => void): Precondition {
+  return async ({ rendered, current }) => {
+    const { volumes } = target
+    if (
+      volumes === undefined ||
+      [rendered, current?.rendered].every((one) => !one || volumes.backedUp(one).length === 0)
+    )
+      return
+    await refuseOpenRestores(target, rendered, signal).catch((error: unknown) => {
+      if (warn === undefined || !isCodedError(error, 'ROLLOUT_RESTORE_OPEN')) throw error
+      warn(`${error.message} A deploy is refused until it is.`)
+    })
+  }
+}
+
+/** Throws `WINDLASS_PASSWORD_IN_ADDRESS` for such a destination of copies, unless the `running` stack has it already. */
+export function refusePasswordInAddress({ components }: Stack, running?: Stack): void {
+  for (const [name, component] of Object.entries(components)) {
+    const to = copiesOf(component)?.to
+    if (to === undefined || !hasPassword(to) || copiesOf(running?.components[name])?.to === to) continue
+    throw new CodedError(
+      'WINDLASS_PASSWORD_IN_ADDRESS',
+      `The destination of the copies of ${name} contains a password.`,
+      {
+        hint: 'Everyone who may read pods would see it. Remove it from `to`, and set restic-rest-username and restic-rest-password under `secrets`.',
+      },
+    )
+  }
+}
+
+export function addressPrecondition(stack: Stack): Precondition {
+  return ({ releases }) =>
+    refusePasswordInAddress(stack, stackSchema.safeParse(releases.findLast(isGood)?.description).data)
+}
+
+function isGood({ status }: { readonly status: string }): boolean {
+  return status === 'deployed' || status === 'applied'
+}
+
+/** Opens the copies with the secrets of a release before it depends on them. Throws `WINDLASS_COPIES_CLOSED`. */
+export function accessPrecondition(options: {
+  readonly target: Target
+  readonly isPlanned: boolean
+  readonly say: (line: string) => void
+  readonly signal: AbortSignal
+}): Precondition {
+  const { isPlanned, say, signal } = options
+  const { volumes } = options.target
+  return async ({ plan, rendered, current }) => {
+    if (volumes === undefined || current === undefined || plan.obstacles.length > 0) return
+    for (const component of volumes.changedAccess(current.rendered, rendered)) {
+      say(`The secrets of the copies of ${component} change: they are tried first.`)
+      if (isPlanned) continue
+      await volumes.tryAccess({ rendered, component, report: say, signal }).catch((cause: unknown) => {
+        if (!isCodedError(cause)) throw cause
+        const message = `Nothing was changed: the new secrets do not open the copies of ${component}. ${cause.message}`
+        const hint = 'Add a new password to the copies first, with `restic key add`. --no-backup skips this check.'
+        throw new CodedError('WINDLASS_COPIES_CLOSED', message, { hint })
+      })
+    }
+  }
+}

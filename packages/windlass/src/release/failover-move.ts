@@ -1,0 +1,124 @@
+import { parseResourceId } from '@windlass/cluster/live-object'
+import { CodedError, isCodedError } from '@windlass/errors/coded-error'
+import { isActiveOnly } from '@windlass/render/kubernetes/failover'
+import { moveData, type Site } from '@windlass/rollout/move-data'
+import { planFence, planMarks, planProof } from '@windlass/rollout/plan-failover'
+import { isBelievedActive, type Roles, rolesOfFailover } from '@windlass/rollout/roles'
+import type { ObservedResource } from '@windlass/target/observation'
+import { type CommandContext, usageError } from '../command.ts'
+import type { StepReporter } from '../reporters/step-reporter.ts'
+import type { Cluster, Clusters } from './clusters.ts'
+import { procedureOf } from './procedure.ts'
+import { untilReplicated } from './replication.ts'
+import { type ActiveForm, activeForm, type Steps } from './standby.ts'
+
+export interface FailoverChoice {
+  readonly to: string
+  /** Clusters that a person knows to be off. */
+  readonly lost?: readonly string[]
+  /** Milliseconds since the epoch. */
+  readonly at?: number | undefined
+  readonly dryRun?: boolean
+}
+
+/** A failover that is decided, and has changed nothing yet. */
+export interface Failover {
+  readonly clusters: Clusters
+  readonly next: ActiveForm
+  /** The active cluster, if it takes a last backup. */
+  readonly last: ActiveForm | undefined
+  readonly roles: Roles
+  /** Whether data moves to another cluster. */
+  readonly isMoved: boolean
+  /** Whether data moves, and no earlier command has begun that. */
+  readonly isNew: boolean
+  readonly lost: readonly string[]
+  readonly atMs: number | undefined
+}
+
+/** Finds out which cluster has the newest data. A dry run starts no pod, and so goes by the records alone. */
+export async function decideFailover(
+  options: {
+    readonly clusters: Clusters & { readonly roles: Roles }
+    readonly next: ActiveForm
+    readonly choice: FailoverChoice
+  },
+  { say, signal }: Steps,
+): Promise<Failover> {
+  const { clusters, next, choice } = options
+  const { lost = [], at: atMs, dryRun } = choice
+  const { name: to, volumes, rendered, copied } = next
+  const component = copied[0]?.component
+  const isAsked = component !== undefined && !dryRun && isBelievedActive(clusters.roles, to)
+  const marked = isAsked ? await volumes.markedActive({ rendered, component, report: say, signal }) : undefined
+  const roles = rolesOfFailover(clusters.roles, { to, lost, marked, nowMs: Date.now() })
+  const { active, moving } = roles
+  const isMoved = moving !== undefined && active !== to
+  const former = isMoved && !moving.isLost ? clusters.answering.find(({ name }) => name === active) : undefined
+  const last = former && (await activeForm(former, signal))
+  return { clusters, next, last, roles, isMoved, isNew: isMoved && clusters.roles.moving?.to !== to, lost, atMs }
+}
+
+function runsOnlyIfActive({ stack }: Cluster): (resource: ObservedResource) => boolean {
+  return ({ id, component }) => isActiveOnly(stack, component, parseResourceId(id).kind)
+}
+
+/** The steps of a failover in words, as far as they are known before it begins. Changes nothing. */
+export async function failoverSteps(failover: Failover, signal: AbortSignal): Promise<readonly string[]> {
+  const { clusters, next, last, roles, isMoved, isNew, lost } = failover
+  const steps: string[] = []
+  for (const cluster of clusters.answering.filter(({ name }) => isMoved || name !== next.name)) {
+    const { name, target } = cluster
+    const running = (await target.observe({ isQuick: true, signal })).resources.filter(runsOnlyIfActive(cluster))
+    const own = name === last?.name ? last : undefined
+    const inWords = ({ reason }: { readonly reason: string }) => `${name}: ${reason}`
+    if (own !== undefined && isNew) steps.unshift(...planProof(own, running).operations.map(inWords))
+    steps.push(...planFence(running, { last: own, isLost: lost.includes(name) }).operations.map(inWords))
+  }
+  const own = [
+    ...(roles.moving ? planMarks(next, next.name).operations.map(({ reason }) => reason) : []),
+    ...(isMoved ? next.copied.map(({ component }) => `restoring the newest copy of ${component}`) : []),
+    'starting its release as the active cluster',
+  ]
+  const standbys = clusters.answering.filter(({ name }) => name !== next.name && !lost.includes(name))
+  return [
+    ...steps,
+    ...own.map((step) => `${next.name}: ${step}`),
+    ...standbys.map(({ name }) => `${name}: becoming a standby`),
+  ]
+}
+
+/** Stops all other clusters, and moves the data to the next one. Returns the record that names it as the active one. */
+export async function move(failover: Failover, context: CommandContext, reporter: StepReporter): Promise<Roles> {
+  const { clusters, next, last, isNew } = failover
+  const sites = clusters.answering.map(
+    (cluster): Site => ({
+      name: cluster.name,
+      roles: cluster.roles,
+      context: procedureOf('failover', cluster.target, context, { emit: reporter.emitter(cluster.name) }),
+      isActiveOnly: runsOnlyIfActive(cluster),
+      report: (wait) => reporter.step(`${cluster.name}: ${wait}`),
+    }),
+  )
+  const sited = (form: ActiveForm) => ({ ...form, site: sites.find(({ name }) => name === form.name) as Site })
+  return moveData({
+    ...failover,
+    sites,
+    isContinued: !isNew,
+    next: sited(next),
+    last: last && sited(last),
+    untilReplicated: (wantedMs, signal) => untilReplicated(next, wantedMs, { say: reporter.step, signal }),
+  }).catch((error: unknown) => {
+    throw isCodedError(error, 'ROLLOUT_FAILOVER_STOPPED') ? withCodeOfCause(error) : error
+  })
+}
+
+/** Pipelines tell the causes of a failover that has stopped by their codes. */
+function withCodeOfCause(error: CodedError): CodedError {
+  const { message, hint, details } = error
+  const { step, kind, resource, cluster, code } = details
+  if (step === 'begin') return usageError(message, hint)
+  if (kind === 'remove')
+    return new CodedError('WINDLASS_NOT_STOPPED', `${resource} may still run in ${cluster}.`, { hint, cause: error })
+  return typeof code === 'string' ? new CodedError(code, message, { hint }) : error
+}

@@ -1,0 +1,61 @@
+import { expectedRelease, readRecentReleases } from '@windlass/rollout/history'
+import type { BackedUpRelease } from '@windlass/rollout/restore-volumes'
+import { isStandby, moves } from '@windlass/stack/failover'
+import { parseStack, type Stack } from '@windlass/stack/stack'
+import type { Volumes } from '@windlass/target/target'
+import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
+import type { OpenedTarget } from '../target/opened-target.ts'
+import { renderStack } from './render-stack.ts'
+import { openRunningTarget, type RunningFlags } from './running-release.ts'
+import { loadWanted } from './wanted-stack.ts'
+
+export interface BackupFlags extends RunningFlags {
+  readonly component?: string | undefined
+}
+
+/** A release with backups, on its target. */
+export interface OpenedBackups extends AsyncDisposable {
+  readonly target: OpenedTarget
+  readonly volumes: Volumes
+  readonly release: BackedUpRelease
+  readonly stack: Stack
+  /** The result of a command that has nothing to do here, because this is a standby. */
+  readonly elsewhere: CommandResult | undefined
+}
+
+/**
+ * Opens the release of a cluster, or what a deploy of the stack file would make if the release was lost. Changes nothing.
+ * Throws `WINDLASS_USAGE` for a release on this machine.
+ */
+export async function openBackups(
+  flags: BackupFlags,
+  context: CommandContext,
+  command: string,
+): Promise<OpenedBackups> {
+  const { file, env, component } = flags
+  await using opening = new AsyncDisposableStack()
+  const target = opening.use(await openRunningTarget(flags, context, command, ...(component ? [component] : [])))
+  const { volumes, records } = target
+  const signal = context.interruption.drain
+  if (volumes === undefined)
+    throw usageError(
+      `\`${command}\` is for releases on a cluster.`,
+      'Name the stack file and its environment with --file and --env. On this machine, stop the release and copy its state directory.',
+    )
+  const running = expectedRelease(await readRecentReleases({ records, signal }))
+  const stack = running?.description
+    ? parseStack(running.description)
+    : (await loadWanted({ file, env }, context)).stack
+  const rendered = running?.rendered ?? (await target.prepare(await renderStack(stack), { missing: 'refuse', signal }))
+  const isMoving = component ? moves(stack, component) : volumes.backedUp(rendered).length === 0
+  const lines = [`a standby: its data is backed up in ${stack.failover?.active}`]
+  const opened = opening.move()
+  return {
+    target,
+    volumes,
+    release: { rendered, isApplied: running !== undefined, number: running?.number },
+    stack,
+    elsewhere: isStandby(stack) && isMoving ? done({ target: target.description, isStandby: true }, lines) : undefined,
+    [Symbol.asyncDispose]: () => opened.disposeAsync(),
+  }
+}

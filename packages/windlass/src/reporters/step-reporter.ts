@@ -1,0 +1,51 @@
+import type { RolloutEvent } from '@windlass/rollout/rollout-event'
+import type { CommandContext } from '../command.ts'
+import { durationText } from './duration-text.ts'
+
+/** Prints the steps of a recovery on stderr. */
+export interface StepReporter extends Disposable {
+  /** Prints one step, or what it waits for. */
+  readonly step: (text: string) => void
+  /** Prints the events of a plan; `place` precedes each line. */
+  readonly emitter: (place?: string) => (event: RolloutEvent) => void
+  readonly emit: (event: RolloutEvent) => void
+  /** Stops repeating the last step, because the command asks a question, or another reporter takes over. */
+  readonly rest: () => void
+}
+
+/** A step is repeated after this time without output. */
+const repeatMs = 25_000
+
+/**
+ * One line for each step, and no live view, which would draw over a question. With `--json` the events of plans are JSON
+ * lines. A step that takes long is repeated, so that no wait is silent.
+ */
+export function stepReporter({ terminal, format }: Pick<CommandContext, 'terminal' | 'format'>): StepReporter {
+  let timer: NodeJS.Timeout | undefined
+  const rest = () => clearInterval(timer)
+  const write = (line: string) => terminal.stderr.write(`${line}\n`)
+  const step = (text: string) => {
+    rest()
+    write(text)
+    const sinceMs = Date.now()
+    timer = setInterval(() => write(`${text} (for ${durationText(Date.now() - sinceMs)})`), repeatMs).unref()
+  }
+  const emitter = (place?: string) => (event: RolloutEvent) => {
+    if (format === 'json') return write(JSON.stringify(event))
+    for (const line of linesOf(event)) step(place === undefined ? line : `${place}: ${line}`)
+  }
+  return { step, emitter, emit: emitter(), rest, [Symbol.dispose]: rest }
+}
+
+function linesOf(event: RolloutEvent): readonly string[] {
+  switch (event.type) {
+    case 'plan-started':
+      return event.warnings.map((warning) => `warning: ${warning}`)
+    case 'operation-started':
+      return [event.reason]
+    case 'operation-progress':
+      return [`${event.component}: ${event.verdict.reason}`]
+    default:
+      return []
+  }
+}

@@ -1,0 +1,22 @@
+import { afterAll, expect, test } from 'vitest'
+import { kubectl } from './harness/kubectl.ts'
+import { postgres } from './harness/postgres.ts'
+import { mirror, twoRegions } from './harness/two-regions.ts'
+
+const { eu, us, ends, sql, write, serveCopies, remove } = twoRegions()
+
+afterAll(remove)
+
+test('a planned failover moves every row to the standby, and stops the former database', async () => {
+  await write({ db: { ...postgres, backup: await serveCopies() } })
+  await ends(0, 'deploy')
+  await ends(0, 'backup', '--env', 'test/eu')
+  await sql(eu, 'create table orders as select generate_series(1, 100)')
+  expect(await ends(0, 'failover', '--to', 'us', '--dry-run')).toMatch(
+    /before anything stops.*last backup of db.*us: restoring/s,
+  )
+  expect(await ends(0, 'failover', '--to', 'us', '--yes', ...mirror)).toContain('us is active')
+  expect(await sql(us, 'select count(*) from orders')).toBe('100')
+  expect(await kubectl(eu, 'get', 'statefulsets', '-o', 'name')).toBe('')
+  expect(await ends(0, 'history')).toMatch(/failover to us: stop.*failover to us: restore/s)
+})
