@@ -10,7 +10,7 @@ import type { StepReporter } from '../reporters/step-reporter.ts'
 import type { Cluster, Clusters } from './clusters.ts'
 import { procedureOf } from './procedure.ts'
 import { untilReplicated } from './replication.ts'
-import { type ActiveForm, activeForm, type Steps } from './standby.ts'
+import { type ActiveForm, formOfActive, type Steps } from './standby.ts'
 
 export interface FailoverChoice {
   readonly to: string
@@ -55,7 +55,7 @@ export async function decideFailover(
   const { active, moving } = roles
   const isMoved = moving !== undefined && active !== to
   const former = isMoved && !moving.isLost ? clusters.answering.find(({ name }) => name === active) : undefined
-  const last = former && (await activeForm(former, signal))
+  const last = former && (await formOfActive(former, signal))
   return { clusters, next, last, roles, isMoved, isNew: isMoved && clusters.roles.moving?.to !== to, lost, atMs }
 }
 

@@ -22,6 +22,19 @@ export interface ActiveForm extends Omit<Cluster, 'roles'>, ActiveRelease {
   readonly volumes: Volumes
 }
 
+/**
+ * The active cluster, for its last backups. They run with the objects that it has, which another version of Windlass may
+ * have rendered.
+ */
+export async function formOfActive(cluster: Cluster, signal: AbortSignal): Promise<ActiveForm> {
+  const form = await activeForm(cluster, signal)
+  const { rendered = form.rendered } =
+    expectedRelease(await readRecentReleases({ records: cluster.target.records, signal })) ?? {}
+  const running = form.volumes.backedUp(rendered).map(({ component }) => component)
+  // A failover to this cluster may have been cut short before its release was deployed.
+  return form.copied.every(({ component }) => running.includes(component)) ? { ...form, rendered } : form
+}
+
 export interface Steps {
   readonly signal: AbortSignal
   /** Called with each step in words. */
