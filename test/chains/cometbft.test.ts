@@ -83,7 +83,7 @@ test('an upgrade waits for its halt height, replaces all nodes together, and is 
     ${run[2]}`,
     'start',
   ]
-  const height = 30
+  const height = 60
   const old = { run: program(String(height)) }
   change(old)
   await place.done(['up', '--detach'])
@@ -92,7 +92,7 @@ test('an upgrade waits for its halt height, replaces all nodes together, and is 
   expect((await outcomeOf(place, ['deploy']))[1]).toContain('node did not halt at height 2')
 
   change({ ...old, upgrade: { height, run: ['sh', '-c', 'echo "error: the new program is broken"; exit 1'] } })
-  expect((await outcomeOf(place, ['deploy']))[1]).toMatch(/node: halted at height (28|29|30).*It was not rolled back/)
+  expect((await outcomeOf(place, ['deploy']))[1]).toMatch(/node: halted at height (58|59|60).*It was not rolled back/)
 
   change({ ...old, upgrade: { height, run: program('') } })
   await place.done(['deploy'])

@@ -42,7 +42,7 @@ function planHaltUpgrade(options: ChangeStep & { readonly workload: Workload }):
   const reason = applyReason(options, comparison)
   if (reason) sequence.apply(reason, 'hold')
   sequence.replace({ ordinals: [...comparison.stale, ...comparison.failed], quorum: 0 })
-  sequence.gate({ kind: 'component' })
+  if (sequence.changes() || !isSettled(options, comparison)) sequence.gate({ kind: 'component' })
   return sequence.end()
 }
 
