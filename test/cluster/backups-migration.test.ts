@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { CommandPlace } from './harness/command-place.ts'
 import { kubectl } from './harness/kubectl.ts'
-import { postgres, resources } from './harness/postgres.ts'
+import { onceRecovered, postgres, resources } from './harness/postgres.ts'
 
 const db = { ...postgres, backup: { method: 'snapshot', image: 'backup-tools:1' } }
 
@@ -15,7 +15,8 @@ describe('a release with a migration', { tags: 'rare' }, () => {
   let place: CommandPlace
 
   const psql = ['psql', '-h', '/tmp', '-U', 'postgres', '-Atc', 'select count(*) from orders']
-  const rows = async () => Number(await kubectl(place.namespace, 'exec', 'tested-db-0', '--', ...psql))
+  const rows = async () =>
+    Number(await kubectl(place.namespace, 'exec', 'tested-db-0', '--', ...onceRecovered, ...psql))
 
   beforeAll(async () => {
     const migrate = migration(run('create table if not exists orders as select generate_series(1, 1000) i'))

@@ -3,7 +3,7 @@ import { apiServer } from './harness/api-server.ts'
 import { CommandPlace } from './harness/command-place.ts'
 import { kubectl } from './harness/kubectl.ts'
 import { lookingOnly } from './harness/looking-only.ts'
-import { postgres } from './harness/postgres.ts'
+import { onceRecovered, postgres } from './harness/postgres.ts'
 
 const psql = ['psql', '-h', '/tmp', '-U', 'postgres']
 
@@ -25,7 +25,7 @@ describe('the rows of a database', () => {
   let place: CommandPlace
 
   const sql = async (statement: string) =>
-    (await kubectl(place.namespace, 'exec', 'tested-db-0', '--', ...psql, '-Atc', statement)).trim()
+    (await kubectl(place.namespace, 'exec', 'tested-db-0', '--', ...onceRecovered, ...psql, '-Atc', statement)).trim()
   const rows = () => sql("select count(*) || ' ' || sum(i) from orders")
 
   beforeAll(async () => {

@@ -12,3 +12,11 @@ export const postgres = {
   storage: { size: '1Gi', reclaim: 'Delete' },
   resources,
 }
+
+/** Precedes a command that needs the database. After a restore its port is open while it still replays its log. */
+export const onceRecovered = [
+  'sh',
+  '-c',
+  'until pg_isready -q -h /tmp -U postgres; do sleep 0.2; done; exec "$@"',
+  'sh',
+]

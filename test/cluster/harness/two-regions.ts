@@ -7,7 +7,7 @@ import { expect } from 'vitest'
 import { parse } from 'yaml'
 import { RunningCommand } from '../../harness/running-command.ts'
 import { kubectl } from './kubectl.ts'
-import { psql } from './postgres.ts'
+import { onceRecovered, psql } from './postgres.ts'
 
 export const mirror = ['--mirror', `*=http://${process.env['REGISTRY']}`]
 
@@ -32,7 +32,7 @@ export function twoRegions() {
   }
 
   const sql = async (namespace: string, statement: string) =>
-    (await kubectl(namespace, 'exec', 'shop-db-0', '-c', 'db', '--', ...psql, statement)).trim()
+    (await kubectl(namespace, 'exec', 'shop-db-0', '-c', 'db', '--', ...onceRecovered, ...psql, statement)).trim()
 
   /** Writes a kubeconfig with a context for each of these clusters: a command cannot reach the others. */
   async function reach(...clusters: readonly string[]) {
