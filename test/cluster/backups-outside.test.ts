@@ -74,6 +74,18 @@ describe('copies on a server outside', { tags: 'rare' }, () => {
     await ends(place, 0, 'backup')
   })
 
+  test('finish a restore whose command was killed; until then health names it, and a deploy is refused', async () => {
+    const restore = place.start(['restore', 'db', '--from', 'snapshot', '--yes'], { environment })
+    await restore.line(/db: stopping tested-db-0$/)
+    restore.signal('SIGKILL')
+    await restore.ended
+    // Its lock would expire after half a minute.
+    await kubectl(place.namespace, 'delete', 'leases', '--all')
+    expect((await place.run('health')).stdout).toContain('The restore of db is not finished')
+    expect(await ends(place, 1, 'deploy')).toContain('ROLLOUT_RESTORE_OPEN')
+    expect(await ends(place, 0, 'restore', 'db', '--yes')).toContain('continuing the restore')
+  })
+
   test('fail a drill with the output of its check, while a restore gets the size that is described now', async () => {
     place.write({ db: files('shop', '128Mi') })
     await ends(place, 0, 'deploy')

@@ -129,8 +129,8 @@ function openRestore(component: string, state: string): CodedError {
   return new CodedError('ROLLOUT_RESTORE_OPEN', `The restore of ${component} is not finished.`, {
     hint:
       state === 'undoing'
-        ? `Nothing was changed. Finish it with \`${command} --undo\`.`
-        : `Nothing was changed. Finish it with \`${command}\`, or go back with \`${command} --undo\`.`,
+        ? `Finish it with \`${command} --undo\`.`
+        : `Finish it with \`${command}\`, or go back with \`${command} --undo\`.`,
   })
 }
 
@@ -139,12 +139,22 @@ function openRestore(component: string, state: string): CodedError {
  * so that it would start with empty volumes.
  */
 export async function refuseOpenRestores(target: Target, rendered: Rendered, signal: AbortSignal): Promise<void> {
-  const { records } = target
+  const runs = (component: string) => rendered.workloads.some((workload) => workload.component === component)
+  const [open] = await openRestores(target, signal, runs)
+  if (open !== undefined) throw open
+}
+
+/** The unfinished restores, each as the error with which a deploy is refused. */
+export async function openRestores(
+  { records }: Target,
+  signal: AbortSignal,
+  isWanted: (component: string) => boolean = () => true,
+): Promise<readonly CodedError[]> {
   const prefix = 'restore-of-'
-  for (const name of await records.list({ prefix, signal })) {
-    const component = name.slice(prefix.length)
-    if (!rendered.workloads.some((workload) => workload.component === component)) continue
+  const components = (await records.list({ prefix, signal })).map((name) => name.slice(prefix.length))
+  const open = components.filter(isWanted).map(async (component) => {
     const restore = await readRestore({ records, purpose: 'restore', component, signal })
-    if (restore !== undefined && restore.state !== 'restored') throw openRestore(component, restore.state)
-  }
+    return restore === undefined || restore.state === 'restored' ? [] : openRestore(component, restore.state)
+  })
+  return (await Promise.all(open)).flat()
 }

@@ -45,11 +45,20 @@ export async function health(options: HealthFlags, context: CommandContext): Pro
   const notes = [
     ...report.notes,
     ...(stack && isStandby(stack) ? [`this is a standby; ${stack.failover?.active} is the active cluster`] : []),
+    ...(await restoreNotes(opened, report, signal)),
     ...drills.map(
       (drill) => `${drill.component}: ${drillText(drill)}, on ${new Date(drill.atMs).toISOString().slice(0, 10)}`,
     ),
   ]
   return judgement({ target: opened.description, ...report, notes }, options)
+}
+
+async function restoreNotes(target: OpenedTarget, { state }: ReleaseHealth, signal: AbortSignal) {
+  if (target.volumes === undefined || state === 'unknown') return []
+  // A release on this machine must not wait for this to load.
+  const { openRestores } = await import('@windlass/rollout/restore-volumes')
+  const open = await openRestores(target, signal).catch(() => [])
+  return open.map(({ message, hint }) => `${message} ${hint}`)
 }
 
 function judgement(report: ReleaseHealth & { readonly target?: string }, { verbose }: HealthFlags): CommandResult {
