@@ -64,10 +64,23 @@ function mistake(path: readonly string[], message: string, hint: string): Resolv
   return { problem: { path, message, hint } }
 }
 
+/** Reads a signature as Solidity has it, also with its final semicolon. Throws if it is none. */
+function parseSignature(kind: Watched['kind'], signature: string): AbiItem.AbiItem {
+  return AbiItem.from(`${kind === 'event' ? kind : 'function'} ${signature.replace(/\s*;\s*$/, '')}` as string)
+}
+
+/** Returns a signature without names and with full types: `f(uint256)` for `f(uint amount)`. */
+function canonical(kind: Watched['kind'], signature: string): string {
+  try {
+    return AbiItem.getSignature(parseSignature(kind, signature))
+  } catch {
+    return signature.replaceAll(' ', '')
+  }
+}
+
 function fromSignature(kind: Watched['kind'], signature: string): Resolved {
   try {
-    const item: AbiItem.AbiItem = AbiItem.from(`${kind === 'event' ? kind : 'function'} ${signature}` as string)
-    return { watched: watchedOf(kind, item) }
+    return { watched: watchedOf(kind, parseSignature(kind, signature)) }
   } catch {
     const example = {
       event: 'Paid(address indexed to, uint256 amount)',
@@ -95,7 +108,7 @@ function fromAbi(kind: Watched['kind'], wanted: string, abiText: string): Resolv
   }
   const signatures = items.map((item) => AbiItem.getSignature(item))
   const matching = items.filter((_, index) => {
-    return signatures[index] === wanted.replaceAll(' ', '') || signatures[index]?.startsWith(`${wanted}(`)
+    return signatures[index] === canonical(kind, wanted) || signatures[index]?.startsWith(`${wanted}(`)
   })
   const [item, other] = matching
   if (item === undefined)

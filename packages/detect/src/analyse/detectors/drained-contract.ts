@@ -1,5 +1,5 @@
 import { isUnused } from '../history/account.ts'
-import { addressZero, isSameAddress, parseHex, shortAddress } from '../history/address.ts'
+import { type Address, addressZero, isSameAddress, parseHex, shortAddress } from '../history/address.ts'
 import { callWordsOf } from '../history/call-words.ts'
 import { isTokenCall } from '../history/calls.ts'
 import { type ChainEvent, mayTrade } from '../history/chain-event.ts'
@@ -16,11 +16,13 @@ import {
   lossLevels,
   manyVictims,
   type Surroundings,
+  sentBefore,
   weightOf,
 } from './detector.ts'
 import {
   leastPriceShare,
   maxCallsOfProgram,
+  maxSentByStranger,
   maxSentByThrowaway,
   maxShareOfBalance,
   minTransfersOfExploit,
@@ -47,6 +49,10 @@ const minCalls = 3
 const negligibleShare = 1e-6
 /** Withdrawing in a loop takes more gas than a withdrawal. */
 const minGasOfLoop = 500_000n
+/** execTransaction of a Safe, which needs the signatures of its owners. */
+const signedByOwners = '0x6a761202'
+/** From this loss on, a payment in tokens that may be forged does not explain it. */
+const leastUsdOfForgery = lossLevels.fortune / 10
 
 /** Detects that a contract pays out nearly everything, or far more than ever before, and gets nothing for it. */
 export const drainedContract: Detector = {
@@ -120,7 +126,11 @@ function inspectLoss(
   // The wallet of one owner is emptied on purpose, too: it takes a fortune, or much more than it used to pay.
   const isFortune = isTreasury || coinHarm > 0 || (largestSent > 0 && amount >= unusualWithdrawal * largestSent)
   if (!isShared && !isChanged && !(isEmptied && isFortune && before === undefined)) return undefined
-  if (isPaidFor(party, change, event, surroundings)) return undefined
+  const isThrowaway = sentBefore(event, history) <= maxSentByThrowaway
+  const isPaid = isPaidFor(party, change, event, surroundings)
+  const mayBeForged = isThrowaway && isEmptied && hasPayers && -(change.usd ?? 0) >= leastUsdOfForgery
+  if (isPaid && !(mayBeForged && isPaidInStrangeTokens(party, holdings))) return undefined
+  if (!isChanged && isInvested(to, event, surroundings)) return undefined
   const hasManyVictims = isChanged || users >= manyVictims - 0.5
   const lossUsd =
     token === undefined || change.usd === undefined ? undefined : (-change.usd * (taken + amount)) / amount
@@ -130,10 +140,13 @@ function inspectLoss(
   const heldUsd = holdings.dollarsOf(contract)
   const isMinor = !isChanged && heldUsd >= lossLevels.large && Math.max(party.lostUsd, lossUsd ?? 0) < heldUsd / 4
   const mostHarm = !isMinor || (copies > 1.5 && lossUsd !== undefined) ? 3 : isEmptied && !hasPayouts ? 2 : 1
+  // Owners empty their Safe on purpose. A thief with their keys sends from a new address.
+  const isSigned = isCalled && !isChanged && event.selector === signedByOwners
+  const harmByEvidence = isSigned ? 1 + Number(isThrowaway) : isPaid ? 2 : 3
   return {
     actor: copies > 0.5 ? contract : sender,
     suspicion: 4,
-    harm: Math.min(harm, mostHarm),
+    harm: Math.min(harm, mostHarm, harmByEvidence),
     lossUsd: lossUsd ?? (change.usd && -change.usd),
     roles: { victim: contract, thief: sender, recipient: to, token },
     movement: { amount, token },
@@ -141,7 +154,7 @@ function inspectLoss(
       const size = isEmptied
         ? `${copies > 0.5 ? `with ${Math.round(copies)} more of that size ` : ''}${percentText(share)} of its balance`
         : `over ${isExcess ? excessPayout : unusualWithdrawal} times as much as it had paid or been seen to hold`
-      return `${shortAddress(contract)} lost ${amountText({ amount, token })}, ${size}, to ${partyText(to, event)}${isShared ? `; ${Math.round(users)} addresses use it` : ''}${isChanged ? '; its owner or program changed within a day' : ''}.`
+      return `${shortAddress(contract)} lost ${amountText({ amount, token })}, ${size}, to ${partyText(to, event)}${isPaid ? ', for tokens without a price that it had hardly dealt in' : ''}${isShared ? `; ${Math.round(users)} addresses use it` : ''}${isChanged ? '; its owner or program changed within a day' : ''}.`
     },
   }
 }
@@ -201,6 +214,28 @@ function isPaidFor(contract: Party, loss: Change, event: ChainEvent, { history, 
   if (event.movements.length < minTransfersOfExploit && event.movements.some(isDebt)) return true
   const isRepaid = event.movements.some((one) => isSameAddress(one.to, contract.address))
   return !isRepaid && (history.relationOf(event.sender, contract.address)?.amount ?? 0) > -loss.amount / 2
+}
+
+/** Returns whether all that a contract got has no price, and is far more of that token than it ever held or paid. */
+function isPaidInStrangeTokens({ address, changes }: Party, holdings: Holdings): boolean {
+  const received = changes.filter(({ amount }) => amount > 0)
+  const isStrange = ({ token, amount, usd }: Change) => {
+    if (token === undefined || usd !== undefined || isSameAddress(token, address)) return false
+    const { balance, largestSent } = holdings.holdingOf(address, token)
+    return amount >= excessPayout * Math.max(balance, largestSent)
+  }
+  return received.length > 0 && received.every(isStrange)
+}
+
+/** Returns whether a keeper has a strategy invest money: the strategy gets new shares, and neither keeps any money. */
+function isInvested(recipient: Address, event: ChainEvent, { history }: Surroundings): boolean {
+  const { sender, ledger, movements, wraps } = event
+  if (sentBefore(event, history) <= maxSentByStranger || wraps.length > 0) return false
+  const strategy = partyIn(ledger, recipient)
+  if (strategy === undefined || strategy.gainedUsd > 0 || partyIn(ledger, sender) !== undefined) return false
+  return movements.some(
+    ({ from, to, token }) => isVoid(from) && isSameAddress(to, recipient) && netOf(strategy, token) > 0,
+  )
 }
 
 /** Without logs, payments by contracts are invisible, but not the repeated calls that they take. */

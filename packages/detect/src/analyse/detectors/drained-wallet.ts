@@ -168,7 +168,9 @@ function inspectTokens(
   const count = isAnother ? repeat(to, sender.tail).count : 0
   const isLarge = isPayout || (isAll && !isPassedOn && largestSent > 0 && amount >= unusualLoss * largestSent)
   if (!isLarge && count < (isAll && !isPassedOn ? 2 : 3) - 0.5) return undefined
-  const harm = Math.max(1, payoutHarm)
+  // One large payment may be a deposit at an exchange. A thief with the key takes one token after the other.
+  const isLooted = count >= 1.5 && !isService(wallet) && (usd ?? 0) >= lossLevels.fortune / 10
+  const harm = Math.max(isLooted ? 2 : 1, payoutHarm)
   return {
     actor: sender,
     suspicion: 2 + count / 2,

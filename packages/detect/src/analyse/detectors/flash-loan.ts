@@ -24,6 +24,8 @@ const maxFee = 0.02
 /** A bot rarely earns as much with one loan. */
 const leastProfitOfBotUsd = 50_000
 const leastLoanUsd = 5_000
+/** A liquidator repays a debt for the collateral, and keeps a smaller share of it as its bonus. */
+const maxBonusShare = 0.2
 
 /** Detects money that is borrowed and returned within one transaction, and what the borrower gained with it. */
 export const flashLoan: Detector = {
@@ -62,7 +64,8 @@ function inspectLoan(event: ChainEvent, surroundings: Surroundings): Evidence | 
   // Who closes a position with a loan gives shares for the money, through a wallet contract that logs its calls.
   const isEarned = hasSenderPaid || (hasProgramPaid && !(isByProgram && isStranger)) || (!isByProgram && !isStranger)
   const leastUsd = isStranger ? (isByProgram ? lossLevels.theft : lossLevels.large) : leastProfitOfBotUsd
-  if (!isEarned && lossUsd >= leastUsd)
+  const isLiquidation = !isStranger && profitUsd < maxBonusShare * (losers[0]?.lostUsd ?? 0)
+  if (!isEarned && !isLiquidation && lossUsd >= leastUsd)
     return {
       actor: sender,
       suspicion: Math.log10(lossUsd) + 2,

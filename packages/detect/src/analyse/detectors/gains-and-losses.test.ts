@@ -109,3 +109,74 @@ test('a multisig that runs an unknown program is a theft, even if an owner sends
   })
   expect(found([...before, execute(1, '8d80ff0a')]).map(({ detector }) => detector)).not.toContain('contract-takeover')
 })
+
+test('the victim is the owner of stolen tokens, not the pool that buys them', () => {
+  const pool = party(7)
+  const sale = [transferLog(token, program, pool, 5e9), dollars(pool, program, 2e5), dollars(program, thief, 2e5)]
+  const explanationFor = (origin: string) =>
+    found([use(thief, program, transferLog(token, origin, program, 5e9), ...sale)])[0]?.explanation
+  expect(explanationFor(shop)).toMatch(/^0xabcd…ef12 lost .* by a sale to 0x1007…007a/)
+  expect(explanationFor(zero)).toMatch(/^0x1007…007a lost 200,000 USDC/)
+})
+
+test('the sentence says so if the loot is split, or if several wallets lose it', () => {
+  const parts = [1, 2, 3].map((index) => dollars(program, party(index), 1e6))
+  expect(found([use(thief, program, dollars(shop, program, 3e6), ...parts)])[0]?.explanation).toContain(
+    'to 0x1001…001a and others, which gained about 3 million dollars',
+  )
+  const users = [1, 2, 3].map(party)
+  const taken = use(thief, program, ...users.map((user) => dollars(user, thief, 3_000)))
+  expect(found([...users.map((from) => ({ from, to: lender })), taken]).at(-1)?.explanation).toContain(
+    '3 addresses lost about 9,000 dollars in all',
+  )
+})
+
+test('the bonus of a liquidation is no theft, but a bot that keeps the collateral is a thief', () => {
+  const liquidation = (debt: number) => ({
+    ...use(
+      thief,
+      program,
+      dollars(lender, program, 2e6),
+      dollars(program, party(1), debt),
+      dollars(shop, program, 2.1e6),
+      dollars(program, lender, 2e6),
+    ),
+    nonce: 900n,
+  })
+  expect(found([liquidation(2e6)])).toEqual([])
+  expect(found([liquidation(10)])).toMatchObject([{ severity: 'critical' }])
+})
+
+test('a Safe that its owners empty wakes no one', () => {
+  const input = call('6a761202', usdc, 0, 320, 0, 0, 0, 0, 0, 0, 480)
+  const deposits = emptied(shop, 5e6).slice(0, -1)
+  const severityAt = (nonce: bigint) =>
+    found([...deposits, { ...use(wallet, shop, dollars(shop, party(9), 5e6)), input, nonce }])[0]?.severity
+  expect([140n, 0n].map(severityAt)).toEqual(['medium', 'high'])
+})
+
+test('a keeper may invest the money of a vault, and a stranger may not', () => {
+  const deposits = emptied(shop, 5e6).slice(0, -1)
+  const logs = [dollars(shop, program, 5e6), dollars(program, lender, 5e6), transferLog(token, zero, program, 5e12)]
+  const alertsAt = (nonce: bigint) => found([...deposits, { ...use(wallet, program, ...logs), nonce }]).length
+  expect([140n, 0n].map(alertsAt)).toEqual([0, 1])
+})
+
+test('tokens that a contract has hardly dealt in do not pay for nearly all its money', () => {
+  const deposits = emptied(shop, 3e6).slice(0, -1)
+  const sale = use(thief, shop, transferLog(token, thief, shop, 1e12), dollars(shop, thief, 2.9e6))
+  const earlierTrade = (amount: number) => use(party(0), shop, transferLog(token, shop, party(0), amount))
+  expect(found([...deposits, earlierTrade(1e6), sale])).toMatchObject([{ severity: 'high', index: 4 }])
+  expect(found([...deposits, earlierTrade(1e12), sale])).toEqual([])
+})
+
+test('a wallet that loses a fortune in one token after the other is a theft', () => {
+  const usdt = '0xdac17f958d2ee523a2206206994597c13d831ec7'
+  const severityFor = (amount: number) => {
+    const move = (from: string, to: string) =>
+      [usdc, usdt].map((asset) => ({ ...use(from, asset, transferLog(asset, from, to, amount * 1e6)), after: 3_600 }))
+    const loot = move(wallet, thief).map((one, index) => ({ ...one, after: index === 0 ? 3_600 : 12 }))
+    return found([...move(party(0), wallet), { from: wallet, to: shop, wei: coin }, ...loot]).at(-1)?.severity
+  }
+  expect([3e6, 3e3].map(severityFor)).toEqual(['high', 'medium'])
+})

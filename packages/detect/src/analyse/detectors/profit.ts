@@ -2,14 +2,14 @@ import * as ContractAddress from 'ox/ContractAddress'
 import { type Address, fullAddress, isSameAddress, parseAddress, shortAddress } from '../history/address.ts'
 import { type Amount, type Assets, wrappedEther } from '../history/assets.ts'
 import type { ChainEvent } from '../history/chain-event.ts'
-import { isVoid, largestOf, onlyGains, type Party, partyIn } from '../history/ledger.ts'
+import { isVoid, largestOf, netOf, onlyGains, type Party, partyIn } from '../history/ledger.ts'
 import { type Evidence, type Surroundings, sentBefore } from './detector.ts'
 import { dollarsText, percentText } from './words.ts'
 
 /** A contract with more calls is a public one. Programs of thieves are called a few times. */
 export const maxCallsOfProgram = 30
 /** Thieves use new addresses. Bots, which earn by arbitrage and liquidations, have sent thousands of transactions. */
-const maxSentByStranger = 100
+export const maxSentByStranger = 100
 /** An address with fewer transactions was probably created for the purpose. */
 export const maxSentByThrowaway = 20
 /** An ordinary withdrawal through a router takes fewer transfers. */
@@ -108,9 +108,11 @@ export function describeProfit(
   { holdings, history }: Surroundings,
   how: (amountText: (amount: Amount) => string) => string,
 ): Pick<Evidence, 'roles' | 'movement' | 'explain'> {
-  const [victim] = losers
+  const [payer] = losers
+  const sale = payer && saleOfLoot(payer, event)
+  const victim = sale?.owner ?? payer
   const thief = winner?.address ?? event.target ?? event.sender
-  const change = largestOf((victim ?? winner)?.changes ?? [], ({ usd = 0 }) => (victim ? -usd : usd))
+  const change = sale?.loot ?? largestOf((victim ?? winner)?.changes ?? [], ({ usd = 0 }) => (victim ? -usd : usd))
   const movement = change && { token: change.token, amount: Math.abs(change.amount) }
   return {
     roles: {
@@ -129,10 +131,31 @@ export function describeProfit(
       const { balance } = movement.token ? holdings.holdingOf(address, movement.token) : history.accountOf(address)
       const share = movement.amount / balance
       const part = share <= maxShareOfBalance ? `, ${percentText(share)} of its balance,` : ''
+      const isSplit = winner !== undefined && winner.gainedUsd < (2 / 3) * gainedUsd
+      const takers = `${partyText(thief, event)}${isSplit ? ' and others' : ''}`
       const gain = gainedUsd > givenUsd ? `, which gained ${profit} in all` : ''
-      return `${shortAddress(address)} lost ${amountText(movement)}${part} to ${partyText(thief, event)}${gain}; ${how(amountText)}.`
+      const sold = sale ? ` by a sale to ${shortAddress(sale.buyer.address)}` : ''
+      return `${shortAddress(address)} lost ${amountText(movement)}${part} to ${takers}${gain}${sold}; ${how(amountText)}.`
     },
   }
+}
+
+/** A pool that buys stolen tokens without a price only seems to lose. Returns who lost these tokens for nothing. */
+function saleOfLoot(
+  buyer: Party,
+  { ledger, sender, target }: ChainEvent,
+): { readonly buyer: Party; readonly owner: Party; readonly loot: Amount } | undefined {
+  const robbed = ledger.filter(
+    ({ address, changes }) =>
+      !isSameAddress(address, sender) && !isSameAddress(address, target) && changes.every(({ amount }) => amount < 0),
+  )
+  for (const { token, amount, usd } of buyer.changes) {
+    if (amount < 0 || usd !== undefined) continue
+    const owner = largestOf(robbed, (party) => -netOf(party, token))
+    const lost = -netOf(owner, token)
+    if (owner !== undefined && lost >= amount / 2) return { buyer, owner, loot: { token, amount: lost } }
+  }
+  return undefined
 }
 
 /** Names an address, and says so if the transaction created it. */

@@ -5,7 +5,7 @@ import type { History } from '../history/history.ts'
 import { isVoid, partyIn } from '../history/ledger.ts'
 import type { Movement } from '../history/movement.ts'
 import { type Detector, harmOfUsd, isSentByService, manyVictims } from './detector.ts'
-import { agoText } from './words.ts'
+import { agoText, dollarsText } from './words.ts'
 
 /** A contract with more calls is a service such as an exchange, which moves the tokens of its users. */
 const maxUsers = 20
@@ -35,7 +35,8 @@ export const tokenDrain: Detector = {
       const { count } = isClear ? repeat(sender) : repeat(sender, unclear)
       if (!isClear && count < minUnclear - 0.5) continue
       const loot = movements.filter((one) => isSameAddress(one.to, to))
-      const hasManyVictims = count - 1 + new Set(loot.map(({ from }) => from.tail)).size >= manyVictims - 0.5
+      const payers = new Set(loot.map(({ from }) => from.tail)).size
+      const hasManyVictims = count - 1 + payers >= manyVictims - 0.5
       const values = loot.map((one) => assets.usdOf(one))
       const lossUsd = values.reduce<number>((sum, usd = 0) => sum + usd, 0)
       const byValue = Math.max(harmOfUsd(lossUsd, hasManyVictims), hasManyVictims ? 2 : 0)
@@ -49,9 +50,10 @@ export const tokenDrain: Detector = {
         movement,
         explain: (amountText) => {
           const taken = `${shortAddress(sender)} took ${amountText(movement)} from ${shortAddress(owner)}`
+          const inAll = payers > 1 && lossUsd > 0 ? `; ${payers} addresses lost ${dollarsText(lossUsd)} in all` : ''
           return approvedAt === undefined
-            ? `${taken}, which received no tokens in return and did not send the transaction${isClear ? '' : `, as from ${Math.round(count)} wallets`}.`
-            : `${taken}, which had approved it ${agoText({ from: approvedAt, to: atSeconds })}.`
+            ? `${taken}, which received no tokens in return and did not send the transaction${isClear ? '' : `, as from ${Math.round(count)} wallets`}${inAll}.`
+            : `${taken}, which had approved it ${agoText({ from: approvedAt, to: atSeconds })}${inAll}.`
         },
       }
     }

@@ -1,3 +1,4 @@
+import { resolveMonitor } from '@windlass/contract/monitor-abi'
 import type { Monitor } from '@windlass/contract/monitor-config'
 import * as AbiEvent from 'ox/AbiEvent'
 import { expect, test } from 'vitest'
@@ -77,4 +78,17 @@ test('an invalid monitor is refused with its name and the remedy', async () => {
     message: expect.stringMatching(/vault.*when\.amont/),
     hint: 'Use one of: amount, tx.from, tx.value.',
   })
+})
+
+test('an outflow names its recipient, even if that burns the tokens', async () => {
+  const burnt = use(transferLog(token, shop, thief, 900), transferLog(token, thief, stranger('0'), 900))
+  expect(await alerts({}, deposit, burnt)).toMatchObject([{ explanation: expect.stringContaining('to 0x5555…5555') }])
+})
+
+test('a signature may be copied from Solidity', async () => {
+  const withdraw = { ...use(), input: call('2e1a7d4d', 6) }
+  expect(await alerts({ function: 'withdraw(uint amount);' }, withdraw)).toHaveLength(1)
+  const abi = JSON.stringify(['function withdraw(uint256 amount)', 'function withdraw(address to)'])
+  const { watched } = resolveMonitor({ name: 'vault', address: shop, function: 'withdraw(uint amount)' }, abi)
+  expect(watched?.signature).toBe('withdraw(uint256 amount)')
 })

@@ -8,7 +8,7 @@ import { amountText, percentText } from '../detectors/words.ts'
 import { type Address, fullAddress, isSameAddress, parseAddress, parseHex, shortAddress } from '../history/address.ts'
 import type { Amount, Assets } from '../history/assets.ts'
 import type { ChainEvent } from '../history/chain-event.ts'
-import { largestOf, netOf, partyIn } from '../history/ledger.ts'
+import { isVoid, largestOf, netOf, partyIn } from '../history/ledger.ts'
 import { controlEvents } from './control-events.ts'
 import { Folding } from './folding.ts'
 import { decodeEvent, decodeFields, type Fields, fieldsText, holds, type Watch } from './watches.ts'
@@ -126,7 +126,12 @@ export class Monitors {
       const share = outflow / (outflow + Math.max(0, balance + amount))
       if (share < outflowShare) return []
       const movement = { token, amount: -amount }
-      const recipient = largestOf(ledger, (one) => netOf(one, token))?.address
+      const payments = event.movements.filter(
+        (one) => isSameAddress(one.from, contract) && isSameAddress(one.token, token) && !isVoid(one.to),
+      )
+      // A recipient that unwraps or burns the tokens has no net gain.
+      const recipient =
+        largestOf(ledger, (one) => netOf(one, token))?.address ?? largestOf(payments, (one) => one.amount)?.to
       const isUnseen = token === undefined && unseenLoss > 0
       const place = isUnseen
         ? `in block ${event.block}`
