@@ -29,8 +29,9 @@ export const contractTakeover: Detector = {
     const ownedSince = isSeized ? atSeconds : (history.relationOf(target, sender)?.approvedAt ?? 0)
     if (ownedSince === 0 || atSeconds - ownedSince > newControlSeconds) return undefined
     const { senders, isWallet, balance, received, firstSeenAt } = history.accountOf(target)
-    // Who controlled a contract before it was first used has deployed it.
-    if (!isSeized && firstSeenAt > ownedSince) return undefined
+    // Who controlled a contract before it was first used, or got control as its first user, has deployed it.
+    const isFirstUser = firstSeenAt === ownedSince && history.relationOf(sender, target)?.firstAt === firstSeenAt
+    if (!isSeized && (firstSeenAt > ownedSince || isFirstUser)) return undefined
     // Logs show whether tokens leave, but not whether coins do.
     const mayTake =
       subject.transaction.logs === undefined || balance > 0 || movements.some(({ from }) => isSameAddress(from, target))

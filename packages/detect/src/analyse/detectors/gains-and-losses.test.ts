@@ -180,3 +180,12 @@ test('a wallet that loses a fortune in one token after the other is a theft', ()
   }
   expect([3e6, 3e3].map(severityFor)).toEqual(['high', 'medium'])
 })
+
+test('who gives a proxy its first program is no new owner when the proxy holds money', () => {
+  const upgrade = { ...use(wallet, shop, { address: shop, topics: [], data: '0x' }), input: call('3659cfe6', program) }
+  const deposits = [1, 2, 3].map((user) => ({ from: party(user), to: shop, wei: BigInt(user) * coin, after: 12 }))
+  const takeovers = (sent: Parameters<typeof found>[0]) =>
+    found(sent).filter(({ detector }) => detector === 'contract-takeover')
+  expect(takeovers([upgrade, ...deposits, use(wallet, shop)])).toEqual([])
+  expect(takeovers([...deposits, upgrade, use(wallet, shop)])).toHaveLength(1)
+})
