@@ -20,10 +20,10 @@ export async function networkOf(runtime: ContainerRuntime): Promise<ContainerNet
   if (process.platform !== 'linux') return { options: [] }
   const info = (template: string) => askRuntimeLater(runtime, ['info', '--format', template])
   if (runtime === 'podman' && userInfo().uid !== 0) {
-    // Before version 5 there is no such field, and Podman uses slirp4netns.
-    return (await info('{{.Host.RootlessNetworkCmd}}')) === 'pasta'
-      ? { options: ['--network', `pasta:--map-host-loopback,${pastaHost}`, ...toHost(pastaHost)] }
-      : { options: ['--network', 'slirp4netns:allow_host_loopback=true', ...toHost('10.0.2.2')] }
+    // Podman 5 may lack slirp4netns, and Podman 6 has dropped it.
+    return (await info('{{.Host.Slirp4NetNS.Executable}}'))
+      ? { options: ['--network', 'slirp4netns:allow_host_loopback=true', ...toHost('10.0.2.2')] }
+      : { options: ['--network', `pasta:--map-host-loopback,${pastaHost}`, ...toHost(pastaHost)] }
   }
   if (runtime === 'docker' && (await info('{{.OperatingSystem}}')) === 'Docker Desktop') return { options: [] }
   const inspect = (network: string, template: string) =>

@@ -21,7 +21,13 @@ export function findContainerRuntime(purpose: string): ContainerRuntime {
     else if (systemCode(error) === 'ETIMEDOUT') problems.push(`\`${runtime} ps\` took more than ${answerMs / 1_000} s`)
     else
       problems.push(
-        `${runtime} does not work: ${stderr?.trim().split('\n')[0] || (error?.message ?? 'no reason given')}`,
+        `${runtime} does not work: ${
+          stderr
+            ?.trim()
+            .split('\n')
+            .find((line) => !line.includes('level=warning')) ||
+          (error?.message ?? 'no reason given')
+        }`,
       )
   }
   throw new CodedError(
