@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
@@ -105,7 +105,12 @@ class Project {
 
   async #deploy(source: string, isBroken: boolean): Promise<void> {
     const before = this.#versions.size > 0 ? this.#versions.get(Math.max(...this.#versions.keys())) : undefined
-    if (source !== this.#source) this.#place.write('version.js', source)
+    if (source !== this.#source) {
+      this.#place.write('version.js', source)
+      // A removed file cannot be mounted, so a rollback past it takes a run directory.
+      if (this.#version % 2 === 0) rmSync(join(this.#place.directory, `module-${this.#version - 1}.js`))
+      else this.#place.write(`module-${this.#version}.js`, '')
+    }
     this.#source = source
     this.#isBroken = isBroken
     const { exitCode, stdout, stderr } = await this.#place.run(['up', '--detach'])

@@ -1,8 +1,9 @@
 import { existsSync } from 'node:fs'
 import { relative, resolve } from 'node:path'
 import type { FileChange } from '@windlass/target/observation'
+import { changesToUndo } from './code/changes-to-undo.ts'
 import { earlierCode, writtenCopies } from './code/earlier-copies.ts'
-import { fileAt, isInside } from './code/file-facts.ts'
+import { fileAt, ifReadable, isInside } from './code/file-facts.ts'
 import { isSource } from './code/file-kinds.ts'
 import { keptPlaces } from './code/kept-files.ts'
 import { chosenBy, codeLimits, declaredFiles } from './code/list-code.ts'
@@ -15,7 +16,7 @@ import {
   readManifestAt,
 } from './code/manifest.ts'
 import { readCode, stampOf } from './code/read-code.ts'
-import { replicasInRunDirectories } from './code/run-directory.ts'
+import { readRunState, replicasInRunDirectories } from './code/run-directory.ts'
 import type { WrittenFiles } from './code/written-files.ts'
 import type { Home } from './files/home.ts'
 import { appliedVersion, type PreparedCode } from './prepare-code.ts'
@@ -88,7 +89,9 @@ export async function returnAdvice(
   const from = before && readManifestAt(manifestPath(home, before))
   const written = await presentWrites(home, [from ?? manifest])
   const present = await readCode({ home, rule: manifest.rule, known: manifest, written })
-  const doubtful = present.changes.filter(({ path, from, to }) => from && to && !isSource(path)).map(({ path }) => path)
+  const doubtful = (await changesToUndo(manifest, present))
+    .filter(({ path, from, to }) => from && to && !isSource(path))
+    .map(({ path }) => path)
   const warnings = [
     doubtful.length > 0 && `${component} gets the earlier ${listed(doubtful)} too, which no program was seen to write.`,
     manifest.packages !== present.manifest.packages && packagesWarning(component, 'the earlier code runs'),
@@ -127,14 +130,14 @@ export function unfollowedRemarks(manifests: ReadonlyMap<string, Manifest>, writ
 /** Where programs run and where data lies that the user may not expect. `from` is the directory that paths are relative to. */
 export function codeNotes(home: Home, from: string): readonly string[] {
   const shown = (path: string) => (relative(from, path).startsWith('..') ? path : relative(from, path))
-  const replicas = replicasInRunDirectories(home)
-  const one = replicas.length === 1
+  const running = replicasInRunDirectories(home).flatMap((replica) => {
+    const state = ifReadable(() => readRunState(home, replica))
+    if (state === undefined) return []
+    const place = Object.keys(state.directories).length === 0 ? '' : `, in ${shown(state.root)}`
+    return `${replica} runs with the stored code of its release instead of your ${listed(state.replaced)}${place}. What it writes to these files is kept apart; its other data goes to your directory.`
+  })
   return [
-    ...(replicas.length === 0
-      ? []
-      : [
-          `${listed(replicas)} ${one ? 'runs' : 'run'} from stored code, because your files differ from the release. Written files reach your directory.`,
-        ]),
+    ...running,
     ...keptPlaces(home).map(
       (place) =>
         `${shown(place)} keeps versions of files that would have been lost. Compare them with yours, then delete it.`,

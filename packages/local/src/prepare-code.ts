@@ -79,11 +79,16 @@ export async function prepareCode(home: Home, resource: Resource, options: CodeO
 function ruleOf(set: ProcessSet, isService: boolean, excluded: readonly string[]): CodeRule {
   const command = [set.program, ...set.arguments]
   const directory = codeDirectory(set.program, set.directory)
+  const paths = ['PYTHONPATH', 'NODE_PATH'].flatMap((name) => set.environment[name]?.split(':') ?? [])
+  const modules = paths
+    .filter((path) => !/site-packages|node_modules/.test(path))
+    .map((path) => resolve(directory, path))
   const followsDirectory = isService && !isInstalledProgram(command, directory)
   return {
     directory,
     command,
     follows: set.files ?? (followsDirectory ? 'directory' : 'command'),
+    modules: modules.length > 0 ? modules : undefined,
     excluded: [...excluded],
   }
 }

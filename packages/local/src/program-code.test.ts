@@ -101,6 +101,16 @@ const layouts: Readonly<Record<string, readonly [Files, readonly string[], chang
     'lib/index.js',
     { directory: 'api' },
   ],
+  'a directory behind a link': [
+    {
+      'api/s.js': serve("require(process.cwd() + '/shared/v.js')"),
+      'api/shared': '-> ../shared',
+      'shared/v.js': "module.exports = 'v1'",
+    },
+    [node, 's.js'],
+    'shared/v.js',
+    { directory: 'api' },
+  ],
   'a file beside the directory': [
     { 'api/s.js': serve("require('../v.js')"), 'v.js': "module.exports = 'v1'" },
     [node, 's.js'],
@@ -158,6 +168,16 @@ describe('what is not code', () => {
   })
 })
 
+test('a setting that the user edits while the program writes its log stays code', async () => {
+  const logs = serve("require('node:fs').appendFileSync('access.log', 'x'.repeat(9000))")
+  await using project = await makeProject({ 's.js': logs, 'config.json': '1', '.gitignore': '*.log' }, [node, 's.js'])
+  const first = await project.deploy()
+  await project.ask()
+  project.write({ 'config.json': '2' })
+  await project.ask()
+  expect((await project.prepare()).digest).not.toBe(first.digest)
+})
+
 test('an upgrade of installed packages is announced as one that a rollback cannot undo', async () => {
   const installed = (version: string) => ({ 'node_modules/lib/package.json': JSON.stringify({ version }) })
   await using project = await makeProject({ 's.js': serve('1'), ...installed('1.0.0') }, [node, 's.js'])
@@ -169,9 +189,12 @@ test('an upgrade of installed packages is announced as one that a rollback canno
 describe('after a rollback', () => {
   /** Runs the code in the path of a request. */
   const obeys = `const fs = require('node:fs')\n${serve('eval(decodeURIComponent(url.slice(1)))')}`
-  async function rolledBack(files: Files) {
-    const project = await makeProject({ 's.js': obeys, ...files }, [node, 's.js'])
+  /** Without `removed.js`, stored files are mounted where the system allows it; otherwise there is a run directory. */
+  async function rolledBack(files: Files, removed: Files = { 'removed.js': '' }, later: Files = {}) {
+    const project = await makeProject({ 's.js': obeys, ...files, ...removed }, [node, 's.js'])
     const first = await project.deploy()
+    for (const name of Object.keys(removed)) fs.rmSync(join(project.root, name))
+    project.write(later)
     project.write({ 's.js': `${obeys}// changed`, 'added.js': '' })
     await project.deploy()
     await project.suite.run(first)
@@ -179,10 +202,38 @@ describe('after a rollback', () => {
     return { ...project, stop, obey: (code: string) => project.ask(`/${encodeURIComponent(code)}`) }
   }
 
+  test.each([{}, { 'removed.js': '' }])('an archive of its data holds the data (removed: %j)', async (removed) => {
+    await using project = await rolledBack({ '.gitignore': 'orders/', 'orders/1.json': 'one' }, removed)
+    await project.obey("require('node:child_process').execSync('cp -r orders archive && rm orders/*')")
+    await project.stop()
+    expect([project.read('archive/1.json'), fs.readdirSync(join(project.root, 'orders'))]).toEqual(['one', []])
+  })
+
+  test('a table or a list that another program has extended stays as it is; a setting does not', async () => {
+    const [before, after] = ['1\n', '1\n2\n']
+    const names = ['prices.csv', 'list.txt', 'config.yaml']
+    const filled = (text: string) => Object.fromEntries(names.map((name) => [name, text]))
+    await using project = await rolledBack(filled(before), {}, filled(after))
+    const seen = await Promise.all(names.map((name) => project.obey(`fs.readFileSync('${name}')`)))
+    expect(seen).toEqual([after, after, before])
+    expect(project.target.notes('/')).toEqual([expect.stringContaining('instead of your added.js, config.yaml, s.js')])
+  })
+
+  test('a file that the program has consumed does not come back at a restart', async () => {
+    await using project = await rolledBack({ 'queue/j1.json': '{}' }, {})
+    await project.obey("fs.rmSync('queue/j1.json')")
+    await project.target.restartReplica({
+      id: 'processes/api',
+      ordinal: 0,
+      signal: project.suite.signal(),
+    })
+    await expect.poll(() => project.obey("fs.readdirSync('queue')").catch(String)).toBe('')
+  })
+
   test('a program sees no later source code, and files that others add', async () => {
     await using project = await rolledBack({})
     project.write({ 'inbox.txt': 'new' })
-    await expect.poll(() => project.obey("fs.readdirSync('.')")).toBe('inbox.txt,s.js')
+    await expect.poll(() => project.obey("fs.readdirSync('.')")).toBe('inbox.txt,removed.js,s.js')
   })
 
   test('files that it renames, moves and deletes are so in its own directory', async () => {

@@ -48,9 +48,9 @@ export function upFrom(directory: string): readonly string[] {
   return dirname(directory) === directory ? [directory] : [directory, ...upFrom(dirname(directory))]
 }
 
-/** SHA-256 of a file of any size. */
-export async function hashFile(path: string): Promise<string> {
+/** SHA-256 of a file of any size, or of its first bytes. */
+export async function hashFile(path: string, bytes = Number.POSITIVE_INFINITY): Promise<string> {
   const hash = createHash('sha256')
-  for await (const bytes of createReadStream(path)) hash.update(bytes)
+  for await (const part of createReadStream(path, { end: bytes - 1 })) hash.update(part)
   return hash.digest('hex')
 }

@@ -40,7 +40,8 @@ export function isDataByName(path: string): boolean {
 
 /** Whether people usually write such a file, although a program may: a page, a template, a setting. */
 export function isDocument(path: string): boolean {
-  return /\.(html?|s?css|md|sql|graphql|ejs|hbs|j2|jinja2?|njk|svg|conf|toml|ini)$/.test(path)
+  const isSetting = /(conf|setting|option)[^/]*\.(json|ya?ml)$/i.test(basename(path))
+  return isSetting || /\.(html?|s?css|md|sql|graphql|ejs|hbs|j2|jinja2?|njk|svg|conf|toml|ini)$/.test(path)
 }
 
 /** Whether a path leads through a directory that compilers usually write. */

@@ -1,7 +1,7 @@
 import { closeSync, fsyncSync, openSync, type Stats } from 'node:fs'
-import { dirname, relative, resolve } from 'node:path'
+import { dirname, join, relative, resolve } from 'node:path'
 import type { Home } from '../files/home.ts'
-import { fileAt, ifReadable, isExecutable, isInside, upFrom } from './file-facts.ts'
+import { entriesOf, fileAt, ifReadable, isExecutable, isInside, upFrom } from './file-facts.ts'
 import { isBuildOutput, isDocument, isSource } from './file-kinds.ts'
 import { codeLimits, mayBeCode } from './list-code.ts'
 import type { Manifest } from './manifest.ts'
@@ -35,7 +35,11 @@ export function markWritten(options: {
     [...new Set([...code].map(dirname)), ...manifests.map(({ rule }) => rule.directory)].flatMap(upFrom),
   )
   const isAllowed = mayBeCode(home, { excluded: manifests.flatMap(({ rule }) => rule.excluded) })
-  for (const [path, directory] of candidatesOf(manifests)) {
+  const candidates = candidatesOf(manifests)
+  const sinceMs = Math.min(...windows.map(({ fromMs }) => fromMs)) - clockSlackMs
+  const isNewData = (path: string) => !isDocument(path) && !isSource(path) && (fileAt(path)?.mtimeMs ?? 0) >= sinceMs
+  let isExplained: boolean | undefined
+  for (const [path, directory] of candidates) {
     const stats = isAllowed(path) && !written.isAlwaysData(path) ? fileAt(path) : undefined
     if (stats === undefined) continue
     const during = windows.filter(
@@ -54,10 +58,22 @@ export function markWritten(options: {
       if (mayBeGenerated && during.some(({ isStarting }) => isStarting)) written.mark(path, stats.mtimeMs)
       continue
     }
+    if (isDocument(path) && (code.has(path) || written.wasEverWritten(path))) {
+      // A page or setting is the user's edit if the program has written data at that time.
+      isExplained ??= [...candidates.keys()].some(isNewData) || hasNewData(home, sinceMs)
+      if (!isExplained) markFile(written, path, stats)
+      continue
+    }
     const dataDirectory = upFrom(dirname(path)).findLast((above) => !codeDirectories.has(above))
     if (dataDirectory !== undefined && isInside(dataDirectory, directory)) written.mark(dataDirectory, 'below')
     else markFile(written, path, stats)
   }
+}
+
+/** Whether a file at the top of a replica's data directory has changed. */
+function hasNewData(home: Home, sinceMs: number): boolean {
+  const files = entriesOf(home.data).flatMap(({ name }) => entriesOf(join(home.data, name)))
+  return files.some(({ parentPath, name }) => (fileAt(join(parentPath, name))?.mtimeMs ?? 0) >= sinceMs)
 }
 
 /** Marks a file that a program has written. What people usually write is code again after their next change. */
@@ -74,7 +90,7 @@ function candidatesOf(manifests: readonly Manifest[]): ReadonlyMap<string, strin
   const candidates = new Map<string, string>()
   for (const directory of new Set(manifests.map(({ rule }) => rule.directory))) {
     let count = 0
-    for (const { kind, path } of walkDirectory(directory)) {
+    for (const { kind, path } of walkDirectory(directory, 'writes')) {
       if (kind === 'file') candidates.set(path, directory)
       if (++count > 5 * codeLimits.files) break
     }

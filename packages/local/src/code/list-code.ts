@@ -1,7 +1,8 @@
 import { globSync, realpathSync, type Stats } from 'node:fs'
-import { basename, matchesGlob, relative, resolve } from 'node:path'
+import { basename, dirname, matchesGlob, relative, resolve } from 'node:path'
 import type { Home } from '../files/home.ts'
 import {
+  entriesOf,
   fileAt,
   ifReadable,
   inRealDirectory,
@@ -81,12 +82,27 @@ export function listCode(home: Home, rule: CodeRule, written: WrittenFiles): Cod
   const chosen = Array.isArray(follows) ? chosenBy(follows, directory) : []
   const roots =
     follows === 'directory' ? [directory, ...packages.map((one) => one.directory)] : chosen.filter(isDirectory)
-  const isTooLarge = !roots.map(realDirectory).every(addDirectory)
+  const isWithinLimits = (places: readonly string[]) => places.map(realDirectory).every(addDirectory)
+  const isTooLarge = !isWithinLimits(roots) || (follows === 'directory' && !isWithinLimits(furtherRoots(rule, listing)))
   if (isTooLarge) for (const collection of Object.values(listing)) collection.clear()
   const named = Array.isArray(follows) && !isTooLarge ? [] : namedFiles(command, directory)
   for (const path of [...named, ...chosen.map(inRealDirectory)]) add(path, 'named')
   if (Array.isArray(follows)) leaveOut(listing.files, follows, directory)
   return { ...listing, isTooLarge }
+}
+
+/**
+ * Directories with code that a walk does not reach: ignored ones with a file that the command names, such as `dist`, those behind
+ * links, and those of the program's search path.
+ */
+function furtherRoots(
+  { command, directory, modules = [] }: CodeRule,
+  { links }: Pick<CodeListing, 'links'>,
+): readonly string[] {
+  const named = namedFiles(command, directory).filter((path) => isSource(path) && isInside(path, directory))
+  const hasSources = (path: string) => entriesOf(path).some((entry) => entry.isFile() && isSource(entry.name))
+  const linked = [...links.values()].filter((target) => !isInside(directory, target) && hasSources(target))
+  return [...named.map(dirname), ...linked, ...modules.filter(isDirectory)]
 }
 
 /** The files and directories that the entries of `files` name or match. */

@@ -45,6 +45,10 @@ export const runStateSchema = z.strictObject({
   keepingPlace: z.string(),
   /** By the user's path of each real directory: what is known of its entries. */
   directories: z.record(z.string(), z.record(z.string(), entrySchema)),
+  /** The files of the user that the program does not see as they are. */
+  replaced: z.array(z.string()),
+  /** If the program runs in its own directory instead: the identity of each file here that is mounted over the user's. */
+  mounted: z.record(z.string(), z.string()),
   /** The directories that only lead to the code: their files get symbolic links. */
   passages: z.array(z.string()),
 })

@@ -1,18 +1,17 @@
-import { chmodSync, constants, existsSync, lstatSync, mkdirSync, renameSync, symlinkSync } from 'node:fs'
+import { chmodSync, constants, existsSync, lstatSync, mkdirSync, renameSync, statSync, symlinkSync } from 'node:fs'
 import { copyFile } from 'node:fs/promises'
-import { basename, dirname, join, resolve } from 'node:path'
+import { basename, dirname, join, relative, resolve } from 'node:path'
 import { deleteOwn, deleteOwnEntry } from '@windlass/contract/own-files'
 import { listFiles, readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
 import { parseUnsynced } from '../files/json-document.ts'
 import { programChanged, storedFile } from './code-store.ts'
-import { fileAt, hashFile, isInside, realDirectory, upFrom } from './file-facts.ts'
-import { isSource } from './file-kinds.ts'
+import { entriesOf, fileAt, hashFile, isInside, realDirectory, upFrom } from './file-facts.ts'
+import { isSkippedDirectory, isSkippedName, isSource } from './file-kinds.ts'
 import { markFile } from './find-written.ts'
-import { keepingPlace } from './kept-files.ts'
+import { keepFile, keepingPlace } from './kept-files.ts'
 import { declaredFiles } from './list-code.ts'
-import type { Manifest } from './manifest.ts'
-import type { PresentCode } from './read-code.ts'
+import type { CodeChange, Manifest } from './manifest.ts'
 import { identityOf, type RunState, runStateSchema, syncDirectory } from './run-directory-sync.ts'
 import type { WrittenFiles } from './written-files.ts'
 
@@ -26,9 +25,48 @@ export function replicasInRunDirectories(home: Home): readonly string[] {
   return listFiles(runsOf(home)).filter((name) => !name.includes('.'))
 }
 
-/** Whether a program can run in its own directory: no code is changed or missing, and no source code is new. */
-export function isInPlace({ changes, manifest }: PresentCode): boolean {
-  return changes.every(({ path, from }) => from === undefined && !isSource(path, manifest.files[path]?.isExecutable))
+/** The state of a run directory that holds nothing yet. */
+export function emptyRunState(options: {
+  readonly home: Home
+  readonly replica: string
+  readonly directory: string
+  readonly changes: readonly CodeChange[]
+}): RunState {
+  const { home, replica, directory, changes } = options
+  return {
+    root: join(runsOf(home), replica),
+    home: realDirectory(home.root),
+    directory,
+    keepingPlace: keepingPlace(home, replica),
+    replaced: changes.map(({ path }) => path),
+    directories: {},
+    mounted: {},
+    passages: [],
+  }
+}
+
+/** Beyond this, directories without code are links. */
+const mostSharedFiles = 20_000
+
+/**
+ * The directories below a program's that may hold its data. They are real too where hard links are possible: a program that
+ * archives or copies a link, and then deletes the original, would lose its data.
+ */
+function dataDirectories(home: Home, directory: string): readonly string[] {
+  const device = (path: string) => statSync(path, { throwIfNoEntry: false })?.dev
+  const found = device(directory) === device(home.root) ? [directory] : []
+  const kept: string[] = []
+  let files = 0
+  for (const path of found) {
+    const entries = entriesOf(path)
+    const isLinked = path !== directory && isSkippedDirectory(new Set(entries.map(({ name }) => name)))
+    if (isLinked || files + entries.length > mostSharedFiles || device(path) !== device(directory)) continue
+    files += entries.length
+    kept.push(path)
+    for (const entry of entries)
+      if (entry.isDirectory() && !isSkippedName(entry.name)) found.push(join(path, entry.name))
+  }
+  return kept
 }
 
 /** Creates the run directory of a replica. Throws `LOCAL_PROGRAM_CHANGED` if source code is not stored. */
@@ -36,21 +74,18 @@ export async function createRunDirectory(options: {
   readonly home: Home
   readonly replica: string
   readonly manifest: Manifest
-  /** Compared with `manifest`. */
-  readonly present: PresentCode
+  /** How the user's files differ from `manifest`. */
+  readonly changes: readonly CodeChange[]
   readonly written: WrittenFiles
 }): Promise<RunState> {
-  const { home, replica, manifest, present, written } = options
+  const { home, replica, manifest, changes, written } = options
   const { directory } = manifest.rule
   const root = join(runsOf(home), replica)
   const paths = [manifest.files, manifest.links].flatMap(Object.keys).map((name) => resolve(directory, name))
-  const withCode = new Set([directory, ...paths.map(dirname)])
+  const withCode = new Set([directory, ...paths.map(dirname), ...dataDirectories(home, directory)])
   const real = new Set([...withCode].flatMap(upFrom))
   const state: RunState = {
-    root,
-    home: realDirectory(home.root),
-    directory,
-    keepingPlace: keepingPlace(home, replica),
+    ...emptyRunState({ home, replica, directory, changes }),
     directories: Object.fromEntries([...real].map((path) => [path, {}])),
     passages: [...real].filter((path) => !withCode.has(path) && !isInside(path, directory)),
   }
@@ -65,7 +100,7 @@ export async function createRunDirectory(options: {
       note(path, 'directory')
     }
     const declared = declaredFiles(manifest.rule)
-    const changed = new Set(present.changes.map(({ path }) => path))
+    const changed = new Set(changes.map(({ path }) => path))
     for (const [name, { hash, isExecutable }] of Object.entries(manifest.files)) {
       const path = resolve(directory, name)
       const isCode = isSource(path, isExecutable)
@@ -79,7 +114,7 @@ export async function createRunDirectory(options: {
       symlinkSync(join(root, resolve(directory, target)), join(root, resolve(directory, name)))
       note(resolve(directory, name), 'code')
     }
-    for (const { path, from } of present.changes)
+    for (const { path, from } of changes)
       if (from === undefined && isSource(path)) note(resolve(directory, path), 'hidden')
     for (const path of real) syncDirectory({ state, isFinal: false, onWritten: () => undefined }, path)
     saveRunState(state, { durable: true })
@@ -91,7 +126,7 @@ export async function createRunDirectory(options: {
 }
 
 /** False if the stored file is missing or damaged. */
-async function restoreFile(
+export async function restoreFile(
   stored: string,
   path: string,
   { hash, isExecutable }: { readonly hash: string; readonly isExecutable: boolean },
@@ -128,6 +163,16 @@ export function syncRunDirectory(
     if (state.directories[directory]) syncDirectory({ state, isFinal, onWritten }, directory)
 }
 
+/** What a program has written to a mounted file is not in the user's. */
+function keepWrittenMounts(state: RunState, written: WrittenFiles): void {
+  for (const [path, identity] of Object.entries(state.mounted)) {
+    const stats = fileAt(join(state.root, path))
+    if (stats === undefined || identityOf(stats, true) === identity) continue
+    keepFile(join(state.root, path), state.keepingPlace, relative(state.directory, path))
+    if (!isSource(path)) written.mark(path, 'always')
+  }
+}
+
 /**
  * Passes on the rest of what an ended replica has written, and removes its run directory. If anything cannot be passed on, the
  * whole directory is kept instead. Does nothing if there is none.
@@ -141,6 +186,7 @@ export function closeRunDirectory(
   if (!existsSync(root)) return
   const { written, state = readRunState(home, replica) } = options
   let isSettled = state !== undefined
+  if (state) keepWrittenMounts(state, written)
   for (const directory of Object.keys(state?.directories ?? {})) {
     try {
       if (state) syncRunDirectory(state, { directories: [directory], written, isFinal: true })

@@ -3,7 +3,7 @@ import { homedir } from 'node:os'
 import { dirname, join } from 'node:path'
 import ignore, { type Ignore } from 'ignore'
 import { entriesOf, fileAt, ifReadable, upFrom } from './file-facts.ts'
-import { isSkippedDirectory, isSkippedName } from './file-kinds.ts'
+import { isDataByName, isSkippedDirectory, isSkippedName } from './file-kinds.ts'
 
 /** The patterns of one ignore file, and the directory that they are relative to. */
 interface IgnoreRules {
@@ -19,25 +19,27 @@ export interface Found {
 
 /**
  * Lists a directory without what Git ignores, or with `image` without what `.dockerignore` names. It enters neither ignored
- * directories nor links, and skips what it may not read. The directory need not be in a repository.
+ * directories nor links, and skips what it may not read. With `writes` it lists ignored logs and databases too.
  */
-export function* walkDirectory(root: string, purpose: 'program' | 'image' = 'program'): Generator<Found> {
+export function* walkDirectory(root: string, purpose: 'program' | 'image' | 'writes' = 'program'): Generator<Found> {
   function* walk(directory: string, inherited: readonly IgnoreRules[]): Generator<Found> {
     const entries = entriesOf(directory)
     const names = new Set(entries.map(({ name }) => name))
     if (directory !== root && isSkippedDirectory(names)) return
     yield { kind: 'directory', path: directory }
-    const hasRules = purpose === 'program' && names.has('.gitignore')
+    const hasRules = purpose !== 'image' && names.has('.gitignore')
     const rules = hasRules ? [...inherited, ...rulesIn(join(directory, '.gitignore'))] : inherited
     for (const entry of entries) {
       const path = `${directory}/${entry.name}`
-      if (isSkippedName(entry.name) || isIgnored(rules, entry.isDirectory() ? `${path}/` : path)) continue
+      const isListed = purpose === 'writes' && entry.isFile() && isDataByName(path)
+      if (isSkippedName(entry.name) || (!isListed && isIgnored(rules, entry.isDirectory() ? `${path}/` : path)))
+        continue
       if (entry.isDirectory()) yield* walk(path, rules)
       else if (entry.isFile()) yield { kind: 'file', path }
       else if (entry.isSymbolicLink()) yield { kind: fileAt(path) ? 'file' : 'link', path }
     }
   }
-  yield* walk(root, purpose === 'program' ? rulesAbove(root) : imageRules(root))
+  yield* walk(root, purpose !== 'image' ? rulesAbove(root) : imageRules(root))
 }
 
 /** The last file with a matching pattern decides. */

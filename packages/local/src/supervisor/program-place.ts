@@ -1,33 +1,41 @@
 import { type FSWatcher, watch } from 'node:fs'
 import { isAbsolute, join, relative } from 'node:path'
 import { describeError } from '@windlass/errors/describe-error'
+import { changesToUndo } from '../code/changes-to-undo.ts'
 import { storeCode } from '../code/code-store.ts'
 import { earlierCode } from '../code/earlier-copies.ts'
-import { ifReadable, inRealDirectory } from '../code/file-facts.ts'
+import { ifReadable, inRealDirectory, isDirectory, realDirectory } from '../code/file-facts.ts'
 import { flushRecentFiles } from '../code/find-written.ts'
 import { type CodeVersion, codeDirectory, type Manifest, manifestPath, readManifestAt } from '../code/manifest.ts'
+import { prepareMounts } from '../code/mounted-code.ts'
 import { readCode } from '../code/read-code.ts'
 import {
   closeRunDirectory,
   createRunDirectory,
-  isInPlace,
   readRunState,
   saveRunState,
   syncRunDirectory,
 } from '../code/run-directory.ts'
 import type { RunState } from '../code/run-directory-sync.ts'
+import type { Mount } from '../processes/private-mounts.ts'
 import type { Launch } from '../state/desired-set.ts'
 import type { RunnerContext } from './runner-context.ts'
 
 /** What a program of the user is started with. */
-export type Program = Pick<Launch, 'entry' | 'arguments' | 'directory'>
+export interface Program extends Pick<Launch, 'entry' | 'arguments' | 'directory'> {
+  readonly mounts?: readonly Mount[]
+}
 
 /** Changes that follow each other within this time are passed on together. */
 const settleMs = 20
 /** For what no notification has reported. */
 const fullSyncMs = 10_000
 
-/** Where the program of one replica runs: in its own directory, or in a run directory with the code of its release. */
+function ownDirectory(described: string, { rule }: Manifest): string {
+  return realDirectory(described) === rule.directory ? described : rule.directory
+}
+
+/** Where the program of one replica runs: in its own directory, if need be under mounts of stored code, or in a run directory. */
 export class ProgramPlace {
   readonly #context: RunnerContext
   readonly #replica: string
@@ -51,8 +59,15 @@ export class ProgramPlace {
     flushRecentFiles(manifest)
     const { written } = writes
     const present = await readCode({ home, rule: manifest.rule, known: manifest, written })
-    if (isInPlace(present)) return launch
-    const state = await createRunDirectory({ home, replica: this.#replica, manifest, present, written })
+    const changes = await changesToUndo(manifest, present)
+    // Its directory may be a link that leads to another version now.
+    const inPlace = { ...launch, directory: launch.directory && ownDirectory(launch.directory, manifest) }
+    if (changes.length === 0) return inPlace
+    const earlier = { home, replica: this.#replica, manifest, changes }
+    const mounted = await prepareMounts(earlier)
+    this.#state = mounted?.state
+    if (mounted) return { ...inPlace, mounts: mounted.mounts }
+    const state = await createRunDirectory({ ...earlier, written })
     this.#follow(state)
     const moved = (word: string) => {
       const path = isAbsolute(word) ? inRealDirectory(word) : undefined
@@ -87,7 +102,7 @@ export class ProgramPlace {
     if (launch.container) return undefined
     const directory = codeDirectory(launch.entry, launch.directory)
     const stored = readManifestAt(manifestPath(home, version))
-    if (stored) return { ...stored, rule: { ...stored.rule, directory } }
+    if (stored) return isDirectory(stored.rule.directory) ? stored : { ...stored, rule: { ...stored.rule, directory } }
     const rule = { directory, command: [launch.entry, ...launch.arguments], follows: [], excluded: [] }
     const earlier = await earlierCode({ home, content: version.content, rule, program: launch })
     if (earlier) await storeCode(home, version, earlier)

@@ -5,6 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { variableOfKey } from '@windlass/contract/process-environment'
 import { dataDirectoryVariable } from '../files/home.ts'
 import { drainContainer } from '../processes/containers.ts'
+import { withMounts } from '../processes/private-mounts.ts'
 import { drainGroup } from '../processes/process-group.ts'
 import { identifyProcess, isRunning, killGroup, type ProcessIdentity } from '../processes/process-identity.ts'
 import type { Launch } from '../state/desired-set.ts'
@@ -31,7 +32,8 @@ interface StartOptions {
 export async function startProcess({ launch, program, inherited, logPath, onStarted }: StartOptions): Promise<void> {
   const { dataDirectory, environment, container } = launch
   const { entry, directory = dataDirectory } = program
-  const [file = '', ...words] = [...(isNodeProgram(entry) ? [process.execPath] : []), entry, ...program.arguments]
+  const command = [...(isNodeProgram(entry) ? [process.execPath] : []), entry, ...program.arguments]
+  const [file = '', ...words] = program.mounts ? withMounts(program.mounts, command) : command
   // The client of a container would take some variables for its own settings. Python buffers what it prints to a file.
   const own = container ? { [dataDirectoryVariable]: dataDirectory } : { PYTHONUNBUFFERED: '1', ...environment }
   const env: Record<string, string> = { ...inherited, ...own }

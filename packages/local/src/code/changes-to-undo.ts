@@ -1,0 +1,40 @@
+import { basename, extname, resolve } from 'node:path'
+import { fileAt, hashFile } from './file-facts.ts'
+import { isDocument, isSource } from './file-kinds.ts'
+import { declaredFiles } from './list-code.ts'
+import type { CodeChange, Manifest } from './manifest.ts'
+import type { PresentCode } from './read-code.ts'
+
+const tables = /^\.(csv|tsv|jsonl|ndjson|parquet|xlsx?|pkl|pickle|dat)$/
+
+/**
+ * The differences that a program must not see when it runs the code of `manifest`. Not among them are new files other than
+ * source code, and what looks like data although no program of the stack wrote it: a table, a text that has only grown, or a
+ * deleted file, which a program may have consumed.
+ */
+export async function changesToUndo(manifest: Manifest, present: PresentCode): Promise<readonly CodeChange[]> {
+  const declared = declaredFiles(manifest.rule)
+  const undone: CodeChange[] = []
+  for (const change of present.changes) {
+    const { path: name, from } = change
+    const path = resolve(manifest.rule.directory, name)
+    const stored = manifest.files[name]
+    if (isSource(name, (stored ?? present.manifest.files[name])?.isExecutable)) undone.push(change)
+    else if (from === undefined) continue
+    else if (stored === undefined || declared.has(path)) undone.push(change)
+    else if (change.to === undefined && !isDocument(name) && !isImported(manifest, name)) continue
+    else if (!tables.test(extname(name)) && !(await hasOnlyGrown(path, stored))) undone.push(change)
+  }
+  return undone
+}
+
+async function hasOnlyGrown(path: string, { hash, stamp }: Manifest['files'][string]): Promise<boolean> {
+  const sizeBytes = Number.parseInt(stamp, 10)
+  if (!['', '.txt'].includes(extname(path)) || !((fileAt(path)?.size ?? 0) > sizeBytes)) return false
+  return sizeBytes === 0 || (await hashFile(path, sizeBytes)) === hash
+}
+
+function isImported({ files }: Manifest, name: string): boolean {
+  const names = [basename(name), basename(name, '.json')]
+  return Object.values(files).some(({ imports = [] }) => imports.some((path) => names.includes(basename(path))))
+}

@@ -1,0 +1,54 @@
+import { lstatSync, mkdirSync, writeFileSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
+import { deleteOwn } from '@windlass/contract/own-files'
+import type { Home } from '../files/home.ts'
+import { canMount, type Mount } from '../processes/private-mounts.ts'
+import { programChanged, storedFile } from './code-store.ts'
+import { isScript, isSource } from './file-kinds.ts'
+import type { CodeChange, Manifest } from './manifest.ts'
+import { emptyRunState, restoreFile, saveRunState } from './run-directory.ts'
+import { identityOf, type RunState } from './run-directory-sync.ts'
+
+/** Each takes a process of `mount`. */
+const mostMounts = 500
+
+/**
+ * Prepares stored files to be mounted over the user's, so that a program runs earlier code in its own directory. Later source
+ * code is covered by empty files. `undefined` if that is not possible: a deleted file leaves nothing to mount on.
+ */
+export async function prepareMounts(options: {
+  readonly home: Home
+  readonly replica: string
+  readonly manifest: Manifest
+  readonly changes: readonly CodeChange[]
+}): Promise<{ readonly state: RunState; readonly mounts: readonly Mount[] } | undefined> {
+  const { home, replica, manifest, changes } = options
+  const { directory } = manifest.rule
+  const isMountable = ({ path, from }: CodeChange) =>
+    lstatSync(resolve(directory, path), { throwIfNoEntry: false })?.isFile() === true &&
+    (from === undefined ? isScript(path) || /\.(py|rb|sh|sol|env)$/.test(path) : path in manifest.files)
+  if (process.platform !== 'linux' || changes.length > mostMounts || !changes.every(isMountable)) return undefined
+  if (!(await canMount(resolve(directory, changes[0]?.path ?? '')))) return undefined
+  const state = emptyRunState({ home, replica, directory, changes })
+  const mounts: Mount[] = []
+  try {
+    for (const { path: name } of changes) {
+      const over = resolve(directory, name)
+      const file = join(state.root, over)
+      const stored = manifest.files[name]
+      mkdirSync(dirname(file), { recursive: true, mode: 0o700 })
+      if (stored === undefined) writeFileSync(file, '', { mode: 0o600 })
+      else if (!(await restoreFile(storedFile(home, stored.hash), file, stored))) {
+        if (isSource(name, stored.isExecutable)) throw programChanged(over)
+        continue
+      }
+      state.mounted[over] = identityOf(lstatSync(file), true)
+      mounts.push({ file, over })
+    }
+    saveRunState(state, { durable: true })
+    return { state, mounts }
+  } catch (error) {
+    deleteOwn(state.root)
+    throw error
+  }
+}

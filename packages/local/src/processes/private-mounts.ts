@@ -1,0 +1,34 @@
+import { execFile } from 'node:child_process'
+import { userInfo } from 'node:os'
+
+/** A file that one program sees in the place of another. */
+export interface Mount {
+  readonly file: string
+  readonly over: string
+}
+
+/** Mounts pairs of arguments up to `--`, then becomes the rest. Bash, because other shells drop variables with unusual names. */
+const mountScript = `
+while [ "$1" != -- ]; do PATH=/usr/bin:/bin mount --no-mtab --bind "$1" "$2" || exit 126; shift 2; done
+shift
+exec "$@"`
+
+/** A command that runs another one in a mount namespace of its own. Without root that takes a user namespace, with the same user. */
+export function withMounts(mounts: readonly Mount[], command: readonly string[]): readonly string[] {
+  const { uid, gid } = userInfo()
+  const asRoot = uid === 0 ? [] : ['--user', '--map-root-user']
+  const asUser = uid === 0 ? [] : [unshare, '--user', `--map-user=${uid}`, `--map-group=${gid}`, '--']
+  return [
+    ...[unshare, ...asRoot, '--mount', '--propagation', 'slave', '--', '/bin/bash', '-c', mountScript, 'windlass'],
+    ...mounts.flatMap(({ file, over }) => [file, over]),
+    ...['--', ...asUser, ...command],
+  ]
+}
+
+const unshare = '/usr/bin/unshare'
+
+/** Whether this system lets the user mount a file for one program. Containers and some distributions forbid it. */
+export function canMount(file: string): Promise<boolean> {
+  const [program = '', ...words] = withMounts([{ file, over: file }], ['/bin/true'])
+  return new Promise((resolve) => execFile(program, words, (error) => resolve(error === null)))
+}
