@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { relative, resolve } from 'node:path'
+import { join, relative, resolve } from 'node:path'
 import type { FileChange } from '@windlass/target/observation'
 import { changesToUndo } from './code/changes-to-undo.ts'
 import { earlierCode, writtenCopies } from './code/earlier-copies.ts'
@@ -134,6 +134,12 @@ export function codeNotes(home: Home, from: string): readonly string[] {
     const state = ifReadable(() => readRunState(home, replica))
     if (state === undefined) return []
     const place = Object.keys(state.directories).length === 0 ? '' : `, in ${shown(state.root)}`
+    // A mount ends when the file below it is replaced.
+    const isUncovered = (path: string) =>
+      (fileAt(path)?.birthtimeMs ?? 0) > (fileAt(join(state.root, path))?.birthtimeMs ?? 0)
+    const uncovered = Object.keys(state.mounted).filter(isUncovered).map(shown)
+    if (uncovered.length > 0)
+      return `${replica} runs stored code, but can read ${listed(uncovered)} as you have replaced it since. Deploy, or \`windlass restart ${replica}\`.`
     return `${replica} runs with the stored code of its release instead of your ${listed(state.replaced)}${place}. What it writes to these files is kept apart; its other data goes to your directory.`
   })
   return [

@@ -29,7 +29,7 @@ import { removeHome } from './remove-home.ts'
 import { appliedSets } from './state/applied-sets.ts'
 import { type Probing, readDesiredSets } from './state/desired-set.ts'
 import { processSetOf, renderReplicas } from './state/render-desired.ts'
-import { resolveSecrets } from './state/secret-files.ts'
+import { changedSecrets, resolveSecrets } from './state/secret-files.ts'
 import { type ReplicaStatus, readSetStatuses, type SetStatus } from './state/set-status.ts'
 import { isStateFile } from './state/state-files.ts'
 import { deleteVolumes, stopContainer } from './state/volumes.ts'
@@ -114,6 +114,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
   const orClosed = (signal: AbortSignal) => AbortSignal.any([signal, closed.signal])
 
   let prepared: PreparedRelease | undefined
+  let secretRemarks: readonly string[] = []
   let takenOver: Promise<void> | undefined
 
   const supervise = async (signal: AbortSignal) => {
@@ -177,16 +178,14 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
     watch: ({ signal }) => watchHome(home, orClosed(signal)),
 
     async prepare(rendered, { missing, code = { services: [], excluded: [] } }) {
-      for (const resource of missing === 'refuse' ? rendered.resources : []) {
-        const { component } = resource
-        resolveSecrets({ home, component, secrets: processSetOf(resource).secrets, environment })
-      }
+      const checked = missing === 'refuse' ? rendered.resources : []
+      secretRemarks = checked.flatMap((resource) => changedSecrets(home, resource, environment))
       prepared = await prepareRelease({ home, resources: rendered.resources, code, environment })
       takenOver = undefined
       return { ...rendered, resources: prepared.resources }
     },
 
-    remarks: () => prepared?.remarks ?? [],
+    remarks: () => [...secretRemarks, ...(prepared?.remarks ?? [])],
 
     notes: (directory) => codeNotes(home, directory),
 

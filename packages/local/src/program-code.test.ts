@@ -190,12 +190,12 @@ describe('after a rollback', () => {
   /** Runs the code in the path of a request. */
   const obeys = `const fs = require('node:fs')\n${serve('eval(decodeURIComponent(url.slice(1)))')}`
   /** Without `removed.js`, stored files are mounted where the system allows it; otherwise there is a run directory. */
-  async function rolledBack(files: Files, removed: Files = { 'removed.js': '' }, later: Files = {}) {
+  async function rolledBack(files: Files, removed: Files = { 'removed.js': '' }, later: Files = { 'added.js': '' }) {
     const project = await makeProject({ 's.js': obeys, ...files, ...removed }, [node, 's.js'])
     const first = await project.deploy()
     for (const name of Object.keys(removed)) fs.rmSync(join(project.root, name))
     project.write(later)
-    project.write({ 's.js': `${obeys}// changed`, 'added.js': '' })
+    project.write({ 's.js': `${obeys}// changed` })
     await project.deploy()
     await project.suite.run(first)
     const stop = () => project.target.remove({ id: first.id, volumes: 'keep', signal: project.suite.signal() })
@@ -203,7 +203,7 @@ describe('after a rollback', () => {
   }
 
   test.each([{}, { 'removed.js': '' }])('an archive of its data holds the data (removed: %j)', async (removed) => {
-    await using project = await rolledBack({ '.gitignore': 'orders/', 'orders/1.json': 'one' }, removed)
+    await using project = await rolledBack({ '.gitignore': 'orders/', 'orders/1.json': 'one' }, removed, {})
     await project.obey("require('node:child_process').execSync('cp -r orders archive && rm orders/*')")
     await project.stop()
     expect([project.read('archive/1.json'), fs.readdirSync(join(project.root, 'orders'))]).toEqual(['one', []])
@@ -216,11 +216,11 @@ describe('after a rollback', () => {
     await using project = await rolledBack(filled(before), {}, filled(after))
     const seen = await Promise.all(names.map((name) => project.obey(`fs.readFileSync('${name}')`)))
     expect(seen).toEqual([after, after, before])
-    expect(project.target.notes('/')).toEqual([expect.stringContaining('instead of your added.js, config.yaml, s.js')])
+    expect(project.target.notes('/')).toEqual([expect.stringContaining('instead of your config.yaml, s.js')])
   })
 
   test('a file that the program has consumed does not come back at a restart', async () => {
-    await using project = await rolledBack({ 'queue/j1.json': '{}' }, {})
+    await using project = await rolledBack({ 'queue/j1.json': '{}' }, {}, {})
     await project.obey("fs.rmSync('queue/j1.json')")
     await project.target.restartReplica({
       id: 'processes/api',
@@ -228,6 +228,11 @@ describe('after a rollback', () => {
       signal: project.suite.signal(),
     })
     await expect.poll(() => project.obey("fs.readdirSync('queue')").catch(String)).toBe('')
+  })
+
+  test('a later module is absent, and an upload that looks like code is there', async () => {
+    await using project = await rolledBack({ 'routes/a.js': '' }, {}, { 'routes/b.js': '', 'uploads/c.js': 'upload' })
+    expect(await project.obey("[fs.readdirSync('routes'), fs.readFileSync('uploads/c.js')]")).toBe('a.js,upload')
   })
 
   test('a program sees no later source code, and files that others add', async () => {

@@ -77,6 +77,16 @@ test('a changed secret restarts the process', async () => {
   expect(await suite.instances(resource, [0])).toEqual([before[0]])
 })
 
+test('a plan says that a running program has an earlier value of a secret', async () => {
+  await using place = await makeLocalPlace({ environment: { ...programVariables, KEY: 'first' } })
+  const secrets = [{ name: 'key', fileVariable: 'KEY_FILE', source: { from: 'env', variable: 'KEY' } } as const]
+  const resource = await fixtureResource({ component: 'api', set: { secrets } })
+  await place.suite.run(resource)
+  const later = place.another({ environment: { KEY: 'second' } })
+  await later.prepare({ resources: [resource], workloads: [] }, { missing: 'refuse' })
+  expect(later.remarks()).toContainEqual(expect.stringContaining('new value of key'))
+})
+
 test('a secret can come from a file', async () => {
   const path = join(place.home.root, 'key-file')
   writeFileSync(path, 'from a file')

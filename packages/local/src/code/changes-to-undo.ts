@@ -1,4 +1,4 @@
-import { basename, extname, resolve } from 'node:path'
+import { basename, dirname, extname, resolve } from 'node:path'
 import { fileAt, hashFile } from './file-facts.ts'
 import { isDocument, isSource } from './file-kinds.ts'
 import { declaredFiles } from './list-code.ts'
@@ -15,10 +15,16 @@ const tables = /^\.(csv|tsv|jsonl|ndjson|parquet|xlsx?|pkl|pickle|dat)$/
 export async function changesToUndo(manifest: Manifest, present: PresentCode): Promise<readonly CodeChange[]> {
   const declared = declaredFiles(manifest.rule)
   const undone: CodeChange[] = []
+  const directories = new Set(Object.keys(manifest.files).map(dirname))
+  // A new directory is not searched for modules, unless it takes the place of one. It may hold uploads.
+  const isAmongCode = (name: string) =>
+    directories.has(dirname(name)) ||
+    ['.py', '.js', '.ts'].some((ending) => `${dirname(name)}${ending}` in manifest.files)
   for (const change of present.changes) {
     const { path: name, from } = change
     const path = resolve(manifest.rule.directory, name)
     const stored = manifest.files[name]
+    if (from === undefined && !isAmongCode(name)) continue
     if (isSource(name, (stored ?? present.manifest.files[name])?.isExecutable)) undone.push(change)
     else if (from === undefined) continue
     else if (stored === undefined || declared.has(path)) undone.push(change)

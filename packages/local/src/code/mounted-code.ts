@@ -1,10 +1,10 @@
-import { lstatSync, mkdirSync, writeFileSync } from 'node:fs'
+import { lstatSync, mkdirSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { deleteOwn } from '@windlass/contract/own-files'
 import type { Home } from '../files/home.ts'
 import { canMount, type Mount } from '../processes/private-mounts.ts'
 import { programChanged, storedFile } from './code-store.ts'
-import { isScript, isSource } from './file-kinds.ts'
+import { isDocument, isSource } from './file-kinds.ts'
 import type { CodeChange, Manifest } from './manifest.ts'
 import { emptyRunState, restoreFile, saveRunState } from './run-directory.ts'
 import { identityOf, type RunState } from './run-directory-sync.ts'
@@ -13,8 +13,8 @@ import { identityOf, type RunState } from './run-directory-sync.ts'
 const mostMounts = 500
 
 /**
- * Prepares stored files to be mounted over the user's, so that a program runs earlier code in its own directory. Later source
- * code is covered by empty files. `undefined` if that is not possible: a deleted file leaves nothing to mount on.
+ * Prepares stored files to be mounted over the user's, so that a program runs earlier code in its own directory. `undefined` if
+ * that is not possible: a mount can neither add nor hide a file, and a program cannot replace a mounted one, as it may do with data.
  */
 export async function prepareMounts(options: {
   readonly home: Home
@@ -24,9 +24,10 @@ export async function prepareMounts(options: {
 }): Promise<{ readonly state: RunState; readonly mounts: readonly Mount[] } | undefined> {
   const { home, replica, manifest, changes } = options
   const { directory } = manifest.rule
-  const isMountable = ({ path, from }: CodeChange) =>
-    lstatSync(resolve(directory, path), { throwIfNoEntry: false })?.isFile() === true &&
-    (from === undefined ? isScript(path) || /\.(py|rb|sh|sol|env)$/.test(path) : path in manifest.files)
+  const isMountable = ({ path }: CodeChange) =>
+    path in manifest.files &&
+    (isSource(path, manifest.files[path]?.isExecutable) || isDocument(path)) &&
+    lstatSync(resolve(directory, path), { throwIfNoEntry: false })?.isFile() === true
   if (process.platform !== 'linux' || changes.length > mostMounts || !changes.every(isMountable)) return undefined
   if (!(await canMount(resolve(directory, changes[0]?.path ?? '')))) return undefined
   const state = emptyRunState({ home, replica, directory, changes })
@@ -37,8 +38,8 @@ export async function prepareMounts(options: {
       const file = join(state.root, over)
       const stored = manifest.files[name]
       mkdirSync(dirname(file), { recursive: true, mode: 0o700 })
-      if (stored === undefined) writeFileSync(file, '', { mode: 0o600 })
-      else if (!(await restoreFile(storedFile(home, stored.hash), file, stored))) {
+      if (stored === undefined) continue
+      if (!(await restoreFile(storedFile(home, stored.hash), file, stored))) {
         if (isSource(name, stored.isExecutable)) throw programChanged(over)
         continue
       }

@@ -3,9 +3,11 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { maskValues } from '@windlass/contract/secret-names'
 import { CodedError } from '@windlass/errors/coded-error'
-import type { ProcessSecret } from '@windlass/target/process-set'
+import { type ProcessSecret, processSetSchema } from '@windlass/target/process-set'
+import type { Resource } from '@windlass/target/resource'
 import { listFiles, readFileIfPresent } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
+import { readDesiredSet } from './desired-set.ts'
 
 /** A secret with its value, which exists only in memory and in its file. */
 export interface ResolvedSecret {
@@ -29,6 +31,26 @@ export function resolveSecrets(options: {
     const path = join(options.home.secrets, `${secret.name}-${hash}`)
     return { name: secret.name, fileVariable: secret.fileVariable, value, path }
   })
+}
+
+/**
+ * Says which secrets of a running component have another value now, which alone is no change of a release. Throws like
+ * {@link resolveSecrets}.
+ */
+export function changedSecrets(
+  home: Home,
+  { id, component, body }: Resource,
+  environment: Readonly<Record<string, string | undefined>>,
+): readonly string[] {
+  const { secrets } = processSetSchema.parse(body)
+  const running = readDesiredSet(home, id)?.applied[0]?.launch.secretFiles ?? {}
+  const changed = resolveSecrets({ home, component, secrets, environment })
+    .filter(({ name, path }) => name in running && running[name] !== path)
+    .map(({ name }) => name)
+  if (changed.length === 0) return []
+  return [
+    `${component} gets the new value of ${changed.join(', ')} with its next change, or after \`down\` and \`up\`.`,
+  ]
 }
 
 function readValue(secret: ProcessSecret, { component, environment }: Parameters<typeof resolveSecrets>[0]): string {
