@@ -33,9 +33,10 @@ afterEach(() => vi.restoreAllMocks())
 /** Removes from a trace where the interpreter follows go-ethereum and the library does not. */
 function withoutKnownDifferences(_key: string, value: CallFrame | undefined) {
   if (!value?.error) return value
-  // The library lists a SELFDESTRUCT that failed, and names a forbidden change before a lack of gas.
+  // The library lists a SELFDESTRUCT that failed, and names a forbidden change or read before a lack of gas.
   const calls = value.calls?.filter(({ type }) => type !== 'SELFDESTRUCT') ?? []
-  return { ...value, calls: undefined, inner: calls, error: value.error.replace('write protection', 'out of gas') }
+  const error = value.error.replace(/write protection|return data out of bounds/, 'out of gas')
+  return { ...value, calls: undefined, inner: calls, error }
 }
 
 /** Opens the same chain with the interpreter and with the library. */

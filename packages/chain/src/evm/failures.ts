@@ -15,12 +15,16 @@ export const failures = {
   codeTooLarge: new EVMError(messages.CODESIZE_EXCEEDS_MAXIMUM),
   initcodeTooLarge: new EVMError(messages.INITCODE_SIZE_VIOLATION),
   invalidCode: new EVMError(messages.INVALID_BYTECODE_RESULT),
+  /** The library has no name for it and reports a lack of gas. */
+  returnDataOutOfBounds: new EVMError('return data out of bounds' as EVMError['error']),
 }
 
 /** The last instruction of an execution, with the stack before it. */
 export interface LastStep {
   readonly opCode: number
-  readonly stack: { readonly length: number }
+  /** Only the library has `peek` and `returnBytes`. */
+  readonly stack: { readonly length: number; peek?(count: number): bigint[] }
+  readonly returnBytes?: Uint8Array
   readonly code: Uint8Array
   readonly programCounter: number
 }

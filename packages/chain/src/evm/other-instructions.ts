@@ -198,7 +198,7 @@ function copyToMemory(frame: Frame, source: Uint8Array): void {
 /** Unlike other data, that of a call cannot be read beyond its end. */
 function copyReturnData(frame: Frame): void {
   const { stack, height, returnData } = frame
-  if (Number(stack[height - 2]) + Number(stack[height - 3]) > returnData.length) throw failures.outOfGas
+  if (Number(stack[height - 2]) + Number(stack[height - 3]) > returnData.length) throw failures.returnDataOutOfBounds
   copyToMemory(frame, returnData)
 }
 

@@ -123,6 +123,27 @@ test('a traced call that reverts with more memory than its gas covers runs out o
   })
 })
 
+test.each([
+  ['return data out of bounds', '0x60015f5f3e', 'Out of bounds'],
+  ['out of gas', '0x60205f60205f60045afa60205f63ffffffff3e', 'Out of gas'],
+  ['invalid jump destination', '0x600456605b', 'Bad jump destination'],
+  ['stack limit reached 1024 (1023)', `0x${'5f'.repeat(1025)}`, 'Out of stack'],
+])('the interpreter and the library report "%s" as go-ethereum does', async (message, code, parityMessage) => {
+  const [request, stateOverrides] = [{ to: poor, gas: '0x186a0' }, { [poor]: { code } }]
+  expect(await call('eth_call', request, 'latest', stateOverrides)).toMatchObject({ error: { message } })
+  expect(await call('eth_estimateGas', request, 'latest', stateOverrides)).toMatchObject({
+    error: { message: message === 'out of gas' ? 'gas required exceeds allowance (100000)' : message },
+  })
+  const options = { tracer: 'flatCallTracer', tracerConfig: { convertParityErrors: true }, stateOverrides }
+  expect(await call('debug_traceCall', request, 'latest', options)).toMatchObject({
+    result: [{ error: parityMessage }],
+  })
+  // The library makes access lists.
+  expect(await call('eth_createAccessList', request, 'latest', stateOverrides)).toMatchObject({
+    result: { error: message },
+  })
+})
+
 test('the proof of a missing account contains zero hashes', async () => {
   const zeros = `0x${'00'.repeat(32)}`
   expect(await call('eth_getProof', `0x${'bb'.repeat(20)}`, ['0x5'], 'latest')).toMatchObject({

@@ -1,7 +1,7 @@
 import { bigIntMin } from '@ethereumjs/util'
 import { serverError } from '../server/rpc-method.ts'
 import { type CallRequest, checkBlobFee } from './call-request.ts'
-import { exceptionError } from './exception.ts'
+import { exceptionError, exceptionName } from './exception.ts'
 import { blobGasOf, InvalidMessageError, invalidMessageCodes, type Message, type Outcome } from './message.ts'
 import { applyCall, type CallState, callGasCap, callMessage } from './run-call.ts'
 
@@ -34,7 +34,7 @@ export async function estimateGas(call: CallRequest, createState: () => Promise<
     if (!(outcome instanceof InvalidMessageError) && outcome.exception === undefined) return outcome.gasUsed
   }
   const first = await attempt(highest, callState)
-  if (first === undefined || first.exception?.error === 'out of gas')
+  if (first === undefined || (first.exception && exceptionName(first.exception, first.lastStep) === 'out of gas'))
     throw serverError(`gas required exceeds allowance (${highest})`)
   const failure = exceptionError(first)
   if (failure !== undefined) throw failure

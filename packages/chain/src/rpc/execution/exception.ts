@@ -1,7 +1,7 @@
 import { Common, Hardfork, Mainnet } from '@ethereumjs/common'
 import { EVMError, getOpcodesForHF, paramsEVM } from '@ethereumjs/evm'
 import { bytesToHex } from '../../crypto/bytes-to-hex.ts'
-import type { LastStep } from '../../evm/failures.ts'
+import { failures, type LastStep } from '../../evm/failures.ts'
 import { stackInputs } from '../../evm/instruction-table.ts'
 import { RpcError, rpcErrorCodes, serverError } from '../server/rpc-method.ts'
 import type { Outcome } from './message.ts'
@@ -12,7 +12,7 @@ const { opcodes } = getOpcodesForHF(new Common({ chain: Mainnet, hardfork: Hardf
 /** Names of the EVM's errors in go-ethereum. */
 const names: Readonly<Record<string, string>> = {
   [EVMError.errorMessages.REVERT]: 'execution reverted',
-  [EVMError.errorMessages.INVALID_JUMP]: 'invalid jump destination',
+  [EVMError.errorMessages.STACK_OVERFLOW]: 'stack limit reached 1024 (1023)',
   [EVMError.errorMessages.STATIC_STATE_CHANGE]: 'write protection',
   [EVMError.errorMessages.CREATE_COLLISION]: 'contract address collision',
   [EVMError.errorMessages.CODESIZE_EXCEEDS_MAXIMUM]: 'max code size exceeded',
@@ -26,15 +26,28 @@ const names: Readonly<Record<string, string>> = {
   [EVMError.errorMessages.INVALID_COMMITMENT]: 'mismatched versioned hash',
 }
 
+const returnDataCopy = 0x3e
+
 /** An error of the EVM with the message of the library. */
 type ExceptionReason = Readonly<{ error: string }>
 
 /** Returns the message of go-ethereum for an error of the EVM. */
 export function exceptionName({ error }: ExceptionReason, lastStep?: LastStep): string {
+  // The library appends the place of the jump.
+  if (error.startsWith(EVMError.errorMessages.INVALID_JUMP)) return 'invalid jump destination'
+  if (error === EVMError.errorMessages.OUT_OF_GAS && lastStep !== undefined && readsBeyondReturnData(lastStep))
+    return failures.returnDataOutOfBounds.error
   if (error === EVMError.errorMessages.STACK_UNDERFLOW && lastStep !== undefined)
     return `stack underflow (${lastStep.stack.length} <=> ${stackInputs(lastStep.opCode)})`
   if (error !== EVMError.errorMessages.INVALID_OPCODE || lastStep === undefined) return names[error] ?? error
   return `invalid opcode: ${invalidInstruction(lastStep)}`
+}
+
+/** Whether the library stopped at a RETURNDATACOPY of more bytes than the last call returned. */
+function readsBeyondReturnData({ opCode, stack, returnBytes }: LastStep): boolean {
+  if (opCode !== returnDataCopy || returnBytes === undefined || stack.length < 3) return false
+  const [, offset = 0n, length = 0n] = stack.peek?.(3) ?? []
+  return offset + length > BigInt(returnBytes.length)
 }
 
 /** Returns the name of an instruction that failed because the fork does not support it. */
