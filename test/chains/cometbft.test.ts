@@ -40,6 +40,25 @@ test('four validators of CometBFT are replaced one at a time, and a release with
   ])
 })
 
+test.for([
+  [
+    'the key of another',
+    'cp "$WINDLASS_DATA_DIR/../node-1/$key" "$WINDLASS_DATA_DIR/$key"',
+    /has the validator key of node-1|has none now/,
+  ],
+  ['a new key', 'rm "$WINDLASS_DATA_DIR/$key"', /node-0 had voting power before this release and has none now/],
+] as const)('a release that gives a validator %s goes no further', async ([, mistake, report], context) => {
+  needsNode(context, 'cometbft')
+  await using place = await Place.make()
+  const { change, run } = await template(place)
+  await place.done(['up', '--detach'])
+  change({ run: run.with(2, `key=config/priv_validator_key.json; ${mistake}; ${run[2]}`) })
+  const [exitCode, output] = await outcomeOf(place, ['deploy', '--no-rollback'])
+  expect(exitCode).not.toBe(0)
+  expect(output).toMatch(report)
+  expect(output).toContain('stopped at the step "node 0 must be in sync')
+})
+
 test('three validators cannot spare one, and a node without voting power does not help', async (context) => {
   needsNode(context, 'cometbft')
   await using place = await Place.make()

@@ -46,6 +46,11 @@ const powerSchema = requestSchema({
   id: valueSchema.optional().describe('What `signers` calls a validator'),
 }).meta({ id: 'powerFact' })
 
+/** A request without a height has the same answer for every block. */
+function namesHeight({ get, post, params }: ChainRequest): boolean {
+  return /\{(height|hexHeight)\}/.test(JSON.stringify([get, post, params]))
+}
+
 /** How to ask a node of any chain for its state. Requests may contain `{height}`, `{hexHeight}` and `{hash}`. */
 export const chainRequestsSchema = z.strictObject({
   head: requestSchema({
@@ -53,7 +58,9 @@ export const chainRequestsSchema = z.strictObject({
     hash: valueSchema.optional().describe('Saves one request'),
     time: valueSchema.optional().describe('Time of the block'),
   }).describe('The newest block'),
-  hash: factSchema.describe('Hash of the block at {height}'),
+  hash: factSchema
+    .refine(namesHeight, 'expected {height} or {hexHeight} in the request')
+    .describe('Hash of the block at {height}'),
   time: factSchema.optional().describe('Time of the newest block, if `head` lacks it'),
   peers: factSchema.optional().describe('Number of peers'),
   target: factSchema.optional().describe('Highest block that the node has heard of'),

@@ -37,6 +37,8 @@ export interface CustomChain {
   readonly requests: ChainRequests
   readonly auth?: CommandSecret | undefined
   readonly quorum: QuorumRule
+  /** False if the nodes hold no key: they do not vote, or a remote signer does. */
+  readonly signs?: boolean | undefined
   /** The program runs from this height on, and has this long to add a block to it. */
   readonly halt?: { readonly height: number; readonly resumeMs: number } | undefined
 }

@@ -251,6 +251,9 @@ export const causes = {
     'It has just started and looks for a doppelganger, cannot reach its signer, or its nodes are behind.',
     ['Read its log.', 'windlass logs {component}'],
   ),
+  'key-shared': advice(null, 'Its start script, a secret or a copied volume gives two nodes the same key.', [
+    'Stop one of the two nodes, and give it a key of its own before it starts again.',
+  ]),
   'cannot-peer': advice(
     'chain-peers-low',
     'It cannot find or reach the others: wrong names or P2P port, a network policy, or another genesis block.',

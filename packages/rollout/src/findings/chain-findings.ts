@@ -13,8 +13,8 @@ import {
 } from '../gates/chain-problems.ts'
 import { unknownFork } from '../gates/nodes/next-fork.ts'
 import { sourceOf } from '../gates/nodes/node-source.ts'
-import { compareChains } from '../gates/same-hash.ts'
-import { lackOfPower, whyNotSigning } from '../gates/voting-power.ts'
+import { bestHeightOf, compareChains } from '../gates/same-hash.ts'
+import { lackOfPower, whyNotSigning, whySharingKey } from '../gates/voting-power.ts'
 import type { TargetContext } from '../plan/clock.ts'
 import { type Finding, listed } from './finding.ts'
 
@@ -42,7 +42,7 @@ const ethereumStall =
 export function nodeFindings(chain: ObservedChain, suspects: readonly number[] = []): readonly Finding[] {
   const { component, spec, facts } = chain
   const nodes = answeringNodes(facts)
-  const best = Math.max(0, ...nodes.map(({ status }) => status.height))
+  const best = bestHeightOf(nodes)
   const conflict = findRuleConflict(facts, suspects)
   const isStalled = stallFindings(chain).length > 0
   const problem = (node: NodeFacts): Pick<Finding, 'cause' | 'facts'> | undefined => {
@@ -88,6 +88,7 @@ export function nodeFindings(chain: ObservedChain, suspects: readonly number[] =
     })
   return [
     ...(conflict ? [forkFinding(chain, conflict)] : []),
+    ...sharedKeyFindings(chain, suspects),
     ...perNode,
     ...unseenFindings(component, unseen),
     ...finalityFindings(chain),
@@ -98,6 +99,15 @@ export function nodeFindings(chain: ObservedChain, suspects: readonly number[] =
       (facts) => ({ cause: 'forked', state: 'degraded', component, facts, likely: tooOld }) as const,
     ),
   ]
+}
+
+/** Nodes that vote with the same key, as one finding. */
+function sharedKeyFindings({ component, spec, facts }: ObservedChain, suspects: readonly number[]): readonly Finding[] {
+  const nodes = answeringNodes(facts)
+  const sharing = nodes.filter((node) => whySharingKey(node, nodes, spec) !== undefined)
+  const node = sharing.find(({ ordinal }) => suspects.includes(ordinal)) ?? sharing.at(-1)
+  const words = node && whySharingKey(node, nodes, spec)
+  return words ? [{ cause: 'key-shared', state: 'unhealthy', component, replica: node.name, facts: words }] : []
 }
 
 const tooOld = 'Its version is too old. Update it before that time, or the node leaves the chain.'

@@ -1,6 +1,7 @@
 import type { Observation, ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
 import { answeringNodes } from '../gates/chain-facts.ts'
+import { harmCondition } from '../gates/earlier-nodes.ts'
 import { drifted } from '../plan/resource-change.ts'
 import type { Failure } from '../run/rollout-event.ts'
 import { runbookOf } from './advice.ts'
@@ -76,6 +77,8 @@ function stall({ failure, chains }: DiagnosisInput): Explanation | undefined {
 
 function explanationIn(input: DiagnosisInput): Explanation | undefined {
   const { failure, rendered, observation, chains } = input
+  // The node has only just started, so it may also lack peers or blocks.
+  if (failure.condition === harmCondition) return undefined
   const observed = observation?.resources.find(({ id }) => id === failure.resource)
   const chain = chains.find(({ resource }) => resource === failure.resource)
   const replicas = failedFirst(input, observed?.replicas ?? [])

@@ -9,7 +9,7 @@ import {
 } from './chain-facts.ts'
 import { chainSpanMs } from './chain-times.ts'
 import { sourceOf } from './nodes/node-source.ts'
-import { compareChains } from './same-hash.ts'
+import { bestHeightOf, compareChains } from './same-hash.ts'
 import type { Verdict } from './verdict.ts'
 
 export interface NetworkStall {
@@ -32,6 +32,8 @@ export function findStall(progress: ChainProgress, spec: ChainGateSpec): Network
 
 /** Nodes may make the next block this long before its time. */
 const futureMs = 15_000
+/** Other chains allow for more: Bitcoin for two hours. */
+const customFutureMs = 3 * 3_600_000
 
 /**
  * Detects a stall from one snapshot: the newest block of all nodes is too old, or in the future, because a clock was set
@@ -43,8 +45,7 @@ export function stallAtOneLook(facts: ChainFacts, spec: ChainGateSpec): NetworkS
   const height = Math.max(0, ...nodes.map((node) => node.status.height))
   const forMs = headAgeMs(facts)
   if ((height === 0 && !spec.custom) || forMs === undefined || !onOneChain(facts, spec)) return undefined
-  // Other chains allow for more: Bitcoin for two hours.
-  const isTimely = spec.custom !== undefined || forMs > -futureMs
+  const isTimely = forMs > -(spec.custom ? customFutureMs : futureMs)
   return isTimely && forMs < chainSpanMs('stall', spec) ? undefined : { height, forMs, nodes: nodes.length }
 }
 
@@ -159,7 +160,7 @@ export function whyNotServing(node: NodeFacts, facts: ChainFacts, spec: ChainGat
     return `${node.name} has ${node.status.peers.length} of at least ${spec.minPeers} peers`
   const nodes = answeringNodes(facts)
   if (compareChains(node, nodes) === 'diverges') return `${node.name} has other blocks than the others`
-  const lag = Math.max(...nodes.map(({ status }) => status.height)) - node.status.height
+  const lag = bestHeightOf(nodes) - node.status.height
   if (lag > spec.maxLagBlocks) return `${node.name} is ${lag} blocks behind the best head`
   return behindNetwork(node, spec)
 }

@@ -50,7 +50,8 @@ const blocksBeyond = 2
 export function judgeUpgrades(progress: ChainProgress, spec: ChainGateSpec, subjects: readonly number[]): Verdict {
   const judged = answeringNodes(progress.latest).filter((node) => subjects.includes(node.ordinal))
   const first = progress.firstBestHeight
-  if (judged.length === 0 || first === undefined) return { state: 'unknown', reason: 'no node answers' }
+  if (first === undefined) return { state: 'unknown', reason: 'no node answers' }
+  if (judged.length === 0) return { state: 'waiting', reason: 'the judged nodes do not answer' }
   const lowest = Math.min(...judged.map((node) => node.status.height))
   const halt = spec.custom?.halt?.height
   if (halt !== undefined && lowest <= halt)

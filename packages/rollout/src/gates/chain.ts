@@ -23,11 +23,12 @@ import {
   whyRejecting,
 } from './chain-problems.ts'
 import { chainSpanMs, judgeUpgrades, sampleIntervalMs } from './chain-times.ts'
+import { harmCondition, whyOtherHistory, whyOtherKey } from './earlier-nodes.ts'
 import { followChain } from './follow-chain.ts'
-import { type Gate, scopedOrdinals, workloadOf } from './gate.ts'
+import { type Gate, type GateContext, scopedOrdinals, workloadOf } from './gate.ts'
 import { agreement, judgeSameHash } from './same-hash.ts'
 import { type ChainNodeFact, type GateFacts, type GateReport, type Verdict, worstVerdict } from './verdict.ts'
-import { lackOfPower, whyNotSigning } from './voting-power.ts'
+import { lackOfPower, whyNotSigning, whySharingKey } from './voting-power.ts'
 
 /**
  * Passes if the nodes form one live chain. Queries all nodes a few times per block and judges their answers over time.
@@ -62,9 +63,35 @@ export const chain: Gate<ChainGateSpec> = async function* (context) {
     // A node that has failed is not just slow to start.
     const hasFailed = seen?.replicas.some((one) => subjects.includes(one.ordinal) && one.readiness.state === 'failed')
     const turnoverMs = hasFailed ? undefined : workload?.turnoverMs
-    yield judgeChain({ progress, spec: gate, scope, subjects, stalledNetwork, turnoverMs })
+    const report = judgeChain({ progress, spec: gate, scope, subjects, stalledNetwork, turnoverMs })
+    const harm = scope.kind === 'network' ? undefined : await harmOfRelease(context, facts, subjects, report)
+    yield harm === undefined
+      ? report
+      : { state: 'fail', reason: harm, condition: harmCondition, facts: chainGateFacts(facts, []) }
     await clock.sleep({ ms: sampleIntervalMs(gate), signal })
   }
+}
+
+/** What the release has done to the keys or the history of the nodes `subjects`, in words. */
+async function harmOfRelease(
+  context: GateContext<ChainGateSpec>,
+  facts: ChainFacts,
+  subjects: readonly number[],
+  { state }: Verdict,
+): Promise<string | undefined> {
+  const { earlier = new Map(), target, clock, signal } = context
+  const { component, gate: spec } = context.operation
+  const nodes = answeringNodes(facts).filter(({ ordinal }) => subjects.includes(ordinal))
+  for (const node of nodes) {
+    // Without a name for its key, a node that still syncs looks like one that has lost its power.
+    const isKeyKnown = node.status.custom?.id !== undefined || state === 'pass'
+    const harm =
+      whySharingKey(node, nodes, spec) ??
+      (isKeyKnown ? whyOtherKey(node, earlier, { facts, spec }) : undefined) ??
+      (await whyOtherHistory(node, earlier, { target, clock, signal, component, spec }))
+    if (harm !== undefined) return harm
+  }
+  return undefined
 }
 
 interface ChainJudgement {

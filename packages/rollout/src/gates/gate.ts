@@ -2,12 +2,15 @@ import type { GateSpec } from '@windlass/target/gate-spec'
 import type { Rendered, Workload } from '@windlass/target/resource'
 import type { TargetContext } from '../plan/clock.ts'
 import type { OperationOf } from '../plan/plan.ts'
+import type { EarlierNodes } from './earlier-nodes.ts'
 import { callReplica, type ReplicaReply } from './replica-call.ts'
 import type { GateReport } from './verdict.ts'
 
 /** Input of a gate. */
 export interface GateContext<Spec extends GateSpec = GateSpec> extends TargetContext {
   readonly rendered: Rendered
+  /** The nodes of a custom chain before the release; omitted if they need not stay as they were. */
+  readonly earlier?: EarlierNodes | undefined
   readonly operation: OperationOf<'gate'> & { readonly gate: Spec }
 }
 

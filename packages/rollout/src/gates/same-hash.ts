@@ -64,6 +64,12 @@ export function compareChains(
   return comparable.length > depth || isFromStart ? 'diverges' : 'undecided'
 }
 
+/** The highest head. On a custom chain, a node on a branch of its own does not put the others behind. */
+export function bestHeightOf(nodes: readonly AnsweringNode[]): number {
+  const together = nodes.filter((node) => !node.status.custom || compareChains(node, nodes) !== 'diverges')
+  return Math.max(0, ...(together.length > 0 ? together : nodes).map(({ status }) => status.height))
+}
+
 /**
  * Passes if each node of `subjects` is on the same chain as the others.
  *

@@ -17,6 +17,24 @@ export function whyNotSigning({ name, status }: AnsweringNode, { voters }: Chain
     : undefined
 }
 
+/** Says that a node votes with the key of one of `nodes`. Those that share a remote signer have `signs: false`. */
+export function whySharingKey(
+  node: AnsweringNode,
+  nodes: readonly AnsweringNode[],
+  spec: ChainGateSpec,
+): string | undefined {
+  const { id, power } = node.status.custom ?? {}
+  const twin = nodes.find((other) => other.ordinal !== node.ordinal && other.status.custom?.id === id)
+  if (id === undefined || !power || twin === undefined || spec.custom?.signs === false) return undefined
+  return `${node.name} has the validator key of ${twin.name} (${id}), so they can sign twice. Stop one of them now; if they share a remote signer, set \`signs: false\``
+}
+
+/** The voting power of nodes; a key counts once, however many of them have it. */
+function powerOfAll(nodes: readonly NodeFacts[]): number {
+  const keyOf = (node: NodeFacts) => (node.state === 'answers' && node.status.custom?.id) || node.ordinal
+  return sum([...new Map(nodes.map((node) => [keyOf(node), powerOf(node)])).values()])
+}
+
 /**
  * Why the chain makes no blocks without the nodes `leaving`, in words; undefined if it does, or its quorum is no share of
  * voting power. With `isHopeful`, all other nodes of the release count, whatever their present state.
@@ -44,7 +62,7 @@ export function lackOfPower(
     : [Math.max(0, total - sum(nodes.map(powerOf)))]
   // A node that does not answer may be any of the other validators: assume the strongest.
   const remaining = sum([
-    ...voting.map(powerOf),
+    powerOfAll(voting),
     ...others.toSorted((a, b) => b - a).slice(facts.nodes.length - nodes.length),
   ])
   const needed = leastQuorum(spec.custom.quorum, total)

@@ -1,7 +1,9 @@
 import type { Resource } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
+import { askEarlierNodes, type EarlierNodes } from '../gates/earlier-nodes.ts'
 import type { GateReport, Verdict } from '../gates/verdict.ts'
 import type { AnyOperation, AnyOperationOf, RunnablePlan, VolumeOperation } from '../plan/action-operation.ts'
+import { chainGateOf } from '../plan/chain-gate.ts'
 import type { Clock } from '../plan/clock.ts'
 import type { OperationOf } from '../plan/plan.ts'
 import { type ReleaseNumbers, runAnyGate } from '../traffic/trial-gates.ts'
@@ -13,6 +15,8 @@ import { discardVolumes, exchangeVolumes, fillVolumes, volumesOf } from './volum
 export interface OperationContext {
   readonly plan: RunnablePlan
   readonly numbers?: ReleaseNumbers | undefined
+  /** The nodes of custom chains before the run changed them, by resource; omitted if gates do not compare with them. */
+  readonly earlierNodes?: Map<string, EarlierNodes> | undefined
   readonly target: Target
   readonly clock: Clock
   /** Aborts observing and waiting, but no change. */
@@ -87,11 +91,22 @@ async function runApply(operation: OperationOf<'apply'>, context: OperationConte
   if (!resource) return { state: 'failed', detail: `${operation.resource} is not part of the release` }
   const serving = operation.replicas === 'all' ? await quorumTakenByApply(resource, context) : undefined
   if (serving) return { state: 'failed', detail: `${serving}: deploy again to replace them one by one` }
+  await rememberNodes(operation, context)
   const { replicas, takes = [], joins: adopts } = operation
   const signal = context.abandonSignal
   const application = context.target.apply({ resource, replicas, takes, adopts, signal })
   await reporting(operation, context, application)
   return { state: 'done' }
+}
+
+/** Asks the nodes of a custom chain once, before its first change. */
+async function rememberNodes(
+  { resource, component }: Pick<AnyOperation, 'resource' | 'component'>,
+  { plan, target, clock, stopSignal: signal, earlierNodes }: OperationContext,
+): Promise<void> {
+  const spec = chainGateOf(plan.rendered.workloads.find((workload) => workload.resource === resource))
+  if (spec?.custom === undefined || earlierNodes === undefined || earlierNodes.has(resource)) return
+  earlierNodes.set(resource, await askEarlierNodes({ target, clock, signal, component, spec }, resource))
 }
 
 async function runGrowth(operation: OperationOf<'grow-volumes'>, context: OperationContext): Promise<OperationResult> {
@@ -133,6 +148,7 @@ async function runReplacement(
     if (decision.state === 'fail') return { state: 'failed', detail: decision.reason }
     if (decision.state === 'unneeded') return { state: 'skipped', reason: decision.reason }
     if (operation.kind === 'restart-replica') return runRestart(operation, context)
+    await rememberNodes(operation, context)
     await reporting(operation, context, target.replaceReplica({ id, ordinal, signal }))
     return { state: 'done' }
   }
@@ -212,7 +228,9 @@ async function passGate(
   repeats = 3,
 ): Promise<OperationResult> {
   const { target, clock, plan, numbers, stopSignal: signal } = context
-  for await (const report of runAnyGate({ target, clock, signal, numbers, rendered: plan.rendered, operation })) {
+  const earlier = context.earlierNodes?.get(operation.resource)
+  const gate = { target, clock, signal, numbers, earlier, rendered: plan.rendered, operation }
+  for await (const report of runAnyGate(gate)) {
     if (report.state === 'pass') return { state: 'done', report }
     context.report(report)
     const { state, reason: detail, excuse, condition } = report

@@ -1,5 +1,6 @@
 import { describeError } from '@windlass/errors/describe-error'
 import type { Target } from '@windlass/target/target'
+import type { EarlierNodes } from '../gates/earlier-nodes.ts'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { type Clock, withDeadline } from '../plan/clock.ts'
 import type { ReleaseNumbers } from '../traffic/trial-gates.ts'
@@ -85,6 +86,7 @@ class PlanRun {
   /** Ids of resources that wait for something to be provisioned, such as a volume or a node. */
   readonly #provisioning = new Set<string>()
   readonly #left = new Map<string, readonly string[]>()
+  readonly #earlierNodes: Map<string, EarlierNodes> | undefined
   #failure: Failure | undefined
   /** The condition that each started operation waited for last. */
   readonly #waits = new Map<AnyOperation, string>()
@@ -95,6 +97,8 @@ class PlanRun {
     this.#options = options
     this.#pending = new Set(options.plan.operations)
     this.#phases = new PhaseTracker(options)
+    // A rollback may have to undo a change of keys or blocks.
+    if (options.stage === 'release' && options.plan.intent?.kind !== 'rollback') this.#earlierNodes = new Map()
   }
 
   async run(): Promise<RunResult> {
@@ -213,7 +217,8 @@ class PlanRun {
       isAdvancing: () => operation.kind === 'gate' && this.#provisioning.has(operation.resource),
       task: (abandonSignal, renew) => {
         const signals = { stopSignal: AbortSignal.any([halted, abandonSignal]), abandonSignal }
-        return runOperation(operation, { ...this.#options, ...signals, report: (now) => report(now, renew) })
+        const context = { ...this.#options, ...signals, earlierNodes: this.#earlierNodes }
+        return runOperation(operation, { ...context, report: (now) => report(now, renew) })
       },
     })
     if (result.state === 'expired' && this.#mayGoLater(operation)) {

@@ -1,0 +1,82 @@
+import type { ChainGateSpec } from '@windlass/target/gate-spec'
+import type { TargetContext } from '../plan/clock.ts'
+import { type AnsweringNode, answeringNodes, type ChainFacts, comparedDepthBlocks } from './chain-facts.ts'
+import { sourceOf } from './nodes/node-source.ts'
+import { whySharingKey } from './voting-power.ts'
+
+/** A node of a custom chain before a release. A comparison with other nodes misses what a release does to all of them. */
+interface EarlierNode {
+  readonly id?: string | undefined
+  readonly power?: number | undefined
+  /** Hashes of blocks that no longer compete, by height. */
+  readonly hashes: Readonly<Record<number, string>>
+}
+
+/** The condition of a gate that failed for the keys or the history of a node. */
+export const harmCondition = 'KeyOrHistoryChanged'
+
+/** By ordinal. */
+export type EarlierNodes = ReadonlyMap<number, EarlierNode>
+
+interface Chain extends TargetContext {
+  readonly component: string
+  readonly spec: ChainGateSpec
+}
+
+/** Asks the nodes of a resource that are ready for their keys and their history. */
+export async function askEarlierNodes(chain: Chain, resource: string): Promise<EarlierNodes> {
+  const { target, signal, spec } = chain
+  const source = sourceOf(spec)
+  const { resources } = await target.observe({ signal })
+  const replicas = resources.find(({ id }) => id === resource)?.replicas ?? []
+  const asked = replicas
+    .filter(({ readiness }) => readiness.state === 'ready')
+    .map(async ({ ordinal, name }): Promise<[number, EarlierNode][]> => {
+      const report = await source.status({ ...chain, ordinal, name })
+      if (report.state === 'silent') return []
+      const { height, custom } = report.status
+      const settled = height - (custom?.forkBlocks ?? comparedDepthBlocks)
+      // Several nodes are compared with each other. An upgrade at a halt height may begin with a new genesis.
+      const isKept = replicas.length === 1 && settled >= 1 && height > (spec.custom?.halt?.height ?? 0)
+      const found = await source.hashesAt({ ...chain, ordinal }, isKept ? [1, settled] : [])
+      return [[ordinal, { id: custom?.id, power: custom?.power, hashes: found.state === 'silent' ? {} : found.hashes }]]
+    })
+  return new Map((await Promise.all(asked)).flat())
+}
+
+/** Says that a release has given a node the key of another, or has taken its voting power. */
+export function whyOtherKey(
+  node: AnsweringNode,
+  earlier: EarlierNodes,
+  { facts, spec }: { readonly facts: ChainFacts; readonly spec: ChainGateSpec },
+): string | undefined {
+  const { id, power } = node.status.custom ?? {}
+  const before = earlier.get(node.ordinal)
+  if (before === undefined || spec.custom?.signs === false) return undefined
+  // With the same key, it was the chain that changed its power.
+  if (id !== undefined && id === before.id) return undefined
+  const shared = whySharingKey(node, answeringNodes(facts), spec)
+  if (shared !== undefined || !before.power || power !== 0) return shared
+  const key = id === undefined ? '' : `: its key is ${id} instead of ${before.id}`
+  return `${node.name} had voting power before this release and has none now${key}. If that is intended, set \`signs: false\``
+}
+
+/** Says that a node holds other blocks than it did before the release. Blocks that it lacks prove nothing. */
+export async function whyOtherHistory(
+  node: AnsweringNode,
+  earlier: EarlierNodes,
+  chain: Chain,
+): Promise<string | undefined> {
+  const { ordinal, name, status } = node
+  const before = earlier.get(ordinal)?.hashes ?? {}
+  const heights = Object.keys(before)
+    .map(Number)
+    .filter((height) => height <= status.height)
+  // A reference node knows better: the release may have taken the node off a wrong branch.
+  if (heights.length === 0 || node.reference) return undefined
+  const now = await sourceOf(chain.spec).hashesAt({ ...chain, ordinal }, heights)
+  if (now.state === 'silent') return undefined
+  const changed = heights.find((height) => now.hashes[height] !== undefined && now.hashes[height] !== before[height])
+  if (changed === undefined) return undefined
+  return `${name} is on another chain than before this release: its block ${changed} was ${before[changed]} and is ${now.hashes[changed]}. If that is intended, run \`windlass down\` first`
+}
