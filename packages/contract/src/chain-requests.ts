@@ -58,7 +58,7 @@ export const chainRequestsSchema = z.strictObject({
     hash: valueSchema.optional().describe('Saves one request'),
     time: valueSchema.optional().describe('Time of the block'),
   }).describe('The newest block'),
-  hash: factSchema
+  hash: requestSchema({ value: valueSchema })
     .refine(namesHeight, 'expected {height} or {hexHeight} in the request')
     .describe('Hash of the block at {height}'),
   time: factSchema.optional().describe('Time of the newest block, if `head` lacks it'),
