@@ -1,0 +1,30 @@
+import { expect, test } from 'vitest'
+import { stringify } from 'yaml'
+import { outcomeOf } from '../harness/other-chains.ts'
+import { Place } from '../harness/place.ts'
+
+/** A node that begins at block 1 whenever it starts. Its hashes contain the variable CHAIN. */
+const program = `require('node:http').createServer(({ url }, response) => {
+  response.end(JSON.stringify({ height: 1 + Math.floor(process.uptime() * 2), hash: process.env.CHAIN + url }))
+}).listen(process.env.WINDLASS_RPC_PORT, '127.0.0.1')`
+
+test('the only node of a chain may fetch its blocks again, but not begin another chain', async () => {
+  await using place = await Place.make()
+  const change = (env: object) => {
+    const facts = { head: { get: '/', height: 'height' }, hash: { get: '/{height}', value: 'hash' } }
+    const run = [process.execPath, '-e', program]
+    const ports = { rpc: place.ports.rpc, p2p: place.ports.p2p }
+    const node = { kind: 'chain', client: 'custom', replicas: 1, blockSeconds: 1, facts, run, ports, env }
+    const environments = { local: { target: 'local' } }
+    place.write('windlass.yaml', stringify({ name: 'single', components: { node }, environments }))
+  }
+  change({ CHAIN: 'first' })
+  await place.done(['up', '--detach'])
+  change({ CHAIN: 'first', VERSION: '2' })
+  await place.done(['deploy'])
+  change({ CHAIN: 'second' })
+  expect(await outcomeOf(place, ['deploy'])).toEqual([
+    3,
+    expect.stringMatching(/its block 1 was first\/1 and is second\/1.*rolled back to release 2/),
+  ])
+})
