@@ -119,7 +119,7 @@ test('an upgrade waits for its halt height, replaces all nodes together, and is 
 
   expect((await outcomeOf(place, ['rollback', '1']))[1]).toContain('the earlier program cannot follow the chain')
   change(old)
-  expect((await outcomeOf(place, ['deploy']))[1]).toContain('would return to the program that release 2 replaced')
+  expect((await outcomeOf(place, ['deploy']))[1]).toContain('would return to the program that release 3 replaced')
   change({ run: program('') })
   expect((await outcomeOf(place, ['plan']))[1]).not.toContain('runs another revision')
 })

@@ -48,7 +48,7 @@ function ofOtherForms(component: Component): readonly Path[] {
 
 /** In a cluster, the settings that a component shares with others of another kind or form. */
 function ofOtherKinds(component: Component): readonly Path[] {
-  const ofBackup = valueAt(component, ['backup', 'method']) === 'copy' ? paths('backup.keep backup.copies.class') : []
+  const ofBackup = valueAt(component, ['backup', 'method']) === 'copy' ? paths('backup.copies.class') : []
   switch (component.kind) {
     case 'job':
       return paths('pod.spread')
