@@ -178,6 +178,19 @@ test('a setting that the user edits while the program writes its log stays code'
   expect((await project.prepare()).digest).not.toBe(first.digest)
 })
 
+test('an upload that looks like code is data among other uploads', async () => {
+  const uploads = serve("require('node:fs').writeFileSync('uploads' + url, 'text')")
+  await using project = await makeProject({ 's.js': `require('node:fs').mkdirSync('uploads')\n${uploads}` }, [
+    node,
+    's.js',
+  ])
+  const first = await project.deploy()
+  await project.ask('/a.txt')
+  await project.prepare()
+  await project.ask('/b.js')
+  expect((await project.prepare()).digest).toBe(first.digest)
+})
+
 test('an upgrade of installed packages is announced as one that a rollback cannot undo', async () => {
   const installed = (version: string) => ({ 'node_modules/lib/package.json': JSON.stringify({ version }) })
   await using project = await makeProject({ 's.js': serve('1'), ...installed('1.0.0') }, [node, 's.js'])

@@ -39,7 +39,9 @@ export function markWritten(options: {
   const sinceMs = Math.min(...windows.map(({ fromMs }) => fromMs)) - clockSlackMs
   const isNewData = (path: string) => !isDocument(path) && !isSource(path) && (fileAt(path)?.mtimeMs ?? 0) >= sinceMs
   let isExplained: boolean | undefined
-  for (const [path, directory] of candidates) {
+  // Source code last, when the directories with data are known.
+  const { other = [], source = [] } = Object.groupBy(candidates, ([path]) => (isSource(path) ? 'source' : 'other'))
+  for (const [path, directory] of [...other, ...source]) {
     const stats = isAllowed(path) && !written.isAlwaysData(path) ? fileAt(path) : undefined
     if (stats === undefined) continue
     const during = windows.filter(
@@ -55,7 +57,8 @@ export function markWritten(options: {
         path.endsWith('.env') ||
         written.wasEverWritten(path) ||
         isBuildOutput(relative(directory, path))
-      if (mayBeGenerated && during.some(({ isStarting }) => isStarting)) written.mark(path, stats.mtimeMs)
+      const isGenerated = mayBeGenerated && during.some(({ isStarting }) => isStarting)
+      if (isGenerated || written.isInDataDirectory(path)) written.mark(path, stats.mtimeMs)
       continue
     }
     if (isDocument(path) && (code.has(path) || written.wasEverWritten(path))) {

@@ -55,7 +55,10 @@ export class WrittenFiles {
   }
 
   #isBelowData(path: string): boolean {
-    if (!this.#hasDirectories || isSource(path)) return false
+    return this.#hasDirectories && !isSource(path) && this.isInDataDirectory(path)
+  }
+
+  isInDataDirectory(path: string): boolean {
     for (let above = dirname(path); above !== dirname(above); above = dirname(above))
       if (this.#marks.get(above) === 'below') return true
     return false
