@@ -12,7 +12,7 @@ const components = {
   node: {
     kind: 'chain',
     replicas: 1,
-    consensus: { blockTimeSeconds: 1 },
+    consensus: { blockTimeSeconds: 1, initialDifficultyHexDigits: 2, minimumDifficultyHexDigits: 1 },
     config: { mining: { maxHashesPerSecond: 500 } },
   },
   once: { kind: 'job', run: ['date'] },
