@@ -243,6 +243,15 @@ describe('after a rollback', () => {
     await expect.poll(() => project.obey("fs.readdirSync('queue')").catch(String)).toBe('')
   })
 
+  test('the directory of a database is no link, and code that is generated again is not kept', async () => {
+    const generated = 'export {}'
+    await using project = await rolledBack({ '.state/pglite/PG_VERSION': '16', 'env.d.ts': generated })
+    expect(await project.obey("fs.lstatSync('.state/pglite').isDirectory()")).toBe('true')
+    await project.obey(`fs.writeFileSync('env.d.ts', '${generated}')`)
+    await project.stop()
+    expect(project.target.notes('/')).toEqual([])
+  })
+
   test('a later module is absent, and an upload that looks like code is there', async () => {
     await using project = await rolledBack({ 'routes/a.js': '' }, {}, { 'routes/b.js': '', 'uploads/c.js': 'upload' })
     expect(await project.obey("[fs.readdirSync('routes'), fs.readFileSync('uploads/c.js')]")).toBe('a.js,upload')

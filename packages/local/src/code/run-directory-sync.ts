@@ -4,6 +4,7 @@ import {
   linkSync,
   lstatSync,
   mkdirSync,
+  readFileSync,
   readlinkSync,
   renameSync,
   type Stats,
@@ -157,10 +158,19 @@ function removeDirectory(options: SyncOptions, pair: Pair): Entry | undefined {
 function syncCode({ state, isFinal, onWritten }: SyncOptions, pair: Pair, known: Entry): Entry {
   const { ownPath, runPath, own, run } = pair
   if (!isFinal || run === undefined || identityOf(run, true) === known.run) return known
+  if (own && hasSameContent(pair, run)) return agreed(pair, 'code')
   if (own === undefined && !isSource(ownPath, isExecutable(run))) place(state, runPath, ownPath)
   else keep(state, runPath, ownPath)
   if (!isSource(ownPath, isExecutable(run))) onWritten(ownPath)
   return agreed(pair, 'code')
+}
+
+const comparedBytes = 2 ** 20
+
+/** Programs generate the same code at every start. */
+function hasSameContent({ ownPath, runPath, own }: Pair, run: Stats): boolean {
+  const isComparable = own?.isFile() && run.isFile() && own.size === run.size && run.size <= comparedBytes
+  return isComparable === true && readFileSync(ownPath).equals(readFileSync(runPath))
 }
 
 /** Gives the user's directory a file that the program has created or replaced. */

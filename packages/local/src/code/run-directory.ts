@@ -59,7 +59,10 @@ function dataDirectories(home: Home, directory: string): readonly string[] {
   let files = 0
   for (const path of found) {
     const entries = entriesOf(path)
-    const isLinked = path !== directory && isSkippedDirectory(new Set(entries.map(({ name }) => name)))
+    // PGlite cannot open a database whose own directory is a link, so the one above it is linked.
+    const holdsDatabase = entries.some(({ name }) => fileAt(join(path, name, 'PG_VERSION')))
+    const isLinked =
+      path !== directory && (holdsDatabase || isSkippedDirectory(new Set(entries.map(({ name }) => name))))
     if (isLinked || files + entries.length > mostSharedFiles || device(path) !== device(directory)) continue
     files += entries.length
     kept.push(path)
