@@ -1,11 +1,12 @@
 import { closeSync, fsyncSync, openSync, type Stats } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
 import type { Home } from '../files/home.ts'
+import type { Launch } from '../state/desired-set.ts'
 import { entriesOf, fileAt, ifReadable, isExecutable, isInside, upFrom } from './file-facts.ts'
 import { isBuildOutput, isDocument, isSource } from './file-kinds.ts'
 import { codeLimits, mayBeCode } from './list-code.ts'
-import type { Manifest } from './manifest.ts'
-import { namedFiles } from './named-files.ts'
+import { codeDirectory, type Manifest } from './manifest.ts'
+import { isInstalledProgram, namedFiles } from './named-files.ts'
 import { walkDirectory } from './walk-directory.ts'
 import type { WrittenFiles } from './written-files.ts'
 
@@ -17,6 +18,13 @@ export interface WriteWindow {
   readonly isStarting: boolean
   /** For an installed program: the files that it names. It is not expected to change other code of the directory. */
   readonly only?: ReadonlySet<string> | undefined
+}
+
+/** The `only` of the windows of a program. */
+export function writableCodeOf(launch: Launch): WriteWindow['only'] {
+  const command = [launch.entry, ...launch.arguments]
+  const directory = codeDirectory(launch.entry, launch.directory)
+  return isInstalledProgram(command, directory) ? new Set(namedFiles(command, directory)) : undefined
 }
 
 /** The times of files come from a coarse clock. */

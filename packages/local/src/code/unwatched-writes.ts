@@ -3,9 +3,7 @@ import type { Home } from '../files/home.ts'
 import { isOwnProgram, readDesiredSets } from '../state/desired-set.ts'
 import { readSetStatuses } from '../state/set-status.ts'
 import { ifReadable } from './file-facts.ts'
-import type { WriteWindow } from './find-written.ts'
-import { codeDirectory } from './manifest.ts'
-import { isInstalledProgram, namedFiles } from './named-files.ts'
+import { type WriteWindow, writableCodeOf } from './find-written.ts'
 import type { WrittenFiles } from './written-files.ts'
 
 /** The times since the last record in which programs ran that no supervisor watched: they may have written anything. */
@@ -20,9 +18,7 @@ export function unwatchedWindows(home: Home, { checkedAtMs }: WrittenFiles): rea
     const status = seen.get(name)
     if (!isOwnProgram(launch) || !status?.startedAtMs) return []
     const { startedAtMs, process, exits, readiness } = status
-    const command = [launch.entry, ...launch.arguments]
-    const directory = codeDirectory(launch.entry, launch.directory)
-    const only = isInstalledProgram(command, directory) ? new Set(namedFiles(command, directory)) : undefined
+    const only = writableCodeOf(launch)
     const untilMs = process ? (startedAtMs < bootedAtMs ? bootedAtMs : nowMs) : (exits.at(-1)?.endedAtMs ?? 0)
     const readyAtMs = readiness.state === 'ready' ? readiness.sinceMs : untilMs
     const fromMs = Math.max(checkedAtMs ?? 0, exits[0]?.startedAtMs ?? startedAtMs)

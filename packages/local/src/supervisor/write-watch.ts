@@ -2,9 +2,8 @@ import { statfsSync } from 'node:fs'
 import { describeError } from '@windlass/errors/describe-error'
 import { latestManifests } from '../code/code-store.ts'
 import { ifReadable } from '../code/file-facts.ts'
-import { markWritten, type WriteWindow } from '../code/find-written.ts'
+import { markWritten, type WriteWindow, writableCodeOf } from '../code/find-written.ts'
 import { codeDirectory } from '../code/manifest.ts'
-import { isInstalledProgram, namedFiles } from '../code/named-files.ts'
 import { unwatchedWindows } from '../code/unwatched-writes.ts'
 import { WrittenFiles } from '../code/written-files.ts'
 import type { Home } from '../files/home.ts'
@@ -59,9 +58,8 @@ export class WriteWatch implements Disposable {
   /** Begins to watch a program of the user. */
   follow(replica: string, options: { readonly pid: number; readonly launch: Launch; readonly isNew: boolean }): void {
     const { pid, launch, isNew } = options
-    const command = [launch.entry, ...launch.arguments]
     const directory = codeDirectory(launch.entry, launch.directory)
-    const only = isInstalledProgram(command, directory) ? new Set(namedFiles(command, directory)) : undefined
+    const only = writableCodeOf(launch)
     const countsPages = countingFileSystems.includes(ifReadable(() => statfsSync(directory).type) ?? 0)
     const last = isNew
       ? { atMs: Date.now() - startSlackMs, counts: { chars: 0, pageBytes: 0 }, logBytes: 0 }
