@@ -30,6 +30,14 @@ describe('windlass init and check', () => {
     expect((await place.done(['check', file])).stdout).toContain(`${file} is valid for `)
   })
 
+  test('list what the cluster of an environment needs', async () => {
+    await place.done(['init', 'needs.yaml', '--from', 'xai'])
+    const { stdout } = await place.done(['check', 'needs.yaml', '--env', 'production'])
+    expect(stdout).toMatch(/^The environment production needs in Kubernetes.*^ {2}the storage class fast, for node$/ms)
+    const { clusters } = JSON.parse((await place.done(['--json', 'check', 'needs.yaml'])).stdout)
+    expect(clusters[0].needs).toContainEqual({ what: 'cert-manager', components: ['entry'] })
+  })
+
   test('use windlass.yaml if no file is named', async () => {
     await place.done(['init'])
     expect((await place.done(['check'])).stdout).toContain('windlass.yaml is valid for ')

@@ -1,21 +1,8 @@
+import { providerOf } from '@windlass/target/kind-providers'
 import type { Resource } from '@windlass/target/resource'
 import type { ICustomResourceDefinition } from 'kubernetes-models/apiextensions.k8s.io/v1'
 import { parseResourceId } from '../api/live/live-object.ts'
 import type { ServedKinds } from '../api/live/served-kinds.ts'
-
-/** The software that defines the kinds of an API group. */
-const providers: Readonly<Record<string, string>> = {
-  'cert-manager.io': 'cert-manager',
-  'external-secrets.io': 'the External Secrets Operator',
-  'gateway.networking.k8s.io': 'the Gateway API',
-  'kafka.strimzi.io': 'Strimzi',
-  'monitoring.coreos.com': 'the Prometheus operator',
-  'networking.istio.io': 'Istio',
-  'policy.linkerd.io': 'Linkerd',
-  'security.istio.io': 'Istio',
-  'snapshot.storage.k8s.io': 'the CSI snapshot controller',
-  'traefik.io': 'Traefik',
-}
 
 /** A kind that a release needs and the cluster does not support. */
 export interface MissingKind {
@@ -39,7 +26,7 @@ export async function missingKinds(
     const key = `${apiVersion}/${kind}`
     if (defined.has(key) || missing.has(key)) continue
     if ((await kinds.find({ apiVersion, kind, signal })) === undefined)
-      missing.set(key, { apiVersion, kind, component, provider: providers[apiVersion.split('/', 1)[0] ?? ''] })
+      missing.set(key, { apiVersion, kind, component, provider: providerOf(apiVersion) })
   }
   return [...missing.values()]
 }

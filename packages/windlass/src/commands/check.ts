@@ -1,6 +1,10 @@
+import { isCodedError } from '@windlass/errors/coded-error'
+import type { ClusterNeed } from '@windlass/render/kubernetes/cluster-needs'
 import { checkStack } from '@windlass/stack/load-stack'
 import { describeProblem, inFileOrder, isError } from '@windlass/stack/problem'
+import type { Stack } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
+import type { SourceFindings } from '../release/adopt/check-sources.ts'
 import { stackFiles, standardInput } from '../release/text-file.ts'
 
 /** Reports every problem of a description, in each of its environments or only the named one. */
@@ -17,17 +21,19 @@ export async function check(
     signal,
     environment: env,
   })
-  const sources = await Promise.all(
-    stacks
-      .filter(({ components }) =>
-        Object.values(components).some(({ kind }) => kind === 'manifests' || kind === 'chart'),
-      )
-      .map(async (stack) => (await import('../release/adopt/check-sources.ts')).checkSources(stack, file, signal)),
-  )
-  for (const stack of stacks.filter(({ components }) =>
-    Object.values(components).some(({ kind }) => kind === 'compose'),
-  ))
-    sources.push(await (await import('../release/check-compose.ts')).checkCompose(stack, file, context))
+  const sources: SourceFindings[] = []
+  const needs: PlaceNeeds[] = []
+  for (const stack of stacks) {
+    const kinds = new Set(Object.values(stack.components).map(({ kind }) => kind))
+    const read =
+      kinds.has('manifests') || kinds.has('chart')
+        ? await (await import('../release/adopt/check-sources.ts')).checkSources(stack, file, signal)
+        : { problems: [], notes: [], stack }
+    sources.push(read)
+    if (kinds.has('compose'))
+      sources.push(await (await import('../release/check-compose.ts')).checkCompose(stack, file, context))
+    if (stack.target !== 'local' && read.stack) needs.push(...(await needsOf(read.stack)))
+  }
   const problems = inFileOrder([described, ...sources].flatMap((found) => found.problems))
   const notes = [...new Set([described, ...sources].flatMap((found) => found.notes))]
   const errors = problems.filter(isError).length
@@ -42,13 +48,46 @@ export async function check(
     : `${file} has ${counts}.`
   return {
     exitCode: valid ? exitCode.done : exitCode.usage,
-    data: { file, environments, problems, notes },
+    data: { file, environments, problems, notes, clusters: needs },
     lines: [
       ...(problems.length === 0 ? [] : [...problems.map(describeProblem), '']),
       verdict,
       ...notes.map((note) => `note: ${note}`),
+      ...(errors === 0 ? needs.flatMap(needLines) : []),
     ],
   }
+}
+
+/** What an environment, or one of its clusters, must have. */
+interface PlaceNeeds {
+  readonly environment: string
+  readonly needs: readonly ClusterNeed[]
+}
+
+/** Empty if the stack cannot be rendered yet; `render` and `plan` then say why. */
+async function needsOf(stack: Stack): Promise<readonly PlaceNeeds[]> {
+  const { clusterNeeds } = await import('@windlass/render/kubernetes/cluster-needs')
+  const environment = stack.cluster === undefined ? stack.environment : `${stack.environment}/${stack.cluster}`
+  try {
+    return [{ environment, needs: clusterNeeds(stack) }]
+  } catch (error) {
+    if (isCodedError(error)) return []
+    throw error
+  }
+}
+
+function needLines({ environment, needs }: PlaceNeeds): readonly string[] {
+  if (needs.length === 0) return []
+  return [
+    '',
+    `The environment ${environment} needs in Kubernetes (\`windlass preflight\` looks there):`,
+    ...needs.map(({ what, components }) => `  ${what}${usersText(components)}`),
+  ]
+}
+
+function usersText(components: readonly string[]): string {
+  if (components.length === 0) return ''
+  return components.length > 4 ? `, for ${components.length} components` : `, for ${components.join(', ')}`
 }
 
 function counted(count: number, noun: string): string {

@@ -13,6 +13,8 @@ import { readSources } from './read-sources.ts'
 export interface SourceFindings {
   readonly problems: readonly Problem[]
   readonly notes: readonly string[]
+  /** With the objects of its manifests and charts, if they could be read. */
+  readonly stack?: Stack
 }
 
 /**
@@ -74,7 +76,7 @@ function violationsIn(stack: Stack, file: string): SourceFindings {
       .map(({ rule, effect }) => `with ${rule} it ${effect}`)
     if (unmet.length > 0) notes.push(`${pods} does not meet \`rules\` that are off: ${unmet.join('; ')}.`)
   }
-  return { problems, notes }
+  return { problems, notes, stack }
 }
 
 /** A setting with which the gates cannot judge an object. */

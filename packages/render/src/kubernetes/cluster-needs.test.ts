@@ -1,0 +1,55 @@
+import { expect, test } from 'vitest'
+import { clusterNeeds } from './cluster-needs.ts'
+import { stackOf } from './testing/stack-of.ts'
+
+const needsOf = (...stack: Parameters<typeof stackOf>) =>
+  clusterNeeds(stackOf(...stack))
+    .filter(({ what }) => !what.includes('network policies'))
+    .map(({ what, components }) => `${what}: ${components.join(', ')}`)
+
+const api = { kind: 'service', image: 'api:1', ports: { http: 8080 } } as const
+
+test('a plain service needs only that network policies are enforced', () => {
+  expect(clusterNeeds(stackOf({ api }))).toEqual([
+    { what: expect.stringContaining('network policies'), components: [] },
+  ])
+})
+
+test('each need is named once, with the components that have it', () => {
+  const storage = { size: '1Gi' }
+  const secrets = { key: { from: 'external', store: 'vault', key: 'shop/api' } } as const
+  const autoscaling = { maxReplicas: 3, cpuPercent: 70 }
+  expect(
+    needsOf(
+      {
+        api: { ...api, secrets, autoscaling },
+        one: { ...api, storage, backup: { method: 'snapshot' } },
+        two: { ...api, storage },
+        fast: { ...api, storage: { ...storage, class: 'ssd' } },
+      },
+      'linkerd',
+    ).toSorted(),
+  ).toEqual([
+    'a default storage class: one, two',
+    'metrics-server: api',
+    'the CSI snapshot controller: one',
+    'the ClusterSecretStore vault: api',
+    'the External Secrets Operator: api',
+    'the service mesh linkerd: ',
+    'the storage class ssd: fast',
+  ])
+})
+
+test('what the stack installs itself is not needed', () => {
+  const objects = [
+    {
+      apiVersion: 'storage.k8s.io/v1',
+      kind: 'StorageClass',
+      metadata: { name: 'ssd' },
+      provisioner: 'disks.example.com',
+    },
+  ]
+  expect(
+    needsOf({ classes: { kind: 'manifests', objects }, api: { ...api, storage: { size: '1Gi', class: 'ssd' } } }),
+  ).toEqual(['the storage driver disks.example.com: classes'])
+})
