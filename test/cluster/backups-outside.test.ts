@@ -2,10 +2,10 @@ import { randomUUID } from 'node:crypto'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { apiServer } from './harness/api-server.ts'
 import { CommandPlace } from './harness/command-place.ts'
+import { copiesServer, backupTools as image } from './harness/copies-server.ts'
 import { kubectl } from './harness/kubectl.ts'
 
-const image = 'backup-tools:1'
-const outside = `windlass-test-${randomUUID().slice(0, 8)}-copies`
+const server = copiesServer(`windlass-test-${randomUUID().slice(0, 8)}-copies`)
 const resources = { requests: { cpu: '10m', memory: '16Mi' }, limits: { cpu: '1', memory: '512Mi' } }
 const environment = { COPIES_PASSWORD: 'the-first-password' }
 
@@ -18,7 +18,7 @@ const files = (path: string, size = '64Mi') => ({
     before: ['sh', '-c', `printf %s "it's $$ saved" | tr -d 0-9 >/data/word`],
     check: ['sh', '-c', 'echo no orders; exit 1'],
     copies: {
-      to: `rest:http://copies.${outside}.svc.cluster.local:8000/${path}`,
+      to: server.destination(path),
       password: { from: 'env', variable: 'COPIES_PASSWORD' },
       image,
     },
@@ -35,9 +35,7 @@ describe('copies on a server outside', { tags: 'rare' }, () => {
   let place: CommandPlace
 
   beforeAll(async () => {
-    await kubectl(outside, 'create', 'namespace', outside)
-    const serve = ['rclone', 'serve', 'restic', '--addr', ':8000', '/tmp/copies']
-    await kubectl(outside, 'run', 'copies', '--image', image, '--port', '8000', '--expose', '--', ...serve)
+    await server.start()
     place = await CommandPlace.make({ stack: { components: { db: files('shop') } } })
     await ends(place, 0, 'deploy')
     await ends(place, 0, 'backup')
@@ -45,7 +43,7 @@ describe('copies on a server outside', { tags: 'rare' }, () => {
 
   afterAll(async () => {
     await place?.[Symbol.asyncDispose]()
-    await kubectl(outside, 'delete', 'namespace', outside, '--wait=false')
+    await server.remove()
   })
 
   test('are listed without a release and without a trace, and restored under another name', async () => {

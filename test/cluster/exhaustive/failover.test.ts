@@ -6,17 +6,24 @@ import { mirror, twoRegions } from '../harness/two-regions.ts'
 
 /** Each test continues the one before. */
 describe('a release with a standby', () => {
-  const { eu, us, outside, start, ends, sql, reach, write, serveCopies, remove } = twoRegions()
+  const { eu, us, outside, server, start, ends, sql, reach, write, serveCopies, remove } = twoRegions()
   const rowsIn = (namespace: string) => sql(namespace, 'select count(*) from orders')
   const running = async (namespace: string) =>
     (await kubectl(namespace, 'get', 'statefulsets,deployments,cronjobs', '-o', 'name')).split('\n').filter(Boolean)
 
-  beforeAll(async () => {
-    const backup = await serveCopies()
-    await write({
-      db: { ...postgres, backup },
+  let backup: Awaited<ReturnType<typeof serveCopies>>
+  const writeWith = async (password: string) =>
+    write({
+      db: {
+        ...postgres,
+        backup: { ...backup, copies: { ...backup.copies, password: { ...backup.copies.password, value: password } } },
+      },
       api: { kind: 'service', image: await registryImage('stand-in'), ports: { http: 8080 }, needs: ['db'], resources },
     })
+
+  beforeAll(async () => {
+    backup = await serveCopies()
+    await writeWith('for-tests')
     await ends(0, 'deploy')
     await sql(eu, 'create table orders as select generate_series(1, 100)')
   })
@@ -31,7 +38,17 @@ describe('a release with a standby', () => {
     expect(await ends(0, 'standby', ...mirror)).toContain('eu is active; every standby is ready')
   })
 
-  test('moves without losing a row, also if the command is killed at every step', async () => {
+  test('refuses a deploy with another password for the copies, and keeps its database running', async () => {
+    const uid = () => kubectl(eu, 'get', 'pod', 'shop-db-0', '-o', 'jsonpath={.metadata.uid}')
+    const before = await uid()
+    await writeWith('another')
+    expect(await ends(1, 'deploy')).toContain('wrong password')
+    await writeWith('for-tests')
+    expect([await uid(), await rowsIn(eu)]).toEqual([before, '100'])
+  })
+
+  test('moves without losing a row, also beside a stale lock, and if the command is killed at every step', async () => {
+    await server.leaveLock('shop/shop-db-backup', 'for-tests')
     await sql(eu, 'insert into orders select generate_series(1, 50)')
     const words = ['failover', '--to', 'us', '--yes', ...mirror]
     const inEu = [/eu: stopping/, /eu: taking the last backup/]
@@ -60,12 +77,13 @@ describe('a release with a standby', () => {
   })
 
   test('takes over from a lost cluster only if a person confirms it, and says what is lost', async () => {
+    await sql(us, 'insert into orders select generate_series(1, 20)')
     await ends(0, 'backup', '--env', 'test/us')
     await sql(us, 'insert into orders select generate_series(1, 7)')
     await reach('eu')
     expect(await ends(1, 'failover', '--to', 'eu', '--yes')).toContain('add --lost us')
     expect(await ends(0, 'failover', '--to', 'eu', '--lost', 'us', '--yes')).toContain('what was saved later is lost')
-    expect(await rowsIn(eu)).toBe('150')
+    expect(await rowsIn(eu)).toBe('170')
   })
 
   test('does not start its outdated database in the cluster that returns, which then becomes a standby', async () => {
@@ -80,7 +98,14 @@ describe('a release with a standby', () => {
     expect(await ends(2, 'health')).toContain('us still has the release of its former role')
     await ends(0, 'failover', '--to', 'eu')
     expect(await running(us)).toEqual([])
-    expect(await rowsIn(eu)).toBe('150')
+    expect(await rowsIn(eu)).toBe('170')
     await ends(0, 'health')
+  })
+
+  test('restores the copy of the other cluster, which is newer than its own snapshots from before the failover', async () => {
+    await sql(eu, 'delete from orders')
+    expect(await ends(0, 'backup', 'list', '--env', 'test/eu')).toMatch(/^shop-db-0 .* snapshot /m)
+    await ends(0, 'restore', 'db', '--env', 'test/eu', '--yes')
+    expect(await rowsIn(eu)).toBe('170')
   })
 })

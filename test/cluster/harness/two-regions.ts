@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { expect } from 'vitest'
 import { parse } from 'yaml'
 import { RunningCommand } from '../../harness/running-command.ts'
+import { backupTools, copiesServer } from './copies-server.ts'
 import { kubectl } from './kubectl.ts'
 import { onceRecovered, psql } from './postgres.ts'
 
@@ -15,6 +16,7 @@ export const mirror = ['--mirror', `*=http://${process.env['REGISTRY']}`]
 export function twoRegions() {
   const prefix = `windlass-test-${randomUUID().slice(0, 8)}`
   const [eu, us, outside] = [`${prefix}-eu`, `${prefix}-us`, `${prefix}-copies`]
+  const server = copiesServer(outside)
   const directory = mkdtempSync(join(tmpdir(), 'windlass-failover-'))
 
   const start = (...words: readonly string[]) => startWith({ KUBECONFIG: join(directory, 'kubeconfig') }, words)
@@ -56,13 +58,10 @@ export function twoRegions() {
 
   /** Starts a server for copies outside, and returns a `backup` that uses it. */
   async function serveCopies() {
-    const tools = 'backup-tools:1'
-    await kubectl(outside, 'create', 'namespace', outside)
-    const serve = ['rclone', 'serve', 'restic', '--addr', ':8000', '/tmp/copies']
-    await kubectl(outside, 'run', 'copies', '--image', tools, '--port', '8000', '--expose', '--', ...serve)
+    await server.start()
     const password = { from: 'literal', value: 'for-tests', test: true }
-    const copies = { to: `rest:http://copies.${outside}.svc.cluster.local:8000/shop`, password, image: tools }
-    return { method: 'snapshot', schedule: '0 0 1 1 *', recoveryPointHours: 9000, image: tools, copies }
+    const copies = { to: server.destination('shop'), password, image: backupTools }
+    return { method: 'snapshot', schedule: '0 0 1 1 *', recoveryPointHours: 9000, image: backupTools, copies }
   }
 
   async function remove() {
@@ -70,5 +69,5 @@ export function twoRegions() {
     await rm(directory, { recursive: true })
   }
 
-  return { eu, us, outside, start, startWith, ends, sql, reach, write, serveCopies, remove }
+  return { eu, us, outside, server, start, startWith, ends, sql, reach, write, serveCopies, remove }
 }
