@@ -354,7 +354,7 @@ const failedRollout: Rollout = {
     component: 'node',
     paragraph: 'node-0 crashes: it exited with code 7.',
     hasEvidence: true,
-    steps: [{ what: 'Correct the description.', command: 'windlass plan' }],
+    steps: [{ what: 'Correct the stack file.', command: 'windlass plan' }],
   },
 }
 

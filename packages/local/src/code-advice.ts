@@ -150,7 +150,7 @@ export function codeNotes(home: Home, from: string): readonly string[] {
     ),
     ...writtenCopies(home).map(
       (copy) =>
-        `A program has written to ${shown(copy)} under an earlier version of Windlass. That may be the only copy: move what you need to its directory.`,
+        `A program has written to ${shown(copy)} under an earlier version of Windlass. That data may exist nowhere else: move what you need to its directory.`,
     ),
   ]
 }

@@ -64,7 +64,7 @@ export function parseStack(value: unknown): Stack {
   if (parsed.success) return parsed.data
   throw new CodedError(
     'STACK_RECORD_INVALID',
-    'This version of Windlass cannot read the stored description of the release.',
+    'This version of Windlass cannot read the stored stack file of the release.',
     {
       hint: 'Deploy the stack file again to store it in the current format.',
       cause: parsed.error,

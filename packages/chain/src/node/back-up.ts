@@ -66,7 +66,7 @@ async function download(source: string, file: string, signal: AbortSignal): Prom
   } catch (cause) {
     signal.throwIfAborted()
     throw new CodedError('CHAIN_BACKUP_FAILED', `cannot save the snapshot of ${source} to ${file}`, {
-      hint: 'Specify the metrics port of a running node, and free disk space for two copies of its chain.',
+      hint: 'Specify the metrics port of a running node, and free disk space for twice the size of its chain.',
       cause,
     })
   }

@@ -65,7 +65,7 @@ export function decodeModel({ bytes, origin }: { readonly bytes: Uint8Array; rea
   const file = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   const corrupt = (what: string, cause?: unknown) =>
     new CodedError('DETECT_MODEL_CORRUPT', `${origin} is damaged: ${what}`, {
-      hint: 'Restore the file from a copy, or activate another model; a detector without a model trains a new one.',
+      hint: 'Restore the file from a backup, or activate another model; a detector without a model trains a new one.',
       cause,
     })
   if (!file.subarray(0, magic.length).equals(magic))

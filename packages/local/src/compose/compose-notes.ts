@@ -19,7 +19,7 @@ export function composeNotes(home: Home, directory: string): readonly string[] {
     const copies = foreign.filter((found) => !hasEnded(found) && isCopyOf(found, compose, Number.POSITIVE_INFINITY))
     const files = overlaysOf(dataDirectory, compose.content).map(({ original }) => relative(directory, original))
     return [
-      ...copies.map(({ Name }) => `Compose runs a second copy of ${name}, the container ${Name}: stop it.`),
+      ...copies.map(({ Name }) => `Compose runs a second instance of ${name}, the container ${Name}: stop it.`),
       ...(files.length > 0 ? [`${name} sees ${files.join(', ')} as in its release; your files are unchanged.`] : []),
     ]
   })

@@ -89,7 +89,7 @@ function refuseFormerName(found: EngineContainer, added: ComposeContainer): void
   const data = sharedData(found, added)
   if (data === undefined) return
   throw refusal(
-    `${found.Name} stays with compose and writes to ${data}, as the new service ${added.service} would: it may be a second copy.`,
+    `${found.Name} stays with compose and writes to ${data}, as the new service ${added.service} would: it may be a second instance.`,
     `If the service was renamed, take it over under its old name first. Otherwise stop ${found.Name} until ${added.service} runs.`,
   )
 }
@@ -148,6 +148,6 @@ export function takeoverLines({ predecessors, others, surplus, files }: Takeover
       : []),
     'Volumes and directories stay in use. Files outside them stay in the old containers, which are kept without a restart policy.',
     'After a reboot nothing starts, unless you use `windlass up --boot`.',
-    'Do not run `docker compose up` or `start` afterwards: it would start a second copy.',
+    'Do not run `docker compose up` or `start` afterwards: it would start a second instance.',
   ]
 }

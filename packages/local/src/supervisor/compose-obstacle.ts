@@ -30,7 +30,7 @@ export async function endPredecessors(
   for (const copy of copies.filter((found) => !isRetired(found))) {
     const isAgreed = agreed.some(({ id: other, name }) => other === copy.Id && name === copy.Name)
     if (!hasEnded(copy) && !isAgreed) {
-      const detail = `compose runs a copy of it, ${copy.Name}. Stop that, or take it over with \`windlass up\`.`
+      const detail = `compose runs an instance of it, ${copy.Name}. Stop that, or take it over with \`windlass up\`.`
       return { finding: { state: 'failed', reason: 'SecondCopy', detail }, retryMs: copyRetryMs }
     }
     if (!hasEnded(copy) && before !== undefined) {

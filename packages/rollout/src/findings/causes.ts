@@ -18,7 +18,7 @@ function advice(runbook: string | null, likely: string, ...steps: readonly StepT
 }
 
 const growVolume: readonly StepTemplate[] = [
-  ['Raise `storage.size` of {component} in the description; its claims grow, and no data is lost.', 'windlass deploy'],
+  ['Raise `storage.size` of {component} in the stack file; its claims grow, and no data is lost.', 'windlass deploy'],
   [
     'Or grow only this claim, at once.',
     `kubectl patch pvc {subject} -p '{"spec":{"resources":{"requests":{"storage":"SIZE"}}}}'`,
@@ -28,7 +28,7 @@ const growVolume: readonly StepTemplate[] = [
 
 const raiseLimit: readonly StepTemplate[] = [
   ['Measure which requests, limits and replicas it needs.', 'windlass capacity --for 60s'],
-  ['Raise the limit of {component} in the description and deploy, or run more replicas if they share the load.'],
+  ['Raise the limit of {component} in the stack file and deploy, or run more replicas if they share the load.'],
 ]
 
 /**
@@ -65,7 +65,7 @@ export const causes = {
     'container-memory-high',
     'The memory limit is too low, or the program leaks memory.',
     ['Measure which limit it needs.', 'windlass capacity --for 60s'],
-    ['Raise `resources.limits.memory` of {component} in the description, and deploy.'],
+    ['Raise `resources.limits.memory` of {component} in the stack file, and deploy.'],
   ),
   'probe-fails': advice(
     'pod-not-ready',
@@ -121,7 +121,7 @@ export const causes = {
   ),
   'secret-missing': advice(
     'pod-not-ready',
-    'The Secret does not exist, or lacks the key that the description names.',
+    'The Secret does not exist, or lacks the key that the stack file names.',
     ['List the Secrets.', 'kubectl get secrets'],
     ['Add the value, and deploy again.', 'windlass deploy'],
   ),
@@ -132,7 +132,7 @@ export const causes = {
     ['Add it, and deploy again.', 'windlass deploy'],
   ),
   'port-taken': advice(null, 'Another program listens on this port.', [
-    'Stop that program, or change the port in the description.',
+    'Stop that program, or change the port in the stack file.',
   ]),
   'stuck-rollout': advice(
     null,
@@ -210,13 +210,13 @@ export const causes = {
     'A network policy that was added or changed by hand blocks the connection, or the address is wrong.',
     ['List the network policies.', 'kubectl get networkpolicies'],
     ['Test every declared connection from a pod with the labels of the caller.', 'windlass go-live --probe'],
-    ['Restore the policies of the description.', 'windlass deploy'],
+    ['Restore the policies of the stack file.', 'windlass deploy'],
   ),
   'service-leads-nowhere': advice(
     null,
     'It has no address yet, or its selector matches no ready pod.',
     ['Compare its selector with the labels of the pods.', 'kubectl get services,endpointslices -o wide'],
-    ['Restore the description.', 'windlass deploy'],
+    ['Restore what the stack file describes.', 'windlass deploy'],
   ),
   'machine-pressure': advice(
     'pod-not-ready',
@@ -326,14 +326,14 @@ export const causes = {
   ]),
   unfinished: advice(null, 'The release did not finish.', ['Deploy again.', 'windlass deploy']),
   'no-release': advice(null, 'Nothing was deployed yet, or the release was removed.', [
-    'Deploy the description.',
+    'Deploy the stack file.',
     'windlass deploy',
   ]),
   drifted: advice(
     null,
     'It was changed by hand or by another tool.',
     ['See the differences.', 'windlass plan'],
-    ['Restore the description.', 'windlass deploy'],
+    ['Restore what the stack file describes.', 'windlass deploy'],
   ),
   'left-over': advice(null, 'An earlier release created it and was killed before it could remove it.', [
     'Deploy again to remove it.',
@@ -364,14 +364,14 @@ export const causes = {
     ['Once it is gone, deploy again to recreate it.', 'windlass deploy'],
   ),
   'history-lost': advice(null, 'The release records were deleted. The running workloads are not affected.', [
-    'Deploy the description again; if that fails, the running state is restored.',
+    'Deploy the stack file again; if that fails, the running state is restored.',
     'windlass deploy',
   ]),
   'record-damaged': advice(
     null,
     'The record was edited, or written by another version of Windlass. The running workloads are not affected.',
     ['Use the version that wrote it, if there is one.'],
-    ['Or deploy the description again; if that fails, the running state is restored.', 'windlass deploy'],
+    ['Or deploy the stack file again; if that fails, the running state is restored.', 'windlass deploy'],
   ),
   'access-refused': advice(
     null,

@@ -96,7 +96,7 @@ describe('a change to a stored stack', () => {
 
   it('is refused if this version cannot read the stored stack', () => {
     const wanted: StackChange = { kind: 'replicas', component: 'node', replicas: 5 }
-    expect(() => changeStack({ description: { name: 'x' }, change: wanted })).toThrow('stored description')
+    expect(() => changeStack({ description: { name: 'x' }, change: wanted })).toThrow('stored stack file')
   })
 })
 

@@ -11,16 +11,16 @@ const alertsSchema = z
   .strictObject({
     slack: z
       .strictObject({
-        channel: z.string().regex(/^#/, 'expected a channel: #alerts').describe('Receives every alert'),
+        channel: z.string().regex(/^#/, 'expected a channel: #alerts').describe('Receives every Prometheus alert'),
         secret: secretEntrySchema.describe('Contains the address of the incoming webhook'),
       })
       .optional(),
     pagerduty: z
       .strictObject({ secret: secretEntrySchema.describe('Contains the integration key') })
       .optional()
-      .describe('Receives critical alerts'),
+      .describe('Receives critical Prometheus alerts'),
   })
-  .describe('Receivers of alerts; without any, alerts only appear in Prometheus')
+  .describe('Receivers of Prometheus alerts; without any, they only appear in Prometheus')
 
 const thresholdsSchema = z
   .strictObject({
@@ -37,11 +37,13 @@ const thresholdsSchema = z
     restartsPerHour: z.int().min(1).default(3).describe('Restarts of one container'),
     volumeDaysUntilFull: z.number().positive().default(4).describe('Days until a growing volume is full'),
   })
-  .describe('Thresholds above which alerts fire')
+  .describe('Thresholds above which Prometheus alerts fire')
 
 export const monitoringSchema = z
   .strictObject({
-    kind: z.literal('monitoring').describe('Scraping, alerts and dashboards for all components of the stack'),
+    kind: z
+      .literal('monitoring')
+      .describe('Scraping, Prometheus alerts and dashboards for all components of the stack'),
     ...placementFields('support'),
     scrapeIntervalSeconds: z.int().min(1).default(15).describe('Time between two scrapes'),
     namespace: dnsLabelSchema
@@ -54,7 +56,7 @@ export const monitoringSchema = z
       .string()
       .min(1)
       .default('docs/runbooks')
-      .describe('Address that serves the runbooks; if omitted, alerts link to Prometheus'),
+      .describe('Address that serves the runbooks of Prometheus alerts; if omitted, they link to Prometheus'),
     thresholds: thresholdsSchema.prefault({}),
     alerts: alertsSchema.prefault({}),
     loki: z.strictObject({ url: z.url().describe('Address of a Loki that stores the logs, for Grafana') }).optional(),

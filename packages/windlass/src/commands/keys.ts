@@ -82,7 +82,7 @@ function nextSteps(stack: Stack, source: SecretSource, keys: { nodes: readonly s
   }
   if (source.from === 'external')
     return [`Add each to ${source.store} under its name: ${source.key}/${nodes[0]}, …`, forget]
-  return [`Keep ${directory} out of version control, and a copy of it in a safe place.`]
+  return [`Keep ${directory} out of version control, and a backup of it in a safe place.`]
 }
 
 /** The key of a node: its file and the resulting peer ID, never the key itself. */

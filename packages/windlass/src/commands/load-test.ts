@@ -127,7 +127,7 @@ function testedEntry({ components, environment }: Stack) {
   for (const [name, ingress] of Object.entries(components))
     if (ingress.kind === 'ingress' && ingress.loadTest) return { name, ingress }
   throw usageError(
-    `The description allows no load test in ${environment}.`,
+    `The stack file allows no load test in ${environment}.`,
     'Set `loadTest: true` in an ingress, for example only in the overrides of a staging environment.',
   )
 }

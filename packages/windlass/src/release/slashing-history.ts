@@ -49,7 +49,7 @@ export function refuseLostHistory(
       if (isExported && (isNew || next.remoteSigner !== undefined)) continue
       const message = `The slashing history of ${key.slice(0, 10)}… is with ${placeOf(last)}, and ${placeOf(next)} would sign without it.`
       const exporting = `Deploy ${last.name} with client: ${last.client} and \`signing: false\` first, which exports the history.`
-      const importing = 'Then name a copy of the exported file, under a new name, as `slashingHistory`.'
+      const importing = 'Then copy the exported file to a new name, and set it as `slashingHistory`.'
       throw new CodedError('WINDLASS_HISTORY_STAYS', message, {
         hint: `Nothing was changed. ${isExported ? 'Export it there, if you have not.' : exporting} ${next.remoteSigner ? 'Then import it into the signer.' : importing}`,
       })

@@ -30,7 +30,7 @@ export function ComponentsPanel({ components, state }: Overview) {
       title="Components"
       class="large"
       aside={isRead ? `${whole} of ${countText(components.length, 'component')} complete` : 'reading what runs …'}
-      about="The parts of the system, in the order in which they start. A replica is one running copy."
+      about="The parts of the system, in the order in which they start. A replica is one running instance."
     >
       {isLarge && (
         <label class="filter">

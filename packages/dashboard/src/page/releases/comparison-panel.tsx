@@ -28,7 +28,7 @@ function Differences({ comparison: { description, resources } }: { readonly comp
   if (description.fields.length === 0 && resources.length === 0) return <p>They are the same.</p>
   return (
     <>
-      <h3>The description</h3>
+      <h3>The stack file</h3>
       {description.fields.length === 0 && <p class="faint">It is the same.</p>}
       <FieldTable {...description} />
       {resources.length > 0 && (

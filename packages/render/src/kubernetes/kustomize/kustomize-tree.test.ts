@@ -43,7 +43,7 @@ const test = environment({
 
 const tree = kustomizeTree([production, test])
 
-const start = `# Written by windlass render --kustomize: change the description and render it again.
+const start = `# Written by windlass render --kustomize: change the stack file and render it again.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 sortOptions:

@@ -156,7 +156,7 @@ type Patch = { readonly target?: Target; readonly path: string } | { readonly ta
 /** A `kustomization.yaml` that builds the objects in the order in which they are listed. */
 function kustomization(options: { readonly resources: readonly string[]; readonly patches: readonly Patch[] }) {
   const { resources, patches } = options
-  return `# Written by windlass render --kustomize: change the description and render it again.
+  return `# Written by windlass render --kustomize: change the stack file and render it again.
 ${toYaml({
   apiVersion: 'kustomize.config.k8s.io/v1beta1',
   kind: 'Kustomization',
