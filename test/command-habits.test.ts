@@ -22,6 +22,15 @@ test('the words that people know from compose and kubectl work', async () => {
       .map((line) => JSON.parse(line).type),
   ).toContain('operation-started')
   expect((await place.done(['ps'])).stdout).toMatch(/web-0 +ready/)
+  expect((await place.done(['status', 'windlass.yaml'])).stdout).toMatch(/web-0 +ready/)
+  expect((await place.run(['down', 'web', '--yes'])).stderr).toContain('Cannot read the stack file web')
+  expect(await place.run(['status', 'windlass.yaml', '--file', 'other.yaml'])).toMatchObject({ exitCode: 64 })
+  expect((await place.run(['stop'])).stderr).toContain('`down`, which stops a stack')
+  place.write(
+    'ssh.yaml',
+    JSON.stringify({ name: 'shop', components: { web }, environments: { far: { target: { ssh: 'host' } } } }),
+  )
+  expect((await place.run(['check', 'ssh.yaml'])).stdout).toContain('or write local instead of the map')
   expect((await place.done(['logs', '--since', '10m'])).stdout).toMatch(/^web-0 \| \S+ just now\n$/)
   const ran = await place.run(['exec', 'web', '--', 'sh', '-c', 'echo "$GREETING" --json; ls web.cjs; exit 7'])
   expect(ran).toMatchObject({ exitCode: 7, stdout: 'hello --json\nweb.cjs\n' })

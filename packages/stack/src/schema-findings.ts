@@ -26,6 +26,15 @@ interface IssueContext {
   readonly prefix: Path
 }
 
+/** Adds the words that may stand in the place of a map, such as `local` for a target, to the hint for an unknown key. */
+function withWords(finding: StackFinding, union: z.core.$ZodIssueInvalidUnion): StackFinding {
+  const words = union.errors
+    .flat()
+    .flatMap((one) => (one.code === 'invalid_value' && one.path.length === 0 ? one.values : []))
+  if (words.length === 0 || finding.message !== 'unknown key') return finding
+  return { ...finding, hint: `Use an allowed key, or write ${words.map(String).join(' or ')} instead of the map.` }
+}
+
 function findingsOf(context: IssueContext): readonly StackFinding[] {
   const { issue, schema, value, prefix } = context
   const local = issue.path.map((key) => (typeof key === 'symbol' ? String(key) : key))
@@ -47,9 +56,9 @@ function findingsOf(context: IssueContext): readonly StackFinding[] {
     const unknown = issue.errors.find((errors) => errors.some((error) => error.code === 'unrecognized_keys'))
     const inner = branch ?? unknown
     if (inner !== undefined)
-      return inner.flatMap((nested) =>
-        findingsOf({ ...context, issue: { ...nested, path: [...issue.path, ...nested.path] } }),
-      )
+      return inner
+        .flatMap((nested) => findingsOf({ ...context, issue: { ...nested, path: [...issue.path, ...nested.path] } }))
+        .map((finding) => (finding.path.length === path.length + 1 ? withWords(finding, issue) : finding))
   }
   const about = here === undefined ? undefined : descriptionOf(here)
   const message = issue.code === 'invalid_key' ? (issue.issues[0]?.message ?? issue.message) : issue.message

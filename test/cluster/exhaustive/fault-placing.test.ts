@@ -28,7 +28,7 @@ describe('a change whose new replica', () => {
     expect(report).toMatch(
       /^tested-ledger-0 cannot run, since it has no volume: data-tested-ledger-0: storageclass\S* "nothing" not found\. /m,
     )
-    expect(report).toContain('No replica of ledger serves.')
+    expect(report).toContain('No replica of ledger was serving.')
   })
 
   test('waits for a missing provisioner names it', async () => {

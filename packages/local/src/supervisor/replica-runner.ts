@@ -313,7 +313,11 @@ export class ReplicaRunner {
     const { home, writes } = this.#context
     const { name, stopGraceMs: graceMs } = this.#status
     this.#draining = true
-    this.#find({ state: 'progressing', reason: 'Draining', detail: `is draining; will be killed after ${graceMs} ms` })
+    const detail =
+      cause === 'exited'
+        ? 'has ended; what it has started is being stopped'
+        : `is draining; will be killed after ${graceMs} ms`
+    this.#find({ state: 'progressing', reason: 'Draining', detail })
     const end = await drainReplica({ ...run, dataDirectory: join(home.data, name), graceMs })
     stopContainer(home, name)
     writes.ended(name)

@@ -53,7 +53,7 @@ export function failureParagraph(options: {
   const paragraph = [
     sentence(decisive === undefined ? reason : `${reason}: ${decisive}`),
     `${subject} stopped${where}${late}.`,
-    servingSentence(diagnosis, input),
+    servingSentence(diagnosis, input, aftermath !== undefined && aftermath.kind !== 'left'),
     aftermath ? aftermathSentence(aftermath, input) : '',
     hint?.includes('roll back') && aftermath?.kind === 'left' && hasHalt(input) ? '' : (hint ?? ''),
   ]
@@ -80,7 +80,11 @@ export function briefly(paragraph: string): string {
 /**
  * Names the other replicas of the failed component that serve. Empty for a stalled network, whose nodes do not serve.
  */
-function servingSentence(diagnosis: Diagnosis, { failure, rendered, observation, chains }: DiagnosisInput): string {
+function servingSentence(
+  diagnosis: Diagnosis,
+  { failure, rendered, observation, chains }: DiagnosisInput,
+  isOver: boolean,
+): string {
   const workload = rendered.workloads.find(({ resource }) => resource === failure.resource)
   // A job has no clients.
   if (workload?.rolling.kind === 'once') return ''
@@ -89,7 +93,7 @@ function servingSentence(diagnosis: Diagnosis, { failure, rendered, observation,
   const serving = observed.replicas
     .filter((replica) => serves(replica) && replica.name !== diagnosis.replica)
     .map((replica) => replica.name)
-  if (serving.length === 0) return `No replica of ${observed.component} serves.`
+  if (serving.length === 0) return `No replica of ${observed.component} ${isOver ? 'was serving' : 'serves'}.`
   const chain = chains.find(({ resource }) => resource === failure.resource)
   const halt = chain && whyNoBlocks(chain)
   if (halt !== undefined) return `${listed(serving)} ${serving.length === 1 ? 'runs' : 'run'}, but ${halt}.`

@@ -56,6 +56,7 @@ export function createProgram(host: NodeJS.Process): { run(): Promise<ExitCode> 
       const command = called.at(-1) as Command
       const named = command.registeredArguments.map((argument, place) => [argument.name(), called[place]])
       const options = { ...Object.fromEntries(named), ...command.opts() }
+      if (command.registeredArguments.length === 0 && command.args.length > 0) options.file = onlyFileOf(command)
       const global = command.optsWithGlobals<GlobalOptions>()
       using interruption = listenForInterruption(host, hasTerminal(host))
       const context: CommandContext = {
@@ -82,6 +83,9 @@ export function createProgram(host: NodeJS.Process): { run(): Promise<ExitCode> 
   addTrafficCommands(program, run)
   addDetectorCommands(program, run)
   addNodeCommands(program, run)
+
+  for (const command of program.commands) if (mayTakeFile(command)) command.allowExcessArguments()
+  program.showHelpAfterError('hint: `windlass --help` lists the commands, such as `down`, which stops a stack.')
 
   const completes = ['complete', 'completion'].includes(host.argv[2] ?? '')
   if (!completes)
@@ -115,6 +119,18 @@ export function createProgram(host: NodeJS.Process): { run(): Promise<ExitCode> 
       }
     },
   }
+}
+
+/** `windlass status FILE` means `--file FILE`, as `check` and `deploy` take their file in both ways. */
+function mayTakeFile({ commands, registeredArguments, options }: Command): boolean {
+  return commands.length + registeredArguments.length === 0 && options.some(({ long }) => long === '--file')
+}
+
+function onlyFileOf(command: Command): string | undefined {
+  const [file, ...more] = command.args
+  if (more.length > 0 || command.getOptionValueSource('file') === 'cli')
+    command.error(`error: too many arguments for '${command.name()}'. It takes only one stack file.`)
+  return file
 }
 
 function hasTerminal({ stdin, stdout, stderr }: NodeJS.Process): boolean {

@@ -104,7 +104,9 @@ function changeLine({ phase, component, reason }: Started, others = 0): string {
 }
 
 /** Keeps the start and the end of a long reason: its subject and its cause. */
-function shortened(reason: string): string {
+function shortened(whole: string): string {
+  // Log lines follow when the operation has failed.
+  const reason = whole.replace(/\. Its last lines(:.*)?$/s, '')
   if (reason.length <= longestReason) return reason
   return `${reason.slice(0, longestReason / 2)} … ${reason.slice(-longestReason / 2)}`
 }
