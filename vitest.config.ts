@@ -20,6 +20,8 @@ const onCluster = {
   // Pods take minutes on a machine that runs all nodes of a cluster, a broker among others more than three.
   testTimeout: 900_000,
   hookTimeout: 900_000,
+  // For the `expect` that a concurrent test gets as an argument, which the setup files do not reach.
+  expect: { poll: { timeout: 600_000, interval: 500 } },
 }
 /** Only a test that hangs runs out of time, also on a machine that does twenty other things. */
 const patient = { testTimeout: 600_000, hookTimeout: 600_000, expect: { poll: { timeout: 120_000 } } }
