@@ -1,8 +1,21 @@
-import { existsSync } from 'node:fs'
-import { concat, createWalletClient, encodeErrorResult, http, parseAbi, parseEther } from 'viem'
+import { cpSync, existsSync } from 'node:fs'
+import { join } from 'node:path'
+import {
+  concat,
+  createWalletClient,
+  encodeDeployData,
+  encodeErrorResult,
+  encodeFunctionData,
+  getCreateAddress,
+  type Hex,
+  http,
+  parseAbi,
+  parseEther,
+} from 'viem'
 import { generatePrivateKey, privateKeyToAccount } from 'viem/accounts'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { developmentAccount } from '../packages/chain/src/development-account.ts'
+import { coin, compiledProjects, shop } from '../packages/dashboard/testing/compiled-contracts.ts'
 import { browserPath, type OpenPage, openBrowser } from '../packages/dashboard/testing/open-browser.ts'
 import { replicaProcesses } from './harness/home-processes.ts'
 import { type Overrides, Place } from './harness/place.ts'
@@ -41,6 +54,10 @@ describe.skipIf(!existsSync(browserPath))('the web page of a running stack', () 
   const press = (name: string | RegExp) => browser.page.getByRole('button', { name }).first().click()
   /** Starts what an open plan describes. */
   const start = (name: string) => browser.page.getByRole('dialog').getByRole('button', { name, exact: true }).click()
+  const search = async (text: string) => {
+    await browser.page.getByRole('searchbox', { name: 'Search the chain' }).fill(text)
+    await browser.page.keyboard.press('Enter')
+  }
   const go = (view: string) => browser.page.getByRole('navigation', { name: 'Views' }).getByText(view).click()
 
   test('shows a deploy that succeeds', async () => {
@@ -110,10 +127,38 @@ describe.skipIf(!existsSync(browserPath))('the web page of a running stack', () 
   })
 
   test('says why a transaction failed', async () => {
-    const hash = await sendReverting(place)
-    await browser.page.getByRole('searchbox', { name: 'Search the chain' }).fill(hash)
-    await browser.page.keyboard.press('Enter')
+    await search(await sendReverting(place))
     await shows('failed: unlucky')
+  })
+
+  test('decodes transactions with the ABIs that Foundry and Hardhat write while it runs', async () => {
+    const sent = await useContracts(place)
+    const part = (name: string) => browser.page.getByRole('region', { name, exact: true })
+    const has = (name: string, text: RegExp) => part(name).filter({ hasText: text }).waitFor()
+    await search(sent.transfer)
+    await has('Call', /transfer by the ABI of ERC-20.*5250000 \(5\.25 <img src=x>\\u\{202e\}\)/)
+    await has('Token transfers', /5\.25 <img src=x>/)
+    expect(await browser.page.locator('main img').count()).toBe(0)
+    await search(sent.order)
+    await has('Events', /Unknown event.*Transfer from/)
+    await shows(`No ABI was found in an out/ or artifacts/ below ${place.directory}.`)
+    await shows(/^0xb1684cc0/)
+
+    cpSync(join(compiledProjects, 'foundry'), place.directory, { recursive: true })
+    cpSync(join(compiledProjects, 'hardhat-3'), join(place.directory, 'packages/shop'), { recursive: true })
+    await has('Call', /orderitems\[0\]\.name string"<b>tea<\/b>"items\[0\]\.count uint162coupon string"spring"/)
+    await has('Events', /Ordered from Shop .*coupon string0x\w{64} \(only its hash is logged\).*tokenId uint2561/)
+    await has('Token transfers', /RCPT #1Shop .*minted/)
+    await search(sent.creation)
+    await has('Call', /new Cointicker string"<img src=x>/)
+    await search(sent.outOfStock)
+    await shows('failed: OutOfStock')
+    await has('Error', /name string"<b>tea<\/b>"left uint2569/)
+    await search(sent.panic)
+    await shows('failed: division by zero (panic 0x12)')
+    await has('Call', /orderparts uint2560/)
+    await browser.page.getByRole('definition').filter({ hasText: 'Shop' }).getByRole('link').click()
+    await browser.page.getByRole('cell', { name: 'order', exact: true }).first().waitFor()
   })
 
   test('scales a component', async () => {
@@ -169,6 +214,30 @@ async function sendReverting(place: Place): Promise<string> {
   // Copies the error, which follows the code, to the memory, and reverts with it.
   const data = concat(['0x606480600b6000396000fd', error])
   return walletOf(place, 8).sendTransaction({ chain: await chainOf(place), data, gas: 200_000n })
+}
+
+/** Creates the contracts of Shop.sol and calls them. Returns the hashes of these transactions once they are mined. */
+async function useContracts(place: Place) {
+  const wallet = walletOf(place, 7)
+  const chain = await chainOf(place)
+  const { address: from } = wallet.account
+  let nonce = await place.node(0).getTransactionCount({ address: from, blockTag: 'pending' })
+  const [coinAddress, shopAddress] = [nonce, nonce + 1].map((one) => getCreateAddress({ from, nonce: BigInt(one) }))
+  const send = (data: Hex, to?: Hex) => wallet.sendTransaction({ chain, to, data, gas: 1_000_000n, nonce: nonce++ })
+  const order = (...args: unknown[]) => send(encodeFunctionData({ ...shop, functionName: 'order', args }), shopAddress)
+  const sent = {
+    creation: await send(encodeDeployData({ ...coin, args: ['<img src=x>\u202e'] })),
+    shop: await send(encodeDeployData({ ...shop, args: [9n] })),
+    transfer: await send(
+      encodeFunctionData({ ...coin, functionName: 'transfer', args: [shopAddress, 5_250_000n] }),
+      coinAddress,
+    ),
+    order: await order([{ name: '<b>tea</b>', count: 2 }], 'spring'),
+    outOfStock: await order([{ name: '<b>tea</b>', count: 10 }], ''),
+    panic: await order(0n),
+  }
+  await expect.poll(() => place.node(0).getTransactionCount({ address: from })).toBe(nonce)
+  return sent
 }
 
 /** Pays almost nothing to several new addresses, as attackers do who want to see which of them belong together. */

@@ -95,11 +95,15 @@ function fromSignature(kind: Watched['kind'], signature: string): Resolved {
   }
 }
 
+/** Returns the items of an ABI, or of an artifact with an `abi`. They may be signatures. Throws if it is neither. */
+export function abiItemsOf(json: unknown): AbiItem.AbiItem[] {
+  return abiSchema.parse(json).map((item) => (typeof item === 'string' ? AbiItem.from(item) : item) as AbiItem.AbiItem)
+}
+
 function fromAbi(kind: Watched['kind'], wanted: string, abiText: string): Resolved {
   let items: AbiItem.AbiItem[]
   try {
-    const abi = abiSchema.parse(JSON.parse(abiText.replace(/^\uFEFF/, '')))
-    items = abi.map((item) => (typeof item === 'string' ? AbiItem.from(item) : item) as AbiItem.AbiItem)
+    items = abiItemsOf(JSON.parse(abiText.replace(/^\uFEFF/, '')))
     items = items.filter(({ type }) => type === (kind === 'event' ? kind : 'function'))
     for (const item of items) AbiItem.format(item)
   } catch {

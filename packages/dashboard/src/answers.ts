@@ -2,6 +2,7 @@ import type { WatchReport } from '@windlass/contract/watcher-report'
 import { z } from 'zod'
 import type { BlockDetail, TransactionDetail, TransactionRow } from './chain-records.ts'
 import type { DashboardState, Rollout, SectionName } from './dashboard-state.ts'
+import type { NamedAddress } from './decoded-records.ts'
 
 const releaseNumber = z.int().min(1)
 const hash = z.string().regex(/^0x[0-9a-f]{64}$/i)
@@ -100,6 +101,7 @@ export interface AddressDetail {
   readonly balanceWei: string
   readonly sentTransactions: number
   readonly isContract: boolean
+  readonly contract?: NamedAddress | undefined
   /** The latest first, from the blocks `fromHeight` to `toHeight`: a node keeps no index of addresses. */
   readonly transactions: readonly TransactionRow[]
   readonly fromHeight: number

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import type { DecodedTransaction } from './decoded-records.ts'
 
 // What nodes answer to JSON-RPC, in the form that the page shows. Amounts are decimal digits.
 
@@ -6,32 +7,37 @@ const quantity = z.string().regex(/^0x[0-9a-f]+$/i)
 export const countSchema = quantity.transform(Number)
 export const digitsSchema = quantity.transform((hex) => BigInt(hex).toString())
 
-/** The page shows the beginning of longer input. */
-const shownInputBytes = 512
-
 const rowFields = z.object({
   hash: z.string(),
   from: z.string(),
   /** `null` if it creates a contract. */
   to: z.string().nullable().default(null),
   value: digitsSchema,
+  input: z.string().default('0x'),
   /** `null` while it is pending. */
   blockNumber: countSchema.nullable().default(null),
 })
 
-function rowOf({ hash, from, to, value, blockNumber }: z.output<typeof rowFields>) {
-  return { hash, from, to, valueWei: value, height: blockNumber }
+export interface TransactionRow {
+  readonly hash: string
+  readonly from: string
+  readonly to: string | null
+  readonly valueWei: string
+  readonly height: number | null
+  /** The selector of the function that it calls, or its name if that is known. */
+  readonly call?: string | undefined
+}
+
+function rowOf({ hash, from, to, value, blockNumber, input }: z.output<typeof rowFields>): TransactionRow {
+  const call = to !== null && input.length >= 10 ? input.slice(0, 10) : undefined
+  return { hash, from, to, valueWei: value, height: blockNumber, call }
 }
 
 export const transactionSchema = rowFields
-  .extend({ nonce: countSchema, gasPrice: digitsSchema.default('0'), input: z.string().default('0x') })
-  .transform(({ nonce, gasPrice, input, ...row }) => ({
-    ...rowOf(row),
-    nonce,
-    gasPriceWei: gasPrice,
-    input: input.slice(0, 2 + 2 * shownInputBytes),
-    inputBytes: input.length / 2 - 1,
-  }))
+  .extend({ nonce: countSchema, gasPrice: digitsSchema.default('0') })
+  .transform(({ nonce, gasPrice, ...row }) => ({ ...rowOf(row), nonce, gasPriceWei: gasPrice, input: row.input }))
+
+const logSchema = z.object({ address: z.string().toLowerCase(), topics: z.array(z.string()), data: z.string() })
 
 export const receiptSchema = z
   .object({
@@ -39,14 +45,17 @@ export const receiptSchema = z
     gasUsed: digitsSchema,
     effectiveGasPrice: digitsSchema.default('0'),
     contractAddress: z.string().nullish(),
-    logs: z.array(z.unknown()).default([]),
+    logs: z.array(logSchema).default([]),
   })
   .transform(({ status, gasUsed, effectiveGasPrice, contractAddress, logs }) => ({
-    isSuccessful: status !== '0x0',
-    gasUsed,
-    feeWei: `${BigInt(gasUsed) * BigInt(effectiveGasPrice)}`,
-    contract: contractAddress || undefined,
-    events: logs.length,
+    logs,
+    outcome: {
+      isSuccessful: status !== '0x0',
+      gasUsed,
+      feeWei: `${BigInt(gasUsed) * BigInt(effectiveGasPrice)}`,
+      contract: contractAddress || undefined,
+      events: logs.length,
+    },
   }))
 
 const headerFields = z.object({
@@ -79,10 +88,13 @@ export const summarySchema = headerFields
 
 export type BlockDetail = z.output<typeof blockSchema>
 export type BlockSummary = z.output<typeof summarySchema>
-export type TransactionRow = ReturnType<typeof rowOf>
+export type EventLog = z.output<typeof logSchema>
 
 export type TransactionDetail = z.output<typeof transactionSchema> & {
+  /** Of the whole input, of which `input` may be only the beginning. */
+  readonly inputBytes: number
+  readonly decoded?: DecodedTransaction | undefined
   /** Left out while it is pending. `reason` says why it failed, if the node can tell. */
-  readonly receipt?: (z.output<typeof receiptSchema> & { readonly reason?: string | undefined }) | undefined
+  readonly receipt?: (z.output<typeof receiptSchema>['outcome'] & { readonly reason?: string | undefined }) | undefined
   readonly atMs?: number | undefined
 }

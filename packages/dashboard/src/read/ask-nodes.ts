@@ -36,7 +36,7 @@ export async function findNodes(
   )
 }
 
-type Call = readonly [method: string, ...params: unknown[]]
+export type Call = readonly [method: string, ...params: unknown[]]
 
 /** Asks one node several things at once. The answer to a call that it refuses is `undefined`; all are if it is silent. */
 export type Ask = (...calls: readonly Call[]) => Promise<readonly unknown[]>

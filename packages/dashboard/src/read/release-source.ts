@@ -3,6 +3,7 @@ import { readRelease } from '@windlass/rollout/history'
 import type { Stack } from '@windlass/stack/stack'
 import type { Target } from '@windlass/target/target'
 import type { DashboardSource } from '../answers.ts'
+import { ProjectAbis } from '../decode/project-abis.ts'
 import { ActionReader } from './action-reader.ts'
 import { AddressHistories } from './address-histories.ts'
 import { ChainReader } from './chain-reader.ts'
@@ -22,6 +23,8 @@ export function releaseSource(options: {
   readonly target: Target
   /** The stack file that selected the release, if there is one. */
   readonly described: Stack | undefined
+  /** Where the ABIs of compiled contracts are looked for. */
+  readonly projectDirectories: readonly string[]
   readonly allowsChanges: boolean
   readonly task: DashboardSource['live']['task']
   readonly askDetector: AskDetector
@@ -38,6 +41,7 @@ export function releaseSource(options: {
   const chains = new ChainReader(target)
   const detectors = new DetectorReader(askDetector)
   const histories = new AddressHistories()
+  const abis = new ProjectAbis(options.projectDirectories)
   return {
     live: {
       overview: (signal, show) => readOverview({ ...options, log, signal, show }),
@@ -50,7 +54,7 @@ export function releaseSource(options: {
     },
     answers: {
       search: async (question, signal) =>
-        searchChain({ target, release: await log.running(), histories, ...question, signal }),
+        searchChain({ target, release: await log.running(), histories, abis, ...question, signal }),
       async logs(question, signal) {
         const lines: string[] = []
         for await (const { text } of target.logs({ ...question, follow: false, tailLines: logLines, signal }))

@@ -2,16 +2,13 @@ import type { Release } from '@windlass/rollout/release'
 import type { Target } from '@windlass/target/target'
 import { z } from 'zod'
 import type { AddressDetail, Found } from '../answers.ts'
-import {
-  blockSchema,
-  countSchema,
-  digitsSchema,
-  receiptSchema,
-  summarySchema,
-  transactionSchema,
-} from '../chain-records.ts'
+import { blockSchema, countSchema, digitsSchema, type TransactionRow } from '../chain-records.ts'
+import { Decoder } from '../decode/decoder.ts'
+import type { ProjectAbis } from '../decode/project-abis.ts'
 import type { AddressHistories } from './address-histories.ts'
 import { type Ask, askerOf, blocksFrom, findNodes } from './ask-nodes.ts'
+import { readContracts } from './read-contracts.ts'
+import { readTransaction } from './read-transaction.ts'
 
 /**
  * Finds a block by number or hash, a transaction or an address. Every node is asked until one knows it: a block of a
@@ -24,9 +21,10 @@ export async function searchChain(options: {
   /** The only chain to look at. */
   readonly chain?: string | undefined
   readonly histories: AddressHistories
+  readonly abis: ProjectAbis
   readonly signal: AbortSignal
 }): Promise<Found> {
-  const { target, release, chain, histories, signal } = options
+  const { target, release, chain, histories, abis, signal } = options
   const text = options.text.trim().toLowerCase()
   const look = lookFor(text, histories)
   if (look === undefined)
@@ -36,7 +34,7 @@ export async function searchChain(options: {
   let unused: Found | undefined
   for (const [component, { nodes }] of chains)
     for (const node of nodes) {
-      const one = await look({ ask: askerOf(target, node, signal), component })
+      const one = await look({ ask: askerOf(target, node, signal), component, abis, signal })
       if (one === undefined) continue
       // Every chain has every address: the one where it was used is meant.
       if (one.kind !== 'address' || one.address.transactions.length > 0 || one.address.balanceWei !== '0') return one
@@ -52,8 +50,14 @@ export async function searchChain(options: {
   return { kind: 'nothing', reason: `No node knows ${text}. It may be on another chain, or not be mined yet.` }
 }
 
-/** A node to ask, and its chain. */
-type AskedNode = { readonly ask: Ask; readonly component: string }
+/** A node to ask, its chain, and the ABIs that decode its answers. */
+interface AskedNode {
+  readonly ask: Ask
+  readonly component: string
+  readonly abis: ProjectAbis
+  readonly signal: AbortSignal
+}
+
 type Look = (node: AskedNode) => Promise<Found | undefined>
 
 function lookFor(text: string, histories: AddressHistories): Look | undefined {
@@ -66,50 +70,48 @@ function lookFor(text: string, histories: AddressHistories): Look | undefined {
 }
 
 async function findBlock(
-  { ask, component }: AskedNode,
+  { ask, component, abis, signal }: AskedNode,
   calls: ReturnType<typeof blocksFrom>,
 ): Promise<Found | undefined> {
   const { data: block } = blockSchema.safeParse((await ask(...calls))[0])
-  return block && { kind: 'block', component, block }
+  if (block === undefined) return undefined
+  const decoder = new Decoder((await abis.read(signal)).contracts)
+  return { kind: 'block', component, block: { ...block, transactions: withFunctionNames(block.transactions, decoder) } }
 }
 
-async function findTransaction({ ask, component }: AskedNode, hash: string): Promise<Found | undefined> {
-  const answers = await ask(['eth_getTransactionByHash', hash], ['eth_getTransactionReceipt', hash])
-  const { data: found } = transactionSchema.safeParse(answers[0])
-  if (found === undefined) return undefined
-  const { data: run } = receiptSchema.safeParse(answers[1])
-  const [block] = found.height === null ? [] : await ask(...blocksFrom(found.height, 1, false))
-  const receipt = run && { ...run, reason: run.isSuccessful ? undefined : await failureReason(ask, hash) }
-  const transaction = { ...found, receipt, atMs: summarySchema.safeParse(block).data?.atMs }
-  return { kind: 'transaction', component, transaction }
+function withFunctionNames(rows: readonly TransactionRow[], decoder: Decoder): TransactionRow[] {
+  const selectors = new Set(rows.map(({ call }) => call))
+  const names = new Map([...selectors].map((selector) => [selector, selector && decoder.functionName(selector)]))
+  return rows.map((row) => ({ ...row, call: names.get(row.call) ?? row.call }))
 }
 
-/** The outermost call of a transaction, as the call tracer reports it. */
-const callSchema = z.object({
-  error: z.string().optional(),
-  revertReason: z.string().optional(),
-  output: z.string().default('0x'),
-})
-
-/** Runs a transaction again to find out why it failed: its receipt does not say. */
-async function failureReason(ask: Ask, hash: string): Promise<string | undefined> {
-  const options = { tracer: 'callTracer', tracerConfig: { onlyTopCall: true } }
-  const { data } = callSchema.safeParse((await ask(['debug_traceTransaction', hash, options]))[0])
-  if (data?.error === undefined || data.revertReason !== undefined) return data?.revertReason
-  // A custom error of Solidity: its selector and its arguments.
-  return data.output === '0x' ? data.error : `${data.error}, with the data ${data.output.slice(0, 1_000)}`
+async function findTransaction({ component, ...node }: AskedNode, hash: string): Promise<Found | undefined> {
+  const transaction = await readTransaction({ ...node, hash })
+  return transaction && { kind: 'transaction', component, transaction }
 }
 
 const accountSchema = z.tuple([countSchema, digitsSchema, countSchema.catch(0), z.string().catch('0x')])
 
 async function findAddress(node: AskedNode, address: string, histories: AddressHistories): Promise<Found | undefined> {
-  const { ask, component } = node
+  const { ask, component, abis, signal } = node
   const methods = ['eth_getBalance', 'eth_getTransactionCount', 'eth_getCode']
   const calls = methods.map((method) => [method, address, 'latest'] as const)
   const { data } = accountSchema.safeParse(await ask(['eth_blockNumber'], ...calls))
   if (data === undefined) return undefined
   const [toHeight, balanceWei, sentTransactions, code] = data
   const history = await histories.read({ ask, chain: component, address, toHeight })
-  const detail: AddressDetail = { address, balanceWei, sentTransactions, isContract: code !== '0x', ...history }
+  const decoder = new Decoder((await abis.read(signal)).contracts)
+  const isContract = code !== '0x'
+  const contract = isContract ? (await readContracts(ask, [address], decoder)).get(address)?.named : undefined
+  const transactions = withFunctionNames(history.transactions, decoder)
+  const detail: AddressDetail = {
+    address,
+    balanceWei,
+    sentTransactions,
+    isContract,
+    contract,
+    ...history,
+    transactions,
+  }
   return { kind: 'address', component, address: detail }
 }

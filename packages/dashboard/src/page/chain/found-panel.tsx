@@ -11,6 +11,7 @@ import { Waiting } from '../parts/waiting.tsx'
 import { linkTo } from '../route.ts'
 import { amountText, countText, listText, numberText } from '../words.ts'
 import { hashAt, newestBlocks, replacementOf } from './chain-findings.ts'
+import { ContractLink, DecodedParts } from './decoded-transaction.tsx'
 import { TransactionTable } from './transaction-table.tsx'
 
 const titles = { nothing: 'Nothing found', block: 'Block', transaction: 'Transaction', address: 'Address' }
@@ -94,7 +95,8 @@ function Holders({ chain, height, hash }: { readonly chain: Chain; readonly heig
 
 function TransactionFacts(options: { readonly transaction: TransactionDetail; readonly chain: Chain | undefined }) {
   const { transaction, chain } = options
-  const { from, to, valueWei, height, nonce, gasPriceWei, input, inputBytes, receipt, atMs } = transaction
+  const { from, to, valueWei, height, nonce, gasPriceWei, input, inputBytes, receipt, atMs, decoded } = transaction
+  const link = (address: string) => <ContractLink contract={decoded?.contract ?? { address }} />
   const top = topOf(chain)
   const outcome = receipt?.isSuccessful ? 'succeeded' : `failed${receipt?.reason ? `: ${receipt.reason}` : ''}`
   return (
@@ -106,17 +108,17 @@ function TransactionFacts(options: { readonly transaction: TransactionDetail; re
           Block: height !== null && <a href={linkTo('chain', height)}>{numberText(height)}</a>,
           Confirmations: height !== null && top >= height && numberText(top - height + 1),
           From: <Hash hash={from} />,
-          To: to === null ? 'creates a contract' : <Hash hash={to} />,
-          Contract: receipt?.contract && <Hash hash={receipt.contract} />,
+          To: to === null ? 'creates a contract' : link(to),
+          Contract: receipt?.contract && link(receipt.contract),
           Amount: amountText(valueWei),
           Fee: receipt && `${amountText(receipt.feeWei)} for ${numberText(BigInt(receipt.gasUsed))} gas`,
           'Gas price': amountText(gasPriceWei),
           Nonce: numberText(nonce),
-          Events: receipt && numberText(receipt.events),
         }}
       />
+      {decoded && <DecodedParts decoded={decoded} events={receipt?.events ?? 0} />}
       {inputBytes > 0 && (
-        <details>
+        <details open={to !== null && decoded?.call === undefined}>
           <summary>Input: {countText(inputBytes, 'byte')}</summary>
           <pre>
             {input}
@@ -133,13 +135,17 @@ function topOf(chain: Chain | undefined): number {
 }
 
 export function AddressFacts({ address }: { readonly address: AddressDetail }) {
-  const { balanceWei, sentTransactions, isContract, transactions, fromHeight, toHeight } = address
+  const { balanceWei, sentTransactions, isContract, contract, transactions, fromHeight, toHeight } = address
   return (
     <>
       <Facts
         facts={{
           Balance: amountText(balanceWei),
           Kind: isContract ? 'contract' : 'account',
+          Contract: contract?.name,
+          'Proxy of': contract?.implementation && <Hash hash={contract.implementation} />,
+          Symbol: contract?.symbol,
+          Decimals: contract?.decimals,
           Sent: countText(sentTransactions, 'transaction'),
         }}
       />

@@ -23,16 +23,23 @@ export function TransactionTable(options: {
   return (
     <>
       <table>
-        <Columns names={['Transaction', 'From', 'To', 'Amount', ...(subject ? ['Block'] : [])]} details={['Block']} />
+        <Columns
+          names={['Transaction', 'From', 'To', 'Call', 'Amount', ...(subject ? ['Block'] : [])]}
+          details={['Call', 'Block']}
+        />
         <tbody>
-          {transactions.slice(first, last).map(({ hash, from, to, valueWei, height }) => (
+          {transactions.slice(first, last).map(({ hash, from, to, call, valueWei, height }) => (
             <tr key={hash}>
               <td>
                 <Hash hash={hash} />
               </td>
               <td>{party(from)}</td>
               <td>{to === null ? 'new contract' : party(to)}</td>
-              <td>{amountText(valueWei)}</td>
+              <td class="detail">{call}</td>
+              <td>
+                {amountText(valueWei)}
+                {call !== undefined && <span class="phone text faint">{call}</span>}
+              </td>
               {subject !== undefined && (
                 <td class="detail">
                   {height === null ? 'pool' : <a href={linkTo('chain', height)}>{numberText(height)}</a>}

@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto'
+import { decodeEvent, type Fields } from '@windlass/contract/abi-data'
 import type { Watched } from '@windlass/contract/monitor-abi'
 import type { Severity } from '../../store/severity.ts'
 import type { State } from '../../store/state.ts'
@@ -11,7 +12,7 @@ import type { ChainEvent } from '../history/chain-event.ts'
 import { isVoid, largestOf, netOf, partyIn } from '../history/ledger.ts'
 import { controlEvents } from './control-events.ts'
 import { Folding } from './folding.ts'
-import { decodeEvent, decodeFields, type Fields, fieldsText, holds, type Watch } from './watches.ts'
+import { decodeFields, fieldsText, holds, type Watch } from './watches.ts'
 
 const defaultOutflowShare = 0.2
 const criticalOutflowShare = 0.5

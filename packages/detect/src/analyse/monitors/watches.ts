@@ -1,24 +1,15 @@
 import { readFile } from 'node:fs/promises'
-import {
-  comparedParameters,
-  fieldsOf,
-  type Parameter,
-  resolveMonitor,
-  valueAs,
-  type Watched,
-} from '@windlass/contract/monitor-abi'
+import { decodeParameters, type Fields } from '@windlass/contract/abi-data'
+import { comparedParameters, resolveMonitor, valueAs, type Watched } from '@windlass/contract/monitor-abi'
 import type { Monitor, MonitorValue } from '@windlass/contract/monitor-config'
 import { CodedError } from '@windlass/errors/coded-error'
 import * as AbiParameters from 'ox/AbiParameters'
-import type { TransactionLog } from '../../read/transactions/transaction.ts'
 
 /** A monitor, ready to use. */
 export interface Watch extends Monitor {
   /** `undefined` for a monitor with only an address. */
   readonly watched: Watched | undefined
 }
-
-export type Fields = ReturnType<typeof fieldsOf>
 
 /**
  * Reads the ABI files of monitors, and checks their conditions.
@@ -53,39 +44,7 @@ export async function loadWatches(monitors: readonly Monitor[]): Promise<Watch[]
 
 /** Decodes the arguments of a call or the result of a view; `undefined` if the data has another form. */
 export function decodeFields(watched: Watched, data: string): Fields | undefined {
-  const parameters = comparedParameters(watched)
-  const values = decode(parameters, data)
-  return values && fieldsOf(parameters, values)
-}
-
-/** Decodes the parameters of an event. Versions of a contract differ in which are indexed: then the first ones are. */
-export function decodeEvent({ inputs }: Watched, { topics, data }: TransactionLog): Fields | undefined {
-  const [, ...indexed] = topics
-  const isAsDeclared = inputs.filter((input) => input.indexed).length === indexed.length
-  const parameters = isAsDeclared
-    ? inputs
-    : inputs.map((input, index) => ({ ...input, indexed: index < indexed.length }))
-  const others = decode(
-    parameters.filter((one) => !one.indexed),
-    data,
-  )
-  if (others === undefined) return undefined
-  const values = parameters.map((parameter) => {
-    if (!parameter.indexed) return others.shift()
-    const [field] = fieldsOf([parameter])
-    return decode([{ type: field?.type ?? 'bytes32' }], indexed.shift() ?? '0x')?.[0]
-  })
-  return fieldsOf(parameters, values)
-}
-
-function decode(parameters: readonly Parameter[], data: string): unknown[] | undefined {
-  if (parameters.length === 0) return []
-  try {
-    return [...AbiParameters.decode(parameters as AbiParameters.AbiParameters, data as `0x${string}`)]
-  } catch {
-    // Anyone can send a contract any data.
-    return undefined
-  }
+  return decodeParameters(comparedParameters(watched), data)
 }
 
 /** Returns the calldata that reads the view of a monitor. */

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { relative } from 'node:path'
+import { dirname, relative, resolve } from 'node:path'
 import type { Answers } from '@windlass/dashboard/answers'
 import { releaseSource } from '@windlass/dashboard/release-source'
 import { startDashboard } from '@windlass/dashboard/start-dashboard'
@@ -59,6 +59,10 @@ export async function servePage(options: {
   const source = releaseSource({
     target,
     described: stack,
+    projectDirectories: [
+      context.directory,
+      dirname(resolve(context.directory, flags.described.file ?? 'windlass.yaml')),
+    ],
     allowsChanges: flags.allowChanges,
     task: async () => actions.task,
     askDetector,
