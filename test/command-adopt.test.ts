@@ -143,6 +143,6 @@ test('check warns of objects that the gates cannot judge', async () => {
   })
   const { stdout } = await run('check')
   expect(stdout).toContain('warning: StatefulSet lighthouse: has the update strategy OnDelete')
-  expect(stdout).toContain('warning: Job migrate: is deleted after it has finished')
+  expect(stdout).toContain('note: Job migrate outlives its `ttlSecondsAfterFinished`')
   expect(stdout).not.toContain('geth: has the update strategy')
 })

@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from 'node:child_process'
-import { mkdirSync } from 'node:fs'
+import { mkdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { expect, type TestContext, test } from 'vitest'
 import { runnableImage } from '../packages/local/testing/containers.ts'
@@ -16,6 +16,9 @@ require('http').createServer((_, reply) => {
   require('net').connect(5432, 'db').on('connect', function () { this.destroy(); answer(true) }).on('error', () => answer(false))
 }).listen(8080)
 `
+
+const sleeper = (image: string) =>
+  `image: "${image}", init: true, command: sleep 600, healthcheck: { test: [CMD, "true"], interval: 1s }`
 
 /** Compose starts containers only with Docker. */
 function requireCompose({ skip }: TestContext): void {
@@ -208,10 +211,9 @@ require('http').createServer(async ({ url }, reply) => {
 
 test('a service that shares the network of another one is restarted with it', async (context) => {
   requireCompose(context)
-  const image = runnableImage(context, [node])
+  const service = sleeper(runnableImage(context, [node]))
   await using place = await Place.make()
   const { project, docker } = engineOf(place)
-  const service = `image: "${image}", init: true, command: sleep 600, healthcheck: { test: [CMD, "true"], interval: 1s }`
   place.write('compose.yaml', `services:\n  vpn: { ${service} }\n  app: { ${service}, network_mode: "service:vpn" }`)
   await place.run(['up', '--detach'])
   const { stdout } = await place.run(['restart', 'vpn'])
@@ -219,4 +221,79 @@ test('a service that shares the network of another one is restarted with it', as
   await place.run(['down', '--volumes', '--yes'])
   expect(stdout).toContain('restarted vpn-0, app-0')
   expect(interfaces).toContain('eth0')
+})
+
+test('a takeover needs the files that compose had, and down names what stays with compose', async (context) => {
+  requireCompose(context)
+  const service = sleeper(runnableImage(context, [node]))
+  await using place = await Place.make()
+  const { project, docker, compose } = engineOf(place)
+  place.write(
+    'compose.yaml',
+    `services:\n  app: { ${service} }\n  metrics: { ${service}, profiles: [extra], volumes: ["series:/series"] }\nvolumes: { series: {} }`,
+  )
+  place.write('prod.yaml', 'services: { app: { environment: { NETWORK: $NETWORK } } }')
+  place.write('prod.env', 'NETWORK=main')
+  const files = ['-f', 'compose.yaml', '-f', 'prod.yaml']
+  compose(...files, '--env-file', 'prod.env', '--profile', 'extra', 'up', '--detach')
+  using _ = { [Symbol.dispose]: () => void compose('--profile', '*', 'down', '--volumes') }
+  const up = (...flags: string[]) => place.run(['up', '--detach', '--yes', ...flags])
+
+  expect((await up()).stderr).toMatch(/with \S+prod.yaml, \S+prod.env, which this command does not read/)
+  expect((await up(...files)).stderr).toMatch(/with \S+prod.env, which this command does not read/)
+  expect((await up('-f', 'prod.yaml', '-f', 'compose.yaml', '--env-file', 'prod.env')).stderr).toContain(
+    'another order',
+  )
+  expect(await up(...files, '--env-file', 'prod.env')).toMatchObject({ exitCode: 0 })
+  expect(docker('exec', `${project}-app-1`, 'printenv', 'NETWORK')).toBe('main')
+
+  const { stdout } = await place.done(['down', '--volumes', '--yes'])
+  expect(stdout).toContain(
+    `compose still has the running container ${project}-metrics-1, the volume ${project}_series\n`,
+  )
+  expect(stdout).not.toContain('everything')
+})
+
+test('compose finds an anonymous volume that Windlass made, and down deletes one that compose has replaced', async (context) => {
+  requireCompose(context)
+  const service = sleeper(runnableImage(context, [node]))
+  await using place = await Place.make()
+  const { project, docker, compose } = engineOf(place)
+  const volumes = () => docker('volume', 'ls', '--quiet')
+  const before = volumes()
+  const inside = (command: string) => docker('exec', `${project}-app-1`, 'sh', '-c', command)
+  place.write('compose.yaml', `services:\n  app: { ${service}, volumes: [/data] }`)
+  await place.done(['up', '--detach'])
+  using _ = { [Symbol.dispose]: () => void compose('down') }
+  inside('echo precious >/data/file')
+  await place.done(['down', '--yes'])
+  compose('up', '--detach', '--force-recreate')
+  expect(inside('cat /data/file')).toBe('precious')
+  await place.done(['plan'])
+
+  compose('up', '--detach', '--renew-anon-volumes')
+  await place.done(['up', '--detach', '--yes'])
+  expect((await place.done(['down', '--volumes', '--yes'])).stdout).toContain('everything was stopped')
+  expect(volumes()).toBe(before)
+})
+
+test('what a program writes to its settings after a rollback is not dropped unasked', async (context) => {
+  requireCompose(context)
+  const service = sleeper(runnableImage(context, [node])).replace('sleep 600', 'sh /start.sh')
+  await using place = await Place.make()
+  const { project, docker } = engineOf(place)
+  place.write('compose.yaml', `services:\n  app: { ${service}, volumes: ["./start.sh:/start.sh"] }`)
+  place.write('start.sh', 'exec sleep 600\n')
+  await place.done(['up', '--detach'])
+  place.write('start.sh', 'exit 1\n')
+  expect(await place.run(['deploy'])).toMatchObject({ exitCode: 3 })
+  docker('exec', `${project}-app-1`, 'sh', '-c', 'echo "# new peer" >>/start.sh')
+
+  place.write('start.sh', 'exec sleep 700\n')
+  const { stderr } = await place.run(['deploy'])
+  const [, copy = ''] = /has written to (\S+), which it sees instead of \S+start.sh/.exec(stderr) ?? []
+  expect(readFileSync(copy, 'utf8')).toContain('# new peer')
+  await place.done(['deploy', '--force-conflicts'])
+  expect((await place.done(['plan'])).stdout).toContain('Nothing to do')
+  await place.done(['down', '--volumes', '--yes'])
 })

@@ -105,7 +105,17 @@ test('an adoption is refused if it would restart pods, fight a controller or imp
   expect(differing).toContain('Secret login runs otherwise than its files say (data.password)')
 
   team.write(node, secret('real'))
-  await team.kubectl('label', 'secret', 'login', 'kustomize.toolkit.fluxcd.io/name=apps')
+  await team.kubectl('annotate', 'statefulset', 'node', 'argocd.argoproj.io/tracking-id=apps:apps/StatefulSet:eth/node')
+  await team.kubectl('label', 'secret', 'login', 'argocd.argoproj.io/instance=apps')
+  expect((await refusal()).match(/is reconciled by Argo CD/g)).toHaveLength(2)
+  await team.kubectl('annotate', 'statefulset', 'node', 'windlass.dev/adopt=true')
+  await team.kubectl(
+    'label',
+    'secret',
+    'login',
+    'argocd.argoproj.io/instance-',
+    'kustomize.toolkit.fluxcd.io/name=apps',
+  )
   expect(await refusal()).toContain('Secret login is reconciled by Flux')
   await team.kubectl('annotate', 'secret', 'login', 'windlass.dev/adopt=true')
 
@@ -175,4 +185,79 @@ test('a consensus client in its own StatefulSet is replaced with the gates of it
   expect((await team.uids()).slice(1)).toEqual(others)
   const strategies = await team.kubectl('get', 'statefulsets', '--output', 'jsonpath={..updateStrategy.type}')
   expect(strategies).toBe('OnDelete OnDelete')
+})
+
+test('a change that reaches no pod is refused or named, and a finished Job does not expire', {
+  tags: 'rare',
+}, async () => {
+  const team = await teamWith((path) => ({ kind: 'manifests', path }))
+  const { place } = team
+  const objects = (image: string) => {
+    const [db, web] = [
+      statefulSet('db', { image }),
+      statefulSet('web', { image, command: ['sh', '-c', 'echo serving; sleep infinity'] }),
+    ]
+    const { selector, template } = web.spec
+    const pod = {
+      restartPolicy: 'Never',
+      containers: [{ name: 'main', image: 'node:24-bookworm-slim', command: ['true'] }],
+    }
+    return [
+      { ...db, spec: { ...db.spec, updateStrategy: { type: 'OnDelete' } } },
+      { ...web, kind: 'Deployment', spec: { selector, template, paused: image === 'missing' } },
+      {
+        apiVersion: 'batch/v1',
+        kind: 'Job',
+        metadata: { name: 'migrate' },
+        spec: { ttlSecondsAfterFinished: 0, template: { spec: pod } },
+      },
+    ]
+  }
+  team.write(...objects('node:24-bookworm-slim'))
+  expect((await place.ends(0, 'deploy')).stdout).toContain('all gates passed')
+  expect((await place.ends(0, 'deploy')).stdout).toMatch(/nothing to do\n$/)
+
+  expect((await place.ends(0, 'logs', 'web')).stdout).toMatch(/^web-\S+ \| serving\n$/)
+  expect((await place.ends(0, 'logs', 'db')).stdout).toBe('')
+
+  team.write(...objects('missing'))
+  expect((await place.run('deploy')).stderr).toMatch(/db has the update strategy OnDelete.*web is paused.*PODS_HELD/s)
+  await place.ends(0, 'deploy', '--wait=false')
+  const { stdout } = await place.ends(0, 'verify')
+  expect(stdout).toMatch(/but only in part: .*db-0/)
+  expect(stdout).toMatch(/but only in part: .*web-/)
+})
+
+test('Secrets that were generated or filled by hand outlive changes of their chart, and down', {
+  tags: 'rare',
+}, async () => {
+  const team = await teamWith((folder) => ({ kind: 'chart', chart: join(folder, 'store') }))
+  const { place, folder } = team
+  mkdirSync(join(folder, 'store/templates'), { recursive: true })
+  writeFileSync(join(folder, 'store/Chart.yaml'), JSON.stringify({ apiVersion: 'v2', name: 'store', version: '1.0.0' }))
+  const named = (name: string) => ({ apiVersion: 'v1', kind: 'Secret', metadata: { name }, data: { password: 'YQ==' } })
+  const deploy = (...more: readonly object[]) => {
+    const items = [named('plain'), named('filled'), ...more]
+    writeFileSync(join(folder, 'store/templates/all.yaml'), JSON.stringify({ apiVersion: 'v1', kind: 'List', items }))
+    return place.ends(0, 'deploy')
+  }
+  const login = (database: string) => secret(`postgres://u:{{ randAlphaNum 16 }}@db/${database}`)
+  await deploy(login('first'))
+  const first = await team.password()
+  await team.kubectl('patch', 'secret', 'filled', '--patch', '{"stringData":{"key":"by-hand"}}')
+  expect((await deploy(login('first'))).stdout).toContain('nothing to do')
+  await deploy(login('second'))
+  expect(await team.password()).toBe(first.replace('first', 'second'))
+  await deploy()
+  await deploy(login('first'))
+  expect(await team.password()).toBe(first)
+
+  await team.kubectl('patch', 'secret', 'filled', '--patch', '{"stringData":{"password":"by-hand"}}')
+  expect((await place.run('deploy')).stderr).toContain('kubectl-patch manages .data.password')
+  const left = () =>
+    team.kubectl('get', 'secrets', '--field-selector=type=Opaque', '--output', 'jsonpath={..metadata.name}')
+  expect((await place.ends(0, 'down', '--yes')).stdout).toContain('Secret filled is kept with the data')
+  expect(await left()).toBe('filled login')
+  await place.ends(0, 'down', '--yes', '--volumes')
+  expect(await left()).toBe('')
 })

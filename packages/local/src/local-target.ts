@@ -12,7 +12,7 @@ import { hashFile } from './code/file-facts.ts'
 import { codeNotes } from './code-advice.ts'
 import { commandIn } from './command-in.ts'
 import { composeNotes } from './compose/compose-notes.ts'
-import { removeEnded } from './compose/leave-project.ts'
+import { leavePlaceholders, remainsOfProjects, removeEnded } from './compose/leave-project.ts'
 import { takeoverLines } from './compose/takeover.ts'
 import { giveBack, wantProject } from './compose/want-project.ts'
 import { deleteVolumes } from './delete-volumes.ts'
@@ -85,6 +85,8 @@ export interface LocalTarget extends Target, AsyncDisposable {
   takeover(): readonly string[]
   /** Starts those containers of compose again whose successors are gone, and says which. */
   giveBack(): readonly string[]
+  /** Call it before a removal. The result names what the compose projects still have afterwards. */
+  remains(): ReturnType<typeof remainsOfProjects>
   /** Lets systemd continue the release at boot, and supervise it from now on. Returns the name of the unit. */
   startAtBoot(options: { readonly stack: string; readonly signal: AbortSignal }): Promise<string>
   serverFacts(): ServerFacts
@@ -257,6 +259,8 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
 
     giveBack: () => giveBack(home, prepared?.projects.takeover),
 
+    remains: () => remainsOfProjects(home),
+
     async apply({ resource, replicas, signal }) {
       signal.throwIfAborted()
       const { id, component } = resource
@@ -284,6 +288,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
         forgetSet(home, id)
       }
       if (volumes === 'delete') deleteVolumes(home, id)
+      else if (before) leavePlaceholders(home, before)
       if (before) removeEnded(before)
       const runtime = before?.applied[0]?.launch.container?.runtime
       const hasContainer = ({ replicas }: DesiredSet) => replicas.some(({ launch }) => launch.container)

@@ -35,6 +35,10 @@ export interface CodeOptions {
   readonly changing?: readonly string[] | undefined
   /** The compose projects whose files were read. The others keep their images and mounted files. */
   readonly projects?: readonly string[] | undefined
+  /** The paths of the files from which they were read. */
+  readonly projectFiles?: readonly string[] | undefined
+  /** Whether their containers may lose what they have written to stored copies of mounted files. */
+  readonly dropsWrites?: boolean | undefined
   /** Whether the release is only planned. */
   readonly isPlanned?: boolean | undefined
 }

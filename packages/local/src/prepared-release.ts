@@ -51,8 +51,14 @@ export async function prepareRelease(options: {
   readonly environment: Readonly<Record<string, string | undefined>>
 }): Promise<PreparedRelease> {
   const { home, environment } = options
-  const { projects: read = [], isPlanned = false } = options.code
-  const projects = await prepareProjects({ ...options, isRead: ({ project }) => read.includes(project), isPlanned })
+  const { projects: read = [], projectFiles: files = [], isPlanned = false, dropsWrites = false } = options.code
+  const projects = await prepareProjects({
+    ...options,
+    isRead: ({ project }) => read.includes(project),
+    files,
+    isPlanned,
+    dropsWrites,
+  })
   const resources: Resource[] = []
   const code = new Map<string, ReadCode>()
   const manifests = new Map<string, Manifest>()

@@ -24,7 +24,9 @@ const revisionAnnotation = 'deployment.kubernetes.io/revision'
 
 /** Ready if all desired pods exist, run the current template and are ready. */
 export const judgeDeployment: WorkloadJudge<Live<IDeployment>> = (deployment, index) => {
-  const moves = isObserved(deployment)
+  // A paused one keeps its revision when its template changes.
+  const isHeld = deployment.spec?.paused === true && !deployment.status?.updatedReplicas
+  const moves = isObserved(deployment) && !isHeld
   const sets = index.revisionsOf(deployment)
   const wanted = deployment.metadata.annotations?.[revisionAnnotation]
   const current = sets.find(({ metadata }) => metadata.annotations?.[revisionAnnotation] === wanted)

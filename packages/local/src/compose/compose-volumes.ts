@@ -14,15 +14,17 @@ const recordSchema = z.strictObject({
   anonymous: z.record(z.string(), z.string()),
   /** The volumes that the file has named and that are not external. */
   named: z.array(z.string()),
+  /** Anonymous volumes in whose place a container of compose had another one. */
+  replaced: z.array(z.string()).default([]),
 })
 
 const recordOf = (directory: string) => join(directory, 'volumes.json')
 
-/** The name that the engine gives to a volume without one. */
-export const anonymousName = /^[0-9a-f]{64}$/
+/** The name that a volume without one gets from the engine, or from {@link anonymousVolumes}. */
+export const anonymousName = /^([0-9a-f]{64}|.+_.+-\d+-[0-9a-f]{8})$/
 
-function readRecord(directory: string): z.infer<typeof recordSchema> {
-  return readDocument(recordOf(directory), recordSchema) ?? { project: '', anonymous: {}, named: [] }
+export function readVolumeRecord(directory: string): z.infer<typeof recordSchema> {
+  return readDocument(recordOf(directory), recordSchema) ?? { project: '', anonymous: {}, named: [], replaced: [] }
 }
 
 /** Records the volumes of a container, and those that it inherits from the container of compose, by their paths. */
@@ -31,7 +33,7 @@ export function recordVolumes(
   container: ComposeContainer,
   inherited: Readonly<Record<string, string>>,
 ): void {
-  const before = readRecord(directory)
+  const before = readVolumeRecord(directory)
   const volumes = container.mounts.filter((mount) => mount.kind === 'volume')
   const external = volumes.flatMap(({ name, creation }) => (creation ? [] : (name ?? [])))
   const named = [...before.named, ...volumes.flatMap(({ name }) => name ?? [])].filter(
@@ -39,7 +41,10 @@ export function recordVolumes(
   )
   const taken = Object.entries(inherited).filter(([, name]) => anonymousName.test(name) && !external.includes(name))
   const anonymous = { ...before.anonymous, ...Object.fromEntries(taken) }
-  const record = { project: container.project, anonymous, named: [...new Set(named)] }
+  const replaced = [...before.replaced, ...Object.values(before.anonymous)].filter(
+    (name) => !Object.values(anonymous).includes(name),
+  )
+  const record = { project: container.project, anonymous, named: [...new Set(named)], replaced }
   writeFileAtomic(recordOf(directory), JSON.stringify(record), { durable: true })
 }
 
@@ -60,7 +65,7 @@ export async function anonymousVolumes(options: {
     ...mounts.flatMap((mount) => (mount.kind === 'volume' && mount.name === undefined ? mount.target : [])),
     ...ofImage.filter((path) => !inMemory.includes(path) && !mounts.some(({ target }) => target === path)),
   ]
-  const record = readRecord(directory)
+  const record = readVolumeRecord(directory)
   const nameOf = (path: string) =>
     record.anonymous[path] ?? `${project}_${service}-${number}-${digestOf(path).slice(0, 8)}`
   const volumes = Object.fromEntries(paths.map((path) => [path, nameOf(path)]))
@@ -71,8 +76,8 @@ export async function anonymousVolumes(options: {
 
 /** Deletes the volumes of a container that were made for its project. One that another container uses stays. */
 export function deleteComposeVolumes(runtime: ContainerRuntime, directory: string): void {
-  const { project, anonymous, named } = readRecord(directory)
+  const { project, anonymous, named, replaced } = readVolumeRecord(directory)
   const template = `{{index .Labels "${composeLabels.project}"}}`
   const own = named.filter((name) => askRuntime(runtime, ['volume', 'inspect', '--format', template, name]) === project)
-  for (const name of [...own, ...Object.values(anonymous)]) askRuntime(runtime, ['volume', 'rm', name])
+  for (const name of [...own, ...Object.values(anonymous), ...replaced]) askRuntime(runtime, ['volume', 'rm', name])
 }

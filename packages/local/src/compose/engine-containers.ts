@@ -9,6 +9,8 @@ export const composeLabels = {
   number: 'com.docker.compose.container-number',
   directory: 'com.docker.compose.project.working_dir',
   files: 'com.docker.compose.project.config_files',
+  variableFiles: 'com.docker.compose.project.environment_file',
+  hash: 'com.docker.compose.config-hash',
   isOneOff: 'com.docker.compose.oneoff',
 } as const
 

@@ -1,6 +1,14 @@
-import { askRuntime } from '../processes/container-runtime.ts'
+import { join } from 'node:path'
+import type { ComposeContainer } from '@windlass/contract/container-settings'
+import { listFiles } from '../files/atomic-file.ts'
+import type { Home } from '../files/home.ts'
+import { askRuntime, type ContainerRuntime } from '../processes/container-runtime.ts'
 import { ownContainers } from '../processes/containers.ts'
+import { containerOf } from '../state/container-records.ts'
 import type { DesiredSet } from '../state/desired-set.ts'
+import { readVolumeRecord } from './compose-volumes.ts'
+import { composeLabels, hasEnded, labelOf, listContainers } from './engine-containers.ts'
+import { foreignContainers, isCopyOf, keptSuffix, predecessorOf, recordPredecessors } from './predecessors.ts'
 
 /**
  * Removes what the engine keeps for a set that has ended: its containers of compose, and their networks if no container is left
@@ -15,4 +23,74 @@ export function removeEnded({ applied }: DesiredSet): void {
       if (askRuntime(runtime, ['ps', '--all', '--quiet', '--filter', `network=${name}`]) === '')
         askRuntime(runtime, ['network', 'rm', name])
   }
+}
+
+/** Stands where compose has the hash of the settings of a container, so that it always creates a new one. */
+const placeholderHash = 'windlass-placeholder'
+
+/**
+ * Compose finds an anonymous volume only through an earlier container of its service. For each replica of an ended set that has
+ * such volumes and no container of compose, this creates one that cannot start.
+ */
+export function leavePlaceholders(home: Home, { applied }: DesiredSet): void {
+  for (const { container, dataDirectory } of applied.map(({ launch }) => launch)) {
+    if (container?.compose === undefined) continue
+    const { runtime, compose } = container
+    const { anonymous } = readVolumeRecord(dataDirectory)
+    if (Object.keys(anonymous).length === 0) continue
+    const copies = foreignContainers(home, runtime, compose.project).filter((found) =>
+      isCopyOf(found, compose, Number.POSITIVE_INFINITY),
+    )
+    if (copies.some((found) => labelOf(found, composeLabels.hash) !== placeholderHash)) continue
+    for (const { Id } of copies) askRuntime(runtime, ['rm', Id])
+    const id = askRuntime(runtime, ['create', ...placeholderWords(compose, anonymous)])
+    const made = id ? listContainers(runtime, [`id=${id}`]) : []
+    recordPredecessors(
+      dataDirectory,
+      made.map((found) => predecessorOf(found, compose)),
+    )
+  }
+}
+
+function placeholderWords(compose: ComposeContainer, anonymous: Readonly<Record<string, string>>): string[] {
+  const labels = {
+    [composeLabels.project]: compose.project,
+    [composeLabels.service]: compose.service,
+    [composeLabels.number]: compose.number,
+    [composeLabels.isOneOff]: 'False',
+    [composeLabels.hash]: placeholderHash,
+  }
+  return [
+    ...['--name', `${compose.name}${keptSuffix}`, '--network=none', '--entrypoint=/only-holds-volumes'],
+    ...Object.entries(labels).map(([key, value]) => `--label=${key}=${value}`),
+    ...Object.entries(anonymous).map(([path, name]) => `--volume=${name}:${path}`),
+    // The engine would create a volume for each other path that the image declares.
+    ...compose.mounts.flatMap(({ target }) => (target in anonymous ? [] : `--tmpfs=${target}`)),
+    compose.imageId ?? compose.image,
+  ]
+}
+
+/**
+ * Call it before a removal, which may forget the projects. Returns a function that names what they have outside the release, such
+ * as the services of other profiles: running containers, and with `delete` also stopped ones and volumes.
+ */
+export function remainsOfProjects(home: Home): (volumes: 'keep' | 'delete') => readonly string[] {
+  const projects = new Map<string, ContainerRuntime>()
+  for (const directory of listFiles(home.data).map((name) => join(home.data, name))) {
+    const runtime = containerOf(directory)?.runtime
+    const project = runtime && readVolumeRecord(directory).project
+    if (project) projects.set(project, runtime)
+  }
+  return (volumes) =>
+    [...projects].flatMap(([project, runtime]) => {
+      const containers = foreignContainers(home, runtime, project).filter(
+        (found) => volumes === 'delete' || !hasEnded(found),
+      )
+      const filter = `label=${composeLabels.project}=${project}`
+      const names = volumes === 'delete' ? askRuntime(runtime, ['volume', 'ls', '--quiet', '--filter', filter]) : ''
+      return [
+        ...containers.map((found) => `the ${hasEnded(found) ? 'stopped' : 'running'} container ${found.Name}`),
+        ...(names ? names.split('\n') : []).map((name) => `the volume ${name}`),
+      ]
+    })
 }

@@ -1,6 +1,7 @@
 import { chmodSync, copyFileSync, existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, relative } from 'node:path'
 import type { ComposeContainer, Mount } from '@windlass/contract/container-settings'
+import { CodedError } from '@windlass/errors/coded-error'
 import { z } from 'zod'
 import { programChanged, storedFile } from '../code/code-store.ts'
 import { entriesOf, fileAt, hashFile, ifReadable, isExecutable, isInside } from '../code/file-facts.ts'
@@ -136,7 +137,32 @@ export async function prepareOverlays(
       overlays.push({ source, original, target: join(mount.target, relative(mount.source, original)) })
     }
   }
-  writeFileAtomic(join(copies, 'overlays.json'), JSON.stringify(overlays), { durable: true })
+  for (const path of [join(copies, 'overlays.json'), latestOf(dataDirectory)])
+    writeFileAtomic(path, JSON.stringify(overlays), { durable: true })
+}
+
+/** The overlays of the version that was applied last. */
+const latestOf = (dataDirectory: string) => join(dataDirectory, 'mounted', 'latest.json')
+
+/** Throws `LOCAL_COPY_WRITTEN` if one of these replicas has written to a stored copy what the user's file does not have. */
+export async function refuseLostWrites(home: Home, replicas: readonly string[]): Promise<void> {
+  const hashOf = (path: string) => hashFile(path).catch(() => undefined)
+  const written: string[] = []
+  for (const replica of replicas)
+    for (const { source, original } of readDocument(latestOf(join(home.data, replica)), overlaysSchema) ?? []) {
+      const hash = fileAt(source)?.size ? await hashOf(source) : undefined
+      // A copy is named after what it had at first.
+      if (hash !== undefined && !basename(source).startsWith(hash) && hash !== (await hashOf(original)))
+        written.push(`${replica} has written to ${source}, which it sees instead of ${original}`)
+    }
+  if (written.length === 0) return
+  throw new CodedError(
+    'LOCAL_COPY_WRITTEN',
+    `Since a rollback, ${written.join('; ')}. A new release would lose that.`,
+    {
+      hint: 'Nothing was changed. Copy what you need into your file, then run `windlass deploy --force-conflicts`. Equal files need no flag.',
+    },
+  )
 }
 
 /** Servers include all such files of a directory, so a new one can break them. */

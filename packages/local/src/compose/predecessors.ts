@@ -31,7 +31,7 @@ const predecessorSchema = z.strictObject({
 export type Predecessor = z.infer<typeof predecessorSchema>
 
 const recordOf = (directory: string) => join(directory, 'predecessors.json')
-const keptSuffix = '-before-windlass'
+export const keptSuffix = '-before-windlass'
 
 export function recordedPredecessors(directory: string): readonly Predecessor[] {
   return readDocument(recordOf(directory), z.array(predecessorSchema)) ?? []

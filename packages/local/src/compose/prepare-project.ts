@@ -12,8 +12,8 @@ import { askRuntime, type ContainerRuntime, findContainerRuntime } from '../proc
 import { readDesiredSets } from '../state/desired-set.ts'
 import type { HiddenValues } from '../state/hidden-values.ts'
 import { processSetOf } from '../state/render-desired.ts'
-import { readMounted } from './mounted-files.ts'
-import { findTakeover, type Takeover } from './takeover.ts'
+import { readMounted, refuseLostWrites } from './mounted-files.ts'
+import { findTakeover, refuseOtherFiles, type Takeover } from './takeover.ts'
 
 /** The containers of compose projects with their images and mounted files, by the names of their replicas. */
 export interface PreparedProjects {
@@ -29,12 +29,16 @@ interface PrepareOptions {
   readonly environment: Readonly<Record<string, string | undefined>>
   /** Whether the files of the projects were read. If not, containers keep the images and the mounted files that they have. */
   readonly isRead: (container: ComposeContainer) => boolean
+  /** The paths of the files that were read. */
+  readonly files: readonly string[]
   readonly isPlanned: boolean
+  /** Whether containers may lose what they have written to stored copies of mounted files. */
+  readonly dropsWrites: boolean
 }
 
 /** Refuses what the engine lacks, builds and downloads images, and reads mounted files. Starts and stops nothing. */
 export async function prepareProjects(options: PrepareOptions): Promise<PreparedProjects> {
-  const { home, resources, values, isRead } = options
+  const { home, resources, values, isRead, files } = options
   const described = resources.flatMap((resource) =>
     processSetOf(resource).replicas.flatMap(({ name, compose }) => (compose ? [[name, compose] as const] : [])),
   )
@@ -48,7 +52,13 @@ export async function prepareProjects(options: PrepareOptions): Promise<Prepared
     isRead(container) ? undefined : running.get(name)?.container?.compose
   const read = described.filter(([name, container]) => !keptOf(name, container)).map(([, container]) => container)
   // A refusal must not wait for a download.
-  findTakeover({ home, runtime, containers: new Map(described), values })
+  const { replaced } = findTakeover({ home, runtime, containers: new Map(described), values })
+  if (files.length > 0) refuseOtherFiles(replaced, files)
+  if (!options.dropsWrites)
+    await refuseLostWrites(
+      home,
+      described.flatMap(([name, container]) => (keptOf(name, container) ? [] : name)),
+    )
   refuseMissing(runtime, read)
   const images = prepareImages(runtime, read, options)
   const containers = new Map<string, ComposeContainer>()

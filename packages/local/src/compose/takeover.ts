@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ComposeContainer } from '@windlass/contract/container-settings'
 import { CodedError } from '@windlass/errors/coded-error'
-import { realDirectory } from '../code/file-facts.ts'
+import { fileAt, realDirectory } from '../code/file-facts.ts'
 import { type Home, homeAt } from '../files/home.ts'
 import type { ContainerRuntime } from '../processes/container-runtime.ts'
 import { homeLabel } from '../processes/containers.ts'
@@ -20,8 +20,8 @@ export interface Takeover {
   readonly others: readonly string[]
   /** The names of running containers beyond the number that the files give their service. */
   readonly surplus: readonly string[]
-  /** The files from which compose has started the running containers. */
-  readonly files: readonly string[]
+  /** The containers of the predecessors. */
+  readonly replaced: readonly EngineContainer[]
 }
 
 /**
@@ -64,15 +64,34 @@ export function findTakeover(options: {
     copiesOf(container).filter((found) => !hasEnded(found) && !isCopyOf(found, container, Number.POSITIVE_INFINITY)),
   )
   const namesOf = (found: readonly EngineContainer[]) => found.map(({ Name }) => Name)
-  const files = running
-    .filter((found) => taken.has(found))
-    .flatMap((found) => labelOf(found, composeLabels.files)?.split(',') ?? [])
   return {
     runtime,
     predecessors: new Map(predecessors),
     others: namesOf(others),
     surplus: namesOf(surplus),
-    files: [...new Set(files)],
+    replaced: [...taken].filter((found) => !isRetired(found)),
+  }
+}
+
+/**
+ * Throws `LOCAL_TAKEOVER_REFUSED` if compose has made a container from a file that is not among the `read` ones, or from the same
+ * files in another order: its successor would lose settings. A file that no longer exists does not count.
+ */
+export function refuseOtherFiles(replaced: readonly EngineContainer[], read: readonly string[]): void {
+  const known = read.map(realDirectory)
+  for (const found of replaced) {
+    const pathsOf = (label: string) => labelOf(found, label)?.split(',').filter(fileAt) ?? []
+    const [files, variables] = [pathsOf(composeLabels.files), pathsOf(composeLabels.variableFiles)]
+    const missing = [...files, ...variables].filter((path) => !known.includes(realDirectory(path)))
+    const places = [...new Set(files.map((path) => known.indexOf(realDirectory(path))))]
+    if (missing.length === 0 && places.every((place, index) => place > (places[index - 1] ?? -1))) continue
+    const flags = [...files.map((path) => `-f ${path}`), ...variables.map((path) => `--env-file ${path}`)]
+    const fault =
+      missing.length > 0 ? `${missing.join(', ')}, which this command does not read` : 'the same files in another order'
+    throw refusal(
+      `Compose made ${found.Name} with ${fault}: its successor would lose settings.`,
+      `Pass \`${flags.join(' ')}\`, or list them under \`files\` and \`envFiles\` in the stack file. To drop a file, take the project over with it first.`,
+    )
   }
 }
 
@@ -129,7 +148,7 @@ function refusal(message: string, hint: string): CodedError {
 }
 
 /** What a user has to agree to; empty if no container of compose runs. */
-export function takeoverLines({ predecessors, others, surplus, files }: Takeover): readonly string[] {
+export function takeoverLines({ predecessors, others, surplus }: Takeover): readonly string[] {
   const all = [...predecessors.values()].flat()
   const running = all.filter(({ isRunning, name }) => isRunning && !surplus.includes(name)).map(({ name }) => name)
   const stopped = all.filter(({ isRunning, isDone }) => !isRunning && !isDone).map(({ name }) => name)
@@ -141,11 +160,6 @@ export function takeoverLines({ predecessors, others, surplus, files }: Takeover
       : []),
     ...(stopped.length > 0 ? [`These are stopped now, and will run too: ${stopped.join(', ')}.`] : []),
     ...(others.length > 0 ? [`These stay with compose: ${others.join(', ')}.`] : []),
-    ...(files.length > 1
-      ? [
-          `Compose started them from ${files.join(', ')}. They lose the settings of each file that this command does not read.`,
-        ]
-      : []),
     'Volumes and directories stay in use. Files outside them stay in the old containers, which are kept without a restart policy.',
     'After a reboot nothing starts, unless you use `windlass up --boot`.',
     'Do not run `docker compose up` or `start` afterwards: it would start a second instance.',

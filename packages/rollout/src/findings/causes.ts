@@ -39,7 +39,10 @@ export const causes = {
   'image-not-found': advice(
     'pod-not-ready',
     'The name or the tag of the image is misspelt, or the image was never pushed.',
-    ['Set an image that exists in its registry.', 'windlass set image {component} IMAGE'],
+    [
+      'Set an image that exists in its registry. For manifests, a chart or compose, correct their files instead.',
+      'windlass set image {component} IMAGE',
+    ],
     ['Or roll back to the previous release.', 'windlass rollback'],
   ),
   'image-denied': advice(

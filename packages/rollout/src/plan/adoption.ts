@@ -61,7 +61,8 @@ const shownFields = 3
 
 function guestRefusal(adoption: Adoption & { readonly holder: { readonly kind: 'others' } }): Refusal | undefined {
   const { context, workload, subject, holder, difference } = adoption
-  const changes = adoptionChanges(difference)
+  // Windlass itself keeps finished Jobs.
+  const changes = adoptionChanges(difference).filter(({ path }) => path !== 'spec.ttlSecondsAfterFinished')
   const more = changes.length > shownFields ? ` and ${changes.length - shownFields} more` : ''
   const paths = changes.slice(0, shownFields).map(({ path }) => path)
   const differs = `${subject} runs otherwise than its files say (${paths.join(', ')}${more})`

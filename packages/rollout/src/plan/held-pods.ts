@@ -1,23 +1,38 @@
 import type { ResourceDifference } from '@windlass/target/difference'
 import type { Resource } from '@windlass/target/resource'
+import type { PlanContext } from './plan-context.ts'
 
-interface UpdateSettings {
-  readonly paused?: boolean
-  readonly updateStrategy?: { readonly type?: string; readonly rollingUpdate?: { readonly partition?: number } }
+interface Updated {
+  readonly spec?: {
+    readonly paused?: boolean
+    readonly updateStrategy?: { readonly type?: string; readonly rollingUpdate?: { readonly partition?: number } }
+  }
 }
 
-/** A warning if a workload of manifests or a chart gets a new pod template that its controller does not give to all pods. */
-export function heldPodsWarnings({ id, body }: Resource, { replicas }: ResourceDifference): string[] {
+/**
+ * Reviews a workload of manifests or a chart whose controller does not give a new pod template to all pods. The gates would judge
+ * the old pods, and a template that never ran would become the one that rollbacks return to. So the change of a guest is refused,
+ * unless it is not to be verified. Others have always been applied, and get a warning.
+ */
+export function reviewHeldPods(context: PlanContext, resource: Resource, difference: ResourceDifference): void {
+  const { id, body, isGuest } = resource
+  const { replicas, way, holder, to } = difference
   const [, kind, name] = /^apps\/v1\/(\w+)\/(.+)$/.exec(id) ?? []
-  if (kind === undefined || replicas !== 'restart') return []
-  const held = heldPods((body as { readonly spec?: UpdateSettings }).spec ?? {})
-  if (held === undefined) return []
-  return [
-    `${kind} ${name} ${held} are not replaced, and the change is not verified on them. They get it later, without gates.`,
-  ]
+  const pods = holder.kind === 'others' ? holder.pods : context.observed.get(id)?.replicas.length
+  if (kind === undefined || !pods || replicas !== 'restart' || way.kind === 'recreate') return
+  const held = heldPods(body as Updated) ?? heldPods(to as Updated)
+  if (held === undefined) return
+  const why = `${kind} ${name} ${held} would not be replaced, so the change is not verified on them`
+  if (!isGuest || context.gates === 'none' || context.intent.kind === 'rollback') {
+    context.warnings.push(`${why}. They get it later, without gates.`)
+    return
+  }
+  const gated = kind === 'StatefulSet' ? ', or name it under `chains` if its pods are nodes' : ''
+  const hint = `Remove that setting${gated}. To replace the pods yourself, deploy with \`--wait=false\`, then run \`windlass verify\`.`
+  context.obstacles.push({ resource: id, code: 'ROLLOUT_PODS_HELD', why, hint })
 }
 
-function heldPods({ paused, updateStrategy }: UpdateSettings): string | undefined {
+function heldPods({ spec: { paused, updateStrategy } = {} }: Updated): string | undefined {
   if (paused) return 'is paused: its pods'
   if (updateStrategy?.type === 'OnDelete') return 'has the update strategy OnDelete: its pods'
   const partition = updateStrategy?.rollingUpdate?.partition ?? 0

@@ -164,12 +164,19 @@ export interface Plan {
   readonly failedBefore: FailedBefore
   /** If it adopts objects: the number of pods that it restarts. */
   readonly restartedPods?: number | undefined
+  /** Once it has run: the pods that their controllers keep at an earlier template, so that no gate has seen the wanted one. */
+  readonly heldPods?: readonly string[] | undefined
 }
 
 /** A reason why a plan must not run. */
 export interface Obstacle {
   readonly resource: string
-  readonly code: 'ROLLOUT_FIELD_OWNED' | 'ROLLOUT_IMMUTABLE' | 'ROLLOUT_NAME_TAKEN' | 'ROLLOUT_OBJECT_INVALID'
+  readonly code:
+    | 'ROLLOUT_FIELD_OWNED'
+    | 'ROLLOUT_IMMUTABLE'
+    | 'ROLLOUT_NAME_TAKEN'
+    | 'ROLLOUT_OBJECT_INVALID'
+    | 'ROLLOUT_PODS_HELD'
   readonly why: string
   readonly hint: string
 }

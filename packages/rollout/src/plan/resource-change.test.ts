@@ -226,10 +226,14 @@ test.each([
   const resource = { id: set, component: 'node', phase: 'core', needs: [], digest: 'two', body: { spec } } as const
   const before = seen('one', { id: set, replicas })
   const observation = { ...before, resources: before.resources.map((one) => ({ ...one, id: set })) }
-  const plan = planRelease({
-    rendered: { resources: [resource], workloads: [] },
-    observation,
-    intent: { kind: 'deploy' },
-  })
-  expect(plan.warnings.join('')).toMatch(warning)
+  const planOf = (marks: object, rest: Partial<PlanReleaseOptions> = {}) => {
+    const rendered = { resources: [{ ...resource, ...marks }], workloads: [] }
+    const { warnings, obstacles } = planRelease({ rendered, observation, intent: { kind: 'deploy' }, ...rest })
+    return { warned: warnings.join(''), refused: obstacles.map(({ why }) => why).join('') }
+  }
+  const said = expect.stringMatching(warning)
+  expect(planOf({})).toEqual({ warned: said, refused: '' })
+  expect(planOf({ isGuest: true })).toEqual({ warned: '', refused: said })
+  for (const rest of [{ policy: { gates: 'none' } }, { intent: { kind: 'rollback', to: 1 } }] as const)
+    expect(planOf({ isGuest: true }, rest)).toEqual({ warned: said, refused: '' })
 })

@@ -2,7 +2,7 @@ import type { FieldOwner, ResourceDifference } from '@windlass/target/difference
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered, Resource, Workload } from '@windlass/target/resource'
 import { adoptionRefusal } from './adoption.ts'
-import { heldPodsWarnings } from './held-pods.ts'
+import { reviewHeldPods } from './held-pods.ts'
 import type { Obstacle } from './plan.ts'
 import { type PlanContext, subjectOf } from './plan-context.ts'
 
@@ -33,7 +33,7 @@ export function resourceChange(
   const isApplied = context.observed.get(resource.id)?.digest === resource.digest
   const obstruct: Obstruct = (obstacle) => context.obstacles.push({ resource: resource.id, ...obstacle })
 
-  if (workload === undefined && holder.kind !== 'none') context.warnings.push(...heldPodsWarnings(resource, difference))
+  if (workload === undefined) reviewHeldPods(context, resource, difference)
   const review = { context, subject, obstruct }
   const takes = [...changedBy, ...owners]
   if (holder.kind === 'others' || holder.kind === 'another-release') {

@@ -1,6 +1,6 @@
 import { logText, logTimeMs } from '@windlass/contract/log-text'
 import { CodedError } from '@windlass/errors/coded-error'
-import type { ObservedReplica } from '@windlass/target/observation'
+import type { ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import type { LogLine } from '@windlass/target/target'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
@@ -26,7 +26,11 @@ export async function logs(
   const observation = await target.observe({ signal: unwanted })
   if (observation.resources.length === 0) context.terminal.stderr.write('Nothing is running.\n')
   const stopped = (target.keptLogs?.() ?? []).map(({ component, ...replica }) => ({ component, replicas: [replica] }))
-  const { replicaName, ...chosen } = selection(options.component, [...observation.resources, ...stopped])
+  const workload = workloadNamed(options.component, observation.resources)
+  const { replicaName, ...chosen } = selection(workload?.component ?? options.component, [
+    ...observation.resources,
+    ...stopped,
+  ])
   const lines = target.logs({
     ...chosen,
     follow: options.follow,
@@ -37,7 +41,8 @@ export async function logs(
   })
   try {
     for await (const line of inTimeOrder(lines)) {
-      if (replicaName !== undefined && line.replica.split('/', 1)[0] !== replicaName) continue
+      const [pod = ''] = line.replica.split('/', 1)
+      if ((replicaName !== undefined && pod !== replicaName) || (workload && !workload.isPod(pod))) continue
       const text = context.format === 'json' ? JSON.stringify(line) : `${line.replica} | ${logText(line.text)}`
       stdout.write(`${text}\n`)
     }
@@ -46,6 +51,19 @@ export async function logs(
     if (!unwanted.aborted) throw error
   }
   return done(undefined)
+}
+
+/** The workload of manifests or a chart with this name, unless a component or a replica has it. */
+function workloadNamed(name: string | undefined, resources: readonly ObservedResource[]) {
+  const has = ({ replicas }: ObservedResource, pod: string | undefined) => replicas.some((one) => one.name === pod)
+  if (resources.some((one) => one.component === name || has(one, name))) return undefined
+  const named = resources.filter(({ id, replicas }) => id.endsWith(`/${name}`) && replicas.length > 0)
+  const [first] = named
+  if (first === undefined) return undefined
+  // Pods that start later are known only by their names.
+  const isPod = (pod: string) =>
+    pod.startsWith(`${name}-`) && !resources.some((one) => !named.includes(one) && has(one, pod))
+  return { component: first.component, isPod }
 }
 
 export interface Selection {

@@ -1,6 +1,7 @@
 import { systemClock } from '@windlass/rollout/clock'
 import { verifyRelease } from '@windlass/rollout/verify-release'
 import { type CommandContext, type CommandResult, done, exitCode } from '../command.ts'
+import { heldPodsOf, passedLine } from '../release/held-pods.ts'
 import { procedureOf } from '../release/procedure.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 import { chooseReporter } from '../reporters/choose-reporter.ts'
@@ -31,8 +32,11 @@ export async function verifyRunning(
   const data = { target: target.description, release: number, ...result }
   const took = durationText(systemClock.nowMs() - startedMs)
   switch (result.state) {
-    case 'completed':
-      return done(data, [`release ${number} runs on ${target.description}: all gates passed in ${took}`])
+    case 'completed': {
+      const held = await heldPodsOf(release.rendered, target, context.interruption.drain)
+      const line = passedLine(`release ${number} runs on ${target.description}`, took, held)
+      return done({ ...data, heldPods: held.length > 0 ? held : undefined }, [line])
+    }
     case 'interrupted':
       return { exitCode: exitCode.interrupted, data, lines: [`the verification of release ${number} was interrupted`] }
     case 'failed': {

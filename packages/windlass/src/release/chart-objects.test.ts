@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { type ChartObject, chartObjectsIn, withFormerValues, withGeneratedMarked } from './chart-objects.ts'
+import { type ChartObject, chartObjectsIn, withFormerValues } from './chart-objects.ts'
 
 test('the objects of a list are objects of the chart', () => {
   const item = 'apiVersion: v1, kind: ConfigMap, metadata: { name: settings }'
@@ -52,16 +52,4 @@ describe('a password that a chart generates', () => {
     expect(secret).toMatchObject({ data: { password: 'first', user: 'other' } })
     expect(deployment?.metadata).toMatchObject({ annotations: { 'checksum/secret': 'new other' } })
   })
-})
-
-test('only a Secret whose values differ between two renderings is marked as generated', () => {
-  const secret = (name: string, key: string) => ({
-    apiVersion: 'v1',
-    kind: 'Secret',
-    metadata: { name },
-    data: { key },
-  })
-  const rendering = (random: string) => ({ objects: [secret('fixed', 'a'), secret('random', random)], hooks: [] })
-  const { objects } = withGeneratedMarked(rendering('b'), rendering('c'))
-  expect(objects.map(({ metadata }) => metadata.annotations)).toEqual([undefined, { 'windlass.dev/generated': 'true' }])
 })

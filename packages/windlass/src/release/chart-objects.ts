@@ -65,17 +65,24 @@ export function hookEventsOf({ metadata }: ChartObject): readonly string[] {
     .filter(Boolean)
 }
 
-/** Marks the Secrets whose values differ from those of another rendering. */
-export function withGeneratedMarked(chart: RenderedChart, other: RenderedChart): RenderedChart {
-  const objects = chart.objects.map((one) => {
-    if (one.kind !== 'Secret' || isDeepStrictEqual(one['data'], counterpartIn(other.objects, one)?.['data'])) return one
+/** Marks the Secrets among `random`, so that they stay with the data. */
+export function withGeneratedMarked(objects: readonly ChartObject[], random: readonly ChartObject[]): ChartObject[] {
+  return objects.map((one) => {
+    if (one.kind !== 'Secret' || counterpartIn(random, one) === undefined) return one
     const annotations = { ...one.metadata.annotations, [generatedAnnotation]: 'true' }
     return { ...one, metadata: { ...one.metadata, annotations } }
   })
-  return { ...chart, objects }
 }
 
-function counterpartIn(all: readonly ChartObject[], { apiVersion, kind, metadata }: ChartObject) {
+/** An object as its chart has rendered it. */
+export function withoutGeneratedMark(object: ChartObject): ChartObject {
+  const { annotations: marked, ...metadata } = object.metadata
+  const { [generatedAnnotation]: mark, ...annotations } = marked ?? {}
+  if (mark === undefined) return object
+  return { ...object, metadata: Object.keys(annotations).length === 0 ? metadata : { ...metadata, annotations } }
+}
+
+export function counterpartIn(all: readonly ChartObject[], { apiVersion, kind, metadata }: ChartObject) {
   return all.find((one) => one.apiVersion === apiVersion && one.kind === kind && one.metadata.name === metadata.name)
 }
 

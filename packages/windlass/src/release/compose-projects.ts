@@ -1,8 +1,9 @@
 import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { delimiter, join, resolve } from 'node:path'
 import { parseEnv } from 'node:util'
 import { hiddenValue } from '@windlass/contract/container-settings'
 import type { ComponentOf } from '@windlass/stack/component'
+import { composeFileNames } from '@windlass/stack/compose-description'
 import type { Stack } from '@windlass/stack/stack'
 import type { CommandContext } from '../command.ts'
 import { stackFiles } from './text-file.ts'
@@ -12,6 +13,8 @@ interface ReadStack {
   readonly stack: Stack
   /** The names of the projects that were read now. */
   readonly projects: readonly string[]
+  /** Their compose files in their order, and their files with variables. */
+  readonly paths: readonly string[]
   readonly warnings: readonly string[]
 }
 
@@ -26,6 +29,7 @@ export async function readComposeProjects(
 ): Promise<ReadStack> {
   const components = { ...stack.components }
   const projects: string[] = []
+  const paths: string[] = []
   const warnings: string[] = []
   for (const [name, component] of Object.entries(stack.components)) {
     if (component.kind !== 'compose' || component.containers !== undefined) continue
@@ -38,9 +42,10 @@ export async function readComposeProjects(
     const containers = composeContainers({ ...read, directory, variable }, hide)
     components[name] = { ...component, containers }
     projects.push(...containers.slice(0, 1).map(({ project }) => project))
+    paths.push(...pathsOf(component, directory, variable))
     warnings.push(...read.warnings.map((warning) => `compose: ${warning}`))
   }
-  return { stack: { ...stack, components }, projects, warnings }
+  return { stack: { ...stack, components }, projects, paths, warnings }
 }
 
 /** A stored stack whose compose files are to be read again. */
@@ -62,7 +67,26 @@ function projectDirectoryOf({ files: [first], directory }: ComponentOf<'compose'
   return first === undefined ? directory : join(first, '..')
 }
 
-function variablesOf({ envFiles }: ComponentOf<'compose'>, directory: string): NodeJS.Dict<string> {
-  const files = envFiles.length > 0 ? envFiles : [join(directory, '.env')].filter(stackFiles.exists)
-  return Object.assign({}, ...files.map((file) => parseEnv(readFileSync(file, 'utf8'))))
+function variableFilesOf({ envFiles }: ComponentOf<'compose'>, directory: string): readonly string[] {
+  return envFiles.length > 0 ? envFiles : [join(directory, '.env')].filter(stackFiles.exists)
+}
+
+function variablesOf(component: ComponentOf<'compose'>, directory: string): NodeJS.Dict<string> {
+  return Object.assign({}, ...variableFilesOf(component, directory).map((file) => parseEnv(readFileSync(file, 'utf8'))))
+}
+
+const overrideNames = ['compose', 'docker-compose'].flatMap((name) => [`${name}.override.yml`, `${name}.override.yaml`])
+
+/** Compose does not print which files it has read, so this follows its rules. */
+function pathsOf(
+  component: ComponentOf<'compose'>,
+  projectDirectory: string,
+  variable: (name: string) => string | undefined,
+): string[] {
+  const absolute = (paths: readonly string[]) => paths.map((path) => resolve(component.directory, path))
+  const listed = (name: string, separator: string) => variable(name)?.split(separator).filter(Boolean) ?? []
+  const named = [component.files, listed('COMPOSE_FILE', variable('COMPOSE_PATH_SEPARATOR') || delimiter)]
+  const usual = [composeFileNames, overrideNames].flatMap((names) => absolute(names).find(stackFiles.exists) ?? [])
+  const files = named.find((paths) => paths.length > 0) ?? usual
+  return absolute([...files, ...variableFilesOf(component, projectDirectory), ...listed('COMPOSE_ENV_FILES', ',')])
 }

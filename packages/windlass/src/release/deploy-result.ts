@@ -5,6 +5,7 @@ import type { DeployResult } from '@windlass/rollout/release-context'
 import { type CommandResult, type ExitCode, exitCode } from '../command.ts'
 import { durationText } from '../reporters/duration-text.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
+import { passedLine } from './held-pods.ts'
 
 const exitCodes: Readonly<Record<DeployResult['state'], ExitCode>> = {
   planned: exitCode.done,
@@ -29,6 +30,7 @@ export function deployResult(
       target: target.description,
       state: result.state,
       plan: describePlan(result.plan),
+      heldPods: result.plan.heldPods,
       ...releaseData(result),
       apiRequests: target.apiRequests?.(),
     },
@@ -57,7 +59,7 @@ function resultLines(result: DeployResult, target: string): readonly string[] {
       const like = intent.kind === 'rollback' ? `, the same as release ${intent.to}` : ''
       const { adoption } = describePlan(result.plan)
       return [
-        `release ${number} runs on ${target}${like}: all gates passed in ${took}`,
+        passedLine(`release ${number} runs on ${target}${like}`, took, result.plan.heldPods),
         ...(adoption === undefined ? [] : [`it ${adoptionInWords(adoption)}`]),
         ...(paragraph === undefined ? [] : [`warning: ${paragraph}`]),
       ]

@@ -26,6 +26,7 @@ import { consensusPrecondition, keepRules } from './consensus-rules.ts'
 import { accessPrecondition, addressPrecondition, restorePrecondition } from './copies-preconditions.ts'
 import { loginPrecondition, newProgramPrecondition, upgradedProgramPrecondition } from './custom-chains.ts'
 import { fundingBeforeJobs } from './fund-before-jobs.ts'
+import { heldPodsInWords, heldPodsOf } from './held-pods.ts'
 import { procedureOf } from './procedure.ts'
 import { backupFirst, backupsFor, restoreOffer } from './release-backups.ts'
 import { dependsOnRunning, renderStack } from './render-stack.ts'
@@ -88,7 +89,13 @@ export async function deployStack(options: {
   const stackFile = flags.file ?? stackFileHere(context)
   const changing = intent.kind === 'deploy' ? flags.component : []
   const ofFiles = codeOptionsOf(stack, stackFile && resolve(context.directory, stackFile), changing)
-  const code = { ...ofFiles, projects: read.projects, isPlanned: flags.dryRun }
+  const code = {
+    ...ofFiles,
+    projects: read.projects,
+    projectFiles: read.paths,
+    isPlanned: flags.dryRun,
+    dropsWrites: flags.forceConflicts,
+  }
   const prepared = await target.prepare(rendered, { missing, code, signal })
   await confirmTakeover(target, flags, context)
   using reporter = await chooseReporter(context)
@@ -194,13 +201,16 @@ export async function deployRendered(
   if (result.state === 'unchanged') await target.supervise({ signal })
   const givenBack = ['failed', 'rolled-back', 'rollback-failed'].includes(result.state) ? target.giveBack?.() : []
   const notes = [...(givenBack ?? []), ...(target.notes?.(context.directory) ?? [])]
+  const hasPassed = result.state === 'deployed' || result.state === 'unchanged'
+  const held = hasPassed ? await heldPodsOf(rendered, target, signal) : []
+  const plan = held.length > 0 ? { ...result.plan, heldPods: held } : result.plan
   if (result.state !== 'planned' && result.state !== 'unchanged') {
-    if (notes.length === 0) return result
+    if (notes.length === 0) return { ...result, plan }
     const paragraph = [result.release.paragraph ?? [], notes.join('\n')].flat().join('\n\n')
-    return { ...result, release: { ...result.release, paragraph } }
+    return { ...result, plan, release: { ...result.release, paragraph } }
   }
-  const remarks = [...(target.remarks?.() ?? []), ...notes]
-  return { ...result, plan: { ...result.plan, warnings: [...missing, ...result.plan.warnings, ...remarks] } }
+  const remarks = [...(target.remarks?.() ?? []), ...notes, ...(held.length > 0 ? [heldPodsInWords(held)] : [])]
+  return { ...result, plan: { ...plan, warnings: [...missing, ...plan.warnings, ...remarks] } }
 }
 
 /** Refuses to replace a running stack by one with another name: a target holds only one release. */

@@ -23,6 +23,7 @@ export async function removeStack(options: {
 }): Promise<CommandResult> {
   const { target, command, environment, volumes, signal, context } = options
   using reporter = await chooseReporter(context)
+  const remains = target.remains?.()
   const result = await removeRelease({
     ...procedureOf(command, target, context, reporter),
     volumes,
@@ -31,16 +32,26 @@ export async function removeStack(options: {
     findForeign: target.foreignBounds,
     preconditions: [permissionPrecondition(target, signal)],
   })
+  const left = exitCodes[result.state] === exitCode.done ? (remains?.(volumes) ?? []) : []
   return {
     exitCode: exitCodes[result.state],
     data: {
       target: target.description,
       state: result.state,
       volumes,
+      left: left.length > 0 ? left : undefined,
       warning: result.state === 'removed' ? result.release.paragraph : undefined,
     },
-    lines: resultLines(result, volumes),
+    lines: left.length > 0 ? partialLines(left, volumes) : resultLines(result, volumes),
   }
+}
+
+function partialLines(left: readonly string[], volumes: 'keep' | 'delete'): readonly string[] {
+  const [data, flag] = volumes === 'delete' ? ['deleted', ' --volumes'] : ['kept', '']
+  return [
+    `the services of the release are stopped, and their data is ${data}, but compose still has ${left.join(', ')}`,
+    `to remove these too, run \`docker compose --profile "*" down --remove-orphans${flag}\``,
+  ]
 }
 
 function resultLines(result: RemoveResult, volumes: 'keep' | 'delete'): readonly string[] {

@@ -15,8 +15,10 @@ import {
   chartObjectsIn,
   type RenderedChart,
   withGeneratedMarked,
+  withoutGeneratedMark,
   withRunningValues,
 } from './chart-objects.ts'
+import { type Renderings, randomObjects, withKeptValues } from './kept-values.ts'
 
 /** Without a cluster, charts are rendered for the newest version that Windlass was tested with. */
 const usualCapabilities: Capabilities = { version: 'v1.35.0', apiVersions: [] }
@@ -39,36 +41,58 @@ interface ChartOptions {
  * A chart with its objects, as `helm template` renders them. Random values stay those of the former release, or those of
  * the objects that it adopts; an adoption runs no hook.
  *
- * Throws `WINDLASS_CHART_UNUSABLE` if the chart has no objects, or some in another namespace.
+ * Throws `WINDLASS_CHART_UNUSABLE` if the chart has no objects, some in another namespace, or a random part that cannot be kept.
  */
 export async function renderChart(options: ChartOptions): Promise<ChartWithObjects> {
   const { stack, component, before, existing, signal } = options
-  if (before !== undefined) {
-    const kept = before.isGuest ? { isGuest: true, releaseName: component.releaseName ?? before.releaseName } : {}
-    const chart = { ...component, ...kept }
-    const [rendered, again] = await renderTwice({ ...options, component: chart }, true)
-    return { ...chart, objects: [...updatedChart(rendered, again, before.objects.map(normalFormOf(chart)))] }
-  }
+  if (before !== undefined) return renderUpdate(options, before)
   const isVisitor = !rulesOf(stack).defaultDeny || component.chains !== undefined || component.valuesFiles !== undefined
   const helm = await helmReleaseOf(options, isVisitor)
   const isGuest = isVisitor || helm !== undefined
   const chart = isGuest ? { ...component, isGuest, releaseName: helm?.name ?? component.releaseName } : component
-  if (!isGuest) return { ...chart, objects: [...installedChart(await objectsOf(options, false))] }
-  const [rendered, again] = await renderTwice({ ...options, component: chart }, (helm?.revision ?? 1) > 1)
-  const running = (await existing?.counterparts(rendered.objects, signal)) ?? []
+  const renderings = await renderTwice({ ...options, component: chart }, (helm?.revision ?? 1) > 1)
+  const random = randomObjects(renderings)
+  const running = (await existing?.counterparts(isGuest ? renderings[0].objects : random, signal)) ?? []
   // A claim or a definition may be left from an installation that is long gone.
   const isAdoption =
     helm !== undefined || running.some(({ object, isForeign }) => isForeign && workloadKinds.has(object.kind))
-  if (running.length === 0) return { ...chart, objects: [...installedChart(rendered)] }
   const live = running.map(({ object }) => object as unknown as ChartObject)
+  const [rendered, again] = withKeptValues(renderings, [live], lostRandomPart(options.name))
   const objects = withRunningValues(rendered.objects, again.objects, live)
-  return { ...chart, objects: [...(isAdoption ? objects : installedChart({ ...rendered, objects }))] }
+  return {
+    ...chart,
+    objects: withGeneratedMarked(isAdoption ? objects : installedChart({ ...rendered, objects }), random),
+  }
 }
 
-/** Two renderings, which differ in their random values. */
-async function renderTwice(options: ChartOptions, isUpgrade: boolean): Promise<[RenderedChart, RenderedChart]> {
-  const [one, other] = await Promise.all([objectsOf(options, isUpgrade), objectsOf(options, isUpgrade)])
-  return options.component.isGuest ? [withGeneratedMarked(one, other), withGeneratedMarked(other, one)] : [one, other]
+/** What the cluster has comes first: a password may have been changed by hand, or its Secret kept while the chart lacked it. */
+async function renderUpdate(options: ChartOptions, before: ChartWithObjects): Promise<ChartWithObjects> {
+  const { name, component, existing, signal } = options
+  const kept = before.isGuest ? { isGuest: true, releaseName: component.releaseName ?? before.releaseName } : {}
+  const chart = { ...component, ...kept }
+  const renderings = await renderTwice({ ...options, component: chart }, true)
+  const random = randomObjects(renderings)
+  const stored = before.objects.map(normalFormOf(chart))
+  const former = stored.map(withoutGeneratedMark)
+  const live = ((await existing?.counterparts(random, signal)) ?? []).map(
+    ({ object }) => object as unknown as ChartObject,
+  )
+  const objects = updatedChart(...withKeptValues(renderings, [live, former], lostRandomPart(name)), former)
+  // A mark alone is no reason for a release.
+  return { ...chart, objects: objects === former ? stored : withGeneratedMarked(objects, random) }
+}
+
+function lostRandomPart(name: string) {
+  return ({ kind, metadata }: ChartObject, key: string) =>
+    unusable(
+      name,
+      `changes \`${key}\` of ${kind} \`${metadata.name}\` so that the random part of its value cannot be kept`,
+      'Nothing was changed. Write the new value into that object in the cluster, with the random part that it has, and deploy again.',
+    )
+}
+
+function renderTwice(options: ChartOptions, isUpgrade: boolean): Promise<Renderings> {
+  return Promise.all([objectsOf(options, isUpgrade), objectsOf(options, isUpgrade)])
 }
 
 const workloadKinds: ReadonlySet<string> = new Set(['StatefulSet', 'Deployment', 'DaemonSet'])

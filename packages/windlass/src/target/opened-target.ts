@@ -28,6 +28,7 @@ export interface OpenedTarget extends Target, AsyncDisposable {
   readonly hide?: LocalTarget['hide']
   readonly takeover?: LocalTarget['takeover']
   readonly giveBack?: LocalTarget['giveBack']
+  readonly remains?: LocalTarget['remains']
   /** The permissions that the user lacks for these changes, in words; only if a server grants permissions. */
   readonly missingPermissions?: ClusterTarget['missingPermissions']
   /** The kinds of these resources that the target does not support; only if it can lack any. */

@@ -24,30 +24,31 @@ export async function completeAdoption(
 ): Promise<void> {
   const completed = applied.map(async ({ kind, object }) => {
     const { name } = object.metadata
-    if (!ids.has(resourceIdOf({ ...kind, name })) || changeOf(object) === undefined) return
+    if (!ids.has(resourceIdOf({ ...kind, name })) || changeOf(object, kind.kind) === undefined) return
     if (kind.kind === 'StatefulSet') await markRevision(place, object as LiveStatefulSet, signal)
     const path = objectPath(await kinds.require({ ...kind, signal }), place.namespace, name)
-    await takeFields(place, { path, seen: object, signal })
+    await takeFields(place, { path, kind: kind.kind, seen: object, signal })
   })
   await Promise.all(completed)
 }
 
 async function takeFields(
   { connection }: Place,
-  { path, seen, signal }: { readonly path: string; readonly seen: LiveObject; readonly signal: AbortSignal },
+  options: { readonly path: string; readonly kind: string; readonly seen: LiveObject; readonly signal: AbortSignal },
 ): Promise<void> {
+  const { path, kind, seen, signal } = options
   const request = { accept: metadataOnly, answers: [404, 409], signal }
   for (let live: LiveObject | undefined = seen; live; live = await readObject({ connection, path, signal })) {
-    const metadata = changeOf(live)
+    const metadata = changeOf(live, kind)
     // With a conflict, the object has changed since it was read.
     if (metadata === undefined || (await patchObject(connection, path, { metadata }, request)).status !== 409) return
   }
 }
 
 /** The patch of the metadata; undefined if the adoption is complete. */
-function changeOf({ metadata }: LiveObject): object | undefined {
+function changeOf({ metadata }: LiveObject, kind: string): object | undefined {
   const { managedFields = [], resourceVersion, annotations } = metadata
-  const taken = withTakenFields(managedFields)
+  const taken = withTakenFields(managedFields, kind)
   if (annotations?.[formerStateAnnotation] === undefined && isDeepStrictEqual(taken, managedFields)) return undefined
   return { resourceVersion, managedFields: taken, annotations: { [formerStateAnnotation]: null } }
 }
@@ -64,9 +65,9 @@ async function markRevision({ connection, namespace }: Place, set: LiveStatefulS
 /**
  * Moves the fields of kubectl and Helm to Windlass, with the defaults that the API server has credited to them: half a
  * probe would otherwise outlive the rest. They keep the labels, annotations and number of replicas that the files do not
- * set, such as the annotations by which Helm would recognise the object again.
+ * set, such as the annotations by which Helm would recognise the object again, and the values of a Secret that the files lack.
  */
-function withTakenFields(managedFields: ManagedFields): ManagedFields {
+function withTakenFields(managedFields: ManagedFields, kind: string): ManagedFields {
   const own = managedFields.find(({ manager, operation }) => manager === fieldManager && operation === 'Apply')
   if (own === undefined) return managedFields
   const applied = (own.fieldsV1 ?? {}) as FieldSet
@@ -74,9 +75,15 @@ function withTakenFields(managedFields: ManagedFields): ManagedFields {
   const entries = managedFields.flatMap((entry) => {
     const { manager = '', subresource, apiVersion, fieldsV1 = {} } = entry
     if (!appliers.test(manager) || subresource !== undefined || apiVersion !== own.apiVersion) return [entry]
-    const { 'f:metadata': metadata, 'f:status': status, 'f:spec': spec } = fieldsV1 as Record<string, FieldSet>
+    const {
+      'f:metadata': metadata,
+      'f:status': status,
+      'f:spec': spec,
+      'f:data': data,
+    } = fieldsV1 as Record<string, FieldSet>
     const replicas = spec?.['f:replicas'] && { 'f:replicas': {} }
-    const theirs = Object.entries({ 'f:metadata': metadata, 'f:status': status, 'f:spec': replicas })
+    const values = kind === 'Secret' ? data : undefined
+    const theirs = Object.entries({ 'f:metadata': metadata, 'f:status': status, 'f:spec': replicas, 'f:data': values })
     const lasting = Object.fromEntries(theirs.filter(([, fields]) => fields !== undefined))
     ours = plus(ours, minus(fieldsV1, lasting))
     const left = minus(lasting, applied)

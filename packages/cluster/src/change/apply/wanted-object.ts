@@ -1,5 +1,6 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { Resource } from '@windlass/target/resource'
+import type { IJob } from 'kubernetes-models/batch/v1'
 import { z } from 'zod'
 import type { LiveObject } from '../../api/live/live-object.ts'
 import {
@@ -51,7 +52,20 @@ export function wantedObject(
     ? { ...metadata, namespace: place.namespace, labels, annotations }
     : { ...metadata, labels, annotations: { ...annotations, [namespaceAnnotation]: place.namespace } }
   const content = object.kind === 'StatefulSet' && !resource.isGuest ? withClaimOwner(object, metadata.name) : object
-  return { ...content, metadata: placed } as WantedObject
+  return { ...withoutExpiry(content), metadata: placed } as WantedObject
+}
+
+/** The largest value that the API server accepts: 68 years. */
+const longestSeconds = 2 ** 31 - 1
+
+/**
+ * A Job that its controller deletes would be found missing, and run again. The field is set instead of left out, since an
+ * adopted Job would keep the value that it has.
+ */
+function withoutExpiry<Wanted extends { readonly [field: string]: unknown }>(object: Wanted): Wanted {
+  const spec = object['spec'] as IJob['spec']
+  if (object['apiVersion'] !== 'batch/v1' || spec?.ttlSecondsAfterFinished === undefined) return object
+  return { ...object, spec: { ...spec, ttlSecondsAfterFinished: longestSeconds } }
 }
 
 /** A wanted StatefulSet whose claim templates have our label only if those of the live one do: they cannot change. */

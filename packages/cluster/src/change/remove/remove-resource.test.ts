@@ -63,12 +63,18 @@ test.each([
   ['keep', 1, { 'windlass.dev/generated': 'true' }],
   ['delete', 0, { 'windlass.dev/generated': 'true' }],
   ['keep', 0, {}],
-] as const)('with volumes to %s, %d Secrets with the annotations %j remain', async (volumes, count, annotations) => {
+  ['keep', 1, {}, { 'f:password': {} }],
+  ['delete', 0, {}, { 'f:password': {} }],
+  ['keep', 0, {}, { '.': {} }],
+] as const)('with volumes to %s, %d Secrets with the annotations %j and the keys %j by hand remain', async (...row) => {
+  const [volumes, count, annotations, keys = {}] = row
+  const managedFields = [{ manager: 'kubectl-patch', fieldsV1: { 'f:data': keys } }]
   const api = new MemoryApi()
   using connection = api.connect()
   api.create('/api/v1/namespaces/shops/secrets', {
     metadata: { name: 'key', labels: { [stackLabel]: 'shop' }, annotations },
   })
+  for (const { metadata } of api.objects.values()) Object.assign(metadata, { managedFields })
   const served = { apiVersion: 'v1', kind: 'Secret', plural: 'secrets', namespaced: true }
   const context = {
     place: { connection, namespace: 'shops', stack: 'shop' },

@@ -51,9 +51,9 @@ export async function removeResource(
     return []
   }
   const keepsData = volumes === 'keep'
-  if (keepsData && (await isMarkedToKeep(place, { served, name, signal }))) {
+  if (keepsData && (await mustStay(place, { served, name, signal }))) {
     await releaseObject(place, { served, name, signal })
-    return []
+    return [`${kind} ${name} is kept with the data, until \`down --volumes\``]
   }
   if (kind === 'PersistentVolumeClaim' && keepsData && (await deleteUnboundClaim(place, { served, name, signal })))
     return []
@@ -81,12 +81,21 @@ export async function removeResource(
   return held
 }
 
-/** What must outlive its chart: by the chart's own mark, or as a Secret with generated values. */
-async function isMarkedToKeep(place: Place, { served, name, signal }: ObjectRequest): Promise<boolean> {
+/** What must outlive its files: by the mark of a chart, or as a Secret with values that are generated or that others have set. */
+async function mustStay(place: Place, { served, name, signal }: ObjectRequest): Promise<boolean> {
   const path = objectPath(served, place.namespace, name)
-  const { labels, annotations } = (await readObject({ connection: place.connection, path, signal }))?.metadata ?? {}
-  const isMarked = annotations?.['helm.sh/resource-policy'] === 'keep' || annotations?.[generatedAnnotation] === 'true'
-  return labels?.[stackLabel] === place.stack && isMarked
+  const live = await readObject({ connection: place.connection, path, signal })
+  if (live?.metadata.labels?.[stackLabel] !== place.stack) return false
+  const { annotations = {} } = live.metadata
+  if (annotations['helm.sh/resource-policy'] === 'keep' || annotations[generatedAnnotation] === 'true') return true
+  return served.kind === 'Secret' && hasValuesOfOthers(live)
+}
+
+function hasValuesOfOthers({ metadata: { managedFields = [] } }: LiveObject): boolean {
+  return managedFields.some(
+    ({ manager = '', fieldsV1 }) =>
+      !manager.startsWith(fieldManager) && Object.keys(fieldsV1?.['f:data'] ?? {}).some((key) => key !== '.'),
+  )
 }
 
 /** Whether Kubernetes would delete the claims of a StatefulSet together with it. */

@@ -54,7 +54,7 @@ async function tryChange(
     // An adopted object keeps the fields that were added by hand. They only lose their owner, so that they are no drift.
     const paths = holder.kind === 'this-release' ? added.map((field) => field.path) : []
     const applied = withoutFields(tried.applied, paths)
-    const { changedBy, owners } = byHand(live, tried.conflicts)
+    const { changedBy, owners } = byHand(live, object, tried.conflicts)
     const replicas = restarts(live, applied) ? 'restart' : 'stay'
     return { applied, replicas, changedBy: [...changedBy, ...added.map(ownerOfField)], owners }
   } catch (error) {
@@ -182,14 +182,16 @@ function isSmaller({ path, live, wanted }: FixedField): boolean {
 
 /**
  * Fields set by hand with `kubectl` are not set again; those of other managers or of server-side apply may be. The number
- * of replicas belongs to the description, even if an autoscaler outside the release sets it.
+ * of replicas belongs to the description, even if an autoscaler outside the release sets it. A value of a Secret may exist
+ * nowhere else, so it is not overwritten unasked.
  */
-function byHand(live: LiveObject, conflicts: readonly FieldConflict[]) {
+function byHand(live: LiveObject, { kind }: WantedObject, conflicts: readonly FieldConflict[]) {
   const describes = new Set(
     (live.metadata.managedFields ?? []).filter(({ operation }) => operation === 'Apply').map(({ manager }) => manager),
   )
   const { changedBy = [], owners = [] } = Object.groupBy(conflicts, (conflict) => {
-    const isHand = conflict.manager.startsWith('kubectl') && !describes.has(conflict.manager)
+    const isSecretValue = kind === 'Secret' && conflict.field.startsWith('.data.')
+    const isHand = conflict.manager.startsWith('kubectl') && !describes.has(conflict.manager) && !isSecretValue
     return isHand || isAutoscaled(conflict) ? 'changedBy' : 'owners'
   })
   const owner = (conflict: FieldConflict): FieldOwner => ({

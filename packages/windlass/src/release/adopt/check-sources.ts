@@ -65,6 +65,8 @@ function violationsIn(stack: Stack, file: string): SourceFindings {
     // The StatefulSet of a chain is a component that the file does not list; Windlass replaces its pods.
     const doubt = isGuest && kind !== undefined ? doubtAbout(object) : undefined
     if (doubt) problems.push({ severity: 'warning', file, path: pods, ...doubt })
+    if (object.kind === 'Job' && valueAt(object, ['spec', 'ttlSecondsAfterFinished']) !== undefined)
+      notes.push(`${pods} outlives its \`ttlSecondsAfterFinished\`, so that it runs again only when it changes.`)
     const violations = violationsOf(object, namespace)
     for (const { rule, effect } of violations.filter((one) => !off.includes(one.rule))) {
       const value = rule === 'podSecurity' ? 'unchanged' : 'false'
@@ -79,17 +81,11 @@ function violationsIn(stack: Stack, file: string): SourceFindings {
   return { problems, notes, stack }
 }
 
-/** A setting with which the gates cannot judge an object. */
+/** A setting that limits what a deploy can do. */
 function doubtAbout(object: KubernetesObject): Pick<Problem, 'message' | 'hint'> | undefined {
-  if (valueAt(object, ['spec', 'updateStrategy', 'type']) === 'OnDelete')
-    return {
-      message: 'has the update strategy OnDelete: a change reaches no pod, so the gates pass without having seen it',
-      hint: 'Use RollingUpdate, or name the StatefulSet under `chains`.',
-    }
-  if (object.kind === 'Job' && valueAt(object, ['spec', 'ttlSecondsAfterFinished']) !== undefined)
-    return {
-      message: 'is deleted after it has finished: `status` then reports it as missing, and every deploy runs it again',
-      hint: 'Remove `ttlSecondsAfterFinished`.',
-    }
-  return undefined
+  if (valueAt(object, ['spec', 'updateStrategy', 'type']) !== 'OnDelete') return undefined
+  return {
+    message: 'has the update strategy OnDelete: a change of its pods cannot be verified, and is refused',
+    hint: 'Use RollingUpdate, or name the StatefulSet under `chains`.',
+  }
 }

@@ -1,0 +1,63 @@
+import { recordAt } from '@windlass/stack/path'
+import { type ChartObject, counterpartIn, type RenderedChart } from './chart-objects.ts'
+import { withFormerRandomParts } from './random-parts.ts'
+
+/** Two renderings of a chart, which differ in their random values. */
+export type Renderings = readonly [RenderedChart, RenderedChart]
+
+/** Makes the error for a key of an object whose random part cannot be found again. */
+type Refuse = (object: ChartObject, key: string) => Error
+
+const valueFields = ['data', 'stringData'] as const
+
+/** The Secrets and ConfigMaps with values that differ between the renderings. */
+export function randomObjects([rendered, again]: Renderings): readonly ChartObject[] {
+  return rendered.objects.filter((one) => randomValuesOf(one, counterpartIn(again.objects, one)).length > 0)
+}
+
+function randomValuesOf(one: ChartObject, other: ChartObject | undefined) {
+  if (other === undefined || !['Secret', 'ConfigMap'].includes(one.kind)) return []
+  return valueFields.flatMap((field) =>
+    Object.entries(recordAt(one, [field]))
+      .filter(([key, value]) => typeof value === 'string' && value !== recordAt(other, [field])[key])
+      .map(([key]) => ({ field, key })),
+  )
+}
+
+/**
+ * Gives the Secrets and ConfigMaps of both renderings the random parts that they have in `sources`, of which the first that fits
+ * counts: programs have stored them. Throws what `refuse` returns if a value exists, but none fits.
+ */
+export function withKeptValues(
+  [rendered, again]: Renderings,
+  sources: readonly (readonly ChartObject[])[],
+  refuse: Refuse,
+): Renderings {
+  const [ones, others] = [structuredClone(rendered), structuredClone(again)]
+  for (const one of ones.objects) {
+    const other = counterpartIn(others.objects, one)
+    for (const { field, key } of randomValuesOf(one, other)) {
+      const formers = sources.flatMap((objects) => bytesOf(counterpartIn(objects, one), key) ?? [])
+      if (formers.length === 0) continue
+      const [first = '', second = ''] = [one, other].map((object) => bytesOf(object, key))
+      const kept = formers
+        .map((former) => withFormerRandomParts(first, second, former))
+        .find((text) => text !== undefined)
+      if (kept === undefined) throw refuse(one, key)
+      const value = Buffer.from(kept, 'latin1').toString(encodingOf(one, field))
+      for (const object of [one, other]) Object.assign(recordAt(object, [field]), { [key]: value })
+    }
+  }
+  return [ones, others]
+}
+
+function encodingOf({ kind }: ChartObject, field: string): BufferEncoding {
+  return kind === 'Secret' && field === 'data' ? 'base64' : 'utf8'
+}
+
+/** The value of a key with one character for each byte, since it need not be text. */
+function bytesOf(object: ChartObject | undefined, key: string): string | undefined {
+  const field = valueFields.findLast((one) => typeof recordAt(object, [one])[key] === 'string')
+  if (object === undefined || field === undefined) return undefined
+  return Buffer.from(String(recordAt(object, [field])[key]), encodingOf(object, field)).toString('latin1')
+}
