@@ -39,6 +39,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'supervisor',
     'compose',
     'code',
+    'images',
     'logs',
     'state',
     'processes',
@@ -51,7 +52,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   service: ['.'],
   stack: ['change', 'load', 'compose', 'checks', '.', 'components'],
   target: ['.'],
-  windlass: ['main.ts', 'program', 'commands', 'server', 'release', 'watcher', 'reporters', 'target', '.'],
+  windlass: ['main.ts', 'program', 'commands', 'server', 'release', 'images', 'watcher', 'reporters', 'target', '.'],
 }
 
 const isProduct = (file: string) => !/\.test\.tsx?$|(^|\/)(fixtures|testing)\//.test(file)

@@ -1,5 +1,6 @@
 import { type Capabilities, readCapabilities } from './api/capabilities.ts'
 import { type ConnectionOptions, openConnection } from './api/connection.ts'
+import type { Architectures } from './architectures.ts'
 import type { CheckResult } from './checks/check-result.ts'
 import type { GoLiveOptions } from './checks/go-live/run-go-live.ts'
 import type { PreflightOptions } from './checks/preflight/run-preflight.ts'
@@ -15,6 +16,7 @@ export interface ClusterQuestions {
   /** Number of requests so far. */
   apiRequests(): number
   capabilities(signal: AbortSignal): Promise<Capabilities>
+  architectures(signal: AbortSignal): Promise<Architectures>
   /** See `runPreflight`. */
   preflight(options: Omit<PreflightOptions, 'place'>): Promise<readonly CheckResult[]>
   /** See `runGoLive`. */
@@ -50,6 +52,10 @@ export async function openCluster({ namespace, stack, limits, ...access }: Clust
       nowMs: () => connection.now(),
       apiRequests: () => connection.requests,
       capabilities: (signal) => readCapabilities(connection, signal),
+      async architectures(signal) {
+        const { readArchitectures } = await import('./architectures.ts')
+        return readArchitectures(place, signal)
+      },
       async preflight(options) {
         const { runPreflight } = await import('./checks/preflight/run-preflight.ts')
         return runPreflight({ ...options, place })

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { nameSchema } from './components/name.ts'
+import { registryNameSchema } from './registry.ts'
 
 const pathSchema = z
   .string()
@@ -21,13 +22,7 @@ const ciImageSchema = z.strictObject({
 
 export const ciSchema = z
   .strictObject({
-    registry: z
-      .string()
-      .regex(
-        /^[a-z0-9-]+(\.[a-z0-9-]+)+(:\d+)?(\/[a-z0-9]+([._-]+[a-z0-9]+)*)*$/,
-        'expected a registry and a namespace: ghcr.io/example',
-      )
-      .describe('Registry and namespace that images are pushed to'),
+    registry: registryNameSchema.describe('Registry and namespace that images are pushed to'),
     images: z
       .record(nameSchema, ciImageSchema)
       .default({})

@@ -3,6 +3,7 @@ import { componentKinds } from './component.ts'
 import { cidrSchema } from './components/egress.ts'
 import { dnsLabelSchema, nameSchema, secretNameSchema } from './components/name.ts'
 import { secretSourceSchema } from './components/secret.ts'
+import { registrySchema } from './registry.ts'
 
 const placeSchema = z.strictObject({
   context: z.string().min(1).describe('Context of the kubeconfig'),
@@ -111,6 +112,7 @@ const clusterSchema = z.strictObject({
     .describe(
       'Where the other clusters reach the nodes of a chain: as `node.eu.example.org`, a record of external-dns',
     ),
+  registry: registrySchema.optional().describe('Registry of this cluster, if it has another one'),
   overrides: overridesSchema.describe('Changes in this cluster, merged after those of the environment'),
 })
 
@@ -150,6 +152,7 @@ export const environmentSchema = z.strictObject({
   tier: tierSchema
     .optional()
     .describe("How strict the checks are; defaults to the environment's name if it is a tier, otherwise to production"),
+  registry: registrySchema.optional(),
   images: z
     .record(z.string().min(1), z.string().min(1))
     .default({})

@@ -12,13 +12,14 @@ export const trafficSettingsSchema = trafficConfigSchema.omit({
   urls: true,
 })
 
-/** Programs included in Windlass: the kind of component that runs each, and its defaults. */
+/** Programs included in Windlass: the kind of component that runs each, the repository of its image, and its defaults. */
 export const builtinPrograms = {
-  'builtin:chain': { kind: 'chain', defaults: {} },
-  'builtin:detect': { kind: 'detector', defaults: {} },
-  'builtin:watcher': { kind: 'watcher', defaults: {} },
+  'builtin:chain': { kind: 'chain', repository: 'windlass-node', defaults: {} },
+  'builtin:detect': { kind: 'detector', repository: 'windlass-detector', defaults: {} },
+  'builtin:watcher': { kind: 'watcher', repository: 'windlass-watcher', defaults: {} },
   'builtin:traffic': {
     kind: 'service',
+    repository: 'windlass-traffic',
     defaults: {
       ports: { metrics: 9190 },
       metrics: { port: 'metrics', path: '/metrics' },

@@ -13,6 +13,7 @@ import {
   tierSchema,
   timeoutsSchema,
 } from './environment.ts'
+import { buildsSchema } from './registry.ts'
 
 /** The nodes of each chain in the other clusters of an environment, and how to reach those of a cluster. */
 const elsewhereSchema = z.record(
@@ -49,6 +50,8 @@ export const stackSchema = z.strictObject({
   localPods: z.record(nameSchema, localPodSchema).optional(),
   /** Settings that the file leaves to their defaults, which running clients keep. It is never stored. */
   unwritten: z.array(z.array(z.string())).optional(),
+  /** The images that are still to be built or found. It is never stored. */
+  builds: buildsSchema.optional(),
   /** By job: the outputs that the components of this release have. */
   outputs: z.record(nameSchema, z.record(z.string(), z.string())).optional(),
   components: z.record(nameSchema, componentSchema),

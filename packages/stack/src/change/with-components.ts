@@ -10,6 +10,8 @@ import type { Stack } from '../stack.ts'
 export function withComponents(options: {
   readonly stack: Stack
   readonly components: Readonly<Record<string, unknown>>
+  /** Another stack, whose images are checked too. */
+  readonly beside?: Stack
   /** Replacements of images; those of the environment are already applied. */
   readonly images?: Readonly<Record<string, string>>
   /** Base directory of relative paths. */
@@ -18,7 +20,7 @@ export function withComponents(options: {
   readonly exists?: ((path: string) => boolean) | undefined
 }): Stack {
   const { stack, images = {}, directory = '.', exists = () => true } = options
-  const present = imagesIn(stack)
+  const present = new Set([...imagesIn(stack), ...imagesIn(options.beside ?? stack)])
   const { components, findings } = resolveComponents({
     ...stack,
     stack: stack.name,
@@ -61,7 +63,8 @@ export function takeComponents(running: Stack | undefined, wanted: Stack, names:
   })
   const localPods = pods.length > 0 ? Object.fromEntries(pods) : undefined
   const stack = { ...(running ?? wanted), localPods }
-  return withComponents({ stack: wanted.unwritten ? { ...stack, unwritten: wanted.unwritten } : stack, components })
+  const taken = wanted.unwritten ? { ...stack, unwritten: wanted.unwritten } : stack
+  return withComponents({ stack: taken, components, beside: wanted })
 }
 
 /**

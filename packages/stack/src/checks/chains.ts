@@ -62,7 +62,12 @@ export const checkCustomChains = eachComponent(({ draft, system }): Findings => 
   if (draft.kind !== 'chain' || draft.facts === undefined || system.target === undefined) return []
   const isLocal = system.target === 'local'
   if (draft.image === 'builtin:chain')
-    return { path: [], at: 'key', message: 'has no program', hint: isLocal ? 'Set `run` or `image`.' : 'Set `image`.' }
+    return {
+      path: [],
+      at: 'key',
+      message: 'has no program',
+      hint: isLocal ? 'Set `run` or `image`.' : 'Set `image` or `build`.',
+    }
   const key = isLocal && draft.run !== undefined ? 'run' : 'image'
   if (draft.upgrade === undefined || draft.upgrade[key] !== undefined) return []
   const message = `has no \`${key}\`, so the nodes of ${system.environment} would keep their program`

@@ -1,5 +1,6 @@
 import type { StackFinding } from '../finding.ts'
 import { checkBackups, checkSchedules } from './backups.ts'
+import { checkBuilds } from './builds.ts'
 import { checkAutoscaling, checkCaches, checkConfigSize, checkResources, checkVolumes } from './capacity.ts'
 import {
   checkChainSize,
@@ -54,6 +55,7 @@ const onThisMachine: readonly Check[] = [
 
 const onKubernetes: readonly Check[] = [
   checkImages,
+  checkBuilds,
   checkClientVersions,
   checkResources,
   checkAutoscaling,

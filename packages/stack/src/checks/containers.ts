@@ -4,6 +4,7 @@ import type { Draft } from '../draft.ts'
 import type { StackFinding } from '../finding.ts'
 import { isProgramFile } from '../program.ts'
 import { imageRepository, imagesOf, type NamedImage } from '../references.ts'
+import { isBuilt } from '../registry.ts'
 import { eachComponent, graded, type System } from './system.ts'
 
 /** Reports local program files used as images, and mutable image references. */
@@ -12,6 +13,7 @@ export const checkImages = eachComponent(({ draft, system }) => {
   if (draft.kind === 'broker' && draft.form !== 'brokers') return []
   return imagesOf(draft).flatMap((named) => {
     if (draft.kind === 'cache' && named.path[0] === 'proxy' && (draft.replicas ?? 1) < 3) return []
+    if (named.path.length === 1 && isBuilt(named.image)) return []
     const finding = checkImage(system, named)
     return finding === undefined ? [] : [{ path: named.path, ...finding }]
   })
@@ -26,7 +28,7 @@ function checkImage(system: System, { image }: NamedImage): Omit<StackFinding, '
   if (image.startsWith('builtin:') || isProgramFile(image))
     return {
       message: `\`${image}\` is a local program, but Kubernetes runs container images`,
-      hint: `Set an image here or under environments.${environment}.images, and the program in the local environment.`,
+      hint: `Replace it by \`build: DIRECTORY\` with a Dockerfile, or by an image under environments.${environment}.images; \`run\` starts a program locally.`,
     }
   if (!referencePattern.test(image.replace(/@sha256:[^@]*$/, '')))
     return {

@@ -15,6 +15,8 @@ export interface System {
   readonly tier: Tier
   /** Whether an image may lack a digest here, because the pipeline that builds it deploys it by digest. */
   readonly mayLackDigest: (image: string) => boolean
+  /** Whether a deploy can push the images that it builds; undefined for a change without a stack file. */
+  readonly hasRegistry?: boolean
   /** Whether a file exists at a path, which may be relative to the description. */
   readonly exists: (path: string) => boolean
   /** Names of all components in the description, including disabled and invalid ones. */

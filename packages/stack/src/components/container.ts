@@ -42,7 +42,7 @@ export const buildSchema = z
       args: variablesSchema.optional().describe('Values of ARG'),
     }),
   ])
-  .describe('On a local target: directory with the Containerfile or Dockerfile that the image is built from, or a map')
+  .describe('Directory with the Containerfile or Dockerfile of the image, or a map; in a cluster `image` wins')
 
 export type Build = z.infer<typeof buildSchema>
 

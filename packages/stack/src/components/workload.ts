@@ -76,7 +76,7 @@ export const imageSchema = z
   .string()
   .min(1)
   .describe(
-    'Image reference; on a local target also builtin:chain, builtin:detect, builtin:traffic or the path of a program',
+    'Image reference, builtin:chain, builtin:detect or builtin:traffic; on a local target also the path of a program',
   )
 
 /** The endpoint that serves a component's metrics. */

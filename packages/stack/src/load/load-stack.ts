@@ -16,6 +16,7 @@ import { imageRepository, imagesOf } from '../references.ts'
 import { unwrittenSettings } from '../running-defaults.ts'
 import { schemaFindings } from '../schema-findings.ts'
 import type { Stack } from '../stack.ts'
+import { withBuilds, writtenRegistry } from './builds.ts'
 import { clusterFindings, inCluster, nodesElsewhere } from './clusters.ts'
 import { environmentComponents } from './environment-components.ts'
 import { withSignatures } from './monitors.ts'
@@ -204,6 +205,7 @@ function assemble(source: Source, placeName: string, options: LoadOptions) {
     tier,
     images: settings?.images ?? {},
     mayLackDigest: (image) => built.has(imageRepository(image)),
+    hasRegistry: writtenRegistry(source.value, place) !== undefined,
     components: merged.components,
     directory: dirname(options.path),
     exists: options.exists ?? (() => true),
@@ -218,6 +220,7 @@ function assemble(source: Source, placeName: string, options: LoadOptions) {
     const unwritten = unwrittenSettings(merged.components, components)
     if (unwritten.length > 0) stack = { ...stack, unwritten }
     if (cluster !== undefined) stack = inCluster({ ...stack, cluster, elsewhere }, settings)
+    stack = withBuilds(stack, { description: source.value, path: options.path, place, written: merged.components })
   }
   const description = source.value
   const unused = stack && unusedFindings({ description, stack, placeName, placeNames: environmentNames(description) })

@@ -18,6 +18,7 @@ import { jobsUsedBy } from '../job-outputs.ts'
 import { isRecord, valueAt } from '../path.ts'
 import { builtinPrograms, isBuiltinProgram, isProgramFile } from '../program.ts'
 import { imagesOf, referencesOf, secretsOf } from '../references.ts'
+import { imageOfBuild, isBuilt, takesBuild } from '../registry.ts'
 import { schemaFindings } from '../schema-findings.ts'
 import type { Elsewhere } from '../stack.ts'
 
@@ -60,7 +61,7 @@ export function resolveComponents(unresolved: UnresolvedSystem): Resolution {
       continue
     }
     const value = withDefaults(kind, written, target)
-    findings.push(...schemaFindings(componentSchemas[kind], value, path))
+    findings.push(...schemaFindings(componentSchemas[kind], value, path).map((one) => explainImage(one, value, target)))
     const draft = replaceImages(draftOf(kind, value), images)
     if (draft.enabled === false) disabled.add(name)
     else drafts.set(name, draft)
@@ -78,6 +79,14 @@ export function resolveComponents(unresolved: UnresolvedSystem): Resolution {
     components: Object.fromEntries(complete.map(([name, draft]) => [name, settle(name, draft, system, directory)])),
     findings,
   }
+}
+
+/** Says how a program that runs on this machine gets its image for a cluster. */
+function explainImage(finding: StackFinding, { run, image }: Fields, target: StackTarget | undefined): StackFinding {
+  if (target === 'local' || run === undefined || image !== undefined) return finding
+  if (finding.path.slice(2).join('.') !== 'image') return finding
+  const hint = 'Write a Dockerfile for the program and add `build: DIRECTORY`, or set `image`.'
+  return { ...finding, message: 'is missing, and `run` starts a program only on this machine', hint }
 }
 
 function kindFinding(path: readonly string[], written: unknown, kind: unknown): StackFinding {
@@ -163,7 +172,9 @@ function localForm(
  * target or the program, and the omitted resource sizes if only some are given.
  */
 function withDefaults(kind: ComponentKind, written: Fields, target: StackTarget | undefined): Fields {
-  return fillIn(fillIn(written, defaultsOf(written, target)), sizesOf(kind, written))
+  const isBuiltHere = target !== 'local' && takesBuild(written) && written['build'] !== undefined
+  const withImage = isBuiltHere ? fillIn(written, { image: imageOfBuild }) : written
+  return fillIn(fillIn(withImage, defaultsOf(written, target)), sizesOf(kind, written))
 }
 
 type Fields = Readonly<Record<string, unknown>>
@@ -225,5 +236,7 @@ function replacementOf(image: string, images: Readonly<Record<string, string>>):
     .toSorted(([a], [b]) => b.length - a.length)
   if (longest === undefined) return image
   const [pattern, replacement] = longest
+  // A mirror of all images does not have those that a deploy builds.
+  if (pattern === '*' && isBuilt(image)) return image
   return replacement.replace('*', image.slice(pattern.length - 1))
 }

@@ -2,6 +2,7 @@ import type { Component } from '../component.ts'
 import type { StackTarget } from '../environment.ts'
 import { type Path, valueAt } from '../path.ts'
 import { isBuiltinProgram, isProgramFile } from '../program.ts'
+import { takesBuild } from '../registry.ts'
 
 /* The settings that have no effect on a target. test/settings-have-effect.test.ts compares these lists with the renderers. */
 
@@ -13,13 +14,13 @@ const ofClusters = paths(
   pod.rights pod.sidecars pod.labels pod.annotations pod.pullSecrets beacon.image beacon.command beacon.resources
   volumeUsage repairs.grow repairs.revert network.configMap form class controller connectionsPerClient`,
 )
-const ofThisMachine = paths('run directory files build publish listen backup.stop beacon.run network.files')
+const ofThisMachine = paths('run directory files publish listen backup.stop beacon.run network.files')
 /** On one machine, schedules and backups need a watcher. */
 const ofWatchers = paths('backup schedule')
 const ofBackupPods = paths('backup.image backup.snapshotClass backup.copies.class backup.copies.image')
 
 const environmentOfClusters = paths(
-  'mesh rules quota preflight timeouts.schedulingSeconds timeouts.refusalSeconds timeouts.provisioningSeconds timeouts.requestSeconds',
+  'registry mesh rules quota preflight timeouts.schedulingSeconds timeouts.refusalSeconds timeouts.provisioningSeconds timeouts.requestSeconds',
 )
 
 /** The settings that a component has as `written`, and that have no effect on a target. */
@@ -29,6 +30,7 @@ export function unusedSettings(
   target: StackTarget,
   isWatched = false,
 ): readonly Path[] {
+  const isBuiltHere = takesBuild(component) && valueAt(written, ['image']) === undefined
   const unused =
     target === 'local'
       ? [
@@ -37,7 +39,7 @@ export function unusedSettings(
           ...ofOtherForms(component),
           ...(isEthereum(component) ? [] : paths('pod.startupSeconds')),
         ]
-      : [...ofThisMachine, ...ofOtherKinds(component)]
+      : [...ofThisMachine, ...ofOtherKinds(component), ...(isBuiltHere ? [] : paths('build'))]
   return unused.filter((path) => valueAt(written, path) !== undefined)
 }
 

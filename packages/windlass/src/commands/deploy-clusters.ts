@@ -18,7 +18,8 @@ export async function deployClusters(options: Options, context: CommandContext):
  */
 async function startChains(options: Options, context: CommandContext): Promise<CommandResult | undefined> {
   const { file, env: environment, dryRun, wait, component } = options
-  if (environment === undefined || dryRun || wait === false || component !== undefined) return undefined
+  if (environment === undefined || dryRun || options.buildOnly || wait === false || component !== undefined)
+    return undefined
   await using clusters = await openClusters({ file, environment }, context)
   const chains = dependentChains(clusters.answering[0]?.stack)
   if (chains.length === 0 || clusters.silent.size > 0) return undefined

@@ -1,19 +1,23 @@
-import type { Stack } from '@windlass/stack/stack'
 import { pinImages, takeComponents } from '@windlass/stack/with-components'
-import type { CommandContext, CommandResult } from '../command.ts'
+import { type CommandContext, type CommandResult, done } from '../command.ts'
+import { withImages } from '../images/with-images.ts'
 import { withRole } from '../release/clusters.ts'
 import { deployWithOutputs } from '../release/deploy-outputs.ts'
 import { deployResult } from '../release/deploy-result.ts'
 import type { DeployFlags } from '../release/deploy-stack.ts'
 import { stackFiles } from '../release/text-file.ts'
 import { loadWanted, runningStack, sayWarnings } from '../release/wanted-stack.ts'
+import { withImageLines } from '../reporters/image-reporter.ts'
 import { openTarget, sayTarget } from '../target/open-target.ts'
-import type { OpenedTarget } from '../target/opened-target.ts'
 
-/** The flags `--image` and `--component`. */
+/** The flags that select images and components. */
 interface DescriptionFlags {
   /** Image references that replace those of the same repository. */
   readonly image?: readonly string[]
+  /** Whether the images of Windlass become those of this version. */
+  readonly updateImages?: boolean
+  /** Whether to stop once the images are in the registry. */
+  readonly buildOnly?: boolean
   /** The only components to change. */
   readonly component?: readonly string[]
 }
@@ -28,7 +32,16 @@ export async function deploy(
   const command = options.dryRun === true ? 'plan' : 'deploy'
   sayTarget(target, context, command, options.file ?? loaded.stack.name)
   sayWarnings(loaded.warnings, context)
-  const chosen = await withFlags(loaded.stack, options, target, context)
+  const { image: references = [], component: only, updateImages: update } = options
+  const pinned = pinImages({ stack: loaded.stack, references, directory: context.directory, exists: stackFiles.exists })
+  const { stack: wanted, images } = await withImages(pinned, target, context, { build: !options.dryRun, update, only })
+  if (options.buildOnly) {
+    const lines = images.map(({ component, image }) => `${component}: ${image}`)
+    return done({ images }, lines.length > 0 ? lines : ['no component has an image to build'])
+  }
+  const chosen = only
+    ? takeComponents(await runningStack(target.records, context.interruption.drain), wanted, only)
+    : wanted
   const stack = await withRole({ stack: chosen, target }, options, context)
   const result = await deployWithOutputs({
     stack,
@@ -38,21 +51,8 @@ export async function deploy(
     flags: options,
     context,
   })
-  return deployResult(result, target)
+  return withImageLines(deployResult(result, target), images)
 }
 
 /** Shows what a deploy would change. */
 export const plan: typeof deploy = (options, context) => deploy({ ...options, dryRun: true }, context)
-
-/** The stack with the images of `--image`, and with the running state of all components that `--component` omits. */
-async function withFlags(
-  stack: Stack,
-  flags: DescriptionFlags,
-  target: OpenedTarget,
-  context: CommandContext,
-): Promise<Stack> {
-  const { image: references = [], component: names = [] } = flags
-  const pinned = pinImages({ stack, references, directory: context.directory, exists: stackFiles.exists })
-  if (names.length === 0) return pinned
-  return takeComponents(await runningStack(target.records, context.interruption.drain), pinned, names)
-}

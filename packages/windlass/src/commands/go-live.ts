@@ -8,6 +8,7 @@ import type { Stack } from '@windlass/stack/stack'
 import type { Drill } from '@windlass/target/drill'
 import { isGoodDrill } from '@windlass/target/drill'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
+import { withImages } from '../images/with-images.ts'
 import { ruleRecommendations } from '../release/adopt/guest-rules.ts'
 import { readSourcesAt } from '../release/adopt/read-sources.ts'
 import { readConfirmations, recordConfirmations, withConfirmation } from '../release/confirmations.ts'
@@ -53,7 +54,7 @@ async function onCluster(described: Stack, options: GoLiveFlags, context: Comman
   const signal = context.interruption.drain
   await using target = await openClusterOf(described, context)
   const { place } = target
-  const stack = await readSourcesAt(described, target, signal)
+  const stack = await readSourcesAt((await withImages(described, target, context)).stack, target, signal)
   const checks = goLiveChecks(stack)
   refuseUnknown(options, checks)
   sayTarget(target, context, 'go-live', file)

@@ -3,6 +3,7 @@ import type { PreflightOptions } from '@windlass/cluster/preflight'
 import { keepsData } from '@windlass/stack/failover'
 import type { Stack } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
+import { withImages } from '../images/with-images.ts'
 import { readSourcesAt } from '../release/adopt/read-sources.ts'
 import { renderStack } from '../release/render-stack.ts'
 import { loadWanted, sayWarnings } from '../release/wanted-stack.ts'
@@ -45,17 +46,23 @@ type RunChecks = (
   onOpened: (target: OpenedTarget) => void,
 ) => Promise<{ readonly description: string; readonly checks: readonly CheckResult[] }>
 
-const onCluster: RunChecks = async (stack, mirrors, context, onOpened) => {
-  await using target = await openClusterOf(stack, context)
+const onCluster: RunChecks = async (described, mirrors, context, onOpened) => {
+  await using target = await openClusterOf(described, context)
   onOpened(target)
   const signal = context.interruption.drain
+  const { stack, images } = await withImages(described, target, context)
+  const { mirrorOfRegistry } = await import('../images/ask-registry.ts')
+  const registry = described.builds?.registry
+  // Under the name that it has in the cluster, this machine cannot ask the registry.
+  const isRenamed = registry?.pull !== registry?.push
   const checks = await target.place.preflight({
     rendered: await renderStack(await readSourcesAt(stack, target, signal)),
     thresholds: stack.preflight,
     tier: stack.tier,
     keptData: keptData(stack),
     secrets: secretPlaces(context),
-    mirrors,
+    mirrors: registry ? [...mirrors, mirrorOfRegistry(registry)] : mirrors,
+    built: images.filter(({ state }) => isRenamed || state === 'build').map(({ image }) => image),
     signal,
   })
   return { description: target.description, checks }

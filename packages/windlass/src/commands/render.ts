@@ -7,6 +7,7 @@ import { describeProblem, invalidStack, unknownComponent } from '@windlass/stack
 import type { Stack } from '@windlass/stack/stack'
 import { storedValuesAnnotation } from '@windlass/target/resource'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
+import { withImageTags } from '../images/with-images.ts'
 import { readSources } from '../release/adopt/read-sources.ts'
 import { readComposeProjects } from '../release/compose-projects.ts'
 import { refusePasswordInAddress } from '../release/copies-preconditions.ts'
@@ -32,7 +33,7 @@ export async function render(options: RenderOptions, context: CommandContext): P
   const signal = context.interruption.drain
   const loaded = await loadStack({ path, ...stackFiles, signal, unnamed: 'first', environment })
   if (!loaded.ok) throw invalidStack(loaded.problems)
-  const stack = await readSources(loaded.stack, { signal })
+  const stack = await readSources(await withTags(loaded.stack, context), { signal })
   if (options.component !== undefined) checkComponent(stack, options.component)
   const heading = `${stack.name}, environment ${stack.environment}`
   context.terminal.stderr.write(`${[...loaded.warnings.map(describeProblem), heading].join('\n')}\n`)
@@ -46,6 +47,14 @@ export async function render(options: RenderOptions, context: CommandContext): P
   }
   const bodies = objects.map(({ object }) => object)
   return done(bodies, context.format === 'json' ? [] : [toYamlDocuments(bodies).trimEnd()])
+}
+
+async function withTags(described: Stack, context: CommandContext): Promise<Stack> {
+  const { stack, images } = await withImageTags(described, context)
+  const names = images.map(({ component }) => component).join(', ')
+  const note = `note: In ${stack.environment}, \`deploy --build-only\` builds and pushes the images of: ${names}.`
+  if (names !== '') context.terminal.stderr.write(`${note}\n`)
+  return stack
 }
 
 /** Leaves out the Secrets whose values are stored apart: applied without them, they would lose their data. */
@@ -74,7 +83,9 @@ async function renderKustomize(
   const loaded = await loadEveryStack({ path: options.file, ...stackFiles, signal })
   if (!loaded.ok) throw invalidStack(loaded.problems)
   for (const warning of loaded.warnings) context.terminal.stderr.write(`${describeProblem(warning)}\n`)
-  const stacks = await Promise.all(loaded.stacks.map((stack) => readSources(stack, { signal })))
+  const stacks = await Promise.all(
+    loaded.stacks.map(async (stack) => readSources(await withTags(stack, context), { signal })),
+  )
   for (const stack of stacks) refusePasswordInAddress(stack)
   const environments = stacks
     .filter(({ target }) => target !== 'local')

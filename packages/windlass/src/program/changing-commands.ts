@@ -22,6 +22,7 @@ export function addChangingCommands(program: Command, run: Run): void {
   forcing(choosing(deploying(program.command('deploy'))))
     .description('deploy a stack: plan, apply, verify, and roll back on failure')
     .option('--dry-run', 'only show the plan', false)
+    .option('--build-only', 'only build and push the images that the registry lacks', false)
     .option('--yes', 'take over running containers of compose without asking', false)
     .option('--wait <boolean>', 'false: return after applying, without verification', trueOrFalse, true)
     .option('--no-rollback', 'do not roll back a failed release')

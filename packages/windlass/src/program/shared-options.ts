@@ -58,6 +58,7 @@ export function choosing(command: Command): Command {
       'use this image for every component with the same repository; may be repeated',
       collect,
     )
+    .option('--update-images', 'replace the images of Windlass that the release keeps by those of this version', false)
     .option('--component <name>', 'change only this component; may be repeated', collect)
 }
 

@@ -6,6 +6,7 @@ import { isStandby, moves } from '@windlass/stack/failover'
 import { parseStack, type Stack } from '@windlass/stack/stack'
 import type { Volumes } from '@windlass/target/target'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
+import { withImages } from '../images/with-images.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 import { readSourcesAt } from './adopt/read-sources.ts'
 import { renderStack } from './render-stack.ts'
@@ -51,9 +52,14 @@ export async function openBackups(
       ).stack
   if (stack.target === 'local' && !Object.values(stack.components).some(({ kind }) => kind === 'watcher'))
     throw notWatched(command)
-  const rendered =
-    running?.rendered ??
-    (await target.prepare(await renderStack(await readSourcesAt(stack, target, signal)), { missing: 'refuse', signal }))
+  const renderFile = async () => {
+    const { stack: complete } = await withImages(stack, target, context, { build: command === 'restore' })
+    return target.prepare(await renderStack(await readSourcesAt(complete, target, signal)), {
+      missing: 'refuse',
+      signal,
+    })
+  }
+  const rendered = running?.rendered ?? (await renderFile())
   const isMoving = component ? moves(stack, component) : volumes.backedUp(rendered).length === 0
   const lines = [`a standby: its data is backed up in ${stack.failover?.active}`]
   const opened = opening.move()

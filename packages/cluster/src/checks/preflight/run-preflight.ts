@@ -29,6 +29,8 @@ export interface PreflightOptions {
   readonly keptData: readonly KeptData[]
   readonly secrets: SecretPlaces
   readonly mirrors: readonly RegistryMirror[]
+  /** Images that are not looked for, because the deploy builds them if they are missing. */
+  readonly built?: readonly string[]
   readonly signal: AbortSignal
 }
 
@@ -39,7 +41,7 @@ type Look = () => Promise<CheckResult>
  * warning, and if the API server does not answer, that is the only finding. Throws only the reason of `signal`.
  */
 export async function runPreflight(options: PreflightOptions): Promise<readonly CheckResult[]> {
-  const { place, rendered, thresholds, tier, keptData, secrets, mirrors, signal } = options
+  const { place, rendered, thresholds, tier, keptData, secrets, signal } = options
   const facts = new ClusterFacts(place, signal)
   const kinds = new ServedKinds(place.connection)
   /** An error that prevents a check is a finding too. */
@@ -69,7 +71,7 @@ export async function runPreflight(options: PreflightOptions): Promise<readonly 
     ['quota', () => checkQuota(facts, rendered)],
     ['storage', () => checkStorage(facts, rendered)],
     ['pod-security', () => checkPodSecurity(facts, rendered)],
-    ['images', () => checkImages(facts, rendered, mirrors)],
+    ['images', () => checkImages(facts, rendered, options)],
     ['secrets', () => checkSecrets(facts, rendered, secrets)],
     unlessTest('domains', () => checkDomains(rendered, (host) => findHost(host, signal))),
     tier === 'test' && saved.length > 0

@@ -1,7 +1,10 @@
 import type { ComponentOf } from '@windlass/stack/component'
+import { builtinPrograms } from '@windlass/stack/program'
+import { imageRepository } from '@windlass/stack/references'
 import { outputGates, outputVariables } from '../../job-outputs.ts'
 import type { ComponentContext, ComponentObjects, ObjectContext } from '../../object/context.ts'
 import { resourceId } from '../../object/object.ts'
+import { serviceOf } from '../../object/service-names.ts'
 import { endpointGates, serviceProbes } from '../../service-health.ts'
 import { portVariable } from '../../variable-names.ts'
 import { componentConfig, configFile, jsonFile } from '../objects/config-map.ts'
@@ -53,8 +56,9 @@ export function databaseObjects(context: ComponentContext<'database'>): Componen
 
 function programPods<Storage extends ComponentStorage | undefined>(context: ProgramContext, storage: Storage) {
   const { component: program } = context
-  const hasConfig = 'config' in program && Object.keys(program.config).length > 0
-  const config = componentConfig(context, hasConfig ? { 'config.json': jsonFile(program.config) } : {})
+  const settings = settingsOf(context)
+  const hasConfig = Object.keys(settings).length > 0
+  const config = componentConfig(context, hasConfig ? { 'config.json': jsonFile(settings) } : {})
   const secrets = componentSecrets(context, program.secrets)
   const secretVariables = Object.entries(program.secretEnv ?? {}).flatMap(([variable, secret]) =>
     secrets.keys[secret] ? [secretVariable(variable, secrets.keys[secret])] : [],
@@ -74,6 +78,15 @@ function programPods<Storage extends ComponentStorage | undefined>(context: Prog
     probes: program.kind === 'job' ? undefined : programProbes(program),
     restartPolicy: program.kind === 'job' ? 'Never' : undefined,
   })
+}
+
+/** The traffic generator that a deploy has built also gets the addresses of the chains that it needs. */
+function settingsOf({ component: program, stack }: ProgramContext): object {
+  const config = 'config' in program ? program.config : {}
+  if (!imageRepository(program.image).endsWith(`/${builtinPrograms['builtin:traffic'].repository}`)) return config
+  const chains = program.needs.filter((need) => stack.components[need]?.kind === 'chain')
+  const urls = chains.map((chain) => serviceOf(stack, chain, 'rpc')).map(({ name, port }) => `http://${name}:${port}`)
+  return { urls, ...config }
 }
 
 /** Without a port, a program with a command is alive as long as it runs. */

@@ -38,7 +38,7 @@ test('a pod without pull secrets uses those of its ServiceAccount', async () => 
     }
     const rendered = { resources: [{ id: 'apps/v1/Deployment/api', component: 'api', body }] } as unknown as Rendered
     const facts = new ClusterFacts(place, new AbortController().signal)
-    return checkImages(facts, rendered, [{ host: '*', url: registry.url }])
+    return checkImages(facts, rendered, { mirrors: [{ host: '*', url: registry.url }] })
   }
   expect(await look({})).toMatchObject({ state: 'pass' })
   expect(await look({ imagePullSecrets: [{ name: 'other' }] })).toMatchObject({ state: 'fail' })

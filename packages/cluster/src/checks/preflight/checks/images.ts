@@ -11,7 +11,7 @@ import { createdSecrets } from '../secrets-of-objects.ts'
 export async function checkImages(
   facts: ClusterFacts,
   rendered: Rendered,
-  mirrors: readonly RegistryMirror[],
+  { mirrors, built = [] }: { readonly mirrors: readonly RegistryMirror[]; readonly built?: readonly string[] },
 ): Promise<CheckResult> {
   const { signal } = facts
   const uses: { readonly image: string; readonly by: string; readonly names: readonly string[] }[] = []
@@ -19,7 +19,7 @@ export async function checkImages(
     const names = await pullSecrets(facts, rendered, group)
     const { initContainers = [], containers } = group.template.spec
     for (const { image } of [...initContainers, ...containers])
-      if (image !== undefined) uses.push({ image, by: group.name, names })
+      if (image !== undefined && !built.includes(image)) uses.push({ image, by: group.name, names })
   }
   const pulls = Map.groupBy(uses, ({ image, names }) => [image, ...names].join(' '))
   const findings = await Promise.all(
@@ -32,8 +32,13 @@ export async function checkImages(
       return findingOf(`${image} (${users})`, await findImage({ image, mirrors, credentials, signal }), unseen)
     }),
   )
-  const passed = `All ${new Set(uses.map(({ image }) => image)).size} images are in their registries.`
-  return checkOf('images', findings.flat(), passed)
+  const passed = [
+    ...(uses.length > 0 || built.length === 0
+      ? [`All ${new Set(uses.map(({ image }) => image)).size} images are in their registries.`]
+      : []),
+    ...(built.length > 0 ? [`The deploy builds ${new Set(built).size} of its own, unless its registry has them.`] : []),
+  ]
+  return checkOf('images', findings.flat(), passed.join(' '))
 }
 
 /** Whether the content of a pull secret is unknown here: the user may not read it, or the release is to create it. */

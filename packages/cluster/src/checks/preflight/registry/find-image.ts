@@ -26,12 +26,19 @@ const manifestTypes = [
 
 const patienceMs = 10_000
 
+/** Like {@link askRegistry}, for the machines of a cluster, which may have a login of their cloud. */
+export async function findImage(options: Parameters<typeof askRegistry>[0]): Promise<FoundImage> {
+  const found = await askRegistry(options)
+  const isUnsure = found.state === 'denied' && isOfCloud(parseImageReference(options.image).host)
+  return isUnsure ? { state: 'unknown', reason: cloudDenial } : found
+}
+
 /**
  * Checks whether a registry has an image by requesting its manifest. Rejects only with the reason of `signal`.
  *
  * Source: the OCI distribution specification, "Pulling manifests", and the token authentication of distribution.
  */
-export async function findImage(options: {
+export async function askRegistry(options: {
   readonly image: string
   readonly mirrors: readonly RegistryMirror[]
   readonly credentials: readonly RegistryCredential[]
@@ -56,7 +63,7 @@ export async function findImage(options: {
         authorized.state === 'granted' ? judge(await ask({ authorization: authorized.authorization })) : authorized
       if (found.state === 'found') break
     }
-    return found.state === 'denied' && isOfCloud(host) ? { state: 'unknown', reason: cloudDenial } : found
+    return found
   } catch (error) {
     signal.throwIfAborted()
     const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error

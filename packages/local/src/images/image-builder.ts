@@ -1,0 +1,144 @@
+import { spawn, spawnSync } from 'node:child_process'
+import { mkdtemp, readFile, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { deleteOwn } from '@windlass/contract/own-files'
+import { CodedError } from '@windlass/errors/coded-error'
+import { systemCode } from '@windlass/errors/describe-error'
+import { type BuildContext, copyContext } from './build-context.ts'
+
+type Variables = Readonly<Record<string, string | undefined>>
+
+/** Each builder, with a command that succeeds only if it works. */
+const trials = { docker: ['ps', '--quiet'], podman: ['ps', '--quiet'], buildah: ['containers', '--quiet'] } as const
+const trialMs = 30_000
+
+export type Builder = keyof typeof trials
+
+/**
+ * The first program that can build images, or the one that `WINDLASS_BUILDER` names. Docker comes last if it `mayRefuse` the
+ * registry. Throws `LOCAL_NO_BUILDER`.
+ */
+export function findBuilder(environment: Variables, { mayRefuse }: { readonly mayRefuse: boolean }): Builder {
+  const all: readonly Builder[] = mayRefuse ? ['podman', 'buildah', 'docker'] : ['docker', 'podman', 'buildah']
+  const chosen = environment['WINDLASS_BUILDER'] || undefined
+  const problems: string[] = []
+  for (const builder of all.filter((name) => name === (chosen ?? name))) {
+    const options = { encoding: 'utf8', timeout: trialMs, env: environment } as const
+    const { error, status, stderr } = spawnSync(builder, trials[builder], options)
+    if (status === 0) return builder
+    const reason = error?.message ?? stderr.trim().split('\n').at(-1)
+    problems.push(
+      systemCode(error) === 'ENOENT' ? `${builder} is not installed` : `${builder} does not work: ${reason}`,
+    )
+  }
+  const reasons = problems.join('; ') || `WINDLASS_BUILDER is \`${chosen}\`, not one of ${all.join(', ')}`
+  throw new CodedError('LOCAL_NO_BUILDER', `An image must be built, but this machine cannot: ${reasons}.`, {
+    hint: 'Install Docker, Podman or buildah, or set `image` to one that exists.',
+  })
+}
+
+/** What an image is made of. */
+export interface ImageRecipe {
+  readonly instructions: string
+  readonly context: BuildContext
+  readonly target?: string | undefined
+  readonly args?: Readonly<Record<string, string>> | undefined
+}
+
+interface BuildOptions {
+  readonly builder: Builder
+  readonly recipe: ImageRecipe
+  /** As Kubernetes names it: `amd64`. */
+  readonly architecture: string
+  /** With its registry and tag. */
+  readonly image: string
+  readonly hasTls: boolean
+  readonly environment: Variables
+  /** Gets each line that the builder prints. */
+  readonly onLine: (line: string) => void
+  readonly signal: AbortSignal
+}
+
+/** Builds an image, pushes it and returns its digest. Throws `LOCAL_BUILD_FAILED` and `LOCAL_PUSH_FAILED`. */
+export async function buildAndPush(options: BuildOptions): Promise<string> {
+  const scratch = await mkdtemp(join(tmpdir(), 'windlass-build-'))
+  try {
+    await build(options, scratch)
+    return await push(options, join(scratch, 'digest'))
+  } finally {
+    deleteOwn(scratch)
+  }
+}
+
+async function build(options: BuildOptions, scratch: string): Promise<void> {
+  const { builder, recipe, architecture, image, signal } = options
+  const [file, directory] = [join(scratch, 'Dockerfile'), join(scratch, 'context')]
+  await writeFile(file, recipe.instructions)
+  await copyContext(recipe.context, directory, signal)
+  const { isDone, output } = await run(options, [
+    ...(builder === 'buildah' ? ['bud', '--layers'] : ['build']),
+    ...['--file', file, '--tag', image, '--platform', `linux/${architecture}`],
+    ...(recipe.target === undefined ? [] : ['--target', recipe.target]),
+    ...Object.entries(recipe.args ?? {}).flatMap(([name, value]) => ['--build-arg', `${name}=${value}`]),
+    directory,
+  ])
+  if (isDone) return
+  const hint = /exec format error/i.test(output)
+    ? `This machine cannot run programs for ${architecture}: install QEMU (qemu-user-static), or deploy from such a machine.`
+    : `Correct what ${builder} reports. A build gets no .env*, .windlass, .git or secret file. Nothing was deployed.`
+  throw new CodedError('LOCAL_BUILD_FAILED', `${builder} cannot build ${image}: ${lastLines(output)}`, { hint })
+}
+
+async function push(options: BuildOptions, digestFile: string): Promise<string> {
+  const { builder, image, hasTls } = options
+  const flags = builder === 'docker' ? [] : ['--digestfile', digestFile, ...(hasTls ? [] : ['--tls-verify=false'])]
+  const { isDone, output } = await run(options, ['push', ...flags, image])
+  const report = isDone && builder !== 'docker' ? `digest: ${await readFile(digestFile, 'utf8')}` : output
+  const digest = /digest: (sha256:[0-9a-f]{64})/.exec(report)?.[1]
+  if (isDone && digest !== undefined) return digest
+  const hint = `${pushHint(builder, image.replace(/\/.*/, ''), output)} Nothing was deployed.`
+  throw new CodedError('LOCAL_PUSH_FAILED', `${builder} cannot push ${image}: ${lastLines(output)}`, { hint })
+}
+
+function pushHint(builder: Builder, host: string, output: string): string {
+  if (/HTTP response to HTTPS client/.test(output))
+    return `Add ${host} to \`insecure-registries\` in Docker's daemon.json, or install Podman or buildah.`
+  if (/unauthorized|denied|authentication required|no basic auth/i.test(output))
+    return `Run \`${builder} login ${host}\` with an account that may push there.`
+  return 'Check that the registry accepts this repository; some need it to be created first.'
+}
+
+function lastLines(output: string): string {
+  return output.trim().split('\n').slice(-5).join('\n')
+}
+
+const keptCharacters = 4_000
+
+/** Runs the builder to its end, and returns the end of its output. */
+function run(
+  { builder, environment, onLine, signal }: BuildOptions,
+  words: readonly string[],
+): Promise<{ readonly isDone: boolean; readonly output: string }> {
+  // With attestations, every build of the same sources would get another digest.
+  const env = { ...environment, BUILDX_NO_DEFAULT_ATTESTATIONS: '1' }
+  const child = spawn(builder, words, { env, signal, stdio: ['ignore', 'pipe', 'pipe'] })
+  let output = ''
+  for (const stream of [child.stdout, child.stderr]) {
+    let rest = ''
+    const take = (text: string) => {
+      const lines = `${rest}${text}`.split(/[\r\n]/)
+      rest = lines.pop() ?? ''
+      for (const line of lines.filter((one) => one.trim() !== '')) {
+        output = `${output}${line}\n`.slice(-keptCharacters)
+        onLine(line)
+      }
+    }
+    stream.setEncoding('utf8').on('data', take)
+    stream.on('end', () => take('\n'))
+  }
+  return new Promise((resolve, reject) => {
+    child.on('error', (error) => reject(signal.aborted ? signal.reason : error))
+    child.on('close', (code) => resolve({ isDone: code === 0, output }))
+  })
+}

@@ -1,0 +1,75 @@
+import { createHash } from 'node:crypto'
+import { delimiter, dirname, join, resolve } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { CodedError } from '@windlass/errors/coded-error'
+import { type BuildContext, readPackage, readSources } from '@windlass/local/build-context'
+import type { ImageRecipe } from '@windlass/local/image-builder'
+import type { Builds } from '@windlass/stack/registry'
+import manifest from '../../package.json' with { type: 'json' }
+import type { CommandContext } from '../command.ts'
+
+/** What one image is built from. */
+export interface ImageSource {
+  /** Changes with anything that the build can see. */
+  readonly version: string
+  /** Throws `WINDLASS_NOT_PACKAGED`. */
+  readonly recipe: () => ImageRecipe
+}
+
+/** The program in the bundle, by the repository of its image. */
+const programs: Readonly<Record<string, string>> = {
+  'windlass-node': 'chain',
+  'windlass-detector': 'detect',
+  'windlass-traffic': 'traffic',
+  'windlass-watcher': 'watcher',
+}
+
+/** No step runs a program, so any machine builds it for any architecture. The package has native modules for all of them. */
+function ownInstructions(program: string | undefined): string {
+  return `FROM docker.io/library/node:24-bookworm-slim
+COPY --chown=1000:1000 . /app/
+USER 1000:1000
+WORKDIR /app
+ENV NODE_ENV=production WINDLASS_DATA_DIR=/data WINDLASS_LISTEN_HOST=0.0.0.0
+ENTRYPOINT ["/usr/local/bin/node", "/app/app/src/programs/${program}.mjs"]
+`
+}
+
+/** Returns a function that reads the sources of an image. The installed package is read once. */
+export function sourceReader(builds: Builds, context: CommandContext) {
+  const signal = context.interruption.drain
+  const kubeconfigs = (context.environment['KUBECONFIG'] ?? '').split(delimiter).filter((path) => path !== '')
+  const secrets = [...builds.secretFiles, context.home, ...kubeconfigs].map((path) => resolve(context.directory, path))
+  let installed: Promise<BuildContext> | undefined
+  return async ({ name, build }: Builds['images'][string]): Promise<ImageSource> => {
+    if (build !== undefined) {
+      const { context: directory, dockerfile, target, args } = build
+      const sources = await readSources({ directory, dockerfile, secrets, unneeded: [builds.stackFile], signal })
+      return sourceOf('src', { ...sources, target, args })
+    }
+    const root = packageRoot()
+    if (root === undefined) return { version: `${manifest.version}-unpackaged`, recipe: refuseUnpackaged }
+    installed ??= readPackage(root, ['app', 'package.json', 'LICENSE'], signal)
+    return sourceOf(manifest.version, { instructions: ownInstructions(programs[name]), context: await installed })
+  }
+}
+
+function sourceOf(prefix: string, recipe: ImageRecipe): ImageSource {
+  const { instructions, context, target, args = {} } = recipe
+  const inputs = JSON.stringify([instructions, context.hash, target, Object.entries(args).toSorted()])
+  const hash = createHash('sha256').update(inputs).digest('hex').slice(0, 16)
+  return { version: `${prefix}-${hash}`, recipe: () => recipe }
+}
+
+/** The directory of the installed package; undefined if the command runs from its TypeScript sources. */
+function packageRoot(): string | undefined {
+  const program = fileURLToPath(import.meta.resolve('#chain'))
+  return program.endsWith('.mjs') ? join(dirname(program), '../../..') : undefined
+}
+
+function refuseUnpackaged(): never {
+  const message = 'The images of Windlass are built from its package, but this command runs from the sources.'
+  throw new CodedError('WINDLASS_NOT_PACKAGED', message, {
+    hint: 'Run `npm run build`, and deploy with dist/windlass/bin/windlass.',
+  })
+}

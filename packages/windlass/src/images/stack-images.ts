@@ -1,0 +1,112 @@
+import type { ClusterQuestions } from '@windlass/cluster/open-cluster'
+import { buildAndPush, findBuilder } from '@windlass/local/image-builder'
+import { latestRelease, readUsableReleases } from '@windlass/rollout/history'
+import type { Builds, Registry } from '@windlass/stack/registry'
+import { parseStack, type Stack } from '@windlass/stack/stack'
+import type { RecordStore } from '@windlass/target/target'
+import type { CommandContext } from '../command.ts'
+import { imageReporter, type ReportedImage } from '../reporters/image-reporter.ts'
+import { imageFinder } from './ask-registry.ts'
+import { sourceReader } from './image-recipe.ts'
+import { architectureLabel, builtComponents, type PlannedImage, planImage } from './plan-images.ts'
+
+/** A stack whose components all name their image, and what became of those that a deploy builds. */
+export interface StackImages {
+  readonly stack: Stack
+  readonly images: readonly ReportedImage[]
+}
+
+export interface ImageOptions {
+  /** Whether to build and push what is missing. Otherwise such an image has a tag, but no digest. */
+  readonly build?: boolean
+  readonly update?: boolean | undefined
+  /** The only components to look at. */
+  readonly only?: readonly string[] | undefined
+}
+
+interface BuiltStack {
+  readonly stack: Stack
+  readonly builds: Builds
+  readonly place: Pick<ClusterQuestions, 'architectures'>
+  readonly records: RecordStore
+}
+
+/**
+ * Gives the components of a stack the images that a deploy builds, by digest. Throws `WINDLASS_REGISTRY_UNUSABLE` before any
+ * build, and the errors of `planImage` and `buildAndPush`.
+ */
+export async function provideImages(
+  { stack, builds, place, records }: BuiltStack,
+  context: CommandContext,
+  { build = false, update = false, only }: ImageOptions,
+): Promise<StackImages> {
+  const { registry } = builds
+  const signal = context.interruption.drain
+  const [{ releases }, architectures] = await Promise.all([
+    readUsableReleases({ records, signal }),
+    place.architectures(signal),
+  ])
+  const description = latestRelease(releases)?.description
+  const former = description ? parseStack(description) : undefined
+  const [read, find] = [sourceReader(builds, context), imageFinder(registry, context)]
+  const planned = await Promise.all(
+    builtComponents(stack, builds)
+      .filter(({ name }) => only?.includes(name) ?? true)
+      .map((one) => planImage(one, { builds, former, update, architectures, read, find })),
+  )
+  const doubts = planned.flatMap(({ doubt }) => doubt ?? [])
+  if (build && doubts[0]) throw doubts[0]
+  const warnings = [
+    ...planned.flatMap((one) => one.warnings),
+    ...doubts.map(({ message, hint }) => `${message} ${hint}`),
+  ]
+  for (const warning of new Set(warnings)) imageReporter(context).warn(warning)
+  const built = build ? await buildMissing(planned, registry, context) : new Map<string, string>()
+  const images = planned.map(({ component, name, digest = built.get(name), state }): ReportedImage => {
+    const image = `${registry.pull}/${name}${digest === undefined ? '' : `@${digest}`}`
+    return { component, image, state: state === 'build' && build ? 'built' : state }
+  })
+  return { stack: replaced(stack, images), images }
+}
+
+/** Returns the digests by name. Components that run the same program of Windlass share an image. */
+async function buildMissing(planned: readonly PlannedImage[], registry: Registry, context: CommandContext) {
+  const { environment, interruption } = context
+  const missing = new Map(planned.filter(({ state }) => state === 'build').map((one) => [one.name, one]))
+  const digests = new Map<string, string>()
+  if (missing.size === 0) return digests
+  const { push, hasTls } = registry
+  const recipes = [...missing.values()].map((one) => ({ ...one, recipe: one.source.recipe() }))
+  const builder = findBuilder(environment, { mayRefuse: !hasTls && !/^(localhost|127\.)/.test(push) })
+  const reporter = imageReporter(context)
+  for (const { component, name, architecture, recipe } of recipes) {
+    const image = `${push}/${name}`
+    const progress = reporter.start({ component, image, builder, number: digests.size + 1, count: missing.size })
+    const options = { builder, recipe, architecture, image, hasTls, environment, signal: interruption.drain }
+    const digest = await buildAndPush({ ...options, onLine: progress.line })
+    progress.end(digest)
+    digests.set(name, digest)
+  }
+  return digests
+}
+
+/** For commands that ask neither cluster nor registry: the tags that a deploy gives the present sources, for amd64 by default. */
+export async function tagImages(stack: Stack, builds: Builds, context: CommandContext): Promise<StackImages> {
+  const read = sourceReader(builds, context)
+  const images = await Promise.all(
+    builtComponents(stack, builds).map(async ({ name, image, pod }): Promise<ReportedImage> => {
+      const tag = `${(await read(image)).version}-${pod.nodeSelector[architectureLabel] ?? 'amd64'}`
+      return { component: name, image: `${builds.registry.pull}/${image.name}:${tag}`, state: 'build' }
+    }),
+  )
+  return { stack: replaced(stack, images), images }
+}
+
+function replaced(stack: Stack, images: readonly ReportedImage[]): Stack {
+  const components = { ...stack.components }
+  for (const { component: name, image } of images) {
+    const component = components[name]
+    if (component && 'image' in component) components[name] = { ...component, image }
+  }
+  return { ...stack, components }
+}
