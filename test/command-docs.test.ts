@@ -27,17 +27,21 @@ async function readProgram(words: readonly string[] = []): Promise<ReadonlyMap<s
   return new Map([[words.join(' '), { usage, options }], ...found.flatMap((map) => [...map])])
 }
 
-/** Reads the page: a heading for each command, its usage and a table of options. */
+/** An option in a usage: ` [-d, --detach]`, ` [--probe [image]]`. */
+const optionOfUsage = / \[(-[^[\]]+(?:\[\w+\])?)\]/g
+
+/** Reads the page: a heading for each command, and its usage. Options are in the usage, or in a table. */
 function readPage(): ReadonlyMap<string, Usage> {
   const sections = page.split(/^##+ /m).slice(1)
   return new Map(
-    sections.map((section) => [
-      section.split('\n', 1)[0] ?? '',
-      {
-        usage: /^`(windlass .*)`$/m.exec(section)?.[1] ?? '',
-        options: [...section.matchAll(/^\| `(-.*?)` \|/gm)].map(([, flags = '']) => flags),
-      },
-    ]),
+    sections.map((section) => {
+      const usage = /^`(windlass .*)`$/m.exec(section)?.[1] ?? ''
+      const options = [...usage.matchAll(optionOfUsage), ...section.matchAll(/^\| `(-.*?)` \|/gm)]
+      return [
+        section.split('\n', 1)[0] ?? '',
+        { usage: usage.replaceAll(optionOfUsage, ''), options: options.map(([, flags = '']) => flags) },
+      ]
+    }),
   )
 }
 

@@ -129,11 +129,7 @@ export const detectorSettingsSchema = z.strictObject({
     })
     .prefault({}),
   onlineForest: z.enum(['shadow', 'active']).optional().describe('Accepted for older configurations; it has no effect'),
-  accounts: z
-    .int()
-    .min(1024)
-    .optional()
-    .describe('Addresses whose history is kept; 131,072 if left out, which take 110 MB; ten times as many take 640 MB'),
+  accounts: z.int().min(1024).optional().describe('Addresses whose history is kept; 131,072 if left out'),
   ownAddresses: z
     .array(z.strictObject({ address: addressSchema, name: z.string().min(1) }))
     .optional()
