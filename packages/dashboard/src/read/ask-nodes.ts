@@ -1,9 +1,10 @@
 import { systemClock } from '@windlass/rollout/clock'
 import { blockCall } from '@windlass/rollout/evm-blocks'
 import type { Release } from '@windlass/rollout/release'
-import { callRpc } from '@windlass/rollout/replica-call'
+import { callReplica, callRpc, jsonBody } from '@windlass/rollout/replica-call'
 import type { ChainGateSpec } from '@windlass/target/gate-spec'
 import type { Target } from '@windlass/target/target'
+import { z } from 'zod'
 
 /** A node of a chain, as it can be asked. */
 export interface NodePlace {
@@ -46,6 +47,20 @@ export function askerOf(target: Target, { component, ordinal, spec }: NodePlace,
     const calls = asked.map(([method, ...params]) => ({ method, params }))
     const answers = await callRpc({ target, clock: systemClock, signal, component, ordinal, port: spec.rpcPort, calls })
     return answers.state === 'answered' ? answers.results : []
+  }
+}
+
+const refusalSchema = z.object({ error: z.object({ message: z.string(), data: z.string().optional().catch(undefined) }) })
+
+/** Asks one node for the error with which it refuses a call; `undefined` if it does not, or is silent. */
+export type AskRefusal = (call: Call) => Promise<z.output<typeof refusalSchema>['error'] | undefined>
+
+export function refusalAskerOf(target: Target, { component, ordinal, spec }: NodePlace, signal: AbortSignal): AskRefusal {
+  return async ([method, ...params]) => {
+    const body = JSON.stringify({ jsonrpc: '2.0', id: 1, method, params })
+    const request = { method: 'POST', path: '/', headers: { 'content-type': 'application/json' }, body } as const
+    const answer = await callReplica({ target, clock: systemClock, signal, component, ordinal, port: spec.rpcPort, request })
+    return answer.state === 'answered' ? refusalSchema.safeParse(jsonBody(answer.reply)).data?.error : undefined
   }
 }
 

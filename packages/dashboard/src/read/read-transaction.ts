@@ -1,4 +1,4 @@
-import { z } from 'zod'
+import type { z } from 'zod'
 import {
   type EventLog,
   receiptSchema,
@@ -11,9 +11,10 @@ import type { ProjectAbis, ProjectContracts } from '../decode/project-abis.ts'
 import { revertReason } from '../decode/revert-reason.ts'
 import { visibleText } from '../decode/shown-values.ts'
 import { transfersIn } from '../decode/token-transfers.ts'
-import type { DecodedTransaction } from '../decoded-records.ts'
-import { type Ask, blocksFrom } from './ask-nodes.ts'
+import type { Decoded, DecodedTransaction } from '../decoded-records.ts'
+import { type Ask, type AskRefusal, blocksFrom } from './ask-nodes.ts'
 import { readContracts } from './read-contracts.ts'
+import { type Failure, readFailure } from './read-failure.ts'
 
 /** The page shows the beginning of longer data. */
 const shownDigits = 2 + 2 * 512
@@ -24,6 +25,7 @@ const mostProblems = 3
 /** Reads a transaction with its outcome, and decodes both; `undefined` if the node does not know it. */
 export async function readTransaction(options: {
   readonly ask: Ask
+  readonly askRefusal: AskRefusal
   readonly hash: string
   readonly abis: ProjectAbis
   readonly signal: AbortSignal
@@ -35,21 +37,21 @@ export async function readTransaction(options: {
   const { data: run } = receiptSchema.safeParse(answers[1])
   const [[block], failure, project] = await Promise.all([
     sent.height === null ? [] : ask(...blocksFrom(sent.height, 1, false)),
-    run?.outcome.isSuccessful === false ? readFailure(ask, hash) : undefined,
+    run?.outcome.isSuccessful === false ? readFailure(options, answers[0]) : undefined,
     abis.read(signal),
   ])
   const decoder = new Decoder(project.contracts)
-  const decoded = await decodeTransaction({ ask, decoder, sent, run, output: failure?.output ?? '0x' })
-  const reason = failure && (revertReason(failure.output) ?? decoded.error?.name)
+  const output = failure?.output ?? '0x'
+  const decoded = await decodeTransaction({ ask, decoder, sent, run, output })
   const isRaw =
     (sent.input !== '0x' && decoded.call === undefined) ||
-    (failure !== undefined && failure.output !== '0x' && reason === undefined) ||
+    (output !== '0x' && (revertReason(output) ?? decoded.error) === undefined) ||
     decoded.events.some((event) => event.decoded === undefined)
   return {
     ...sent,
     input: sent.input.slice(0, shownDigits),
     inputBytes: sent.input.length / 2 - 1,
-    receipt: run && { ...run.outcome, reason: reason ?? (failure && rawReason(failure)) },
+    receipt: run && { ...run.outcome, reason: failure && failureText(failure, decoded.error) },
     atMs: summarySchema.safeParse(block).data?.atMs,
     decoded: { ...decoded, notes: isRaw ? notesOn(project, abis.directories) : [] },
   }
@@ -86,19 +88,10 @@ async function decodeTransaction(options: {
   }
 }
 
-/** The outermost call of a transaction that failed, as the call tracer reports it. */
-const failureSchema = z.object({ error: z.string(), output: z.string().default('0x') })
-type Failure = z.output<typeof failureSchema>
-
-/** Runs a transaction again to find out why it failed: its receipt does not say. */
-async function readFailure(ask: Ask, hash: string): Promise<Failure> {
-  const options = { tracer: 'callTracer', tracerConfig: { onlyTopCall: true } }
-  const { data } = failureSchema.safeParse((await ask(['debug_traceTransaction', hash, options]))[0])
-  return data ?? { error: 'the node gives no reason, since it did not answer debug_traceTransaction', output: '0x' }
-}
-
-function rawReason({ error, output }: Failure): string {
-  return output === '0x' ? error : `${error}, with the data ${visibleText(output, shownDigits)}`
+function failureText({ error, output, isEstimated }: Failure, custom: Decoded | undefined): string {
+  const raw = output === '0x' ? error : `${error}, with the data ${visibleText(output, shownDigits)}`
+  const reason = revertReason(output) ?? custom?.name ?? raw
+  return isEstimated ? `probably ${reason}` : reason
 }
 
 function notesOn({ contracts, folders, problems }: ProjectContracts, directories: readonly string[]): string[] {

@@ -6,7 +6,7 @@ import { blockSchema, countSchema, digitsSchema, type TransactionRow } from '../
 import { Decoder } from '../decode/decoder.ts'
 import type { ProjectAbis } from '../decode/project-abis.ts'
 import type { AddressHistories } from './address-histories.ts'
-import { type Ask, askerOf, blocksFrom, findNodes } from './ask-nodes.ts'
+import { type Ask, type AskRefusal, askerOf, blocksFrom, findNodes, refusalAskerOf } from './ask-nodes.ts'
 import { readContracts } from './read-contracts.ts'
 import { readTransaction } from './read-transaction.ts'
 
@@ -34,7 +34,8 @@ export async function searchChain(options: {
   let unused: Found | undefined
   for (const [component, { nodes }] of chains)
     for (const node of nodes) {
-      const one = await look({ ask: askerOf(target, node, signal), component, abis, signal })
+      const [ask, askRefusal] = [askerOf(target, node, signal), refusalAskerOf(target, node, signal)]
+      const one = await look({ ask, askRefusal, component, abis, signal })
       if (one === undefined) continue
       // Every chain has every address: the one where it was used is meant.
       if (one.kind !== 'address' || one.address.transactions.length > 0 || one.address.balanceWei !== '0') return one
@@ -53,6 +54,7 @@ export async function searchChain(options: {
 /** A node to ask, its chain, and the ABIs that decode its answers. */
 interface AskedNode {
   readonly ask: Ask
+  readonly askRefusal: AskRefusal
   readonly component: string
   readonly abis: ProjectAbis
   readonly signal: AbortSignal

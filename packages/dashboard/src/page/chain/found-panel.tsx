@@ -146,7 +146,8 @@ export function AddressFacts({ address }: { readonly address: AddressDetail }) {
           'Proxy of': contract?.implementation && <Hash hash={contract.implementation} />,
           Symbol: contract?.symbol,
           Decimals: contract?.decimals,
-          Sent: countText(sentTransactions, 'transaction'),
+          // The nonce of a contract counts what it has created.
+          Sent: !isContract && countText(sentTransactions, 'transaction'),
         }}
       />
       <h3>

@@ -22,7 +22,7 @@ export function TransactionTable(options: {
   const party = (address: string) => (address.toLowerCase() === subject ? 'this address' : <Hash hash={address} />)
   return (
     <>
-      <table>
+      <table class="transactions">
         <Columns
           names={['Transaction', 'From', 'To', 'Call', 'Amount', ...(subject ? ['Block'] : [])]}
           details={['Call', 'Block']}
@@ -35,11 +35,8 @@ export function TransactionTable(options: {
               </td>
               <td>{party(from)}</td>
               <td>{to === null ? 'new contract' : party(to)}</td>
-              <td class="detail">{call}</td>
-              <td>
-                {amountText(valueWei)}
-                {call !== undefined && <span class="phone text faint">{call}</span>}
-              </td>
+              <td class="call">{call}</td>
+              <td>{amountText(valueWei)}</td>
               {subject !== undefined && (
                 <td class="detail">
                   {height === null ? 'pool' : <a href={linkTo('chain', height)}>{numberText(height)}</a>}
