@@ -40,9 +40,9 @@ export function contractAbiOf(name: string, json: unknown): ContractAbi {
   const entries = new Map<string, AbiEntry>()
   let constructorInputs: readonly Parameter[] = []
   for (const item of abiItemsOf(json)) {
-    if (item.type === 'constructor') constructorInputs = item.inputs
+    if (item.type === 'constructor') constructorInputs = item.inputs ?? []
     if (item.type !== 'function' && item.type !== 'error' && (item.type !== 'event' || item.anonymous)) continue
-    const { type, name, inputs } = item
+    const { type, name, inputs = [] } = item
     const signature = AbiItem.format({ type: 'event', name, inputs }).replace(/^event /, '')
     entries.set(entryKey(type, hashOf(item, signature)), { name, inputs, signature })
   }

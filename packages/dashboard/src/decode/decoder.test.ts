@@ -71,6 +71,16 @@ test('reads `approve` as an amount or as a number of a token, by the contract', 
   expect(second(fungible, true)).toEqual({ name: 'tokenId', type: 'uint256', text: '15' })
 })
 
+test("takes a `withdraw` for that of the project's vault, unless the contract is a wrapped coin", () => {
+  const decoder = new Decoder([contractAbiOf('Vault', ['function withdraw(uint256 shares)'])])
+  const input = callOf('withdraw(uint256)', 1n)
+  expect(decoder.data('function', input, deployed())?.guessedFrom).toBe('Vault')
+  expect(decoder.data('function', input, { ...deployed(), named: { address, symbol: 'WETH' } })?.guessedFrom).toBe(
+    'WETH',
+  )
+  expect(standardsOnly.data('function', input, deployed())?.guessedFrom).toBe('WETH')
+})
+
 test('names the values in structs and lists by their path, and marks hashes', () => {
   const types = '(uint8 id, (bool on, int16[] steps) mode)[2] rows, bytes[][] empty'
   const decoder = new Decoder([contractAbiOf('A', [`event E(string indexed key, (uint8 a) indexed pair, ${types})`])])

@@ -5,7 +5,7 @@ import type { Decoded, DecodedField, NamedAddress } from '../decoded-records.ts'
 import { type CodePattern, restAfter } from './code-pattern.ts'
 import { type AbiEntry, type ContractAbi, type EntryKind, entryKey } from './contract-abi.ts'
 import { shownFields, tokenAmountText } from './shown-values.ts'
-import { erc20, erc721, standardAbis } from './standard-abis.ts'
+import { erc20, erc721, standardAbis, weth } from './standard-abis.ts'
 
 const mostFields = 100
 const mostAlternatives = 5
@@ -76,9 +76,9 @@ export class Decoder {
     const { kind, hex, contract, read } = options
     const key = entryKey(kind, hex)
     const [own] = fitsIn(contract?.abis ?? [], key, read)
-    const [standard] = own ? [] : fitsIn(contract?.isNft ? [erc721, ...standardAbis] : standardAbis, key, read)
+    const [standard] = own ? [] : fitsIn(likelyStandards(contract), key, read)
     const others = own ? [] : fitsIn(this.#contracts, key, read)
-    const best = own ?? standard ?? others[0]
+    const best = own ?? standard ?? others[0] ?? fitsIn([weth], key, read)[0]
     if (best === undefined) return undefined
     const { abi, entry, fields } = best
     // Every token has its own names for the parameters of a standard.
@@ -106,6 +106,12 @@ export function decodeLog(entry: AbiEntry, log: EventLog): Fields | undefined {
   if (entry.inputs.filter(({ indexed }) => indexed).length !== log.topics.length - 1) return undefined
   const fields = decodeEvent(entry, log)
   return fields?.every(({ value }) => value !== undefined) ? fields : undefined
+}
+
+/** Those that are tried before the project's contracts. Many a vault has the `deposit` and `withdraw` of WETH. */
+function likelyStandards(contract: DeployedContract | undefined): readonly ContractAbi[] {
+  if (contract?.isNft) return [erc721, ...standardAbis]
+  return contract?.named.symbol?.startsWith('W') ? standardAbis : standardAbis.filter((abi) => abi !== weth)
 }
 
 /** The entries with this key that can decode the data, each signature once. */

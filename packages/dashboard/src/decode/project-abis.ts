@@ -8,6 +8,7 @@ const deepestProject = 3
 /** The page may be started in a directory that holds far more than a project. */
 const mostSearchedDirectories = 2_000
 const mostFiles = 20_000
+const readAtOnce = 20
 /** Artifacts with their syntax tree have a few MiB. */
 const largestFileMib = 32
 /** Readers within this time share one answer. */
@@ -55,9 +56,12 @@ export class ProjectAbis {
     const folders = [...new Set(found.flat())]
     const paths = (await Promise.all(folders.map(jsonFilesIn))).flat()
     const files = new Map<string, ReadFile>()
-    for (const path of paths.slice(0, mostFiles)) {
+    for (let first = 0; first < Math.min(paths.length, mostFiles); first += readAtOnce) {
       signal.throwIfAborted()
-      files.set(path, await readArtifact(path, this.#files.get(path)))
+      const read = paths
+        .slice(first, first + readAtOnce)
+        .map(async (path) => [path, await readArtifact(path, this.#files.get(path))] as const)
+      for (const [path, file] of await Promise.all(read)) files.set(path, file)
     }
     this.#files = files
     const problems = [...files].flatMap(([path, { problem }]) => (problem ? [`${path} ${problem}.`] : []))

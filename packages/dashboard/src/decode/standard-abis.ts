@@ -57,7 +57,7 @@ export const erc1155 = standard(
   error ERC1155InvalidArrayLength(uint256 idsLength, uint256 valuesLength)`,
 )
 
-const weth = standard(
+export const weth = standard(
   'WETH',
   `function deposit()
   function withdraw(uint256 value)

@@ -50,16 +50,30 @@ export function askerOf(target: Target, { component, ordinal, spec }: NodePlace,
   }
 }
 
-const refusalSchema = z.object({ error: z.object({ message: z.string(), data: z.string().optional().catch(undefined) }) })
+const refusalSchema = z.object({
+  error: z.object({ message: z.string(), data: z.string().optional().catch(undefined) }),
+})
 
 /** Asks one node for the error with which it refuses a call; `undefined` if it does not, or is silent. */
 export type AskRefusal = (call: Call) => Promise<z.output<typeof refusalSchema>['error'] | undefined>
 
-export function refusalAskerOf(target: Target, { component, ordinal, spec }: NodePlace, signal: AbortSignal): AskRefusal {
+export function refusalAskerOf(
+  target: Target,
+  { component, ordinal, spec }: NodePlace,
+  signal: AbortSignal,
+): AskRefusal {
   return async ([method, ...params]) => {
     const body = JSON.stringify({ jsonrpc: '2.0', id: 1, method, params })
     const request = { method: 'POST', path: '/', headers: { 'content-type': 'application/json' }, body } as const
-    const answer = await callReplica({ target, clock: systemClock, signal, component, ordinal, port: spec.rpcPort, request })
+    const answer = await callReplica({
+      target,
+      clock: systemClock,
+      signal,
+      component,
+      ordinal,
+      port: spec.rpcPort,
+      request,
+    })
     return answer.state === 'answered' ? refusalSchema.safeParse(jsonBody(answer.reply)).data?.error : undefined
   }
 }

@@ -38,7 +38,11 @@ export async function readFailure(
   const options = { tracer: 'callTracer', tracerConfig: { onlyTopCall: true } }
   const { data: traced } = traceSchema.safeParse((await ask(['debug_traceTransaction', hash, options]))[0])
   if (traced !== undefined) return traced
-  const refusal = await askRefusal(['eth_call', { ...call, data: input }, `0x${(Number(blockNumber) - 1).toString(16)}`])
+  const refusal = await askRefusal([
+    'eth_call',
+    { ...call, data: input },
+    `0x${(Number(blockNumber) - 1).toString(16)}`,
+  ])
   // Other refusals are about the node, which may no longer have that state.
   const error = /revert|out of gas|invalid opcode/i.test(refusal?.message ?? '') ? refusal?.message : undefined
   if (error === undefined) return { error: 'only a node that offers debug_traceTransaction can say why', output: '0x' }
