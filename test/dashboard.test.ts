@@ -158,7 +158,7 @@ describe.skipIf(!existsSync(browserPath))('the web page of a running stack', () 
     await shows('failed: division by zero (panic 0x12)')
     await has('Call', /orderparts uint2560/)
     await browser.page.getByRole('definition').filter({ hasText: 'Shop' }).getByRole('link').click()
-    await browser.page.getByRole('cell', { name: 'order', exact: true }).first().waitFor()
+    await browser.page.locator('.found .facts', { hasText: 'ContractShopSymbolRCPT' }).waitFor()
   })
 
   test('scales a component', async () => {
@@ -218,7 +218,7 @@ async function sendReverting(place: Place): Promise<string> {
 
 /** Creates the contracts of Shop.sol and calls them. Returns the hashes of these transactions once they are mined. */
 async function useContracts(place: Place) {
-  const wallet = walletOf(place, 7)
+  const wallet = walletOf(place, 8)
   const chain = await chainOf(place)
   const { address: from } = wallet.account
   let nonce = await place.node(0).getTransactionCount({ address: from, blockTag: 'pending' })

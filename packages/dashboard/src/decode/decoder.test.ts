@@ -114,7 +114,7 @@ test('of two functions with one selector, takes that of the called contract, or 
     ...{ name: 'burn', guessedFrom: 'One' },
     alternatives: ['collate_propagate_storage(bytes16 key) of Other'],
   })
-  expect(decoder.functionName(input)).toBeUndefined()
+  expect([decoder, new Decoder([one])].map((each) => each.functionName(input))).toEqual([undefined, 'burn'])
 })
 
 test('knows a contract by its code, whatever its immutable values, libraries and comments', () => {
