@@ -86,6 +86,12 @@ test('with a watcher, data is copied, proven and restored, a restore is undone, 
   await expect.poll(async () => (await place.run(['health'])).stdout).toContain('data directory is gone')
   await place.done(['restore', 'store-0', '--yes'])
 
+  const unmounted = join(place.directory, 'unmounted')
+  renameSync(backup.copies.to, unmounted)
+  const listed = await place.run(['backup', 'list'])
+  expect([listed.exitCode, listed.stdout + listed.stderr]).toEqual([1, expect.stringContaining('and is gone')])
+  renameSync(unmounted, backup.copies.to)
+
   place.write('password', 'mistyped')
   expect((await place.run(['deploy'])).stderr).toContain('WINDLASS_COPIES_CLOSED')
   place.write('password', 'first-password')

@@ -3,6 +3,7 @@ import type { LeaseLock, Target, Volumes } from '@windlass/target/target'
 import { processSetOf } from '../state/render-desired.ts'
 import { type BackupContext, backedUpSet } from './backup-context.ts'
 import { listCopies } from './copies.ts'
+import { refuseMissingDisk } from './refusals.ts'
 import { directoryOfVolume, discardDirectory, exchangeDirectories, fillDirectory } from './restored-directories.ts'
 import { endDrill, startDrill } from './start-drill.ts'
 import { takeBackup } from './take-backup.ts'
@@ -46,6 +47,7 @@ export function localVolumes(context: BackupContext, drillLock: LeaseLock, targe
     async listBackups(request) {
       const { component, formerName, from } = request
       const { repository, backup } = backedUpSet(context, request)
+      if (from === 'copy') refuseMissingDisk(context.home, repository)
       const copies = from === 'copy' ? await listCopies(repository, backup, request) : []
       if (formerName === undefined) return copies
       return copies.map((copy) => ({
