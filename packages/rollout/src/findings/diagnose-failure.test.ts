@@ -233,6 +233,7 @@ describe('the paragraph', () => {
       'java.lang.RuntimeException: start\n  at App.main(App.java:3)\nCaused by: java.net.ConnectException: refused\n  ... 3 more',
       'Caused by: java.net.ConnectException: refused',
     ],
+    ["error: {\n  code: -32000\n},\nshortMessage: 'insufficient funds'\n}", "shortMessage: 'insufficient funds'"],
     ['goroutine 1 [running]:\npanic: no configuration\nexit status 2', 'panic: no configuration'],
     ['starting\nconfig.yaml: no such file, cannot start\nbye', 'config.yaml: no such file, cannot start'],
   ])('begins with the line that says why a program ended', (lines, decisive) => {

@@ -67,8 +67,9 @@ export function failureParagraph(options: {
 /** The line in which a program says why it ended: the last one that names an error, as causes follow their effects. */
 function errorLine(lines: readonly string[]): string | undefined {
   const named = /^(\S+ )*?(Caused by: )?[\w.$]*(Error|Exception)\b.*: \S|^(panic|fatal( error)?):/
-  const errorWords = /\b(error|fatal|failed|cannot|could not|denied|refused|invalid|missing|not (set|found))\b/i
-  const messages = lines.filter((line) => !/^(at |File "|throw |Node\.js v)/.test(line))
+  const errorWords =
+    /\b(error|fatal|failed|cannot|could not|denied|refused|invalid|insufficient|missing|not (set|found))\b/i
+  const messages = lines.filter((line) => !/^(at |File "|throw |Node\.js v)|[{[]$/.test(line))
   return messages.findLast((line) => named.test(line)) ?? messages.findLast((line) => errorWords.test(line))
 }
 
