@@ -17,7 +17,7 @@ const target = join(root, 'dist/windlass')
 rmSync(target, { recursive: true, force: true })
 // One directory down, since npm does not pack a node_modules next to the manifest.
 await bundlePrograms({ programs, data, target: join(target, 'app'), portable: true })
-for (const path of ['LICENSE', 'README.md']) cpSync(join(root, path), join(target, path))
+for (const path of ['LICENSE', 'README.md', 'docs']) cpSync(join(root, path), join(target, path), { recursive: true })
 
 const { name, version, description, license, type } = command
 const manifest = {
@@ -27,7 +27,7 @@ const manifest = {
   license,
   type,
   bin: { windlass: 'bin/windlass' },
-  files: ['app', 'bin'],
+  files: ['app', 'bin', 'docs'],
   imports: programImports('./app'),
   optionalDependencies: workspace.optionalDependencies,
 }

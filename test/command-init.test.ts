@@ -17,6 +17,7 @@ describe('windlass init and check', () => {
     ['programs', 'up'],
     ['programs-anomaly', 'up'],
     ['cometbft', 'up'],
+    ['small-cluster', 'deploy'],
     ['xai', 'check'],
     ['anomaly', 'check'],
     ['lucid', 'check'],
@@ -47,7 +48,7 @@ describe('windlass init and check', () => {
   test('write nothing if there is no such template', async () => {
     const end = await place.run(['init', 'other.yaml', '--from', 'lucd'])
     expect(end).toMatchObject({ exitCode: 64, stdout: '' })
-    expect(end.stderr).toContain('local, xai, anomaly, lucid')
+    expect(end.stderr).toContain('local, small-cluster, xai, anomaly, lucid')
     expect(existsSync(join(place.directory, 'other.yaml'))).toBe(false)
   })
 

@@ -3,7 +3,16 @@ import { shellWord } from './command-words.ts'
 import { shippedFile } from './text-file.ts'
 
 /** The descriptions that come with Windlass. */
-export const templateNames = ['local', 'xai', 'anomaly', 'lucid', 'programs', 'programs-anomaly', 'cometbft'] as const
+export const templateNames = [
+  'local',
+  'small-cluster',
+  'xai',
+  'anomaly',
+  'lucid',
+  'programs',
+  'programs-anomaly',
+  'cometbft',
+] as const
 
 export type TemplateName = (typeof templateNames)[number]
 
@@ -16,6 +25,8 @@ export async function readTemplate(options: { readonly name: TemplateName; reado
 
 /** The next step after a description is written. */
 export function nextStep({ name, file }: { readonly name: TemplateName; readonly file: string }): string {
+  if (name === 'small-cluster')
+    return `Set its context and registry, then deploy it with: windlass deploy ${shellWord(file)} --env cluster`
   return name === 'local' || name === 'cometbft' || name.startsWith('programs')
     ? `Start it with: windlass up ${shellWord(file)}`
     : `Adapt it, then check it with: windlass check ${shellWord(file)}`
