@@ -8,7 +8,7 @@
 #
 # It needs a cluster. `windlass init --from programs-anomaly` writes the same system for one machine.
 #
-# To adapt it, change images, domains, contexts, the addresses of Kafka, and the sources of secrets. Omitted keys have
+# To adapt it, change registries, domains, contexts, the addresses of Kafka, and the sources of secrets. Omitted keys have
 # defaults; an editor with YAML support completes and explains every key.
 name: anomaly-detection
 
@@ -34,7 +34,6 @@ components:
   api:
     kind: detector
     role: api
-    image: ghcr.io/example/windlass/detector:0.1.0
     replicas: 3
     cache: redis
     sources: &sources
@@ -48,7 +47,6 @@ components:
   consumer:
     kind: detector
     role: consumer
-    image: ghcr.io/example/windlass/detector:0.1.0
     replicas: 2
     cache: redis
     sources: *sources
@@ -78,7 +76,6 @@ components:
   watcher: # sends a message when a problem lasts, and when it is over
     kind: watcher
     enabled: false # only in production
-    image: ghcr.io/example/windlass/watcher:0.1.0
     notify: [{ kind: slack, url: { from: existing, name: alerting, key: slack-webhook } }]
     heartbeat: { from: external, store: vault, key: anomaly-detection/watcher, property: heartbeat-url }
     alerts: [{ component: api }] # those of the detector, from severity high
@@ -86,13 +83,11 @@ components:
 environments:
   production:
     target: { kubernetes: { context: production, namespace: blockchain-anomaly-detection } }
+    registry: registry.example.com/anomaly # `deploy` builds the images of Windlass and pushes them there
     images: &released # by digest, so that exactly the tested images run; these digests are examples
-      ghcr.io/example/windlass/detector:0.1.0: "@sha256:6d989910b6421c9b2e04376d55164d3bc075e01d1e2c7394beaf945817d55ff7"
       redis:8.2: "@sha256:34fb46c847bb9df96e5205a39d382f648a6e8dce1e014cd85b4ca6a88d88ed03"
       oliver006/redis_exporter:v1.80.0: "@sha256:6f03db2c8e83e7eef5f97fc80513a6144b9bac96783f2e248d62ca34310520d2"
       haproxy:3.2: "@sha256:1ec7a95ec8fd1f4d0c35f7a1eeb9b4e2ac8d9f7b6b9a35d2c8e2d6f9c0a4b713"
-      ghcr.io/example/windlass/watcher:0.1.0: "@sha256:3d1f0b8c6a4e29d7b5c3a1f08e6d4b2907f5e3c1a9b7d5f3e1c0a8b6d4f2e0c9"
-      alpine/k8s:1.34.2: "@sha256:c6d28d01bc53656341d6e9a3bf7f55ccc2ff699d4a6064e3fc1f300e1e6b6e80"
       restic/restic:0.18.1: "@sha256:5b2c0e7a91d34f68a0c7e1b9d24f8a63c5e09b7d1f4a28c6e3b5d7091a2c4e6f"
     preflight: { minNodes: 3, minNodeCpus: 4, minNodeMemoryGi: 8, minFreeStorageGi: 20 }
     overrides:
@@ -114,6 +109,7 @@ environments:
 
   staging:
     target: { kubernetes: { context: staging, namespace: blockchain-anomaly-detection-staging } }
+    registry: registry.example.com/anomaly
     images:
       <<: *released
       apache/kafka:4.1.0: "@sha256:cbbf241eebedba6fd5e657b3c560fc9dd63c0d3e0de6f816be60e86157ec872c"
@@ -133,8 +129,8 @@ environments:
 
   test: # three small machines, without cert-manager or a secret store
     target: { kubernetes: { context: c1, namespace: blockchain-anomaly-detection-test } }
+    registry: localhost:5001
     images:
-      ghcr.io/example/*: "*"
       redis:8.2: redis:7
       oliver006/redis_exporter:v1.80.0: redis:7 # replaces the exporter too
     preflight: { minNodes: 3, minNodeCpus: 1, minNodeMemoryGi: 1, minFreeStorageGi: 1 }
@@ -167,9 +163,3 @@ environments:
           tls: null
           basicAuth: null
         monitoring: { alerts: null }
-
-# Input of `windlass ci github`: the image is built for two architectures, pushed, and deployed by digest.
-ci:
-  registry: ghcr.io/example/windlass
-  images:
-    detector: { file: Containerfile, target: detector }

@@ -14,6 +14,5 @@ environments:
   local: { target: local }
   production:
     target: { kubernetes: { context: production, namespace: ethereum } }
-    images: # where you have pushed it; the digest is an example
-      builtin:watcher: ghcr.io/example/windlass/watcher:0.1.0@sha256:3d1f0b8c6a4e29d7b5c3a1f08e6d4b2907f5e3c1a9b7d5f3e1c0a8b6d4f2e0c9
+    registry: registry.example.com/ethereum # `deploy` builds the image of the watcher and pushes it there
     overrides: { components: { watcher: { enabled: true } } }

@@ -16,7 +16,7 @@ components:
 
   mongodb:
     kind: database
-    image: ghcr.io/example/lucid-mongodb:1.0.0
+    image: registry.example.com/lucid/lucid-mongodb:1.0.0
     ports: { mongodb: 27017 }
     dataPath: /data/db
     args: [--auth, --bind_ip_all]
@@ -38,7 +38,7 @@ components:
 
   elasticsearch:
     kind: database
-    image: ghcr.io/example/lucid-elasticsearch:1.0.0
+    image: registry.example.com/lucid/lucid-elasticsearch:1.0.0
     ports: { http: 9200 }
     healthPath: /_cluster/health
     dataPath: /usr/share/elasticsearch/data
@@ -54,7 +54,7 @@ components:
   auth:
     kind: service
     phase: core
-    image: ghcr.io/example/lucid-auth:1.0.0
+    image: registry.example.com/lucid/lucid-auth:1.0.0
     ports: { http: 8089 }
     healthPath: /health
     needs: [mongodb, redis]
@@ -67,7 +67,7 @@ components:
   api-gateway:
     kind: service
     phase: core
-    image: ghcr.io/example/lucid-api-gateway:1.0.0
+    image: registry.example.com/lucid/lucid-api-gateway:1.0.0
     ports: { http: 8080 }
     healthPath: /health
     needs: [auth, redis]
@@ -80,12 +80,12 @@ components:
     pod:
       priority: high
       sidecars: # additional containers; for a service mesh, set `mesh: istio` in an environment
-        beta: { image: ghcr.io/example/beta-proxy:1.0.0, ports: { beta: 15001 } }
+        beta: { image: registry.example.com/lucid/beta-proxy:1.0.0, ports: { beta: 15001 } }
 
   blockchain-engine:
     kind: service
     phase: core
-    image: ghcr.io/example/lucid-blockchain-engine:1.0.0
+    image: registry.example.com/lucid/lucid-blockchain-engine:1.0.0
     ports: { http: 8084 }
     healthPath: /health
     needs: [mongodb, redis]
@@ -95,7 +95,7 @@ components:
   session-anchoring:
     kind: service
     phase: core
-    image: ghcr.io/example/lucid-session-anchoring:1.0.0
+    image: registry.example.com/lucid/lucid-session-anchoring:1.0.0
     ports: { http: 8085 }
     healthPath: /health
     needs: [blockchain-engine, mongodb]
@@ -104,7 +104,7 @@ components:
   block-manager:
     kind: service
     phase: core
-    image: ghcr.io/example/lucid-block-manager:1.0.0
+    image: registry.example.com/lucid/lucid-block-manager:1.0.0
     ports: { http: 8086 }
     healthPath: /health
     needs: [blockchain-engine, mongodb]
@@ -113,7 +113,7 @@ components:
   data-chain:
     kind: service
     phase: core
-    image: ghcr.io/example/lucid-data-chain:1.0.0
+    image: registry.example.com/lucid/lucid-data-chain:1.0.0
     ports: { http: 8087 }
     healthPath: /health
     needs: [blockchain-engine, mongodb]
@@ -122,7 +122,7 @@ components:
   service-mesh-controller:
     kind: service
     phase: core
-    image: ghcr.io/example/lucid-service-mesh-controller:1.0.0
+    image: registry.example.com/lucid/lucid-service-mesh-controller:1.0.0
     ports: { http: 8500 }
     healthPath: /health
     pod:
@@ -133,7 +133,7 @@ components:
 
   session-api:
     kind: service
-    image: ghcr.io/example/lucid-session-api:1.0.0
+    image: registry.example.com/lucid/lucid-session-api:1.0.0
     ports: { http: 8113 }
     healthPath: /health
     needs: [auth, mongodb, redis]
@@ -143,7 +143,7 @@ components:
 
   session-storage:
     kind: service
-    image: ghcr.io/example/lucid-session-storage:1.0.0
+    image: registry.example.com/lucid/lucid-session-storage:1.0.0
     ports: { http: 8020 }
     healthPath: /health
     needs: [mongodb]
@@ -152,7 +152,7 @@ components:
 
   chunk-processor:
     kind: service
-    image: ghcr.io/example/lucid-chunk-processor:1.0.0
+    image: registry.example.com/lucid/lucid-chunk-processor:1.0.0
     ports: { http: 8010 }
     healthPath: /health
     needs: [session-storage, redis]
@@ -160,7 +160,7 @@ components:
 
   session-pipeline:
     kind: service
-    image: ghcr.io/example/lucid-session-pipeline:1.0.0
+    image: registry.example.com/lucid/lucid-session-pipeline:1.0.0
     ports: { http: 8083 }
     healthPath: /health
     needs: [chunk-processor, session-anchoring, redis]
@@ -168,7 +168,7 @@ components:
 
   session-recorder:
     kind: service
-    image: ghcr.io/example/lucid-session-recorder:1.0.0
+    image: registry.example.com/lucid/lucid-session-recorder:1.0.0
     ports: { http: 8090 }
     healthPath: /health
     needs: [session-pipeline]
@@ -177,7 +177,7 @@ components:
 
   rdp-server-manager:
     kind: service
-    image: ghcr.io/example/lucid-rdp-server-manager:1.0.0
+    image: registry.example.com/lucid/lucid-rdp-server-manager:1.0.0
     ports: { http: 8090 }
     healthPath: /health
     needs: [auth, mongodb]
@@ -186,13 +186,13 @@ components:
 
   rdp-xrdp:
     kind: service
-    image: ghcr.io/example/lucid-rdp-xrdp:1.0.0
+    image: registry.example.com/lucid/lucid-rdp-xrdp:1.0.0
     ports: { rdp: 3389 }
     needs: [session-recorder]
 
   session-controller:
     kind: service
-    image: ghcr.io/example/lucid-session-controller:1.0.0
+    image: registry.example.com/lucid/lucid-session-controller:1.0.0
     ports: { http: 8101 }
     healthPath: /health
     needs: [rdp-server-manager, redis]
@@ -200,7 +200,7 @@ components:
 
   resource-monitor:
     kind: service
-    image: ghcr.io/example/lucid-resource-monitor:1.0.0
+    image: registry.example.com/lucid/lucid-resource-monitor:1.0.0
     ports: { http: 8201 }
     healthPath: /health
     needs: [elasticsearch]
@@ -210,7 +210,7 @@ components:
 
   node-management:
     kind: service
-    image: ghcr.io/example/lucid-node-management:1.0.0
+    image: registry.example.com/lucid/lucid-node-management:1.0.0
     ports: { http: 8095 }
     healthPath: /health
     needs: [auth, blockchain-engine, mongodb]
@@ -222,7 +222,7 @@ components:
   admin-interface:
     kind: service
     phase: support
-    image: ghcr.io/example/lucid-admin-interface:1.0.0
+    image: registry.example.com/lucid/lucid-admin-interface:1.0.0
     ports: { http: 8083 }
     healthPath: /health
     needs: [api-gateway, auth, elasticsearch]
@@ -233,7 +233,7 @@ components:
   tron-client:
     kind: service
     phase: support
-    image: ghcr.io/example/lucid-tron-client:1.0.0
+    image: registry.example.com/lucid/lucid-tron-client:1.0.0
     ports: { http: 8091 }
     healthPath: /health
     secrets:
@@ -244,7 +244,7 @@ components:
   tron-wallet-manager:
     kind: service
     phase: support
-    image: ghcr.io/example/lucid-tron-wallet-manager:1.0.0
+    image: registry.example.com/lucid/lucid-tron-wallet-manager:1.0.0
     ports: { http: 8093 }
     healthPath: /health
     needs: [tron-client, mongodb]
@@ -255,7 +255,7 @@ components:
   tron-usdt-manager:
     kind: service
     phase: support
-    image: ghcr.io/example/lucid-tron-usdt-manager:1.0.0
+    image: registry.example.com/lucid/lucid-tron-usdt-manager:1.0.0
     ports: { http: 8094 }
     healthPath: /health
     needs: [tron-client, tron-wallet-manager]
@@ -263,7 +263,7 @@ components:
   tron-staking:
     kind: service
     phase: support
-    image: ghcr.io/example/lucid-tron-staking:1.0.0
+    image: registry.example.com/lucid/lucid-tron-staking:1.0.0
     ports: { http: 8095 }
     healthPath: /health
     needs: [tron-client, tron-wallet-manager]
@@ -271,7 +271,7 @@ components:
   tron-payout-router:
     kind: service
     phase: support
-    image: ghcr.io/example/lucid-tron-payout-router:1.0.0
+    image: registry.example.com/lucid/lucid-tron-payout-router:1.0.0
     ports: { http: 8092 }
     healthPath: /health
     needs: [tron-usdt-manager, tron-wallet-manager, mongodb]
@@ -280,7 +280,7 @@ components:
   tron-monitor:
     kind: service
     phase: support
-    image: ghcr.io/example/lucid-tron-monitor:1.0.0
+    image: registry.example.com/lucid/lucid-tron-monitor:1.0.0
     ports: { http: 8097 }
     healthPath: /health
     needs: [tron-client, mongodb]
@@ -289,7 +289,7 @@ components:
   tron-gateway:
     kind: service
     phase: support
-    image: ghcr.io/example/lucid-tron-gateway:1.0.0
+    image: registry.example.com/lucid/lucid-tron-gateway:1.0.0
     ports: { http: 8096 }
     healthPath: /health
     needs: [tron-payout-router, tron-staking, tron-usdt-manager, tron-monitor]
@@ -304,7 +304,6 @@ components:
   watcher: # sends a message when a problem lasts, and when it is over
     kind: watcher
     enabled: false # only in production
-    image: ghcr.io/example/windlass/watcher:0.1.0
     notify: [{ kind: slack, url: { from: existing, name: alerting, key: slack-webhook } }]
     heartbeat: { from: external, store: vault, key: lucid/watcher, property: heartbeat-url }
 
@@ -324,40 +323,39 @@ components:
 environments:
   production:
     target: { kubernetes: { context: production, namespace: lucid } }
+    registry: registry.example.com/lucid # `deploy` builds the images of Windlass and pushes them there
     images: &released # by digest, so that exactly the tested images run; these digests are examples
-      ghcr.io/example/lucid-mongodb:1.0.0: "@sha256:d81571cdb5d2cd0f2e5119989f8e11abf0d5aa2b07e95fd0684eefbad45feb35"
-      ghcr.io/example/lucid-elasticsearch:1.0.0: "@sha256:c5cf2082b86a38b7fb0166d28b7a6d9d614d4c5719f491613eb5f90a2173114c"
-      ghcr.io/example/lucid-auth:1.0.0: "@sha256:9b29c1e4beaebf75f30ad0785e03da3ab4e8f1506efa46ebce240db8f7932662"
-      ghcr.io/example/lucid-api-gateway:1.0.0: "@sha256:6ce0ce2c7bbe31ffbba35e17d168bda05d7ff1a66af4dcd9e98074edff618266"
-      ghcr.io/example/lucid-blockchain-engine:1.0.0: "@sha256:15115fc26fac7ebb11788197fbe311795d95202d917d5e45abe200947345c45b"
-      ghcr.io/example/lucid-session-anchoring:1.0.0: "@sha256:79bd3d595e9c5b8e731edab92a7b293c7455a2854c63597eda4d65635fbb87e2"
-      ghcr.io/example/lucid-block-manager:1.0.0: "@sha256:247b542457aa879fd49bfc0d47aaa0b3fb0899355a0ad1e0cb6e3ff18e5fd22e"
-      ghcr.io/example/lucid-data-chain:1.0.0: "@sha256:7ae25708ab452eaacfe55710c8603bac8d345b482447e4e0418226ea6c3a0516"
-      ghcr.io/example/lucid-service-mesh-controller:1.0.0: "@sha256:00c6cbdae98be91e11ec640927c322931bde9cf17ebec95d06c220b7adb6ad65"
-      ghcr.io/example/lucid-session-api:1.0.0: "@sha256:d1d107c0c5b5ebe08f6934c27cd655bcf2eae40c089f8264b776502b6d36200a"
-      ghcr.io/example/lucid-session-storage:1.0.0: "@sha256:9bd4d54541ea42d365ef601a318d74316d4f807fb8438427bf9d5cba40de15e6"
-      ghcr.io/example/lucid-chunk-processor:1.0.0: "@sha256:30c397cd3f0b93a2403922c81173e743c7738fdf613d4c38410c6afefdc7d557"
-      ghcr.io/example/lucid-session-pipeline:1.0.0: "@sha256:8889180ae7cff8c3ee0b4899920b6b80c294994409a766f8d1818db82b67512c"
-      ghcr.io/example/lucid-session-recorder:1.0.0: "@sha256:570157f977861942e9bc7579ea34f3fda1b073f634d063b369b6b5acc7cde84f"
-      ghcr.io/example/lucid-rdp-server-manager:1.0.0: "@sha256:b6f3c16ca2a5559207e40297a22cfb589dbc1257acdc5e8533f5e3fe796b3012"
-      ghcr.io/example/lucid-rdp-xrdp:1.0.0: "@sha256:443b48112cc0cff49e4114233cf072f22f5ac1fb426000b0efd25d834b236409"
-      ghcr.io/example/lucid-session-controller:1.0.0: "@sha256:9c72c8014edf020a9dee3a4cb7d82ada83546277ec18f89a055767b5ec86f903"
-      ghcr.io/example/lucid-resource-monitor:1.0.0: "@sha256:32c7fafb2b5999900122afae484076c699dcc2c1da80541322eb844a71e1a4f7"
-      ghcr.io/example/lucid-node-management:1.0.0: "@sha256:f88628674b4371cf5c1c1f98ebb342b2febc8f6dc11482085fc60f64478bada3"
-      ghcr.io/example/lucid-admin-interface:1.0.0: "@sha256:e4aa27a7d7aa03aa0268a4cf94990d34e09549444bb4827c8959a96357982fb6"
-      ghcr.io/example/lucid-tron-client:1.0.0: "@sha256:74e20277a49674183a10d7052d4a7db2f79ea4e78507691322b913ae6f4d5e24"
-      ghcr.io/example/lucid-tron-wallet-manager:1.0.0: "@sha256:c84ea941b02c1b7e5a0571cf2f7f55fc395e8c3f4d68c3f806f2e587ff5c8618"
-      ghcr.io/example/lucid-tron-usdt-manager:1.0.0: "@sha256:d0bf60bc10a91caa01658b5d04ad82c9ed25274ee79932b99a1bffafca2bc696"
-      ghcr.io/example/lucid-tron-staking:1.0.0: "@sha256:b883ec8d9b12f35483011827fc338d3724c7c9e1fe1341637c6e09d8f9bee5de"
-      ghcr.io/example/lucid-tron-payout-router:1.0.0: "@sha256:242bf5875eba9ffb703b3aca6126bf80426117e1c4f4e2d62c14ecd4d13d7173"
-      ghcr.io/example/lucid-tron-monitor:1.0.0: "@sha256:da765d45849456002da0e450dda64542ff6905721f5ad482bdf8cf5412414d82"
-      ghcr.io/example/lucid-tron-gateway:1.0.0: "@sha256:fefe79f2bf2ccfa49fb0037ad4bf1d368432f0d28cd7ad2130d11e58989892ec"
-      ghcr.io/example/beta-proxy:1.0.0: "@sha256:72100493be3660e46e71d7e546d8fda172f2994163ee479011f7b045b6fbf2eb"
+      registry.example.com/lucid/lucid-mongodb:1.0.0: "@sha256:d81571cdb5d2cd0f2e5119989f8e11abf0d5aa2b07e95fd0684eefbad45feb35"
+      registry.example.com/lucid/lucid-elasticsearch:1.0.0: "@sha256:c5cf2082b86a38b7fb0166d28b7a6d9d614d4c5719f491613eb5f90a2173114c"
+      registry.example.com/lucid/lucid-auth:1.0.0: "@sha256:9b29c1e4beaebf75f30ad0785e03da3ab4e8f1506efa46ebce240db8f7932662"
+      registry.example.com/lucid/lucid-api-gateway:1.0.0: "@sha256:6ce0ce2c7bbe31ffbba35e17d168bda05d7ff1a66af4dcd9e98074edff618266"
+      registry.example.com/lucid/lucid-blockchain-engine:1.0.0: "@sha256:15115fc26fac7ebb11788197fbe311795d95202d917d5e45abe200947345c45b"
+      registry.example.com/lucid/lucid-session-anchoring:1.0.0: "@sha256:79bd3d595e9c5b8e731edab92a7b293c7455a2854c63597eda4d65635fbb87e2"
+      registry.example.com/lucid/lucid-block-manager:1.0.0: "@sha256:247b542457aa879fd49bfc0d47aaa0b3fb0899355a0ad1e0cb6e3ff18e5fd22e"
+      registry.example.com/lucid/lucid-data-chain:1.0.0: "@sha256:7ae25708ab452eaacfe55710c8603bac8d345b482447e4e0418226ea6c3a0516"
+      registry.example.com/lucid/lucid-service-mesh-controller:1.0.0: "@sha256:00c6cbdae98be91e11ec640927c322931bde9cf17ebec95d06c220b7adb6ad65"
+      registry.example.com/lucid/lucid-session-api:1.0.0: "@sha256:d1d107c0c5b5ebe08f6934c27cd655bcf2eae40c089f8264b776502b6d36200a"
+      registry.example.com/lucid/lucid-session-storage:1.0.0: "@sha256:9bd4d54541ea42d365ef601a318d74316d4f807fb8438427bf9d5cba40de15e6"
+      registry.example.com/lucid/lucid-chunk-processor:1.0.0: "@sha256:30c397cd3f0b93a2403922c81173e743c7738fdf613d4c38410c6afefdc7d557"
+      registry.example.com/lucid/lucid-session-pipeline:1.0.0: "@sha256:8889180ae7cff8c3ee0b4899920b6b80c294994409a766f8d1818db82b67512c"
+      registry.example.com/lucid/lucid-session-recorder:1.0.0: "@sha256:570157f977861942e9bc7579ea34f3fda1b073f634d063b369b6b5acc7cde84f"
+      registry.example.com/lucid/lucid-rdp-server-manager:1.0.0: "@sha256:b6f3c16ca2a5559207e40297a22cfb589dbc1257acdc5e8533f5e3fe796b3012"
+      registry.example.com/lucid/lucid-rdp-xrdp:1.0.0: "@sha256:443b48112cc0cff49e4114233cf072f22f5ac1fb426000b0efd25d834b236409"
+      registry.example.com/lucid/lucid-session-controller:1.0.0: "@sha256:9c72c8014edf020a9dee3a4cb7d82ada83546277ec18f89a055767b5ec86f903"
+      registry.example.com/lucid/lucid-resource-monitor:1.0.0: "@sha256:32c7fafb2b5999900122afae484076c699dcc2c1da80541322eb844a71e1a4f7"
+      registry.example.com/lucid/lucid-node-management:1.0.0: "@sha256:f88628674b4371cf5c1c1f98ebb342b2febc8f6dc11482085fc60f64478bada3"
+      registry.example.com/lucid/lucid-admin-interface:1.0.0: "@sha256:e4aa27a7d7aa03aa0268a4cf94990d34e09549444bb4827c8959a96357982fb6"
+      registry.example.com/lucid/lucid-tron-client:1.0.0: "@sha256:74e20277a49674183a10d7052d4a7db2f79ea4e78507691322b913ae6f4d5e24"
+      registry.example.com/lucid/lucid-tron-wallet-manager:1.0.0: "@sha256:c84ea941b02c1b7e5a0571cf2f7f55fc395e8c3f4d68c3f806f2e587ff5c8618"
+      registry.example.com/lucid/lucid-tron-usdt-manager:1.0.0: "@sha256:d0bf60bc10a91caa01658b5d04ad82c9ed25274ee79932b99a1bffafca2bc696"
+      registry.example.com/lucid/lucid-tron-staking:1.0.0: "@sha256:b883ec8d9b12f35483011827fc338d3724c7c9e1fe1341637c6e09d8f9bee5de"
+      registry.example.com/lucid/lucid-tron-payout-router:1.0.0: "@sha256:242bf5875eba9ffb703b3aca6126bf80426117e1c4f4e2d62c14ecd4d13d7173"
+      registry.example.com/lucid/lucid-tron-monitor:1.0.0: "@sha256:da765d45849456002da0e450dda64542ff6905721f5ad482bdf8cf5412414d82"
+      registry.example.com/lucid/lucid-tron-gateway:1.0.0: "@sha256:fefe79f2bf2ccfa49fb0037ad4bf1d368432f0d28cd7ad2130d11e58989892ec"
+      registry.example.com/lucid/beta-proxy:1.0.0: "@sha256:72100493be3660e46e71d7e546d8fda172f2994163ee479011f7b045b6fbf2eb"
       redis:8.2: "@sha256:34fb46c847bb9df96e5205a39d382f648a6e8dce1e014cd85b4ca6a88d88ed03"
       oliver006/redis_exporter:v1.80.0: "@sha256:6f03db2c8e83e7eef5f97fc80513a6144b9bac96783f2e248d62ca34310520d2"
       haproxy:3.2: "@sha256:1ec7a95ec8fd1f4d0c35f7a1eeb9b4e2ac8d9f7b6b9a35d2c8e2d6f9c0a4b713"
-      ghcr.io/example/windlass/watcher:0.1.0: "@sha256:3d1f0b8c6a4e29d7b5c3a1f08e6d4b2907f5e3c1a9b7d5f3e1c0a8b6d4f2e0c9"
-      alpine/k8s:1.34.2: "@sha256:c6d28d01bc53656341d6e9a3bf7f55ccc2ff699d4a6064e3fc1f300e1e6b6e80"
       restic/restic:0.18.1: "@sha256:5b2c0e7a91d34f68a0c7e1b9d24f8a63c5e09b7d1f4a28c6e3b5d7091a2c4e6f"
     preflight: { minNodes: 3, minNodeCpus: 4, minNodeMemoryGi: 8, minFreeStorageGi: 200 }
     overrides:
@@ -380,6 +378,7 @@ environments:
 
   staging:
     target: { kubernetes: { context: staging, namespace: lucid-staging } }
+    registry: registry.example.com/lucid
     images: *released
     preflight: { minNodes: 3, minNodeCpus: 2, minNodeMemoryGi: 5, minFreeStorageGi: 40 }
     overrides:
@@ -396,8 +395,9 @@ environments:
 
   test: # three small machines, without cert-manager, a secret store, snapshots, or Lucid's images
     target: { kubernetes: { context: c1, namespace: lucid-test } }
+    registry: localhost:5001
     images:
-      ghcr.io/example/*: windlass/stand-in:0.1.0 # a stand-in that opens the ports and answers
+      registry.example.com/lucid/*: localhost/windlass/stand-in:0.1.0 # a stand-in that opens the ports and answers
       redis:8.2: redis:7
       oliver006/redis_exporter:v1.80.0: redis:7 # replaces the exporter too
     secrets: # by name, for every component that has them
@@ -435,7 +435,7 @@ environments:
 
 # Input of `windlass ci github`: each image is built for two architectures, pushed, and deployed by digest.
 ci:
-  registry: ghcr.io/example
+  registry: registry.example.com/lucid
   images:
     lucid-mongodb: { context: images/mongodb }
     lucid-elasticsearch: { context: images/elasticsearch }

@@ -6,14 +6,13 @@
 #   windlass check FILE                    checks this file
 #   windlass render FILE --env production  prints the Kubernetes objects
 #
-# To adapt it, change images, domains, contexts, the chain id, and the sources of secrets. Omitted keys have defaults; an
+# To adapt it, change registries, domains, contexts, the chain id, and the sources of secrets. Omitted keys have defaults; an
 # editor with YAML support completes and explains every key.
 name: xai-blockchain
 
 components:
   node: # the StatefulSet xai-blockchain-node: 1 to 2 CPUs, 2Gi to 4Gi and a volume of 100Gi for each node
     kind: chain
-    image: ghcr.io/example/windlass/node:0.1.0
     replicas: 3 # the minimum that tolerates the loss of one
     config: # of a single node; changes are rolled out one node at a time
       maxPeers: 50
@@ -60,17 +59,14 @@ components:
   watcher: # sends a message when a problem lasts, and when it is over
     kind: watcher
     enabled: false # only in production
-    image: ghcr.io/example/windlass/watcher:0.1.0
     notify: [{ kind: slack, url: { from: existing, name: alerting, key: slack-webhook } }]
     heartbeat: { from: external, store: vault, key: xai-blockchain/watcher, property: heartbeat-url }
 
 environments:
   production:
     target: { kubernetes: { context: production, namespace: xai-blockchain } }
+    registry: registry.example.com/xai # `deploy` builds the images of Windlass and pushes them there
     images: &released # by digest, so that exactly the tested images run; these digests are examples
-      ghcr.io/example/windlass/node:0.1.0: "@sha256:f78b9d9e72d99ae7a3f7b6bfb17890ba60b463c0cc9ebe63fc9ae914d897edb2"
-      ghcr.io/example/windlass/watcher:0.1.0: "@sha256:3d1f0b8c6a4e29d7b5c3a1f08e6d4b2907f5e3c1a9b7d5f3e1c0a8b6d4f2e0c9"
-      alpine/k8s:1.34.2: "@sha256:c6d28d01bc53656341d6e9a3bf7f55ccc2ff699d4a6064e3fc1f300e1e6b6e80"
       restic/restic:0.18.1: "@sha256:5b2c0e7a91d34f68a0c7e1b9d24f8a63c5e09b7d1f4a28c6e3b5d7091a2c4e6f"
     preflight: { minNodes: 3, minNodeCpus: 4, minNodeMemoryGi: 8, minFreeStorageGi: 200 }
     overrides:
@@ -90,6 +86,7 @@ environments:
 
   staging:
     target: { kubernetes: { context: staging, namespace: xai-blockchain-staging } }
+    registry: registry.example.com/xai
     images: *released
     preflight: { minNodes: 3, minNodeCpus: 2, minNodeMemoryGi: 4, minFreeStorageGi: 60 }
     overrides:
@@ -109,8 +106,7 @@ environments:
 
   test: # three small machines, without cert-manager, a secret store, or storage with snapshots
     target: { kubernetes: { context: c1, namespace: xai-blockchain-test } }
-    images:
-      ghcr.io/example/*: "*"
+    registry: localhost:5001
     preflight: { minNodes: 3, minNodeCpus: 1, minNodeMemoryGi: 1, minFreeStorageGi: 1 }
     overrides:
       components:
@@ -129,9 +125,3 @@ environments:
           tls: null
           basicAuth: null
         monitoring: { alerts: null }
-
-# Input of `windlass ci github`: the image is built for two architectures, pushed, and deployed by digest.
-ci:
-  registry: ghcr.io/example/windlass
-  images:
-    node: { file: Containerfile, target: node }

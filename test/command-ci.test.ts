@@ -1,7 +1,7 @@
 import { cpSync, mkdirSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { afterEach, beforeEach, describe, expect, inject, test } from 'vitest'
-import type { GithubWorkflow } from '../packages/render/src/workflow/render-github-workflow.ts'
+import type { GithubWorkflow } from '../packages/render/src/workflow/github-workflow.ts'
 import { isInstalled, StepRunner } from '../packages/render/src/workflow/testing/step-runner.ts'
 import { Place } from './harness/place.ts'
 

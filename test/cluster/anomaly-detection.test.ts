@@ -28,7 +28,7 @@ describe('the anomaly detection', () => {
     place = await CommandPlace.make({
       stack: { file: 'anomaly.yaml' },
       images: {
-        'ghcr.io/example/windlass/detector:0.1.0': await registryImage('detector'),
+        'builtin:detect': await registryImage('detector'),
         'redis:8.2': 'redis:7',
         'oliver006/redis_exporter:v1.80.0': 'redis:7',
       },

@@ -60,7 +60,7 @@ describe('a chain next to the operators of a production cluster', () => {
     }
     place = await CommandPlace.make({
       stack: { file: 'xai.yaml' },
-      images: { 'ghcr.io/example/windlass/node:0.1.0': await registryImage('node') },
+      images: { 'builtin:chain': await registryImage('node') },
       overrides: {
         node: {
           keys: { from: 'external', store: store.metadata.name, key: 'chain', property: 'key' },

@@ -17,11 +17,13 @@ export function runProgram(options: {
   readonly purpose: string
   /** Written to its standard input. */
   readonly input: string
+  /** That of this process by default. */
+  readonly env?: NodeJS.ProcessEnv
   readonly signal: AbortSignal
 }): Promise<string> {
-  const { program, args, purpose, input, signal } = options
+  const { program, args, purpose, input, env, signal } = options
   return new Promise((resolve, reject) => {
-    const child = execFile(program, [...args], { signal, maxBuffer: maxOutputBytes }, (error, stdout, stderr) => {
+    const child = execFile(program, [...args], { env, signal, maxBuffer: maxOutputBytes }, (error, stdout, stderr) => {
       if (error === null) resolve(stdout)
       else if (signal.aborted) reject(signal.reason)
       else if (error.code === 'ENOENT') reject(missing(program, error))

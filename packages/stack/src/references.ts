@@ -2,7 +2,7 @@ import type { ComponentKind, ComponentOf } from './component.ts'
 import type { SecretSource } from './components/secret.ts'
 import { secretOfReceiver, type Watcher } from './components/watcher.ts'
 import type { Draft } from './draft.ts'
-import { isRecord, type Path } from './path.ts'
+import { isRecord, type Path, valueAt } from './path.ts'
 
 /** A reference from one component to another. */
 export interface Reference {
@@ -88,6 +88,17 @@ export function imagesOf(component: object): readonly NamedImage[] {
     if (!isRecord(value) || key === 'config') return []
     return imagesOf(value).map(({ path, image }) => ({ path: [key, ...path], image }))
   })
+}
+
+/** A stack with other images, each at a path of a component. */
+export function withImagesAt<Holder extends { readonly components: object }>(
+  stack: Holder,
+  images: readonly (NamedImage & { readonly component: string })[],
+): Holder {
+  const components = structuredClone(stack.components)
+  for (const { component, path, image } of images)
+    Object.assign(Object(valueAt(components, [component, ...path.slice(0, -1)])), { image })
+  return { ...stack, components }
 }
 
 /** The repository of an image reference: the part before its tag and digest. */

@@ -28,11 +28,20 @@ export const registrySchema = z
   ])
   .describe('Where `deploy` pushes the images that it builds; http://… without TLS. Defaults to that of `ci`')
 
-/** The images that a deploy builds for a stack. Until it has, each component has the image `registry.pull/name`. */
+/** The images that a deploy builds for a stack. Until it has, each is an {@link unbuiltImage}. */
 export const buildsSchema = z.strictObject({
   registry: z.strictObject({ push: z.string(), pull: z.string(), hasTls: z.boolean() }),
-  /** By component. `name` is that of the repository in the registry; without `build` it is a program of Windlass. */
-  images: z.record(nameSchema, z.strictObject({ name: z.string(), build: buildSchema.options[1].optional() })),
+  images: z.array(
+    z.strictObject({
+      component: nameSchema,
+      /** Of the setting in the component. */
+      path: z.array(z.string()),
+      /** Of the repository in the registry. */
+      name: z.string(),
+      /** Without it, the image is one of Windlass. */
+      build: buildSchema.options[1].optional(),
+    }),
+  ),
   stackFile: z.string(),
   /** Those of all environments. */
   secretFiles: z.array(z.string()),
@@ -49,12 +58,20 @@ export function registryOf(written: z.infer<typeof registrySchema>): Registry {
   return { push, pull: typeof written === 'string' ? push : written.pull, hasTls }
 }
 
+/** What a loaded stack has in place of an image that is still to be built or found. It never reaches a cluster. */
+export function unbuiltImage({ pull }: Registry, name: string): string {
+  return `${pull}/${name}:unbuilt`
+}
+
 /** Stands for the image of a component with `build` while its description is checked. */
 export const imageOfBuild = 'build:sources'
 
+/** Stands for the image of backups, like {@link imageOfBuild}. */
+export const imageOfBackups = 'build:kubectl'
+
 /** Whether a deploy to a cluster builds the image. */
 export function isBuilt(image: unknown): boolean {
-  return image === imageOfBuild || isBuiltinProgram(image)
+  return image === imageOfBuild || image === imageOfBackups || isBuiltinProgram(image)
 }
 
 /** Whether a component runs a program of the user. */

@@ -1177,7 +1177,7 @@ spec:
               type: RuntimeDefault
           containers:
           - name: backup
-            image: alpine/k8s:1.34.2@sha256:c6d28d01bc53656341d6e9a3bf7f55ccc2ff699d4a6064e3fc1f300e1e6b6e80
+            image: registry.example.com/anomaly/windlass-kubectl:unbuilt
             imagePullPolicy: IfNotPresent
             command:
             - sh
@@ -1776,7 +1776,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: api
-        image: ghcr.io/example/windlass/detector:0.1.0@sha256:6d989910b6421c9b2e04376d55164d3bc075e01d1e2c7394beaf945817d55ff7
+        image: registry.example.com/anomaly/windlass-detector:unbuilt
         imagePullPolicy: IfNotPresent
         env:
         - name: WINDLASS_CONFIG_FILE
@@ -2151,7 +2151,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: consumer
-        image: ghcr.io/example/windlass/detector:0.1.0@sha256:6d989910b6421c9b2e04376d55164d3bc075e01d1e2c7394beaf945817d55ff7
+        image: registry.example.com/anomaly/windlass-detector:unbuilt
         imagePullPolicy: IfNotPresent
         env:
         - name: WINDLASS_CONFIG_FILE
@@ -3542,7 +3542,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: watcher
-        image: ghcr.io/example/windlass/watcher:0.1.0@sha256:3d1f0b8c6a4e29d7b5c3a1f08e6d4b2907f5e3c1a9b7d5f3e1c0a8b6d4f2e0c9
+        image: registry.example.com/anomaly/windlass-watcher:unbuilt
         imagePullPolicy: IfNotPresent
         env:
         - name: WINDLASS_CONFIG_FILE

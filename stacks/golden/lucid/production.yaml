@@ -411,7 +411,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: mongodb
-        image: ghcr.io/example/lucid-mongodb:1.0.0@sha256:d81571cdb5d2cd0f2e5119989f8e11abf0d5aa2b07e95fd0684eefbad45feb35
+        image: registry.example.com/lucid/lucid-mongodb:1.0.0@sha256:d81571cdb5d2cd0f2e5119989f8e11abf0d5aa2b07e95fd0684eefbad45feb35
         imagePullPolicy: IfNotPresent
         args:
         - --auth
@@ -821,7 +821,7 @@ spec:
               type: RuntimeDefault
           containers:
           - name: backup
-            image: alpine/k8s:1.34.2@sha256:c6d28d01bc53656341d6e9a3bf7f55ccc2ff699d4a6064e3fc1f300e1e6b6e80
+            image: registry.example.com/lucid/windlass-kubectl:unbuilt
             imagePullPolicy: IfNotPresent
             command:
             - sh
@@ -1411,7 +1411,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: auth
-        image: ghcr.io/example/lucid-auth:1.0.0@sha256:9b29c1e4beaebf75f30ad0785e03da3ab4e8f1506efa46ebce240db8f7932662
+        image: registry.example.com/lucid/lucid-auth:1.0.0@sha256:9b29c1e4beaebf75f30ad0785e03da3ab4e8f1506efa46ebce240db8f7932662
         imagePullPolicy: IfNotPresent
         env:
         - name: MONGODB_HOST

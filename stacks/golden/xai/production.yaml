@@ -606,7 +606,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: node
-        image: ghcr.io/example/windlass/node:0.1.0@sha256:f78b9d9e72d99ae7a3f7b6bfb17890ba60b463c0cc9ebe63fc9ae914d897edb2
+        image: registry.example.com/xai/windlass-node:unbuilt
         imagePullPolicy: IfNotPresent
         env:
         - name: WINDLASS_CONFIG_FILE
@@ -1094,7 +1094,7 @@ spec:
               type: RuntimeDefault
           containers:
           - name: backup
-            image: alpine/k8s:1.34.2@sha256:c6d28d01bc53656341d6e9a3bf7f55ccc2ff699d4a6064e3fc1f300e1e6b6e80
+            image: registry.example.com/xai/windlass-kubectl:unbuilt
             imagePullPolicy: IfNotPresent
             command:
             - sh
@@ -2608,7 +2608,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: watcher
-        image: ghcr.io/example/windlass/watcher:0.1.0@sha256:3d1f0b8c6a4e29d7b5c3a1f08e6d4b2907f5e3c1a9b7d5f3e1c0a8b6d4f2e0c9
+        image: registry.example.com/xai/windlass-watcher:unbuilt
         imagePullPolicy: IfNotPresent
         env:
         - name: WINDLASS_CONFIG_FILE

@@ -9,7 +9,7 @@ export const quorum = 2
 export async function chainRelease(node: Readonly<Record<string, unknown>> = {}): Promise<CommandPlace> {
   return CommandPlace.make({
     stack: { file: 'xai.yaml' },
-    images: { 'ghcr.io/example/windlass/node:0.1.0': await registryImage('node') },
+    images: { 'builtin:chain': await registryImage('node') },
     overrides: { node, entry: { enabled: false }, monitoring: { enabled: false } },
   })
 }

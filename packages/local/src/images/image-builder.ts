@@ -64,30 +64,52 @@ interface BuildOptions {
 export async function buildAndPush(options: BuildOptions): Promise<string> {
   const scratch = await mkdtemp(join(tmpdir(), 'windlass-build-'))
   try {
-    await build(options, scratch)
+    const { recipe, architecture, image, signal } = options
+    await writeFile(join(scratch, 'Dockerfile'), recipe.instructions)
+    await copyContext(recipe.context, join(scratch, 'context'), signal)
+    let built = await build(options, scratch)
+    // Podman 4 and buildah 1.28 take the layers of `FROM scratch` from their cache, whatever architecture they are for.
+    if (built !== architecture) built = await build(options, scratch, ['--no-cache'])
+    if (built !== architecture)
+      throw new CodedError('LOCAL_BUILD_FAILED', `${image} was built for ${built}, not for ${architecture}.`, {
+        hint: `Use a base image that exists for ${architecture}, without --platform in the last FROM. Nothing was deployed.`,
+      })
     return await push(options, join(scratch, 'digest'))
   } finally {
     deleteOwn(scratch)
   }
 }
 
-async function build(options: BuildOptions, scratch: string): Promise<void> {
-  const { builder, recipe, architecture, image, signal } = options
-  const [file, directory] = [join(scratch, 'Dockerfile'), join(scratch, 'context')]
-  await writeFile(file, recipe.instructions)
-  await copyContext(recipe.context, directory, signal)
+/** Returns the architecture that the image has got. */
+async function build(options: BuildOptions, scratch: string, flags: readonly string[] = []): Promise<string> {
+  const { builder, recipe, architecture, image } = options
   const { isDone, output } = await run(options, [
     ...(builder === 'buildah' ? ['bud', '--layers'] : ['build']),
-    ...['--file', file, '--tag', image, '--platform', `linux/${architecture}`],
+    ...['--file', join(scratch, 'Dockerfile'), '--tag', image, '--platform', `linux/${architecture}`],
     ...(recipe.target === undefined ? [] : ['--target', recipe.target]),
     ...Object.entries(recipe.args ?? {}).flatMap(([name, value]) => ['--build-arg', `${name}=${value}`]),
-    directory,
+    ...flags,
+    join(scratch, 'context'),
   ])
-  if (isDone) return
-  const hint = /exec format error/i.test(output)
-    ? `This machine cannot run programs for ${architecture}: install QEMU (qemu-user-static), or deploy from such a machine.`
-    : `Correct what ${builder} reports. A build gets no .env*, .windlass, .git or secret file. Nothing was deployed.`
+  if (isDone) return architectureOf(options)
+  const hint = `${buildHint(builder, architecture, output)} Nothing was deployed.`
   throw new CodedError('LOCAL_BUILD_FAILED', `${builder} cannot build ${image}: ${lastLines(output)}`, { hint })
+}
+
+/** If the builder cannot tell, it is taken to be the wanted one. */
+async function architectureOf(options: BuildOptions): Promise<string> {
+  const field = options.builder === 'buildah' ? 'OCIv1.Architecture' : 'Architecture'
+  const words = ['inspect', '--type', 'image', '--format', `architecture={{.${field}}}`, options.image]
+  const { output } = await run({ ...options, onLine: () => undefined }, words)
+  return /^architecture=(\w+)/m.exec(output)?.[1] ?? options.architecture
+}
+
+function buildHint(builder: Builder, architecture: string, output: string): string {
+  if (/exec format error/i.test(output))
+    return `This machine cannot run programs for ${architecture}: install QEMU (qemu-user-static), or deploy from such a machine.`
+  if (builder === 'docker' && /does not match the specified platform/.test(output))
+    return `Docker needs its plugin buildx to build for ${architecture}. Install it, or set WINDLASS_BUILDER to podman or buildah.`
+  return `Correct what ${builder} reports. A build gets no .env*, .windlass, .git or secret file.`
 }
 
 async function push(options: BuildOptions, digestFile: string): Promise<string> {

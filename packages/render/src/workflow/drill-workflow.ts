@@ -32,7 +32,7 @@ export function drillWorkflow(
     'runs-on': 'ubuntu-24.04',
     permissions: { contents: 'read', 'id-token': 'write' },
     steps: [
-      ...login.filter(({ name }) => !/registry|plan/.test(name)),
+      ...login.filter(({ name }) => !/registry|plan|QEMU/.test(name)),
       {
         name: `Run ${command}`,
         env: steps.find(({ name }) => name === 'Deploy')?.env,

@@ -14,10 +14,18 @@ const scriptsOf = (rendered: Rendered): readonly string[] => stepsOf(rendered).f
 const shopWithoutImages = shop.replace(/^ci:[\s\S]*/m, '')
 const shopElsewhere = shop.replaceAll('ghcr.io/example', 'registry.example.com:5000/shop')
 const stack = (name: string) => readFileSync(join(import.meta.dirname, '../../../../stacks', `${name}.yaml`), 'utf8')
+const built = `name: shop
+components: { node: { kind: chain }, web: { kind: service, build: web, ports: { http: 80 } } }
+environments:
+  test: { target: { kubernetes: { context: a, namespace: shop } }, registry: 'localhost:5001' }
+  staging: { target: { kubernetes: { context: b, namespace: shop } }, registry: ghcr.io/example }
+  production: { target: { kubernetes: { context: c, namespace: shop } }, registry: registry.example.com/shop }
+`
 const variants = {
   'with images': shop,
   'without images': shopWithoutImages,
   'with another registry': shopElsewhere,
+  'with builds of its deploy': built,
   'of xai': stack('xai'),
   'of anomaly': stack('anomaly'),
   'of lucid': stack('lucid'),
@@ -86,6 +94,22 @@ describe('the workflow of a stack', () => {
     const rendered = await renderText(shop)
     const receiving = stepsOf(rendered).filter(({ env }) => env !== undefined && 'PRICES_API_KEY' in env)
     expect(receiving.map(({ name }) => name)).toEqual(['Plan', 'Deploy'])
+  })
+
+  it('lets the deploy push what it builds, and the plan only read', async () => {
+    const { workflow, text } = await renderText(built)
+    const { plan, deploy } = workflow.jobs
+    expect([plan?.permissions['packages'], deploy?.permissions['packages']]).toEqual(['read', 'write'])
+    const logins = deploy?.steps.filter(({ name }) => name.includes('registry'))
+    expect(logins).toMatchObject([
+      { if: expect.stringContaining('["staging"]'), with: { password: expect.stringContaining('GITHUB_TOKEN') } },
+      {
+        if: expect.stringContaining('["production"]'),
+        with: { password: expect.stringContaining('REGISTRY_PASSWORD') },
+      },
+    ])
+    expect(plan?.steps.find(({ name }) => name === 'Plan')?.run).toContain('--update-images')
+    expect(text).not.toContain('Containerfile')
   })
 
   it('builds no images if the stack file does not say how', async () => {

@@ -4,7 +4,7 @@ import type { Draft } from '../draft.ts'
 import type { StackFinding } from '../finding.ts'
 import { isProgramFile } from '../program.ts'
 import { imageRepository, imagesOf, type NamedImage } from '../references.ts'
-import { isBuilt } from '../registry.ts'
+import { imageOfBackups, isBuilt } from '../registry.ts'
 import { eachComponent, graded, type System } from './system.ts'
 
 /** Reports local program files used as images, and mutable image references. */
@@ -13,7 +13,7 @@ export const checkImages = eachComponent(({ draft, system }) => {
   if (draft.kind === 'broker' && draft.form !== 'brokers') return []
   return imagesOf(draft).flatMap((named) => {
     if (draft.kind === 'cache' && named.path[0] === 'proxy' && (draft.replicas ?? 1) < 3) return []
-    if (named.path.length === 1 && isBuilt(named.image)) return []
+    if (named.path.length === 1 ? isBuilt(named.image) : named.image === imageOfBackups) return []
     const finding = checkImage(system, named)
     return finding === undefined ? [] : [{ path: named.path, ...finding }]
   })

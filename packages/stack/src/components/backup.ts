@@ -61,12 +61,15 @@ export const copiesSchema = z
   })
   .meta({ id: 'copies', description: 'Encrypted copies outside the cluster, made by restic' })
 
+/** Of a third party, so only for environments without `registry`, which earlier files depend on. */
+export const defaultBackupImage = 'alpine/k8s:1.34.2'
+
 const copying = {
   image: z
     .string()
     .min(1)
-    .default('alpine/k8s:1.34.2')
-    .describe('Image with sh and kubectl, which requests the snapshots'),
+    .default(defaultBackupImage)
+    .describe('Image with sh and kubectl, which requests the snapshots; an environment with `registry` builds its own'),
   before: command.describe('Command that runs in each replica before its volume is read: a flush or a lock'),
   after: command.describe('Command that runs in each replica afterwards, even if the backup failed'),
   stop: z

@@ -2,7 +2,8 @@ import { dirname, resolve } from 'node:path'
 import { buildSchema } from '../components/container.ts'
 import { isRecord, valueAt } from '../path.ts'
 import { builtinPrograms, isBuiltinProgram } from '../program.ts'
-import { type Builds, isBuilt, registryOf, registrySchema } from '../registry.ts'
+import { imagesOf, withImagesAt } from '../references.ts'
+import { imageOfBackups, isBuilt, registryOf, registrySchema, unbuiltImage } from '../registry.ts'
 import type { Stack } from '../stack.ts'
 import type { EnvironmentChoice } from './place.ts'
 
@@ -10,6 +11,11 @@ import type { EnvironmentChoice } from './place.ts'
 export function writtenRegistry(description: unknown, { environment, cluster = '' }: EnvironmentChoice): unknown {
   const holders = [['environments', environment, 'clusters', cluster], ['environments', environment], ['ci']]
   return holders.map((path) => valueAt(description, [...path, 'registry'])).find((one) => one !== undefined)
+}
+
+/** Whether the place itself names a registry. Files of earlier versions have only that of `ci`, and keep their defaults. */
+export function namesRegistry(description: unknown, place: EnvironmentChoice): boolean {
+  return writtenRegistry({ environments: valueAt(description, ['environments']) }, place) !== undefined
 }
 
 /** A stack for a cluster, with the repositories and the sources of the images that a deploy builds. */
@@ -28,17 +34,24 @@ export function withBuilds(
   if (stack.target === 'local' || address === undefined) return stack
   const registry = registryOf(address)
   const directory = dirname(path)
-  const components = { ...stack.components }
-  const images: Builds['images'] = {}
-  for (const [name, component] of Object.entries(components)) {
-    if (!('image' in component) || !isBuilt(component.image)) continue
-    const image = isBuiltinProgram(component.image)
-      ? { name: builtinPrograms[component.image].repository }
-      : { name: `${stack.name}-${name}`, build: absoluteBuild(valueAt(written, [name, 'build']), directory) }
-    images[name] = image
-    components[name] = { ...component, image: `${registry.pull}/${image.name}` }
+  const sourceOf = (component: string, image: string) => {
+    if (isBuiltinProgram(image)) return { name: builtinPrograms[image].repository }
+    if (image === imageOfBackups) return { name: 'windlass-kubectl' }
+    return {
+      name: `${stack.name}-${component}`,
+      build: absoluteBuild(valueAt(written, [component, 'build']), directory),
+    }
   }
-  if (Object.keys(images).length === 0) return stack
+  const images = Object.entries(stack.components).flatMap(([component, settings]) =>
+    imagesOf(settings)
+      .filter(({ image }) => isBuilt(image))
+      .map((named) => ({ component, path: named.path.map(String), ...sourceOf(component, named.image) })),
+  )
+  if (images.length === 0) return stack
+  const { components } = withImagesAt(
+    stack,
+    images.map((one) => ({ ...one, image: unbuiltImage(registry, one.name) })),
+  )
   const secretFiles = [...new Set(secretFilesIn(description))].map((file) => resolve(directory, file))
   return { ...stack, components, builds: { registry, images, stackFile: resolve(path), secretFiles } }
 }

@@ -16,7 +16,7 @@ import { imageRepository, imagesOf } from '../references.ts'
 import { unwrittenSettings } from '../running-defaults.ts'
 import { schemaFindings } from '../schema-findings.ts'
 import type { Stack } from '../stack.ts'
-import { withBuilds, writtenRegistry } from './builds.ts'
+import { namesRegistry, withBuilds, writtenRegistry } from './builds.ts'
 import { clusterFindings, inCluster, nodesElsewhere } from './clusters.ts'
 import { environmentComponents } from './environment-components.ts'
 import { withSignatures } from './monitors.ts'
@@ -206,6 +206,7 @@ function assemble(source: Source, placeName: string, options: LoadOptions) {
     images: settings?.images ?? {},
     mayLackDigest: (image) => built.has(imageRepository(image)),
     hasRegistry: writtenRegistry(source.value, place) !== undefined,
+    buildsBackupImage: target !== 'local' && namesRegistry(source.value, place),
     components: merged.components,
     directory: dirname(options.path),
     exists: options.exists ?? (() => true),

@@ -8,6 +8,7 @@ import {
   componentSchemas,
   isComponentKind,
 } from '../component.ts'
+import { defaultBackupImage } from '../components/backup.ts'
 import { customChainDefaults } from '../components/custom-chain.ts'
 import { ethereumDefaults } from '../components/ethereum.ts'
 import { type Draft, draftOf } from '../draft.ts'
@@ -18,7 +19,7 @@ import { jobsUsedBy } from '../job-outputs.ts'
 import { isRecord, valueAt } from '../path.ts'
 import { builtinPrograms, isBuiltinProgram, isProgramFile } from '../program.ts'
 import { imagesOf, referencesOf, secretsOf } from '../references.ts'
-import { imageOfBuild, isBuilt, takesBuild } from '../registry.ts'
+import { imageOfBackups, imageOfBuild, isBuilt, takesBuild } from '../registry.ts'
 import { schemaFindings } from '../schema-findings.ts'
 import type { Elsewhere } from '../stack.ts'
 
@@ -35,6 +36,8 @@ interface UnresolvedSystem extends Omit<System, 'elsewhere' | 'names' | 'disable
   readonly elsewhere?: Elsewhere | undefined
   /** Replacements of images, by reference or prefix. */
   readonly images: Readonly<Record<string, string>>
+  /** Whether backups without an image get one that a deploy builds. */
+  readonly buildsBackupImage?: boolean
   readonly components: Readonly<Record<string, unknown>>
   /** Base directory of relative paths. */
   readonly directory: string
@@ -60,7 +63,7 @@ export function resolveComponents(unresolved: UnresolvedSystem): Resolution {
       findings.push(kindFinding(path, written, kind))
       continue
     }
-    const value = withDefaults(kind, written, target)
+    const value = withDefaults(kind, unresolved.buildsBackupImage ? withBackupImage(written, images) : written, target)
     findings.push(...schemaFindings(componentSchemas[kind], value, path).map((one) => explainImage(one, value, target)))
     const draft = replaceImages(draftOf(kind, value), images)
     if (draft.enabled === false) disabled.add(name)
@@ -175,6 +178,14 @@ function withDefaults(kind: ComponentKind, written: Fields, target: StackTarget 
   const isBuiltHere = target !== 'local' && takesBuild(written) && written['build'] !== undefined
   const withImage = isBuiltHere ? fillIn(written, { image: imageOfBuild }) : written
   return fillIn(fillIn(withImage, defaultsOf(written, target)), sizesOf(kind, written))
+}
+
+/** A replacement of the default image counts as a choice. */
+function withBackupImage(written: Fields, images: Readonly<Record<string, string>>): Fields {
+  const method = valueAt(written, ['backup', 'method'])
+  const isOpen =
+    (method === 'snapshot' || method === 'copy') && replacementOf(defaultBackupImage, images) === defaultBackupImage
+  return isOpen ? fillIn(written, { backup: { image: imageOfBackups } }) : written
 }
 
 type Fields = Readonly<Record<string, unknown>>

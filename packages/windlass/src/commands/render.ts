@@ -51,7 +51,7 @@ export async function render(options: RenderOptions, context: CommandContext): P
 
 async function withTags(described: Stack, context: CommandContext): Promise<Stack> {
   const { stack, images } = await withImageTags(described, context)
-  const names = images.map(({ component }) => component).join(', ')
+  const names = [...new Set(images.map(({ component }) => component))].join(', ')
   const note = `note: In ${stack.environment}, \`deploy --build-only\` builds and pushes the images of: ${names}.`
   if (names !== '') context.terminal.stderr.write(`${note}\n`)
   return stack

@@ -37,7 +37,7 @@ export function imageFinder(registry: Registry, { environment, interruption }: C
     }
     if (found.state === 'unknown')
       return unknown(
-        `The registry ${mirror.url} cannot be asked: ${found.reason.trim()}.`,
+        `The registry ${mirror.url} cannot be asked: ${isPlain(found.reason) ? 'it does not answer with TLS' : found.reason}.`,
         hintFor(found.reason, registry),
       )
     // Many registries deny a repository that does not exist yet. If the login is wrong, the push says so.
@@ -49,9 +49,12 @@ function unknown(message: string, hint: string): RegistryAnswer {
   return { state: 'unknown', error: new CodedError('WINDLASS_REGISTRY_UNUSABLE', message, { hint }) }
 }
 
+function isPlain(reason: string): boolean {
+  return /wrong version number|packet length too long/i.test(reason)
+}
+
 function hintFor(reason: string, { push }: Registry): string {
-  if (/wrong version number|packet length too long/i.test(reason))
-    return `If it has no TLS, write it as http://${push}.`
+  if (isPlain(reason)) return `If it has no TLS, write it as http://${push}.`
   if (/certificate/i.test(reason)) return 'Name the certificate of its authority in NODE_EXTRA_CA_CERTS.'
   return 'Start it, or correct `registry`. If the cluster has another name for it, write `registry: { push: …, pull: … }`.'
 }

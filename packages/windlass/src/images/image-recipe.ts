@@ -24,9 +24,11 @@ const programs: Readonly<Record<string, string>> = {
   'windlass-watcher': 'watcher',
 }
 
+const base = 'docker.io/library/node:24-bookworm-slim'
+
 /** No step runs a program, so any machine builds it for any architecture. The package has native modules for all of them. */
 function ownInstructions(program: string | undefined): string {
-  return `FROM docker.io/library/node:24-bookworm-slim
+  return `FROM ${base}
 COPY --chown=1000:1000 . /app/
 USER 1000:1000
 WORKDIR /app
@@ -35,18 +37,29 @@ ENTRYPOINT ["/usr/local/bin/node", "/app/app/src/programs/${program}.mjs"]
 `
 }
 
+const kubectlVersion = 'v1.34.2'
+
+/** For backups. Kubernetes' own image has no shell; the base is one that the registry has already. */
+const kubectlInstructions = `FROM ${base}
+COPY --from=registry.k8s.io/kubectl:${kubectlVersion} /bin/kubectl /usr/local/bin/kubectl
+`
+
+const noFiles: BuildContext = { root: '.', entries: [], hash: '' }
+
 /** Returns a function that reads the sources of an image. The installed package is read once. */
 export function sourceReader(builds: Builds, context: CommandContext) {
   const signal = context.interruption.drain
   const kubeconfigs = (context.environment['KUBECONFIG'] ?? '').split(delimiter).filter((path) => path !== '')
   const secrets = [...builds.secretFiles, context.home, ...kubeconfigs].map((path) => resolve(context.directory, path))
   let installed: Promise<BuildContext> | undefined
-  return async ({ name, build }: Builds['images'][string]): Promise<ImageSource> => {
+  return async ({ name, build }: Builds['images'][number]): Promise<ImageSource> => {
     if (build !== undefined) {
       const { context: directory, dockerfile, target, args } = build
       const sources = await readSources({ directory, dockerfile, secrets, unneeded: [builds.stackFile], signal })
       return sourceOf('src', { ...sources, target, args })
     }
+    if (name === 'windlass-kubectl')
+      return sourceOf(kubectlVersion, { instructions: kubectlInstructions, context: noFiles })
     const root = packageRoot()
     if (root === undefined) return { version: `${manifest.version}-unpackaged`, recipe: refuseUnpackaged }
     installed ??= readPackage(root, ['app', 'package.json', 'LICENSE'], signal)

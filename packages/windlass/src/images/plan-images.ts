@@ -1,14 +1,16 @@
 import type { Architectures } from '@windlass/cluster/architectures'
 import { CodedError } from '@windlass/errors/coded-error'
-import type { Component } from '@windlass/stack/component'
-import type { Builds } from '@windlass/stack/registry'
+import { valueAt } from '@windlass/stack/path'
+import { type Builds, unbuiltImage } from '@windlass/stack/registry'
 import type { Stack } from '@windlass/stack/stack'
 import type { RegistryAnswer } from './ask-registry.ts'
 import type { ImageSource } from './image-recipe.ts'
 
-/** The image of one component. */
+/** One image of a component. */
 export interface PlannedImage {
   readonly component: string
+  /** Of the setting in the component. */
+  readonly path: readonly string[]
   /** Its repository and tag within the registry. */
   readonly name: string
   readonly architecture: string
@@ -29,33 +31,35 @@ export interface ImageQuestions {
   /** Whether the images of Windlass are to be those of this version. */
   readonly update: boolean
   readonly architectures: Architectures
-  readonly read: (image: Builds['images'][string]) => Promise<ImageSource>
+  readonly read: (image: Builds['images'][number]) => Promise<ImageSource>
   readonly find: (name: string) => Promise<RegistryAnswer>
 }
 
 export const architectureLabel = 'kubernetes.io/arch'
 
-/** The components whose image a deploy builds: those for which neither the file nor `--image` names one. */
-export function builtComponents({ components }: Stack, { registry, images }: Builds) {
-  return Object.entries(images).flatMap(([name, image]) => {
-    const component = components[name]
-    const isOpen =
-      component && 'pod' in component && 'image' in component && component.image === `${registry.pull}/${image.name}`
-    return isOpen ? [{ name, image, pod: component.pod }] : []
+/** The images that a deploy builds, each with the settings of its pods: all but those that `--image` has replaced. */
+export function openImages({ components }: Stack, { registry, images }: Builds) {
+  return images.flatMap((image) => {
+    const component = components[image.component]
+    const isOpen = valueAt(component, image.path) === unbuiltImage(registry, image.name)
+    return isOpen && component && 'pod' in component ? [{ ...image, pod: component.pod }] : []
   })
 }
 
-type BuiltComponent = ReturnType<typeof builtComponents>[number]
+type OpenImage = ReturnType<typeof openImages>[number]
 
 /** Decides which image a component gets. Changes nothing. Throws `WINDLASS_MIXED_ARCHITECTURES`. */
-export async function planImage(built: BuiltComponent, questions: ImageQuestions): Promise<PlannedImage> {
+export async function planImage(image: OpenImage, questions: ImageQuestions): Promise<PlannedImage> {
   const { builds, former, update, read, find } = questions
-  const { name: component, image } = built
-  const running = runningImage(former?.components[component], `${builds.registry.pull}/${image.name}`)
-  const { architecture, warnings } = architectureOf(built, questions.architectures, running?.architecture)
+  const { component, path } = image
+  const running = runningImage(
+    valueAt(former?.components, [component, ...path]),
+    `${builds.registry.pull}/${image.name}`,
+  )
+  const { architecture, warnings } = architectureOf(image, questions.architectures, running?.architecture)
   const source = await read(image)
   const tag = `${source.version}-${architecture}`
-  const planned = { component, name: `${image.name}:${tag}`, architecture, source, warnings }
+  const planned = { component, path, name: `${image.name}:${tag}`, architecture, source, warnings }
   const isKept = image.build === undefined && !update && running?.architecture === architecture && running.tag !== tag
   if (running !== undefined && (isKept || running.tag === tag)) {
     const { digest } = running
@@ -78,15 +82,14 @@ export async function planImage(built: BuiltComponent, questions: ImageQuestions
 }
 
 /** The parts of an image that an earlier deploy has built. */
-function runningImage(component: Component | undefined, repository: string) {
-  const image = component && 'image' in component ? component.image : ''
-  if (!image.startsWith(`${repository}:`)) return undefined
+function runningImage(image: unknown, repository: string) {
+  if (typeof image !== 'string' || !image.startsWith(`${repository}:`)) return undefined
   const [, tag, architecture, digest] = /^:(.+-(\w+))@(.+)$/.exec(image.slice(repository.length)) ?? []
   return tag && architecture && digest ? { tag, architecture, digest } : undefined
 }
 
 /** An image has one architecture, so its pods must not have the choice between several. */
-function architectureOf({ name, pod }: BuiltComponent, architectures: Architectures, running: string | undefined) {
+function architectureOf({ component, pod }: OpenImage, architectures: Architectures, running: string | undefined) {
   const selected = pod.nodeSelector[architectureLabel]
   const [first, ...others] = selected === undefined ? architectures.of(pod) : [selected]
   if (first !== undefined && others.length === 0) return { architecture: first, warnings: [] }
@@ -98,7 +101,7 @@ function architectureOf({ name, pod }: BuiltComponent, architectures: Architectu
     return { architecture: ofApiServer, warnings: [warning] }
   }
   const all = [first, ...others]
-  const message = `${name} may run on ${all.join(' and ')} machines, but its image is built for one architecture.`
+  const message = `${component} may run on ${all.join(' and ')} machines, but its image is built for one architecture.`
   if (running !== undefined && all.includes(running))
     return { architecture: running, warnings: [`${message} Set ${remedy(running)}.`] }
   throw new CodedError('WINDLASS_MIXED_ARCHITECTURES', message, { hint: `Choose one with ${remedy(first)}.` })

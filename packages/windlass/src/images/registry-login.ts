@@ -32,7 +32,9 @@ export async function storedLogins(
     try {
       const { auths, credsStore, credHelpers } = configSchema.parse(JSON.parse(await readFile(path, 'utf8')))
       const helper = credHelpers[host] ?? credsStore
-      const helped = helper ? await askHelper(helper, host, signal).catch(() => undefined) : undefined
+      const helped = helper
+        ? await askHelper(helper, host, { env: environment, signal }).catch(() => undefined)
+        : undefined
       const token = auths[host]?.identitytoken
       const own = helped ?? (token ? { username: tokenUser, password: token } : undefined)
       const config = JSON.stringify({ auths: own ? { ...auths, [host]: own } : auths })
@@ -54,10 +56,15 @@ function loginFiles(environment: NodeJS.ProcessEnv): readonly string[] {
   ]
 }
 
-async function askHelper(helper: string, host: string, signal: AbortSignal) {
+async function askHelper(
+  helper: string,
+  host: string,
+  { env, signal }: { readonly env: NodeJS.ProcessEnv; readonly signal: AbortSignal },
+) {
   const answer = await runProgram({
     program: `docker-credential-${helper}`,
     args: ['get'],
+    env,
     purpose: 'read a login',
     input: host === 'docker.io' ? 'https://index.docker.io/v1/' : host,
     signal: AbortSignal.any([signal, AbortSignal.timeout(helperMs)]),

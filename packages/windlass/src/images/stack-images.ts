@@ -1,6 +1,7 @@
 import type { ClusterQuestions } from '@windlass/cluster/open-cluster'
 import { buildAndPush, findBuilder } from '@windlass/local/image-builder'
 import { latestRelease, readUsableReleases } from '@windlass/rollout/history'
+import { withImagesAt } from '@windlass/stack/references'
 import type { Builds, Registry } from '@windlass/stack/registry'
 import { parseStack, type Stack } from '@windlass/stack/stack'
 import type { RecordStore } from '@windlass/target/target'
@@ -8,7 +9,7 @@ import type { CommandContext } from '../command.ts'
 import { imageReporter, type ReportedImage } from '../reporters/image-reporter.ts'
 import { imageFinder } from './ask-registry.ts'
 import { sourceReader } from './image-recipe.ts'
-import { architectureLabel, builtComponents, type PlannedImage, planImage } from './plan-images.ts'
+import { architectureLabel, openImages, type PlannedImage, planImage } from './plan-images.ts'
 
 /** A stack whose components all name their image, and what became of those that a deploy builds. */
 export interface StackImages {
@@ -50,8 +51,8 @@ export async function provideImages(
   const former = description ? parseStack(description) : undefined
   const [read, find] = [sourceReader(builds, context), imageFinder(registry, context)]
   const planned = await Promise.all(
-    builtComponents(stack, builds)
-      .filter(({ name }) => only?.includes(name) ?? true)
+    openImages(stack, builds)
+      .filter(({ component }) => only?.includes(component) ?? true)
       .map((one) => planImage(one, { builds, former, update, architectures, read, find })),
   )
   const doubts = planned.flatMap(({ doubt }) => doubt ?? [])
@@ -62,11 +63,11 @@ export async function provideImages(
   ]
   for (const warning of new Set(warnings)) imageReporter(context).warn(warning)
   const built = build ? await buildMissing(planned, registry, context) : new Map<string, string>()
-  const images = planned.map(({ component, name, digest = built.get(name), state }): ReportedImage => {
+  const images = planned.map(({ component, path, name, digest = built.get(name), state }) => {
     const image = `${registry.pull}/${name}${digest === undefined ? '' : `@${digest}`}`
-    return { component, image, state: state === 'build' && build ? 'built' : state }
+    return { component, path, image, state: state === 'build' && build ? ('built' as const) : state }
   })
-  return { stack: replaced(stack, images), images }
+  return completed(stack, images)
 }
 
 /** Returns the digests by name. Components that run the same program of Windlass share an image. */
@@ -94,19 +95,15 @@ async function buildMissing(planned: readonly PlannedImage[], registry: Registry
 export async function tagImages(stack: Stack, builds: Builds, context: CommandContext): Promise<StackImages> {
   const read = sourceReader(builds, context)
   const images = await Promise.all(
-    builtComponents(stack, builds).map(async ({ name, image, pod }): Promise<ReportedImage> => {
-      const tag = `${(await read(image)).version}-${pod.nodeSelector[architectureLabel] ?? 'amd64'}`
-      return { component: name, image: `${builds.registry.pull}/${image.name}:${tag}`, state: 'build' }
+    openImages(stack, builds).map(async (image) => {
+      const { component, path, name } = image
+      const tag = `${(await read(image)).version}-${image.pod.nodeSelector[architectureLabel] ?? 'amd64'}`
+      return { component, path, image: `${builds.registry.pull}/${name}:${tag}`, state: 'build' as const }
     }),
   )
-  return { stack: replaced(stack, images), images }
+  return completed(stack, images)
 }
 
-function replaced(stack: Stack, images: readonly ReportedImage[]): Stack {
-  const components = { ...stack.components }
-  for (const { component: name, image } of images) {
-    const component = components[name]
-    if (component && 'image' in component) components[name] = { ...component, image }
-  }
-  return { ...stack, components }
+function completed(stack: Stack, images: readonly (ReportedImage & Pick<PlannedImage, 'path'>)[]): StackImages {
+  return { stack: withImagesAt(stack, images), images: images.map(({ path: _, ...reported }) => reported) }
 }

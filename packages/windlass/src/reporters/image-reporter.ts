@@ -42,7 +42,7 @@ export function imageReporter(context: CommandContext) {
 /** The result of a plan or a deploy, with what is still to be built and what could be newer. */
 export function withImageLines(result: CommandResult, images: readonly ReportedImage[]): CommandResult {
   if (images.length === 0) return result
-  const kept = images.filter(({ state }) => state === 'kept').map(({ component }) => component)
+  const kept = [...new Set(images.filter(({ state }) => state === 'kept').map(({ component }) => component))]
   const lines = [
     ...images
       .filter(({ state }) => state === 'build')

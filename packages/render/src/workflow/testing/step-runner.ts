@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
-import type { GithubWorkflow } from '../render-github-workflow.ts'
+import type { GithubWorkflow } from '../github-workflow.ts'
 
 /** Whether this host has a program that GitHub's runners have. */
 export function isInstalled(program: string): boolean {
