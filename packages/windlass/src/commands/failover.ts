@@ -1,6 +1,7 @@
 import type { CheckResult } from '@windlass/cluster/check-result'
 import type { Roles } from '@windlass/rollout/roles'
 import { type CommandContext, type CommandResult, done, exitCode, usageError } from '../command.ts'
+import { withImages } from '../images/with-images.ts'
 import { agrees } from '../release/agrees.ts'
 import { type Cluster, type Clusters, openStandbys, silentCluster, withActive } from '../release/clusters.ts'
 import { compareChains } from '../release/compare-clusters.ts'
@@ -148,7 +149,7 @@ async function deployRole(cluster: Omit<Cluster, 'roles'>, active: string, conte
   const { target } = cluster
   const released = await runningStack(target.records, context.interruption.drain)
   const result = await deployStack({
-    stack: withActive(released ?? cluster.stack, active),
+    stack: withActive(released ?? (await withImages(cluster.stack, target, context, { build: true })).stack, active),
     target,
     command: 'failover',
     intent: { kind: 'set', change: `the active cluster to ${active}` },

@@ -110,6 +110,16 @@ test('a plan builds nothing, a deploy builds once, and changed sources are built
   expect((await provide({ build: true }, ['arm64'])).images).toMatchObject([{ state: 'built' }])
 })
 
+test('the traffic generator gets the address of its chain', async () => {
+  const traffic = { kind: 'service', image: 'builtin:traffic', needs: ['node'] }
+  const { provide } = await project({ node: { ...node, consensus: { developmentAccounts: 10 } }, traffic })
+  const { resources } = await renderStack((await provide({})).stack)
+  const configs = resources.filter(({ id }) => id.includes('ConfigMap/shop-traffic'))
+  expect(configs.map(({ body }) => JSON.parse(String(valueAt(body, ['data', 'config.json']))))).toEqual([
+    { urls: [expect.stringMatching(/^http:\/\/shop-node-rpc:\d+$/)] },
+  ])
+})
+
 const older = `inside:5000/windlass-node:0.0.9-0123456789abcdef-amd64@${digest}`
 
 test('a release keeps the images of an earlier Windlass until it is asked for newer ones', async () => {
