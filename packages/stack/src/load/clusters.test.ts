@@ -48,6 +48,11 @@ test('an environment with clusters has a stack for each, which knows the nodes o
   expect(await clustersIn({ path: 'stack.yaml', readFile: async () => three }, 'test')).toEqual(['eu', 'us', 'ap'])
 })
 
+test('check of one environment covers all its clusters', async () => {
+  const checked = await checkStack({ path: 'stack.yaml', readFile: async () => three, environment: 'test' })
+  expect(checked).toMatchObject({ environments: ['test/eu', 'test/us', 'test/ap'], problems: [] })
+})
+
 test('check names the cluster whose loss stops a chain, and nodes that the others cannot find', async () => {
   const two = file(`      eu: { domain: eu.example.org }
       us: { overrides: { components: { node: { replicas: 1 } } } }

@@ -94,8 +94,15 @@ export async function checkStack(options: LoadOptions & { readonly environment?:
     const { problems, notes, stacks } = assembleAll(source, options)
     return { environments: environmentNames(source.value), problems, notes, stacks }
   }
-  const { problems, notes, stack } = assemble(source, environment, options)
-  return { environments: [environment], problems, notes, stacks: stack ? [stack] : [] }
+  const clusters = clustersOf(source.value, environment).map((cluster) => `${environment}/${cluster}`)
+  const environments = clusters.length > 0 ? clusters : [environment]
+  const assembled = environments.map((name) => assemble(source, name, options))
+  return {
+    environments,
+    problems: inFileOrder(assembled.flatMap(({ problems }) => problems)),
+    notes: assembled.flatMap(({ notes }) => notes),
+    stacks: assembled.flatMap(({ stack }) => stack ?? []),
+  }
 }
 
 /** The clusters that an environment of a description spans; empty if it has a single place, or is not readable. */
