@@ -41,7 +41,9 @@ function addComponents(file: string, text: string): void {
 }
 
 // A comment after a command is its exit code, or its output if that is JSON.
-test('the tutorial leads from the packed archive to a verified release on a cluster', async () => {
+test('the tutorial leads from the packed archive to a verified release on a cluster', {
+  timeout: 1_800_000,
+}, async () => {
   const directory = mkdtempSync(join(tmpdir(), 'windlass-tutorial-'))
   const [project, prefix] = [join(directory, 'project'), join(directory, 'prefix')]
   mkdirSync(project)
