@@ -51,6 +51,12 @@ test.each([
   expect(foundIn(object)).toEqual([])
 })
 
+test('a key that was added to a ConfigMap stays only in a guest', () => {
+  const object = live(['windlass', {}], ['kubectl-patch', { 'f:data': { 'f:cursor': {} } }])
+  expect(addedFields(object, { kind: 'ConfigMap' })).toHaveLength(1)
+  expect(addedFields(object, { kind: 'ConfigMap' }, true)).toEqual([])
+})
+
 test('an object without its added fields has all others', () => {
   const object = live(['windlass', variables('LEVEL')], ['kubectl-set', variables('DEBUG')])
   const [container] = wanted.spec.template.spec.containers

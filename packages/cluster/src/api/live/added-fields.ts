@@ -30,9 +30,10 @@ export const editors: ReadonlySet<string> = new Set([
 const kept: ReadonlySet<string> = new Set(['f:metadata', 'f:status', 'f:replicas', 'f:updateStrategy'])
 
 /** Finds the fields that were added to an object by hand: nothing else sets them, and `wanted` does not contain them. */
-export function addedFields({ metadata }: LiveObject, wanted: unknown): readonly AddedField[] {
-  // Its values are kept out of files on purpose, and may exist nowhere else.
-  if (valueAt(wanted, 'f:kind') === 'Secret') return []
+export function addedFields({ metadata }: LiveObject, wanted: unknown, isGuest = false): readonly AddedField[] {
+  // Their values are kept out of files on purpose, and may exist nowhere else.
+  const kind = valueAt(wanted, 'f:kind')
+  if (kind === 'Secret' || (kind === 'ConfigMap' && isGuest)) return []
   const written = (metadata.managedFields ?? []).filter(({ subresource }) => subresource === undefined)
   const byHand = written.filter(({ manager = '' }) => editors.has(manager))
   if (byHand.length === 0) return []

@@ -87,6 +87,32 @@ test.each([
 })
 
 test.each([
+  ['keep', 0, { data: { level: 'info' } }],
+  ['keep', 1, { data: { level: 'info', cursor: '42' } }],
+  ['keep', 1, { data: { level: 'info' }, binaryData: { state: 'YQ==' } }],
+  ['delete', 0, { data: { level: 'info', cursor: '42' } }],
+] as const)('with volumes to %s, %d ConfigMaps with %j remain if the files set only level', async (...row) => {
+  const [volumes, count, content] = row
+  const managedFields = [{ manager: 'windlass', operation: 'Apply', fieldsV1: { 'f:data': { 'f:level': {} } } }]
+  const api = new MemoryApi()
+  using connection = api.connect()
+  api.create('/api/v1/namespaces/shops/configmaps', {
+    metadata: { name: 'state', labels: { [stackLabel]: 'shop' } },
+    ...content,
+  })
+  for (const { metadata } of api.objects.values()) Object.assign(metadata, { managedFields })
+  const served = { apiVersion: 'v1', kind: 'ConfigMap', plural: 'configmaps', namespaced: true }
+  const context = {
+    place: { connection, namespace: 'shops', stack: 'shop' },
+    kinds: { find: async () => served } as unknown as ServedKinds,
+    informers: new SharedInformers(connection),
+    now: () => 0,
+  }
+  await removeResource(context, { id: 'v1/ConfigMap/state', volumes, signal: new AbortController().signal })
+  expect(api.objects.size).toBe(count)
+})
+
+test.each([
   ['keep', 'Delete', 'Orphan'],
   ['keep', 'Retain', 'Foreground'],
   ['delete', 'Delete', 'Foreground'],

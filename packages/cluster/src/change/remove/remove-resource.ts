@@ -81,14 +81,26 @@ export async function removeResource(
   return held
 }
 
-/** What must outlive its files: by the mark of a chart, or as a Secret with values that are generated or that others have set. */
+/** What must outlive its files: by the mark of a chart, as a generated Secret, or with values that others have set. */
 async function mustStay(place: Place, { served, name, signal }: ObjectRequest): Promise<boolean> {
   const path = objectPath(served, place.namespace, name)
   const live = await readObject({ connection: place.connection, path, signal })
   if (live?.metadata.labels?.[stackLabel] !== place.stack) return false
   const { annotations = {} } = live.metadata
   if (annotations['helm.sh/resource-policy'] === 'keep' || annotations[generatedAnnotation] === 'true') return true
+  if (served.kind === 'ConfigMap') return hasUnappliedKeys(live)
   return served.kind === 'Secret' && hasValuesOfOthers(live)
+}
+
+/** Keys that were added by hand before an adoption have no manager at all. */
+function hasUnappliedKeys(live: LiveObject & Partial<Record<'data' | 'binaryData', object>>): boolean {
+  const applied = live.metadata.managedFields?.find(
+    ({ manager, operation }) => manager === fieldManager && operation === 'Apply',
+  )?.fieldsV1
+  if (applied === undefined) return false
+  return (['data', 'binaryData'] as const).some((field) =>
+    Object.keys(live[field] ?? {}).some((key) => applied[`f:${field}`]?.[`f:${key}`] === undefined),
+  )
 }
 
 function hasValuesOfOthers({ metadata: { managedFields = [] } }: LiveObject): boolean {

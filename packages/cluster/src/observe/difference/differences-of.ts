@@ -54,7 +54,7 @@ export async function differencesOf(
   const found = wanted.map(async (resource): Promise<ResourceDifference | undefined> => {
     // Such a Secret is named after its content, so there is nothing to compare.
     if (parseNamedSecret(resource.body) !== undefined || (isNew(resource) && !triesNew)) return undefined
-    const { id } = resource
+    const { id, isGuest } = resource
     const { apiVersion, kind, name } = parseResourceId(id)
     const served = await kinds.find({ apiVersion, kind, signal })
     if (served === undefined) return undefined
@@ -65,25 +65,25 @@ export async function differencesOf(
       const isOutside = !served.namespaced && !(kind === 'Namespace' && name === place.namespace)
       if (!isOutside && !namespaceTakes) return undefined
       // Objects of a guest usually exist, so that asking first saves a dry run.
-      const live = resource.isGuest ? await readIfAllowed({ connection: place.connection, path, signal }) : 'missing'
+      const live = isGuest ? await readIfAllowed({ connection: place.connection, path, signal }) : 'missing'
       if (typeof live === 'object' && !isGoing(live))
-        return objectDifference(place, { id, holder: holderOf(place, kind, live), path, live, object, signal })
+        return objectDifference(place, { id, holder: holderOf(place, kind, live), path, live, object, isGuest, signal })
       const former = kind === 'ConfigMap' ? own.find((one) => precedes(one, name, wanted)) : undefined
       return newDifference(place, { id, path, object, signal }, former?.object.metadata.name)
     }
     const isSame = present.object.metadata.annotations?.[digestAnnotation] === resource.digest
-    if (isSame && ownsAll(present.object, object) && addedFields(present.object, object).length === 0)
+    if (isSame && ownsAll(present.object, object) && addedFields(present.object, object, isGuest).length === 0)
       return smallerVolumes(place, { id, object, signal })
     const holder = { kind: 'this-release' } as const
     const isConverted = present.kind.storedAs !== undefined
     if (isJudgedByContent(present.kind) && !isConverted)
-      return objectDifference(place, { id, holder, path, live: present.object, object, signal })
+      return objectDifference(place, { id, holder, path, live: present.object, object, isGuest, signal })
     // The plan may be what repairs a conversion webhook, and must not wait for it.
     const answers = isConverted ? [404, 500] : [404]
     const { status, body } = await place.connection.request({ method: 'GET', path, answers, signal })
     if (status === 404) return undefined
     if (status === 500) return { ...noDifference, id, holder, replicas: 'unknown', refused: apiStatus(body).message }
-    return objectDifference(place, { id, holder, path, live: body as LiveObject, object, signal })
+    return objectDifference(place, { id, holder, path, live: body as LiveObject, object, isGuest, signal })
   })
   return (await Promise.all(found)).filter((difference) => difference !== undefined)
 }

@@ -20,6 +20,7 @@ export interface DifferenceOptions {
   readonly path: string
   readonly live: LiveObject
   readonly object: WantedObject
+  readonly isGuest?: boolean | undefined
   readonly signal: AbortSignal
 }
 
@@ -44,11 +45,11 @@ export async function objectDifference(place: Place, asked: DifferenceOptions): 
 /** Dry-runs an object. If the API server refuses it in the current state of the cluster, returns the wanted state. */
 async function tryChange(
   { connection, isWatcher }: Place,
-  { holder, path, live, object, signal }: DifferenceOptions,
+  { holder, path, live, object, isGuest, signal }: DifferenceOptions,
 ): Promise<
   { readonly applied: object } & Pick<ResourceDifference, 'replicas' | 'changedBy' | 'owners' | 'refused' | 'isInvalid'>
 > {
-  const added = addedFields(live, object)
+  const added = addedFields(live, object, isGuest)
   try {
     const tried = await tryApply({ connection, path, object, signal })
     // An adopted object keeps the fields that were added by hand. They only lose their owner, so that they are no drift.
