@@ -1,5 +1,6 @@
 import { restartedPods } from './adoption.ts'
 import { withChainsInTurn } from './chains-in-turn.ts'
+import { reviewExchange } from './guest-losses.ts'
 import { isRemovedFirst, makeRoom, roomFirst, shrinks, withQuotaLast } from './make-room.ts'
 import type { Operation, Plan } from './plan.ts'
 import { type PlanReleaseOptions, planContext } from './plan-context.ts'
@@ -91,6 +92,7 @@ export function planRelease(options: PlanReleaseOptions): Plan {
   const removed = present.filter(
     (id) => !wanted.has(id) && !kept.has(withoutVersion(id)) && !stays(id) && !stops.has(id),
   )
+  reviewExchange(context, removed)
   const broken = removed.filter((id) => isRemovedFirst(context.intent, observed.get(id)))
   const removal = {
     known: [...begunNow, ...leftovers, ...(previous?.resources ?? [])],

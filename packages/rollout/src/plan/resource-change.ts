@@ -2,6 +2,7 @@ import type { FieldOwner, ResourceDifference } from '@windlass/target/difference
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered, Resource, Workload } from '@windlass/target/resource'
 import { adoptionRefusal } from './adoption.ts'
+import { reviewScaledVolumes } from './guest-losses.ts'
 import { reviewHeldPods } from './held-pods.ts'
 import type { Obstacle } from './plan.ts'
 import { type PlanContext, subjectOf } from './plan-context.ts'
@@ -34,6 +35,7 @@ export function resourceChange(
   const obstruct: Obstruct = (obstacle) => context.obstacles.push({ resource: resource.id, ...obstacle })
 
   if (workload === undefined) reviewHeldPods(context, resource, difference)
+  reviewScaledVolumes(context, resource, difference)
   const review = { context, subject, obstruct }
   const takes = [...changedBy, ...owners]
   if (holder.kind === 'others' || holder.kind === 'another-release') {

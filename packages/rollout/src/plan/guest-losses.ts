@@ -1,0 +1,54 @@
+import type { ResourceDifference } from '@windlass/target/difference'
+import type { Resource } from '@windlass/target/resource'
+import type { PlanContext } from './plan-context.ts'
+
+interface Scaled {
+  readonly spec?: {
+    readonly replicas?: number
+    readonly volumeClaimTemplates?: readonly unknown[]
+    readonly persistentVolumeClaimRetentionPolicy?: { readonly whenScaled?: string }
+  }
+}
+
+/**
+ * Reviews a StatefulSet that loses replicas whose volumes Kubernetes then deletes: a rollback would bring them back empty. The
+ * change of a guest is refused. Others have always been applied, and get a warning, as does a rollback.
+ */
+export function reviewScaledVolumes(context: PlanContext, resource: Resource, { from, to }: ResourceDifference): void {
+  const name = /^apps\/v1\/StatefulSet\/(.+)$/.exec(resource.id)?.[1]
+  if (name === undefined) return
+  const { replicas: before = 0 } = (from as Scaled).spec ?? {}
+  const { replicas = before, volumeClaimTemplates, persistentVolumeClaimRetentionPolicy } = (to as Scaled).spec ?? {}
+  const deletes = volumeClaimTemplates?.length && persistentVolumeClaimRetentionPolicy?.whenScaled === 'Delete'
+  if (!deletes || replicas >= before) return
+  const why = `StatefulSet ${name} goes from ${before} to ${replicas} replicas with \`whenScaled: Delete\`: Kubernetes deletes the volumes of the others, and no rollback brings them back`
+  if (!resource.isGuest || context.intent.kind === 'rollback') context.warnings.push(`${why}.`)
+  else {
+    const hint = `Set \`whenScaled: Retain\`. To delete the volumes, first run \`kubectl scale statefulset ${name} --replicas ${replicas}\`.`
+    context.obstacles.push({ resource: resource.id, code: 'ROLLOUT_IMMUTABLE', why, hint })
+  }
+}
+
+/**
+ * Refuses files that exchange every workload of a guest for others. They are usually those of a second application whose stack
+ * has the same name, and would delete the first.
+ */
+export function reviewExchange(context: PlanContext, removed: readonly string[]): void {
+  if (context.intent.kind === 'rollback' || context.owned === 'take') return
+  const [former, next] = [guestWorkloads(context.previous?.resources ?? []), guestWorkloads(context.rendered.resources)]
+  const [first] = former
+  if (first === undefined || next.length === 0 || !former.every((id) => removed.includes(id))) return
+  const names = former.map((id) => id.split('/').slice(-2).join(' '))
+  context.obstacles.push({
+    resource: first,
+    code: 'ROLLOUT_NAME_TAKEN',
+    why: `a stack of this name runs here already, and these files would delete all of its workloads: ${names.join(', ')}`,
+    hint: 'For a second application, change `name` in the stack file. To replace the workloads, pass `--force-conflicts`; renamed ones get new, empty volumes.',
+  })
+}
+
+function guestWorkloads(resources: readonly Resource[]): readonly string[] {
+  return resources.flatMap(({ id, isGuest }) =>
+    isGuest && /^apps\/v1\/(StatefulSet|Deployment|DaemonSet)\//.test(id) ? [id] : [],
+  )
+}
