@@ -197,6 +197,19 @@ describe('a diagnosis', () => {
 })
 
 describe('the paragraph', () => {
+  it('does not say that nothing of a component serves while another of its workloads does', () => {
+    const alone = input({ readiness: { state: 'failed', reason: 'CrashLoop', detail: 'exited with code 1.' } })
+    const write = (...ordinals: number[]) => {
+      const resources = (alone.observation?.resources ?? []).flatMap((all) =>
+        ordinals.map((at) => ({ ...all, id: at ? 'sim/other' : all.id, replicas: all.replicas.slice(at, at + 1) })),
+      )
+      const seen = { ...alone, observation: { atMs: 0, warnings: [], resources } }
+      return failureParagraph({ release: 7, operations: [], diagnosis: diagnoseFailure(seen), input: seen })
+    }
+    expect(write(0)).toContain('No replica of node')
+    expect(write(0, 1)).not.toContain('No replica of node')
+  })
+
   it('says what happened, where the rollout stopped, what still serves, and what was done', () => {
     const crashed = input({
       readiness: { state: 'failed', reason: 'CrashLoop', detail: 'exited with code 1.\n  last line' },

@@ -94,6 +94,9 @@ function servingSentence(
   const serving = observed.replicas
     .filter((replica) => serves(replica) && replica.name !== diagnosis.replica)
     .map((replica) => replica.name)
+  // Manifests and charts have several workloads in one component.
+  const siblings = observation?.resources.filter((one) => one !== observed && one.component === observed.component)
+  if (serving.length === 0 && siblings?.some(({ replicas }) => replicas.some(serves))) return ''
   if (serving.length === 0) return `No replica of ${observed.component} ${isOver ? 'was serving' : 'serves'}.`
   const chain = chains.find(({ resource }) => resource === failure.resource)
   const halt = chain && whyNoBlocks(chain)
