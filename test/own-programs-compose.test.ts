@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from 'node:child_process'
-import { mkdirSync, readFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { expect, type TestContext, test } from 'vitest'
 import { runnableImage } from '../packages/local/testing/containers.ts'
@@ -275,6 +275,41 @@ test('compose finds an anonymous volume that Windlass made, and down deletes one
   await place.done(['up', '--detach', '--yes'])
   expect((await place.done(['down', '--volumes', '--yes'])).stdout).toContain('everything was stopped')
   expect(volumes()).toBe(before)
+})
+
+test('a paused container, exchanged data, a copied home and a volume in use are reported as they are', async (context) => {
+  requireCompose(context)
+  const image = runnableImage(context, [node])
+  await using place = await Place.make()
+  await using copy = await Place.make()
+  const { project, docker } = engineOf(place)
+  const write = (mount: string) =>
+    place.write('compose.yaml', `services:\n  app: { ${sleeper(image)}, volumes: ["${mount}"] }\nvolumes: { db: {} }`)
+  const app = `${project}-app-1`
+  write('/data')
+  await place.done(['up', '--detach'])
+
+  docker('pause', app)
+  const paused = await place.run(['status'])
+  docker('unpause', app)
+  expect(paused.stdout).toContain('its container is paused')
+
+  write('db:/data')
+  expect((await place.done(['plan'])).stdout).toContain(
+    `gets the volume ${project}_db at /data. Its data is not copied`,
+  )
+
+  execFileSync('cp', ['-a', place.home, copy.directory])
+  expect((await copy.run(['status'])).stdout).not.toContain('second instance')
+  expect((await copy.run(['down', '--volumes', '--yes'])).stderr).toContain(`is a copy of ${place.home}`)
+  rmSync(copy.home, { recursive: true })
+
+  const volume = docker('inspect', '--format', '{{(index .Mounts 0).Name}}', app)
+  const holder = docker('create', '--volume', `${volume}:/held`, image, 'true')
+  const { stdout } = await place.run(['down', '--volumes', '--yes'])
+  docker('rm', holder)
+  docker('volume', 'rm', volume)
+  expect(stdout).toContain(`still has the volume ${volume} (another container uses it)`)
 })
 
 test('what a program writes to its settings after a rollback is not dropped unasked', async (context) => {

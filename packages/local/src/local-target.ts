@@ -233,7 +233,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
       return { ...rendered, resources: prepared.resources }
     },
 
-    remarks: () => [...secretRemarks, ...(prepared?.remarks ?? [])],
+    remarks: () => [...secretRemarks, ...(prepared?.remarks ?? []), ...(prepared?.projects.remarks ?? [])],
 
     notes: (directory) => [...codeNotes(home, directory), ...composeNotes(home, directory)],
 

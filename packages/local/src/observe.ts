@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import type { Observation, ObservedReplica, ObservedResource, Readiness } from '@windlass/target/observation'
 import { directoryChanges } from './files/directory-changes.ts'
 import { ensureHome, type Home } from './files/home.ts'
-import { measuredProcess } from './processes/containers.ts'
+import { isFrozen, measuredProcess } from './processes/containers.ts'
 import { isRunning, sumOfTree } from './processes/process-identity.ts'
 import { type DesiredReplica, type DesiredSet, readDesiredSets } from './state/desired-set.ts'
 import { type ReplicaStatus, readSetStatuses, type SetStatus } from './state/set-status.ts'
@@ -77,11 +77,13 @@ async function observeReplica(view: ReplicaView): Promise<ObservedReplica> {
   const measured = seen?.process ? measuredProcess(seen.process.pid, wanted?.launch.container) : undefined
   // How the run before the current one ended, unless it was stopped for a change.
   const exit = seen?.exits.findLast(({ cause }) => cause !== 'stopped')
+  const readiness = await readinessOf(view)
+  const isPaused = readiness.state === 'ready' && wanted?.launch.container && measured && isFrozen(measured)
   return {
     ordinal: wanted?.ordinal ?? seen?.ordinal ?? 0,
     name: wanted?.name ?? seen?.name ?? '',
     digest: digestOf(seen ?? wanted, desired),
-    readiness: await readinessOf(view),
+    readiness: isPaused ? progressing('Frozen', 'its container is paused', readiness.sinceMs) : readiness,
     restarts: seen?.restarts ?? 0,
     memoryBytes: measured && residentBytes(measured),
     lastEnd: exit && { atMs: exit.endedAtMs, detail: endInWords(exit) },

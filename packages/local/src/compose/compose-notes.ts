@@ -1,6 +1,7 @@
 import { relative } from 'node:path'
 import { ifReadable } from '../code/file-facts.ts'
 import type { Home } from '../files/home.ts'
+import { originalHomeOf } from '../state/container-records.ts'
 import { readDesiredSets } from '../state/desired-set.ts'
 import { hasEnded } from './engine-containers.ts'
 import { overlaysOf } from './mounted-files.ts'
@@ -16,6 +17,8 @@ export function composeNotes(home: Home, directory: string): readonly string[] {
   const [first] = replicas
   const foreign = (first && ifReadable(() => foreignContainers(home, first.runtime))) ?? []
   return replicas.flatMap(({ name, dataDirectory, compose }) => {
+    const original = originalHomeOf(dataDirectory)
+    if (original !== undefined) return [`${name} belongs to ${original}, of which this state directory is a copy.`]
     const copies = foreign.filter((found) => !hasEnded(found) && isCopyOf(found, compose, Number.POSITIVE_INFINITY))
     const files = overlaysOf(dataDirectory, compose.content).map(({ original }) => relative(directory, original))
     return [

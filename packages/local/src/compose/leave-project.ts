@@ -1,10 +1,11 @@
 import { join } from 'node:path'
 import type { ComposeContainer } from '@windlass/contract/container-settings'
+import { CodedError } from '@windlass/errors/coded-error'
 import { listFiles } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
 import { askRuntime, type ContainerRuntime } from '../processes/container-runtime.ts'
 import { ownContainers } from '../processes/containers.ts'
-import { containerOf } from '../state/container-records.ts'
+import { containerOf, originalHomeOf } from '../state/container-records.ts'
 import type { DesiredSet } from '../state/desired-set.ts'
 import { readVolumeRecord } from './compose-volumes.ts'
 import { composeLabels, hasEnded, labelOf, listContainers } from './engine-containers.ts'
@@ -72,25 +73,47 @@ function placeholderWords(compose: ComposeContainer, anonymous: Readonly<Record<
 
 /**
  * Call it before a removal, which may forget the projects. Returns a function that names what they have outside the release, such
- * as the services of other profiles: running containers, and with `delete` also stopped ones and volumes.
+ * as the services of other profiles: running containers, and with `delete` also stopped ones and volumes. Throws
+ * `LOCAL_TAKEOVER_REFUSED` in a copy of a home, where a removal would stop and delete nothing.
  */
 export function remainsOfProjects(home: Home): (volumes: 'keep' | 'delete') => readonly string[] {
-  const projects = new Map<string, ContainerRuntime>()
-  for (const directory of listFiles(home.data).map((name) => join(home.data, name))) {
+  const projects = new Map<string, { readonly runtime: ContainerRuntime; readonly unnamed: readonly string[] }>()
+  const directories = listFiles(home.data).map((name) => join(home.data, name))
+  for (const directory of directories) {
     const runtime = containerOf(directory)?.runtime
-    const project = runtime && readVolumeRecord(directory).project
-    if (project) projects.set(project, runtime)
+    if (runtime === undefined) continue
+    const { project, anonymous, replaced } = readVolumeRecord(directory)
+    const unnamed = [...(projects.get(project)?.unnamed ?? []), ...Object.values(anonymous), ...replaced]
+    if (project) projects.set(project, { runtime, unnamed })
   }
+  if (projects.size === 0) refuseCopiedHome(home, directories)
   return (volumes) =>
-    [...projects].flatMap(([project, runtime]) => {
+    [...projects].flatMap(([project, { runtime, unnamed }]) => {
       const containers = foreignContainers(home, runtime, project).filter(
         (found) => volumes === 'delete' || !hasEnded(found),
       )
-      const filter = `label=${composeLabels.project}=${project}`
-      const names = volumes === 'delete' ? askRuntime(runtime, ['volume', 'ls', '--quiet', '--filter', filter]) : ''
+      const listed = (...words: readonly string[]) => {
+        const names = volumes === 'delete' ? askRuntime(runtime, ['volume', 'ls', '--quiet', ...words]) : ''
+        return names ? names.split('\n') : []
+      }
+      const named = listed('--filter', `label=${composeLabels.project}=${project}`)
+      const held = listed().filter((name) => unnamed.includes(name) && !named.includes(name))
       return [
         ...containers.map((found) => `the ${hasEnded(found) ? 'stopped' : 'running'} container ${found.Name}`),
-        ...(names ? names.split('\n') : []).map((name) => `the volume ${name}`),
+        ...named.map((name) => `the volume ${name}`),
+        ...held.map((name) => `the volume ${name} (another container uses it)`),
       ]
     })
+}
+
+function refuseCopiedHome(home: Home, directories: readonly string[]): void {
+  const [original] = directories.flatMap((directory) => originalHomeOf(directory) ?? [])
+  if (original === undefined) return
+  throw new CodedError(
+    'LOCAL_TAKEOVER_REFUSED',
+    `${home.root} is a copy of ${original}, to which the containers and volumes still belong.`,
+    {
+      hint: 'Nothing was changed. Use the original with --home. For a second project, delete the copy and set COMPOSE_PROJECT_NAME.',
+    },
+  )
 }

@@ -13,6 +13,7 @@ import { readDesiredSets } from '../state/desired-set.ts'
 import type { HiddenValues } from '../state/hidden-values.ts'
 import { processSetOf } from '../state/render-desired.ts'
 import { readMounted, refuseLostWrites } from './mounted-files.ts'
+import { exchangedData } from './storage-conflicts.ts'
 import { findTakeover, refuseOtherFiles, type Takeover } from './takeover.ts'
 
 /** The containers of compose projects with their images and mounted files, by the names of their replicas. */
@@ -20,6 +21,8 @@ export interface PreparedProjects {
   readonly containers: ReadonlyMap<string, ComposeContainer>
   readonly mounted: readonly { readonly version: CodeVersion; readonly manifest: Manifest }[]
   readonly takeover: Takeover | undefined
+  /** Which services no longer find their data. */
+  readonly remarks: readonly string[]
 }
 
 interface PrepareOptions {
@@ -43,7 +46,7 @@ export async function prepareProjects(options: PrepareOptions): Promise<Prepared
     processSetOf(resource).replicas.flatMap(({ name, compose }) => (compose ? [[name, compose] as const] : [])),
   )
   const [first] = described
-  if (first === undefined) return { containers: new Map(), mounted: [], takeover: undefined }
+  if (first === undefined) return { containers: new Map(), mounted: [], takeover: undefined, remarks: [] }
   const runtime = findContainerRuntime(`${first[1].service} is a container`)
   const running = new Map(
     readDesiredSets(home).flatMap(({ applied }) => applied.map(({ name, launch }) => [name, launch])),
@@ -73,7 +76,12 @@ export async function prepareProjects(options: PrepareOptions): Promise<Prepared
     containers.set(name, { ...container, imageId: kept ? kept.imageId : image?.id, health, content })
   }
   const complete = withFollowed(containers)
-  return { containers: complete, mounted, takeover: findTakeover({ home, runtime, containers: complete, values }) }
+  const takeover = findTakeover({ home, runtime, containers: complete, values })
+  const remarks = described.flatMap(([name, container]) => {
+    const before = running.get(name)?.container?.compose
+    return before ? exchangedData(before, container) : []
+  })
+  return { containers: complete, mounted, takeover, remarks }
 }
 
 export function mountedVersion(replica: string, content: string | undefined): CodeVersion {

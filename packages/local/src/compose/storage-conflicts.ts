@@ -45,3 +45,19 @@ export function sharedData(found: EngineContainer, wanted: ComposeContainer): st
     ) ?? []
   return has && nameOf(has)
 }
+
+/** Says where a changed service no longer finds its data, since the files now mount something else there. */
+export function exchangedData(before: ComposeContainer, next: ComposeContainer): readonly string[] {
+  const placeOf = (mount: Mount) => {
+    if (mount.kind === 'text' || mount.options.includes('ro')) return undefined
+    if (mount.kind === 'path') return mount.source
+    return mount.name === undefined ? `the anonymous volume of ${mount.target}` : `the volume ${mount.name}`
+  }
+  const places = next.mounts.map(placeOf)
+  return before.mounts.flatMap((mount) => {
+    const had = placeOf(mount)
+    const gets = places[next.mounts.findIndex(({ target }) => target === mount.target)]
+    if (had === undefined || gets === undefined || places.includes(had)) return []
+    return [`${next.service} gets ${gets} at ${mount.target}. Its data is not copied, and stays in ${had}.`]
+  })
+}

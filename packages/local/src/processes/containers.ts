@@ -33,6 +33,15 @@ export function measuredProcess(client: number, container?: Container): number {
   return pid || client
 }
 
+/** Whether the control group of a process is frozen, as `docker pause` does it. */
+export function isFrozen(pid: number): boolean {
+  const read = (path: string) => readProc(() => readFileSync(path, 'utf8')) ?? ''
+  const groups = read(`/proc/${pid}/cgroup`)
+  const [first, unified] = [/^\d+:freezer:(.+)$/m, /^0::(.+)$/m].map((line) => line.exec(groups)?.[1])
+  if (first !== undefined) return read(`/sys/fs/cgroup/freezer${first}/freezer.state`).startsWith('FROZEN')
+  return unified !== undefined && read(`/sys/fs/cgroup${unified}/cgroup.events`).includes('frozen 1')
+}
+
 /** The IDs of the containers with the label of an owner. */
 export function ownContainers({ runtime, owner }: Container): string[] {
   const ids = askRuntime(runtime, ['ps', '--all', '--quiet', '--filter', `label=${ownerLabel}=${owner}`])

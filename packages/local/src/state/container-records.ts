@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { existsSync, mkdirSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { z } from 'zod'
 import { readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
@@ -16,6 +16,12 @@ export function containerOf(directory: string): z.infer<typeof containerSchema> 
   const found = readDocument(join(directory, containerRecord), containerRecordSchema)
   const isOurs = found?.directory === directory || !existsSync(join(found?.directory ?? '', containerRecord))
   return found && isOurs ? { runtime: found.runtime, name: found.name, owner: found.owner } : undefined
+}
+
+/** The home that still owns the container of compose in a data directory that was copied from there. */
+export function originalHomeOf(directory: string): string | undefined {
+  const found = readDocument(join(directory, containerRecord), containerRecordSchema)
+  return found?.owner === undefined || containerOf(directory) ? undefined : dirname(dirname(found.directory))
 }
 
 /** Removes the container of a replica, if it has one: it outlives a client that was killed. */
