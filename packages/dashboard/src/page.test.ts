@@ -176,6 +176,23 @@ test('does not start a plan that is out of date, and replaces one that was made 
   })
 })
 
+test('does not offer to scale what compose files, manifests or a chart define', async () => {
+  const source = simulatedSource(typical)
+  const overview: DashboardSource['live']['overview'] = async (signal) => {
+    const known = await source.live.overview(signal)
+    const components = known.components
+      .filter(({ name }) => name === 'node')
+      .flatMap((node) =>
+        ['chain', 'manifests', 'chart', 'compose', undefined].map((kind) => ({ ...node, name: `of-${kind}`, kind })),
+      )
+    return { ...known, components }
+  }
+  await withPage({ ...source, live: { ...source.live, overview } }, async () => {
+    await browser.page.getByRole('button', { name: 'Scale of-chain' }).waitFor()
+    expect(await browser.page.getByRole('button', { name: /^Scale/ }).count()).toBe(1)
+  })
+})
+
 test('leaves a number alone that is half typed, and starts nothing until it is valid', async () => {
   const source = simulatedSource(typical)
   const { page } = browser

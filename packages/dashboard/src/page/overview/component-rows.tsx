@@ -10,6 +10,8 @@ import { LogButton } from './log-button.tsx'
 
 const tones = { ready: 'good', progressing: 'busy', failed: 'bad', unknown: 'warn' } as const
 const words = { progressing: 'not ready yet', failed: 'failed', unknown: 'unknown' }
+/** Kinds without `replicas` in the stack file. The services and nodes that users' files define have no kind. */
+const withoutCount: ReadonlySet<string> = new Set(['job', 'manifests', 'chart', 'compose'])
 
 /** Replicas that serve, of those wanted: during an update there may be more. */
 export function readyReplicas({ wanted, replicas }: Component): number {
@@ -74,7 +76,7 @@ export function ComponentRows(options: {
           </td>
           <td class="detail">{releases.join(', ')}</td>
           <td>
-            {kind !== 'job' && component.phase !== 'new version' && (
+            {kind !== undefined && !withoutCount.has(kind) && component.phase !== 'new version' && (
               <ActionButton action={{ kind: 'scale', component: name, replicas: wanted }} label={`Scale ${name}`}>
                 Scale
               </ActionButton>
