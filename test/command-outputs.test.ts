@@ -40,7 +40,14 @@ test('a job hands its outputs to a service, which restarts when they change and 
   expect([failed.exitCode, failed.stdout]).toEqual([3, expect.stringContaining('did not write the output address')])
   expect(await given()).toBe('0x2 second-key')
 
-  await place.done(['rollback', '2'])
+  expect((await place.done(['history'])).stdout).toMatch(/^4 +deployed .* deploy, continuing 3 /m)
+  expect((await place.done(['rollback'])).stdout).toContain('the same as release 2')
+  expect(await given()).toBe('0x1 first-key')
+
+  place.write('deploy.cjs', writing({ address: '0x4', key: 'fourth-key' }))
+  place.write('indexer.cjs', 'process.exit(1)')
+  const halfway = await place.run(['deploy'])
+  expect([halfway.exitCode, halfway.stdout]).toEqual([3, expect.stringContaining('its changes to contracts stay')])
   expect(await given()).toBe('0x1 first-key')
   const records = readdirSync(join(place.home, 'records')).map((name) => place.read(`home/records/${name}`))
   expect(records.join()).not.toMatch(/first-key|second-key/)

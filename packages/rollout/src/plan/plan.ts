@@ -7,7 +7,10 @@ import type { FailedBefore } from './replica-state.ts'
 
 /** The purpose of a release: the kind of command that started it. */
 export const intentSchema = z.discriminatedUnion('kind', [
-  z.strictObject({ kind: z.literal('deploy') }),
+  z.strictObject({
+    kind: z.literal('deploy'),
+    completes: z.int().exactOptional().describe('Number of the release in which the same deploy ran its jobs first'),
+  }),
   z.strictObject({ kind: z.literal('set'), change: z.string().describe('What was set: `image of node to …`') }),
   z.strictObject({
     kind: z.literal('rollback'),

@@ -91,7 +91,8 @@ export async function readUsableReleases(options: HistoryOptions & { readonly go
     if (read.damaged && !releases.some(({ status }) => status === 'removed')) damaged.push(read.damaged)
     const { release } = read
     if (release) releases.unshift(release)
-    if (release?.status === 'deployed' && !followsFailed(release) && ++found === good) break
+    const isGood = release?.status === 'deployed' && !followsFailed(release) && !isHalfway(release, releases)
+    if (isGood && ++found === good) break
   }
   return { releases, damaged, nextNumber: numberAfter(names) }
 }
@@ -129,6 +130,13 @@ async function readRecord({ records, signal }: HistoryOptions, name: string): Pr
  */
 function followsFailed({ intent }: Release): boolean {
   return intent.kind === 'rollback' && intent.kept !== undefined
+}
+
+/** Whether the release was only a step of a deploy that went on. */
+function isHalfway({ number }: Release, releases: readonly Release[]): boolean {
+  return releases.some(
+    ({ intent, status }) => intent.kind === 'deploy' && intent.completes === number && status !== 'rolled-back',
+  )
 }
 
 /** One release with its journal and evidence; throws `ROLLOUT_RELEASE_UNKNOWN` if it is not stored. */
@@ -315,7 +323,7 @@ export function releaseSummary(release: Release, releases: readonly Release[]): 
 export function intentText({ intent }: Release): string {
   switch (intent.kind) {
     case 'deploy':
-      return 'deploy'
+      return intent.completes === undefined ? 'deploy' : `deploy, continuing ${intent.completes}`
     case 'set':
       return `set ${intent.change}`
     case 'rollback':
@@ -348,7 +356,8 @@ export function rollbackDestination(options: {
   const runs = isNewest && isKnown ? current : undefined
   const good = releases.filter(({ status }) => status === 'deployed')
   const applied = releases.slice(0, -1).findLast(({ status }) => status === 'applied')
-  const destination = good.length > 0 ? good.findLast((release) => release !== runs) : applied
+  const destination =
+    good.length > 0 ? good.findLast((release) => release !== runs && !isHalfway(release, releases)) : applied
   if (destination) return destination
   throw new CodedError('ROLLOUT_NO_DESTINATION', 'There is no earlier successful release to roll back to.', {
     hint: '`windlass history` lists all releases.',

@@ -10,6 +10,7 @@ import { deployStack } from './deploy-stack.ts'
 import { runningStack } from './wanted-stack.ts'
 
 type DeployOptions = Parameters<typeof deployStack>[0]
+type Deployed = Extract<DeployResult, { state: 'deployed' }>
 type Outputs = NonNullable<Stack['outputs']>
 
 /**
@@ -30,6 +31,13 @@ export async function deployWithOutputs(options: DeployOptions): Promise<DeployR
     (description ? parseStack(description).outputs : undefined) ?? {},
   )
   const done = new Set<string>()
+  /** The releases that this deploy has made for jobs. */
+  const stages: Deployed[] = []
+  const deployNext = async (next: Pick<DeployOptions, 'stack' | 'flags'>) => {
+    const completes = stages.at(-1)?.release.number
+    const intent = completes === undefined ? options.intent : ({ kind: 'deploy', completes } as const)
+    return withStages(await deployStack({ ...options, ...next, intent }), stages)
+  }
   for (;;) {
     const wanted = { ...stack, outputs }
     const planned = await deployStack({ ...options, stack: wanted, flags: { ...flags, dryRun: true } })
@@ -42,7 +50,7 @@ export async function deployWithOutputs(options: DeployOptions): Promise<DeployR
       return open.length === 0
         ? planned
         : { ...planned, plan: { ...planned.plan, warnings: [...planned.plan.warnings, announcement] } }
-    if (open.length === 0) return deployStack({ ...options, stack: checked(wanted) })
+    if (open.length === 0) return deployNext({ stack: checked(wanted), flags })
     const held = withDependants(wanted, users)
     const running = await runningStack(target.records, signal)
     const first = Object.keys(components).filter((name) => !held.has(name))
@@ -51,8 +59,9 @@ export async function deployWithOutputs(options: DeployOptions): Promise<DeployR
       outputs: { ...outputs, ...running?.outputs, ...pick(outputs, done) },
     }
     const component = first.filter((name) => flags.component?.includes(name) ?? true)
-    const result = await deployStack({ ...options, stack: stage, flags: { ...flags, component, wait: true } })
+    const result = await deployNext({ stack: stage, flags: { ...flags, component, wait: true } })
     if (result.state !== 'deployed' && result.state !== 'unchanged') return result
+    if (result.state === 'deployed') stages.push(result)
     const ran = open.filter((job) => !held.has(job))
     outputs = await withPresentOutputs(options, ran, outputs)
     for (const job of ran) done.add(job)
@@ -60,6 +69,17 @@ export async function deployWithOutputs(options: DeployOptions): Promise<DeployR
     if (lost !== undefined)
       throw unusable(`The outputs of ${lost} are gone.`, `Run it again with \`windlass restart ${lost}\`.`)
   }
+}
+
+/** Adds to a failure what the earlier releases of the same deploy have changed: undoing that would run the former jobs again. */
+function withStages(result: DeployResult, stages: readonly Deployed[]): DeployResult {
+  const last = stages.at(-1)
+  if (result.state !== 'rolled-back' || last === undefined) return result
+  const changes = stages.flatMap(({ plan }) => plan.operations).filter(({ kind }) => kind !== 'gate')
+  const changed = [...new Set(changes.map(({ component }) => component))].join(', ')
+  const stays = `Release ${last.release.number} is the first part of this deploy, so its changes to ${changed} stay. \`windlass history\` lists the releases before it.`
+  const paragraph = [result.release.paragraph ?? [], stays].flat().join('\n\n')
+  return { ...result, release: { ...result.release, paragraph } }
 }
 
 function pick(outputs: Outputs, jobs: ReadonlySet<string>): Outputs {
