@@ -52,3 +52,29 @@ test('a job hands its outputs to a service, which restarts when they change and 
   const records = readdirSync(join(place.home, 'records')).map((name) => place.read(`home/records/${name}`))
   expect(records.join()).not.toMatch(/first-key|second-key/)
 })
+
+test('a plan shows no output that a job will replace, and a deploy does not warn of its own first release', async () => {
+  await using place = await Place.make()
+  const describe = (address: string) => {
+    const run = [process.execPath, '-e']
+    const env = { GIVEN: '$(contracts.address)' }
+    const components = {
+      contracts: { kind: 'job', run: [...run, writing({ address })], files: [], outputs: ['address'] },
+      indexer: { kind: 'service', run: [...run, 'setInterval(() => {}, 1000)'], files: [], env },
+    }
+    place.write('windlass.yaml', JSON.stringify({ name: 'token', components }))
+  }
+  describe('0x1')
+  await place.done(['up', '--detach'])
+  describe('0x2')
+  await place.done(['deploy'])
+  await place.done(['rollback', '3'])
+  expect((await place.done(['plan'])).stdout).toMatch(/GIVEN.*0x2/)
+  describe('0x3')
+  expect((await place.done(['plan'])).stdout).not.toMatch(/GIVEN.*0x2/)
+
+  await place.done(['down', '--yes'])
+  const again = await place.done(['up', '--detach'])
+  expect(again.stdout).toContain('release 8 runs')
+  expect(again.stdout + again.stderr).not.toContain('takes back what release 7')
+})

@@ -5,6 +5,7 @@ import {
   mkdtempSync,
   readlinkSync,
   rmSync,
+  statSync,
   symlinkSync,
   utimesSync,
   writeFileSync,
@@ -69,12 +70,23 @@ test('the hash follows contents and executables, but not the place, times or wha
   const { hash } = await project(sources).read()
   const { at, write, read } = project({ ...sources, '.env': 'A=1' })
   utimesSync(at('a.md'), 1, 1)
-  chmodSync(at('a.md'), 0o600)
+  chmodSync(at('a.md'), statSync(at('a.md')).mode | 0o020)
   expect((await read()).hash).toBe(hash)
   chmodSync(at('a.md'), 0o700)
   const executable = (await read()).hash
   write('src/c.js', 'changed')
   expect(new Set([hash, executable, (await read()).hash]).size).toBe(3)
+})
+
+test.each([
+  ['a.md', 0o600, 0o644],
+  ['src', 0o700, 0o755],
+])('the hash changes when %s becomes readable for the user of a pod', async (path, closed, open) => {
+  const { at, read } = project(sources)
+  chmodSync(at(path), closed)
+  const { hash } = await read()
+  chmodSync(at(path), open)
+  expect((await read()).hash).not.toBe(hash)
 })
 
 test('a directory without instructions is refused', async () => {

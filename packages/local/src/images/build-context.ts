@@ -31,7 +31,7 @@ interface Entry {
 export interface BuildContext {
   readonly root: string
   readonly entries: readonly Entry[]
-  /** Of the names, the contents, and which files are executable; the same in every checkout. */
+  /** Of the names, the contents, and who may read and execute them; the same in every checkout that others may read. */
   readonly hash: string
 }
 
@@ -119,7 +119,8 @@ async function readContext(options: {
   const hash = createHash('sha256')
   for (const entry of entries) {
     await giveWay(signal)
-    hash.update(JSON.stringify([entry.path, entry.kind, contentOf(join(root, entry.path), entry)]))
+    const rights = entry.kind === 'link' ? 0 : entry.mode & 0o555
+    hash.update(JSON.stringify([entry.path, entry.kind, rights, contentOf(join(root, entry.path), entry)]))
   }
   return { root, entries, hash: hash.digest('hex') }
 }
@@ -131,9 +132,9 @@ function giveWay(signal: AbortSignal): Promise<void> {
 
 const chunk = Buffer.alloc(2 ** 18)
 
-function contentOf(path: string, { kind, mode }: Entry): string {
+function contentOf(path: string, { kind }: Entry): string {
   if (kind !== 'file') return kind === 'link' ? readlinkSync(path) : ''
-  const hash = createHash('sha256').update(mode & 0o100 ? 'x' : '-')
+  const hash = createHash('sha256')
   const file = openSync(path, 'r')
   try {
     for (let bytes = readSync(file, chunk); bytes > 0; bytes = readSync(file, chunk))

@@ -170,7 +170,7 @@ async function prepare(context: ProcedureOptions, wanted: WantedRelease, options
   })
   const kept = keepUnverified(planned, recovered ?? current, observation)
   const isReplaced = current !== undefined && intent.kind === 'deploy'
-  const takenBack = isReplaced ? await takenBackWarnings({ records, signal, running: current, description }) : []
+  const takenBack = isReplaced ? await takenBackWarnings({ records, signal, running: current, description, intent }) : []
   const returned = await returnWarnings({ records, signal }, releases)
   const plan: Plan = {
     ...kept,
@@ -212,6 +212,12 @@ function keepUnverified(plan: Plan, running: Pick<Release, 'rendered'> | undefin
   }
 }
 
+/** The releases that the same deploy has made so far. */
+function earlierParts(intent: Intent, releases: readonly Release[]): readonly Release[] {
+  const part = releases.find(({ number }) => intent.kind === 'deploy' && number === intent.completes)
+  return part ? [part, ...earlierParts(part.intent, releases)] : []
+}
+
 /** Number of earlier good releases that a description is compared with. */
 const comparedReleases = 4
 const shownFields = 3
@@ -225,15 +231,17 @@ export async function takenBackWarnings(options: {
   readonly signal: AbortSignal
   readonly running: Release
   readonly description: unknown
+  readonly intent: Intent
 }): Promise<readonly string[]> {
   const { running, description } = options
   const changes = new Map(fieldDifference({ from: running.description, to: description }).map((one) => [one.path, one]))
   if (running.description === null || changes.size === 0) return []
   const { releases } = await readUsableReleases({ ...options, good: comparedReleases })
   const good = releases.filter(({ status, number }) => status === 'deployed' && number <= running.number)
+  const own = earlierParts(options.intent, releases)
   return good.toReversed().flatMap((release, index, newestFirst) => {
     const before = newestFirst[index + 1]
-    if (before === undefined || before.description === null) return []
+    if (before === undefined || before.description === null || own.includes(release)) return []
     const fields = fieldDifference({ from: before.description, to: release.description })
       .filter(({ path, from }) => changes.has(path) && changes.get(path)?.to === from && from !== masked)
       .map(({ path }) => path)

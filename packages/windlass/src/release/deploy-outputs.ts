@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util'
 import { parseOutputs } from '@windlass/contract/job-outputs'
 import { CodedError } from '@windlass/errors/coded-error'
 import { latestRelease, readRecentReleases } from '@windlass/rollout/history'
@@ -46,13 +47,17 @@ export async function deployWithOutputs(options: DeployOptions): Promise<DeployR
     const open = jobs.filter((job) => !done.has(job) && (isApplied(job) || outputs[job] === undefined))
     const users = Object.keys(components).filter((name) => usedBy(name).some((job) => open.includes(job)))
     const announcement = `${open.join(', ')} runs first, in a release of its own. If its outputs change, these restart: ${users.join(', ')}.`
-    if (flags.dryRun)
-      return open.length === 0
-        ? planned
-        : { ...planned, plan: { ...planned.plan, warnings: [...planned.plan.warnings, announcement] } }
-    if (open.length === 0) return deployNext({ stack: checked(wanted), flags })
-    const held = withDependants(wanted, users)
+    if (open.length === 0) return flags.dryRun ? planned : deployNext({ stack: checked(wanted), flags })
     const running = await runningStack(target.records, signal)
+    if (flags.dryRun) {
+      // What these jobs wrote last is never passed on: they run first.
+      const shown = { ...outputs, ...pick(running?.outputs ?? {}, new Set(open)) }
+      const result = isDeepStrictEqual(shown, outputs)
+        ? planned
+        : await deployStack({ ...options, stack: { ...stack, outputs: shown } })
+      return { ...result, plan: { ...result.plan, warnings: [...result.plan.warnings, announcement] } }
+    }
+    const held = withDependants(wanted, users)
     const first = Object.keys(components).filter((name) => !held.has(name))
     const stage = {
       ...takeComponents(running, wanted, first),
