@@ -170,7 +170,9 @@ async function prepare(context: ProcedureOptions, wanted: WantedRelease, options
   })
   const kept = keepUnverified(planned, recovered ?? current, observation)
   const isReplaced = current !== undefined && intent.kind === 'deploy'
-  const takenBack = isReplaced ? await takenBackWarnings({ records, signal, running: current, description, intent }) : []
+  const takenBack = isReplaced
+    ? await takenBackWarnings({ records, signal, running: current, description, intent })
+    : []
   const returned = await returnWarnings({ records, signal }, releases)
   const plan: Plan = {
     ...kept,

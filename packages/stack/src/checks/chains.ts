@@ -23,7 +23,10 @@ export const checkChainSize = eachComponent(({ draft, system, name }) => {
       path: ['replicas'],
       severity: system.target === 'local' ? 'warning' : 'error',
       message: `with fewer than ${minNodes} nodes, the loss of one loses the quorum`,
-      hint: `Set at least ${minNodes} nodes for a network that shall survive it.`,
+      hint:
+        system.target === 'local'
+          ? `Set at least ${minNodes} nodes for a network that shall survive it.`
+          : `In a cluster, set at least ${minNodes} nodes.`,
     }
   const findings: StackFinding[] = others
     .filter(({ peer }) => peer === undefined)

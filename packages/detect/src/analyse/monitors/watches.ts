@@ -82,5 +82,10 @@ function valueText({ type, value }: Fields[number]): string {
   if (Array.isArray(value)) return `of ${value.length} items`
   const text = type === 'address' ? String(value).toLowerCase() : String(value)
   const shown = text.length > maxValueLength ? `${text.slice(0, maxValueLength)}…` : text
-  return type === 'string' ? JSON.stringify(shown) : shown
+  if (type !== 'string') return shown
+  // Anyone can log a text, and one that changes the direction of writing would reverse the rest of the alert.
+  return JSON.stringify(shown).replace(
+    /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu,
+    (one) => `\\u{${one.codePointAt(0)?.toString(16)}}`,
+  )
 }
