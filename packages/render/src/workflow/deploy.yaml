@@ -355,6 +355,13 @@ jobs:
           esac
           # The clusters before the one that has failed run the new release.
           if [ "$outcome" = rolled-back ] && grep -qs = "$RUNNER_TEMP/release"; then outcome=failed; fi
+          # A job with outputs has a release of its own, which stays if the next one fails.
+          if [ "$outcome" = rolled-back ] &&
+            npx --no windlass history --json --file "$STACK_FILE" --env "$ENVIRONMENT" |
+            jq --exit-status --arg before "$(cat "$RUNNER_TEMP/release")" \
+              '[.releases[] | select(.status == "deployed")] | last | .number // "" | tostring != $before' > /dev/null; then
+            outcome=failed
+          fi
           echo "outcome=$outcome" >> "$GITHUB_OUTPUT"
           exit "$code"
       - name: Verify

@@ -137,6 +137,21 @@ describe('a deploy', () => {
     expect(runner.run({ job: 'deploy', step: 'Deploy' })).toMatchObject({ exitCode: code, outputs: { outcome } })
   })
 
+  it.for([
+    { running: 4, outcome: 'rolled-back' },
+    { running: 5, outcome: 'failed' },
+  ])('that began at release 4 and was rolled back to $running: $outcome', ({ running, outcome }, { skip }) => {
+    skip(noJq, withoutJq)
+    runner.write('plan/arguments', 'deploy\nstacks/shop.yaml\n')
+    runner.write('release', '4\n')
+    const releases = [
+      { number: running, status: 'deployed' },
+      { number: running + 1, status: 'rolled-back' },
+    ]
+    runner.program('npx', `[ "$3" = history ] || exit 3; echo '${JSON.stringify({ releases })}'`)
+    expect(runner.run({ job: 'deploy', step: 'Deploy' })).toMatchObject({ exitCode: 3, outputs: { outcome } })
+  })
+
   it('is rolled back by a step only if it did not roll back itself and may have changed something', () => {
     const step = workflow.jobs['deploy']?.steps.find(({ name }) => name === 'Roll back')
     const outcomes: unknown = JSON.parse(/fromJSON\('(.*)'\)/.exec(step?.if ?? '')?.[1] ?? '')
