@@ -53,3 +53,11 @@ test('what the stack installs itself is not needed', () => {
     needsOf({ classes: { kind: 'manifests', objects }, api: { ...api, storage: { size: '1Gi', class: 'ssd' } } }),
   ).toEqual(['the storage driver disks.example.com: classes'])
 })
+
+test('Secrets that must exist are needed, also those for pulling images', () => {
+  const secrets = { key: { from: 'existing', name: 'prices', key: 'api-key' } } as const
+  expect(needsOf({ api: { ...api, secrets, pod: { pullSecrets: ['login'] } } })).toEqual([
+    'the Secret prices: api',
+    'the Secret login: api',
+  ])
+})

@@ -1,3 +1,4 @@
+import type { Component } from '@windlass/stack/component'
 import type { Stack } from '@windlass/stack/stack'
 import { providerOf } from '@windlass/target/kind-providers'
 import type { ICustomResourceDefinition } from 'kubernetes-models/apiextensions.k8s.io/v1'
@@ -21,14 +22,28 @@ export interface ClusterNeed {
 export function clusterNeeds(stack: Stack): readonly ClusterNeed[] {
   const { resources } = renderKubernetes({ stack })
   const installed = new Set(resources.flatMap(({ body }) => installedBy(body as KubernetesObject)))
-  const needed = resources.flatMap(({ component, body }) =>
-    neededBy(body as KubernetesObject).flatMap((what) => (installed.has(what) ? [] : [{ what, component }])),
-  )
+  const needed = [
+    ...resources.flatMap(({ component, body }) =>
+      neededBy(body as KubernetesObject).map((what) => ({ what, component })),
+    ),
+    ...Object.entries(stack.components).flatMap(([component, settings]) =>
+      secretsNamedBy(settings).map((name) => ({ what: `the Secret ${name}`, component })),
+    ),
+  ].filter(({ what }) => !installed.has(what))
   const needs = [...Map.groupBy(needed, ({ what }) => what)].map(([what, users]) => ({
     what,
     components: what === policyPlugin ? [] : [...new Set(users.map(({ component }) => component))],
   }))
   return stack.mesh === 'none' ? needs : [...needs, { what: `the service mesh ${stack.mesh}`, components: [] }]
+}
+
+/** The Secrets that a component expects in its namespace. */
+function secretsNamedBy(component: Component): readonly string[] {
+  const sources = 'secrets' in component ? Object.values(component.secrets) : []
+  return [
+    ...sources.flatMap((source) => (source.from === 'existing' ? [source.name] : [])),
+    ...('pod' in component ? (component.pod.pullSecrets ?? []) : []),
+  ]
 }
 
 const policyPlugin = 'a network plugin that enforces network policies (optional: without one, no connection is denied)'

@@ -50,7 +50,7 @@ const onCluster: RunChecks = async (described, mirrors, context, onOpened) => {
   await using target = await openClusterOf(described, context)
   onOpened(target)
   const signal = context.interruption.drain
-  const { stack, images } = await withImages(described, target, context)
+  const { stack, images, obstacles = [] } = await withImages(described, target, context, { findObstacles: true })
   const { mirrorOfRegistry } = await import('../images/ask-registry.ts')
   const registry = described.builds?.registry
   // Under the name that it has in the cluster, this machine cannot ask the registry.
@@ -63,6 +63,8 @@ const onCluster: RunChecks = async (described, mirrors, context, onOpened) => {
     secrets: secretPlaces(context),
     mirrors: registry ? [...mirrors, mirrorOfRegistry(registry)] : mirrors,
     built: images.filter(({ state }) => isRenamed || state === 'build').map(({ image }) => image),
+    // Only warnings: the deploy may run on another machine.
+    buildProblems: obstacles.map(({ message, hint }) => ({ state: 'warn', detail: message, remedy: hint })),
     signal,
   })
   return { description: target.description, checks }

@@ -150,6 +150,17 @@ test('a registry that is down refuses a deploy before any build, and a plan warn
   expect(stderr()).toContain('cannot be asked')
 })
 
+test('a preflight learns of a registry that is down, and of a builder that does not work', async () => {
+  const { provide, server, write } = await project({ web })
+  expect((await provide({ findObstacles: true })).obstacles).toEqual([])
+  server.close()
+  write('podman', '#!/bin/sh\nexit 1')
+  expect((await provide({ findObstacles: true })).obstacles).toMatchObject([
+    { code: 'WINDLASS_REGISTRY_UNUSABLE' },
+    { code: 'LOCAL_NO_BUILDER' },
+  ])
+})
+
 test.each(['file', 'helper'])('a registry that needs a login gets the one in a %s', async (form) => {
   const { host, provide, registry, write } = await project({ web })
   await provide({ build: true })

@@ -1,4 +1,5 @@
 import type { ClusterQuestions } from '@windlass/cluster/open-cluster'
+import { type CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { buildAndPush, findBuilder } from '@windlass/local/image-builder'
 import { latestRelease, readUsableReleases } from '@windlass/rollout/history'
 import { withImagesAt } from '@windlass/stack/references'
@@ -15,11 +16,14 @@ import { architectureLabel, openImages, type PlannedImage, planImage } from './p
 export interface StackImages {
   readonly stack: Stack
   readonly images: readonly ReportedImage[]
+  /** With `findObstacles`: what would stop a deploy from building and pushing the missing images. */
+  readonly obstacles?: readonly CodedError[]
 }
 
 export interface ImageOptions {
   /** Whether to build and push what is missing. Otherwise such an image has a tag, but no digest. */
   readonly build?: boolean
+  readonly findObstacles?: boolean
   readonly update?: boolean | undefined
   /** The only components to look at. */
   readonly only?: readonly string[] | undefined
@@ -39,7 +43,7 @@ interface BuiltStack {
 export async function provideImages(
   { stack, builds, place, records }: BuiltStack,
   context: CommandContext,
-  { build = false, update = false, only }: ImageOptions,
+  { build = false, findObstacles = false, update = false, only }: ImageOptions,
 ): Promise<StackImages> {
   const { registry } = builds
   const signal = context.interruption.drain
@@ -67,7 +71,20 @@ export async function provideImages(
     const image = `${registry.pull}/${name}${digest === undefined ? '' : `@${digest}`}`
     return { component, path, image, state: state === 'build' && build ? ('built' as const) : state }
   })
-  return completed(stack, images)
+  if (!findObstacles) return completed(stack, images)
+  const isBuilding = planned.some(({ state }) => state === 'build')
+  const obstacles = [...doubts.slice(0, 1), ...(isBuilding ? missingBuilder(context) : [])]
+  return { ...completed(stack, images), obstacles }
+}
+
+function missingBuilder({ environment }: CommandContext): readonly CodedError[] {
+  try {
+    findBuilder(environment, { mayRefuse: false })
+    return []
+  } catch (error) {
+    if (isCodedError(error)) return [error]
+    throw error
+  }
 }
 
 /** Returns the digests by name. Components that run the same program of Windlass share an image. */

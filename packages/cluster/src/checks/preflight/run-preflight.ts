@@ -31,6 +31,8 @@ export interface PreflightOptions {
   readonly mirrors: readonly RegistryMirror[]
   /** Images that are not looked for, because the deploy builds them if they are missing. */
   readonly built?: readonly string[]
+  /** Why this machine could not build or push them. */
+  readonly buildProblems?: readonly Problem[]
   readonly signal: AbortSignal
 }
 

@@ -7,11 +7,18 @@ import { type FoundImage, findImage, type RegistryMirror, registryCredentials } 
 import { type PodGroup, podGroups } from '../rendered-pods.ts'
 import { createdSecrets } from '../secrets-of-objects.ts'
 
+interface ImageOptions {
+  readonly mirrors: readonly RegistryMirror[]
+  readonly built?: readonly string[]
+  /** Why this machine could not build or push the images of `built`. */
+  readonly buildProblems?: readonly Problem[]
+}
+
 /** Checks that every image is in its registry, and that the pods may pull it. */
 export async function checkImages(
   facts: ClusterFacts,
   rendered: Rendered,
-  { mirrors, built = [] }: { readonly mirrors: readonly RegistryMirror[]; readonly built?: readonly string[] },
+  { mirrors, built = [], buildProblems = [] }: ImageOptions,
 ): Promise<CheckResult> {
   const { signal } = facts
   const uses: { readonly image: string; readonly by: string; readonly names: readonly string[] }[] = []
@@ -38,7 +45,7 @@ export async function checkImages(
       : []),
     ...(built.length > 0 ? [`The deploy builds ${new Set(built).size} of its own, unless its registry has them.`] : []),
   ]
-  return checkOf('images', findings.flat(), passed.join(' '))
+  return checkOf('images', [...findings.flat(), ...buildProblems], passed.join(' '))
 }
 
 /** Whether the content of a pull secret is unknown here: the user may not read it, or the release is to create it. */
