@@ -78,3 +78,47 @@ test('a plan shows no output that a job will replace, and a deploy does not warn
   expect(again.stdout).toContain('release 8 runs')
   expect(again.stdout + again.stderr).not.toContain('takes back what release 7')
 })
+
+test('a secret output that a failing job prints is masked, and an output that would arrive changed is refused', async () => {
+  await using place = await Place.make()
+  const components = {
+    contracts: {
+      kind: 'job',
+      run: [process.execPath, 'deploy.cjs'],
+      outputs: ['address'],
+      secretOutputs: ['key'],
+      retries: 0,
+    },
+    indexer: {
+      kind: 'service',
+      run: [process.execPath, '-e', 'setInterval(() => {}, 1000)'],
+      files: [],
+      env: { GIVEN: '$(contracts.address)' },
+    },
+  }
+  place.write('windlass.yaml', JSON.stringify({ name: 'token', components }))
+  const printing = "console.log('made', 'first-key'); process.exit(1)"
+  place.write('deploy.cjs', `${writing({ address: '0x1', key: 'first-key' })}; ${printing}`)
+  const failed = await place.run(['deploy'])
+  expect(failed.stdout).toContain('made ***')
+  const records = readdirSync(join(place.home, 'records')).map((name) => place.read(`home/records/${name}`))
+  expect([failed.stdout, failed.stderr, ...records].join()).not.toContain('first-key')
+
+  place.write('deploy.cjs', writing({ address: '$(WINDLASS_NAME)', key: 'second-key' }))
+  const refused = await place.run(['deploy'])
+  expect([refused.exitCode, refused.stderr]).toEqual([1, expect.stringContaining('address of contracts contains $$')])
+})
+
+test('commands about the running release work after the source of a job is gone', async () => {
+  await using place = await Place.make()
+  const job = { kind: 'job', run: [process.execPath, 'deploy.cjs'], outputs: ['address'] }
+  const described = (directory: string) =>
+    JSON.stringify({ name: 'token', components: { contracts: { ...job, directory } } })
+  place.write('windlass.yaml', described('.'))
+  place.write('deploy.cjs', writing({ address: '0x1' }))
+  await place.done(['up', '--detach'])
+  place.write('windlass.yaml', described('gone'))
+  expect((await place.run(['deploy'])).exitCode).toBe(64)
+  expect((await place.done(['status', '--env', 'local'])).stdout).toContain('contracts')
+  await place.done(['down', '--env', 'local', '--yes'])
+})

@@ -9,6 +9,7 @@ import { listFiles, readFileIfPresent } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
 import { type Launch, readDesiredSet } from './desired-set.ts'
 import { HiddenValues, hiddenValuesFile, storedHiddenValues } from './hidden-values.ts'
+import { writtenSecretOutputs } from './job-outputs.ts'
 
 /** A secret with its value, which exists only in memory and in its file. */
 export interface ResolvedSecret {
@@ -79,7 +80,10 @@ function readValue(secret: ProcessSecret, { component, environment }: Parameters
 export function maskSecrets(home: Home, text: string): string {
   const files = listFiles(home.secrets).filter((file) => file !== hiddenValuesFile)
   const values = files.flatMap((file) => readFileIfPresent(join(home.secrets, file)) ?? [])
-  return maskValues(maskValues(text, values, shortestMasked), storedHiddenValues(home))
+  return maskValues(
+    maskValues(text, [...values, ...writtenSecretOutputs(home)], shortestMasked),
+    storedHiddenValues(home),
+  )
 }
 
 const shortestMasked = 4

@@ -1,3 +1,4 @@
+import { secretOutputsVariable } from '@windlass/contract/job-outputs'
 import { variableOfKey } from '@windlass/contract/process-environment'
 import type { TrafficConfig } from '@windlass/contract/traffic-config'
 import type { Component, ComponentOf } from '@windlass/stack/component'
@@ -53,7 +54,9 @@ export function programProcesses(name: string, program: Program, { components, p
     program,
     container ? '/run/windlass-outputs' : `$(${variableOfKey('dataDir')})/outputs`,
   )
-  return { ...set, environment: { ...set.environment, ...outputs }, secretVariables: secretEnv }
+  const secretOutputs = program.kind === 'job' ? (program.secretOutputs ?? []) : []
+  const secretNames = secretOutputs.length > 0 ? { [secretOutputsVariable]: secretOutputs.join(',') } : undefined
+  return { ...set, environment: { ...set.environment, ...outputs, ...secretNames }, secretVariables: secretEnv }
 }
 
 type Called = readonly (readonly [string, Component])[]

@@ -4,7 +4,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { latestRelease, readRecentReleases } from '@windlass/rollout/history'
 import type { DeployResult } from '@windlass/rollout/release-context'
 import { componentSchema } from '@windlass/stack/component'
-import { jobsUsedBy, outputNamesOf, withOutputs } from '@windlass/stack/job-outputs'
+import { jobsUsedBy, outputNamesOf, usedOutputs, withOutputs } from '@windlass/stack/job-outputs'
 import { parseStack, type Stack } from '@windlass/stack/stack'
 import { takeComponents } from '@windlass/stack/with-components'
 import { deployStack } from './deploy-stack.ts'
@@ -46,7 +46,7 @@ export async function deployWithOutputs(options: DeployOptions): Promise<DeployR
       planned.plan.operations.some(({ kind, component }) => kind === 'apply' && component === job)
     const open = jobs.filter((job) => !done.has(job) && (isApplied(job) || outputs[job] === undefined))
     const users = Object.keys(components).filter((name) => usedBy(name).some((job) => open.includes(job)))
-    const announcement = `${open.join(', ')} runs first, in a release of its own. If its outputs change, these restart: ${users.join(', ')}.`
+    const announcement = `${open.join(', ')} ${open.length === 1 ? 'runs first, in a release of its own. If its' : 'run first. If their'} outputs change, these restart: ${users.join(', ')}.`
     if (open.length === 0) return flags.dryRun ? planned : deployNext({ stack: checked(wanted), flags })
     const running = await runningStack(target.records, signal)
     if (flags.dryRun) {
@@ -70,6 +70,7 @@ export async function deployWithOutputs(options: DeployOptions): Promise<DeployR
     const ran = open.filter((job) => !held.has(job))
     outputs = await withPresentOutputs(options, ran, outputs)
     for (const job of ran) done.add(job)
+    refuseExpanded({ ...stack, outputs: pick(outputs, done) })
     const lost = ran.find((job) => outputs[job] === undefined)
     if (lost !== undefined)
       throw unusable(`The outputs of ${lost} are gone.`, `Run it again with \`windlass restart ${lost}\`.`)
@@ -127,12 +128,23 @@ async function withPresentOutputs(
 
 /** Throws `WINDLASS_OUTPUT_UNUSABLE` if an output does not fit the setting that uses it. */
 function checked(stack: Stack): Stack {
+  refuseExpanded(stack)
   for (const [name, component] of Object.entries(withOutputs(stack).components)) {
     const [issue] = componentSchema.safeParse(component).error?.issues ?? []
     if (issue)
       throw unusable(`An output does not fit ${[name, ...issue.path].join('.')}: ${issue.message}.`, 'Correct the job.')
   }
   return stack
+}
+
+/** Both targets replace `$(NAME)` in variables and arguments, and Kubernetes `$$` too, so such an output would arrive changed. */
+function refuseExpanded({ components, outputs = {} }: Stack): void {
+  for (const { job, name, path } of Object.values(components).flatMap(usedOutputs))
+    if (path[0] !== 'config' && /\$\$|\$\(\w+\)/.test(outputs[job]?.[name] ?? ''))
+      throw unusable(
+        `The output ${name} of ${job} contains $$ or $(NAME), which would be replaced in \`${path[0]}\`.`,
+        'Let the job encode it, for example as base64.',
+      )
 }
 
 function unusable(message: string, hint: string): CodedError {

@@ -22,7 +22,8 @@ export async function openRunningTarget(
 }
 
 async function runningTargetOf({ file, env }: RunningFlags, context: CommandContext): Promise<OpenedTarget> {
-  if (file !== undefined) return openTarget((await loadWanted({ file, env }, context)).stack, context)
+  if (file !== undefined)
+    return openTarget((await loadWanted({ file, env, isSourceOptional: true }, context)).stack, context)
   if (env === undefined) return openLocalTarget(context)
   throw usageError(`--env ${env} needs a stack file.`, 'Pass the stack file with --file.')
 }
@@ -33,7 +34,7 @@ export async function stackOfRunning(
   target: OpenedTarget,
   context: CommandContext,
 ): Promise<Stack | undefined> {
-  if (file !== undefined) return (await loadWanted({ file, env }, context)).stack
+  if (file !== undefined) return (await loadWanted({ file, env, isSourceOptional: true }, context)).stack
   const signal = context.interruption.drain
   try {
     return await runningStack(target.records, signal)

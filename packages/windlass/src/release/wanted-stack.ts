@@ -20,6 +20,8 @@ interface WantedStack {
 
 interface WantedFlags extends ComposeFlags {
   readonly file: string | undefined
+  /** For commands about a running release, which has its code already: the sources that the file names may be missing. */
+  readonly isSourceOptional?: boolean
 }
 
 /**
@@ -55,8 +57,11 @@ export async function loadDescribed(flags: WantedFlags, context: CommandContext)
   refuseComposeFlags(flags)
   const signal = context.interruption.drain
   const loaded = await loadStack({ path, ...stackFiles, signal, environment: env })
-  if (!loaded.ok) throw invalidStack(loaded.problems)
-  return loaded
+  if (loaded.ok) return loaded
+  if (!flags.isSourceOptional) throw invalidStack(loaded.problems)
+  const withoutSources = await loadStack({ path, readFile: stackFiles.readFile, signal, environment: env })
+  if (!withoutSources.ok) throw invalidStack(loaded.problems)
+  return withoutSources
 }
 
 /**
