@@ -1,11 +1,9 @@
-import { join } from 'node:path'
 import type { ComposeContainer } from '@windlass/contract/container-settings'
 import { CodedError } from '@windlass/errors/coded-error'
-import { listFiles } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
 import { askRuntime, type ContainerRuntime } from '../processes/container-runtime.ts'
 import { ownContainers } from '../processes/containers.ts'
-import { containerOf, originalHomeOf } from '../state/container-records.ts'
+import { containerDirectories, containerOf, originalHomeOf } from '../state/container-records.ts'
 import type { DesiredSet } from '../state/desired-set.ts'
 import { readVolumeRecord } from './compose-volumes.ts'
 import { composeLabels, hasEnded, labelOf, listContainers } from './engine-containers.ts'
@@ -78,7 +76,7 @@ function placeholderWords(compose: ComposeContainer, anonymous: Readonly<Record<
  */
 export function remainsOfProjects(home: Home): (volumes: 'keep' | 'delete') => readonly string[] {
   const projects = new Map<string, { readonly runtime: ContainerRuntime; readonly unnamed: readonly string[] }>()
-  const directories = listFiles(home.data).map((name) => join(home.data, name))
+  const directories = containerDirectories(home)
   for (const directory of directories) {
     const runtime = containerOf(directory)?.runtime
     if (runtime === undefined) continue

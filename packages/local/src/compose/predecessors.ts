@@ -2,12 +2,12 @@ import { join } from 'node:path'
 import type { ComposeContainer } from '@windlass/contract/container-settings'
 import { CodedError } from '@windlass/errors/coded-error'
 import { z } from 'zod'
-import { listFiles, writeFileAtomic } from '../files/atomic-file.ts'
+import { writeFileAtomic } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
 import { readDocument } from '../files/json-document.ts'
 import { askRuntime, type ContainerRuntime, commandRuntime } from '../processes/container-runtime.ts'
 import { ownerLabel } from '../processes/containers.ts'
-import { containerOf } from '../state/container-records.ts'
+import { containerDirectories, containerOf } from '../state/container-records.ts'
 import { composeLabels, type EngineContainer, hasEnded, labelOf, listContainers } from './engine-containers.ts'
 
 /*
@@ -45,7 +45,7 @@ export function recordPredecessors(directory: string, found: readonly Predecesso
 
 /** The containers of compose, and of other state directories, that this one has not started. */
 export function foreignContainers(home: Home, runtime: ContainerRuntime, project?: string): readonly EngineContainer[] {
-  const owners = new Set(listFiles(home.data).flatMap((name) => containerOf(join(home.data, name))?.owner ?? []))
+  const owners = new Set(containerDirectories(home).flatMap((directory) => containerOf(directory)?.owner ?? []))
   const filter = `label=${composeLabels.project}${project === undefined ? '' : `=${project}`}`
   return listContainers(runtime, [filter]).filter(
     (one) => labelOf(one, composeLabels.isOneOff) !== 'True' && !owners.has(labelOf(one, ownerLabel) ?? ''),

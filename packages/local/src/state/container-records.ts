@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { existsSync, mkdirSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { z } from 'zod'
-import { readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
+import { listFiles, readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
 import { readDocument } from '../files/json-document.ts'
 import type { ContainerRuntime } from '../processes/container-runtime.ts'
@@ -10,6 +10,13 @@ import { containerSchema, removeContainer } from '../processes/containers.ts'
 
 const containerRecordSchema = containerSchema.extend({ directory: z.string() })
 const containerRecord = 'container.json'
+
+/** The data directories that have a container on record. Files of others may lie between them. */
+export function containerDirectories(home: Home): readonly string[] {
+  return listFiles(home.data)
+    .map((name) => join(home.data, name))
+    .filter((directory) => existsSync(join(directory, containerRecord)))
+}
 
 /** The container of a replica, by its data directory. That of a copied home still belongs to the original. */
 export function containerOf(directory: string): z.infer<typeof containerSchema> | undefined {
