@@ -1,3 +1,5 @@
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { Place } from './harness/place.ts'
 
@@ -13,7 +15,7 @@ test('the words that people know from compose and kubectl work', async () => {
   place.write('web.cjs', program)
   await place.done(['check', '-f', 'windlass.yaml'])
 
-  const up = await place.run(['up', '-d', '--timeout', '5m'], { environment: { WINDLASS_PROGRESS: 'json' } })
+  const up = await place.run(['up', '-d', '--timeout', '4m30s'], { environment: { WINDLASS_PROGRESS: 'json' } })
   expect(up.stdout).toContain('all gates passed')
   expect(
     up.stderr
@@ -32,8 +34,28 @@ test('the words that people know from compose and kubectl work', async () => {
   )
   expect((await place.run(['check', 'ssh.yaml'])).stdout).toContain('or write local instead of the map')
   expect((await place.done(['logs', '--since', '10m'])).stdout).toMatch(/^web-0 \| \S+ just now\n$/)
+  expect((await place.done(['logs', '--since', '1h30m'])).stdout).toContain('an hour ago')
   const ran = await place.run(['exec', 'web', '--', 'sh', '-c', 'echo "$GREETING" --json; ls web.cjs; exit 7'])
   expect(ran).toMatchObject({ exitCode: 7, stdout: 'hello --json\nweb.cjs\n' })
   expect((await place.run(['deploy', 'production'])).stderr).toContain('--env production')
   await place.done(['down', '-v', '--yes'])
+})
+
+test('a command with the file of another stack leaves the release and its data alone', async () => {
+  await using place = await Place.make()
+  const components = { web: { kind: 'service', run: [process.execPath, 'web.cjs'] } }
+  place.write('windlass.yaml', JSON.stringify({ name: 'shop', components }))
+  place.write('blog.yaml', JSON.stringify({ name: 'blog', components }))
+  place.write('web.cjs', program)
+  await place.done(['up', '-d'])
+  const refused = { exitCode: 1, stderr: expect.stringContaining('is of the stack shop, not blog') }
+  expect(await place.run(['status', 'blog.yaml'])).toMatchObject(refused)
+  expect(await place.run(['down', '--file', 'blog.yaml', '--yes'])).toMatchObject(refused)
+  expect((await place.done(['down', '--file', 'windlass.yaml', '--yes'])).stdout).toContain('everything is stopped')
+
+  await place.done(['down', '--file', 'blog.yaml', '--yes'])
+  expect(await place.run(['down', '--file', 'blog.yaml', '-v', '--yes'])).toMatchObject(refused)
+  expect(existsSync(join(place.home, 'data/web-0'))).toBe(true)
+  await place.done(['down', '--file', 'windlass.yaml', '-v', '--yes'])
+  expect(existsSync(join(place.home, 'data/web-0'))).toBe(false)
 })

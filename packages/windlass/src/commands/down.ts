@@ -10,7 +10,7 @@ export async function down(
   context: CommandContext,
 ): Promise<CommandResult> {
   if (options.leave) return (await import('../release/adopt/leave.ts')).leave(options, context)
-  await using target = await openRunningTarget(options, context, 'down')
+  await using target = await openRunningTarget({ ...options, deletesData: options.volumes }, context, 'down')
   const question = options.volumes
     ? 'Stop everything and DELETE ALL DATA, including the history?'
     : 'Stop everything? Data is kept.'

@@ -96,16 +96,16 @@ export function positiveNumber(text: string): number {
 
 const unitMs: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 }
 
-/** `30s`, `10m`, `1h` or `30d` in milliseconds. */
+/** `30s`, `10m`, `1h30m` or `30d` in milliseconds. */
 export function milliseconds(text: string): number {
-  const [, count, unit = ''] = /^(\d+)([smhd])$/.exec(text) ?? []
-  if (count === undefined) throw new InvalidArgumentError('It is not a duration such as 30s, 10m, 1h or 30d.')
-  return Number(count) * (unitMs[unit] ?? 0)
+  if (!/^(\d+[smhd])+$/.test(text)) throw new InvalidArgumentError('It is not a duration such as 30s, 10m, 1h or 30d.')
+  const parts = [...text.matchAll(/(\d+)([smhd])/g)]
+  return parts.reduce((sum, [, count, unit = '']) => sum + Number(count) * (unitMs[unit] ?? 0), 0)
 }
 
 /** A number of seconds, or a duration with a unit. */
 export function seconds(text: string): number {
-  return positiveNumber(/^\d+[a-z]$/.test(text) ? String(milliseconds(text) / 1_000) : text)
+  return positiveNumber(/^\d.*[a-z]$/.test(text) ? String(milliseconds(text) / 1_000) : text)
 }
 
 /**

@@ -1,4 +1,6 @@
-import type { Stack } from '@windlass/stack/stack'
+import { CodedError } from '@windlass/errors/coded-error'
+import { expectedRelease, latestRelease, readRecentReleases } from '@windlass/rollout/history'
+import { parseStack, type Stack } from '@windlass/stack/stack'
 import { type CommandContext, usageError } from '../command.ts'
 import { openLocalTarget, openTarget, sayTarget } from '../target/open-target.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
@@ -8,6 +10,8 @@ import { loadWanted, runningStack } from './wanted-stack.ts'
 export interface RunningFlags {
   readonly file?: string | undefined
   readonly env?: string | undefined
+  /** Whether the command deletes data, which a stopped stack has too. */
+  readonly deletesData?: boolean
 }
 
 /** The target of the release that a command is about, which its first line names after the `words` of the command. */
@@ -21,11 +25,38 @@ export async function openRunningTarget(
   return target
 }
 
-async function runningTargetOf({ file, env }: RunningFlags, context: CommandContext): Promise<OpenedTarget> {
-  if (file !== undefined)
-    return openTarget((await loadWanted({ file, env, isSourceOptional: true }, context)).stack, context)
+async function runningTargetOf(flags: RunningFlags, context: CommandContext): Promise<OpenedTarget> {
+  const { file, env } = flags
+  if (file !== undefined) {
+    const { stack } = await loadWanted({ file, env, isSourceOptional: true }, context)
+    if (stack.target === 'local') await refuseOtherStack(stack, flags, context)
+    return openTarget(stack, context)
+  }
   if (env === undefined) return openLocalTarget(context)
   throw usageError(`--env ${env} needs a stack file.`, 'Pass the stack file with --file.')
+}
+
+/** A cluster keeps releases by the name of their stack, but all stack files of a directory share one state directory. */
+async function refuseOtherStack(
+  { name }: Stack,
+  { deletesData }: RunningFlags,
+  context: CommandContext,
+): Promise<void> {
+  const signal = context.interruption.drain
+  await using target = await openLocalTarget(context)
+  const owner = await readRecentReleases({ records: target.records, signal })
+    .then((releases) => (deletesData ? latestRelease(releases) : expectedRelease(releases))?.description)
+    .then((description) => (description ? parseStack(description).name : undefined))
+    // The commands that repair or report a damaged history must still start.
+    .catch(() => signal.throwIfAborted())
+  if (owner === undefined || owner === name) return
+  throw new CodedError(
+    'WINDLASS_OTHER_STACK',
+    `The release in ${context.home} is of the stack ${owner}, not ${name}.`,
+    {
+      hint: `If you mean ${owner}, name no stack file and no environment. Otherwise pass the --home of ${name}.`,
+    },
+  )
 }
 
 /** The running release's description: from `file`, else from the history; `undefined` if that is unreadable. */
