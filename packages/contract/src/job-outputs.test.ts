@@ -21,3 +21,9 @@ test.each(['id=-----BEGIN KEY-----\nprivate\n-----END KEY-----\n', 'id=c2VjcmV0\
 test.each(['', 'id=', '{"id": null}', '{"id": {}}', '{"id": '])('%j has no output', (text) => {
   expect(parseOutputs(text, ['id'])).toEqual({ problem: expect.stringContaining('did not write the output id') })
 })
+
+test('invalid JSON is named as the cause, without its text', () => {
+  expect(parseOutputs('{"id": 0x12}', ['id'])).toEqual({
+    problem: expect.stringMatching(/names: [a-z ]+ not valid JSON$/),
+  })
+})

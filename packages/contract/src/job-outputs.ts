@@ -17,7 +17,7 @@ export function parseOutputs(
 ): { readonly values: Readonly<Record<string, string>> } | { readonly problem: string } {
   if (Buffer.byteLength(text ?? '') >= mostOutputBytes)
     return { problem: `wrote ${mostOutputBytes} bytes of outputs or more` }
-  const { values, strayLine } = writtenOutputs(text, names)
+  const { values, strayLine, isInvalidJson } = writtenOutputs(text, names)
   if (strayLine !== undefined)
     return {
       problem: `wrote outputs whose line ${strayLine} is not NAME=VALUE; a value of several lines needs a JSON object`,
@@ -25,16 +25,24 @@ export function parseOutputs(
   const textOf = (name: string) => values.get(name) ?? ''
   const missing = names.filter((name) => textOf(name) === '')
   if (missing.length === 0) return { values: Object.fromEntries(names.map((name) => [name, textOf(name)])) }
-  return { problem: `did not write the output ${missing.join(', ')} to the file that ${outputsFileVariable} names` }
+  const problem = `did not write the output ${missing.join(', ')} to the file that ${outputsFileVariable} names`
+  return { problem: isInvalidJson ? `${problem}: what it wrote is not valid JSON` : problem }
 }
 
 /** All values in a file of outputs, and the number of the first line that may be the rest of the value above it. */
 export function writtenOutputs(
   text: string | undefined,
   names: readonly string[],
-): { readonly values: ReadonlyMap<string, string>; readonly strayLine?: number | undefined } {
+): {
+  readonly values: ReadonlyMap<string, string>
+  readonly strayLine?: number | undefined
+  readonly isInvalidJson?: boolean
+} {
   const written = (text ?? '').replace(/^\ufeff/, '')
-  if (written.trimStart().startsWith('{')) return { values: valuesOfJson(written) }
+  if (written.trimStart().startsWith('{')) {
+    const values = valuesOfJson(written)
+    return values ? { values } : { values: new Map(), isInvalidJson: true }
+  }
   const values = new Map<string, string>()
   let strayLine: number | undefined
   for (const [index, line] of written.split(/\r?\n/).entries()) {
@@ -48,13 +56,13 @@ export function writtenOutputs(
 }
 
 /** Numbers keep the digits that were written: amounts and ids do not fit into a double. */
-function valuesOfJson(text: string): ReadonlyMap<string, string> {
+function valuesOfJson(text: string): ReadonlyMap<string, string> | undefined {
   const asText = (_: string, value: unknown, written?: { readonly source?: string }) =>
     typeof value === 'number' || typeof value === 'boolean' ? written?.source : value
   try {
     const entries = Object.entries(Object(JSON.parse(text, asText)))
     return new Map(entries.flatMap(([name, value]) => (typeof value === 'string' ? [[name, value.trim()]] : [])))
   } catch {
-    return new Map()
+    return undefined
   }
 }

@@ -45,6 +45,12 @@ test.each([
   expect((await project({ ...sources, '.dockerignore': patterns }).listed()).join(' ')).toBe(left)
 })
 
+test('a .dockerignore as PowerShell writes it is refused, because it would keep nothing out', async () => {
+  const { at, read } = project(sources)
+  writeFileSync(at('.dockerignore'), '\uFEFFdocs\r\n', 'utf16le')
+  await expect(read()).rejects.toThrow('.dockerignore seems to be UTF-16')
+})
+
 test('secrets stay out even if .dockerignore asks for them', async () => {
   const secrets = { '.env': '', 'web/.env.production': '', '.windlass/secrets/a': '', 'keys/token': '' }
   const { listed } = project({ ...secrets, Dockerfile: '', 'keys/public': '', '.dockerignore': '!**\n!.env' })

@@ -66,6 +66,8 @@ export async function readSources(options: {
     ]
     const lists = [`${file}.dockerignore`, ...ignoreFiles.map((name) => join(root, name))]
     const own = lists.map(readFileIfPresent).find((text) => text !== undefined) ?? ''
+    // No pattern would match, and the files that it is meant to keep out would be pushed.
+    if (own.includes('\0')) throw new Error(`${lists.find(existsSync)} seems to be UTF-16; save it as UTF-8.`)
     const unneeded = options.unneeded.flatMap(inContext).map((path) => path.replaceAll(/[*?[\\!#]/g, '\\$&'))
     const patterns = ignorePatterns(['**/.git', ...unneeded, ...own.replace(/^\uFEFF/, '').split('\n')])
     // The engine must not apply an ignore file to the copy: it may choose another one.

@@ -60,7 +60,7 @@ export function addDescribingCommands(program: Command, run: Run): void {
     .action(run(async () => ofStackFile((await import('../commands/render.ts')).render)))
 
   describing(program.command('keys'))
-    .option('--env <name>', 'environment (default: local, or the first one)')
+    .option('--env <name>', 'environment (default: local)')
     .option('--component <name>', 'name of the chain, if there are several')
     .option('--output <directory>', 'directory for keys that go into a Secret of the cluster')
     .description('create an identity key for each node of a chain')
