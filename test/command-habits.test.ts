@@ -44,7 +44,14 @@ test('the words that people know from compose and kubectl work', async () => {
 test('a command with the file of another stack leaves the release and its data alone', async () => {
   await using place = await Place.make()
   const components = { web: { kind: 'service', run: [process.execPath, 'web.cjs'] } }
-  place.write('windlass.yaml', JSON.stringify({ name: 'shop', components }))
+  place.write(
+    'windlass.yaml',
+    JSON.stringify({
+      name: 'shop',
+      components,
+      environments: { local: { target: 'local' }, trial: { target: 'local' } },
+    }),
+  )
   place.write('blog.yaml', JSON.stringify({ name: 'blog', components }))
   place.write('web.cjs', program)
   await place.done(['up', '-d'])
@@ -55,6 +62,7 @@ test('a command with the file of another stack leaves the release and its data a
 
   await place.done(['down', '--file', 'blog.yaml', '--yes'])
   expect(await place.run(['down', '--file', 'blog.yaml', '-v', '--yes'])).toMatchObject(refused)
+  expect((await place.run(['down', '--env', 'trial', '-v', '--yes'])).stderr).toContain('environment local, not trial')
   expect(existsSync(join(place.home, 'data/web-0'))).toBe(true)
   await place.done(['down', '--file', 'windlass.yaml', '-v', '--yes'])
   expect(existsSync(join(place.home, 'data/web-0'))).toBe(false)

@@ -39,24 +39,31 @@ async function runningTargetOf(flags: RunningFlags, context: CommandContext): Pr
 /** A cluster keeps releases by the name of their stack, but all stack files of a directory share one state directory. */
 async function refuseOtherStack(
   { name }: Stack,
-  { deletesData }: RunningFlags,
+  { env, deletesData }: RunningFlags,
   context: CommandContext,
 ): Promise<void> {
   const signal = context.interruption.drain
   await using target = await openLocalTarget(context)
   const owner = await readRecentReleases({ records: target.records, signal })
     .then((releases) => (deletesData ? latestRelease(releases) : expectedRelease(releases))?.description)
-    .then((description) => (description ? parseStack(description).name : undefined))
+    .then((description) => (description ? parseStack(description) : undefined))
     // The commands that repair or report a damaged history must still start.
     .catch(() => signal.throwIfAborted())
-  if (owner === undefined || owner === name) return
-  throw new CodedError(
-    'WINDLASS_OTHER_STACK',
-    `The release in ${context.home} is of the stack ${owner}, not ${name}.`,
-    {
-      hint: `If you mean ${owner}, name no stack file and no environment. Otherwise pass the --home of ${name}.`,
-    },
-  )
+  if (!owner) return
+  if (owner.name !== name)
+    throw otherRelease(`the stack ${owner.name}, not ${name}`, `Otherwise pass the --home of ${name}.`, context)
+  if (deletesData && env !== undefined && owner.environment !== env)
+    throw otherRelease(
+      `the environment ${owner.environment}, not ${env}`,
+      'Local environments share their data unless each has its own --home.',
+      context,
+    )
+}
+
+function otherRelease(whose: string, remedy: string, { home }: CommandContext): CodedError {
+  return new CodedError('WINDLASS_OTHER_STACK', `The release in ${home} is of ${whose}.`, {
+    hint: `If you mean that release, name no stack file and no environment. ${remedy}`,
+  })
 }
 
 /** The running release's description: from `file`, else from the history; `undefined` if that is unreadable. */
