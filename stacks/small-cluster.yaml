@@ -43,3 +43,4 @@ environments:
           storage: { size: 1Gi }
         detector:
           resources: { requests: { cpu: 50m, memory: 192Mi }, limits: { cpu: "1", memory: 768Mi } }
+          storage: { size: 1Gi } # keeps its alerts, models and history when it restarts

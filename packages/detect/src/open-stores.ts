@@ -6,6 +6,7 @@ import type { AnomalyStore, AnomalyStoreOptions } from './store/anomaly-store.ts
 import { LabelStore } from './store/label-store.ts'
 import type { RedisState } from './store/redis/redis-connection.ts'
 import type { SharedCache } from './store/redis/shared-cache.ts'
+import { keepAcrossRestarts } from './store/saved-anomalies.ts'
 import { type SnapshotStore, snapshotFiles } from './store/snapshot-store.ts'
 
 const hourSeconds = 60 * 60
@@ -36,14 +37,18 @@ export async function openStores({ config, logger, now, onEvicted }: OpenStoresO
   const { name, dataDir, redis } = config
   const bounds = { maxSize: config.buffer.maxSize, ttlMs: config.buffer.ttlSeconds * 1000, now, onEvicted }
   const files = snapshotFiles({ directory: join(dataDir, 'history') })
-  if (redis === undefined)
+  if (redis === undefined) {
+    const labels = await LabelStore.open({ directory: dataDir, now, logger })
+    const anomalies = new AnomalyBuffer(bounds)
+    const kept = await keepAcrossRestarts(anomalies, join(dataDir, 'history'), logger)
     return {
-      anomalies: new AnomalyBuffer(bounds),
+      anomalies,
       snapshots: { kafka: files, node: files },
-      labels: await LabelStore.open({ directory: dataDir, now, logger }),
+      labels,
       redisState: () => undefined,
-      [Symbol.asyncDispose]: async () => {},
+      [Symbol.asyncDispose]: () => kept[Symbol.asyncDispose](),
     }
+  }
   // Import lazily: the Redis client is not always needed.
   const { RedisConnection } = await import('./store/redis/redis-connection.ts')
   const { RedisAnomalies } = await import('./store/redis/redis-anomalies.ts')
