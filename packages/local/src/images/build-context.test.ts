@@ -52,7 +52,13 @@ test('a .dockerignore as PowerShell writes it is refused, because it would keep 
 })
 
 test('secrets stay out even if .dockerignore asks for them', async () => {
-  const secrets = { '.env': '', 'web/.env.production': '', '.windlass/secrets/a': '', 'keys/token': '' }
+  const secrets = {
+    '.env': '',
+    'gha-creds-0a1b.json': '',
+    'web/.env.production': '',
+    '.windlass/secrets/a': '',
+    'keys/token': '',
+  }
   const { listed } = project({ ...secrets, Dockerfile: '', 'keys/public': '', '.dockerignore': '!**\n!.env' })
   expect(await listed()).toEqual(['Dockerfile', 'keys/public'])
 })
@@ -97,4 +103,10 @@ test.each([
 
 test('a directory without instructions is refused', async () => {
   await expect(project({ 'a.js': '' }).read()).rejects.toThrow('has no Dockerfile or Containerfile')
+})
+
+test('the file behind a link named .env stays out', async () => {
+  const { at, listed } = project({ Dockerfile: '', 'config/production': 'KEY=secret' })
+  symlinkSync('config/production', at('.env.local'))
+  expect(await listed()).toEqual(['Dockerfile'])
 })

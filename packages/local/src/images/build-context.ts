@@ -17,6 +17,7 @@ import { join, relative, resolve } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { CodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
+import { fileAt } from '../code/file-facts.ts'
 import { readFileIfPresent } from '../files/atomic-file.ts'
 import { type IgnorePatterns, ignorePatterns } from './ignore-patterns.ts'
 
@@ -38,7 +39,8 @@ export interface BuildContext {
 const ignoreFiles = ['.containerignore', '.dockerignore']
 
 /**
- * Reads the sources of a user's image. `secrets`, `.windlass` and `.env*` are always left out. `unneeded` and `.git`, which
+ * Reads the sources of a user's image. `secrets`, `.windlass`, `.env*` and the credentials that Google's login writes into the
+ * checkout of a workflow are always left out. `unneeded` and `.git`, which
  * change while the program does not, are left out unless the ignore file has an exception for them.
  *
  * Throws `LOCAL_BUILD_FAILED` if there are no instructions, or a file cannot be read.
@@ -72,7 +74,8 @@ export async function readSources(options: {
     const patterns = ignorePatterns(['**/.git', ...unneeded, ...own.replace(/^\uFEFF/, '').split('\n')])
     // The engine must not apply an ignore file to the copy: it may choose another one.
     const barred = new Set([...options.secrets.flatMap(inContext), ...ignoreFiles])
-    const isBarred = (path: string) => barred.has(path) || /(^|\/)(\.windlass|\.env[^/]*)$/.test(path)
+    const isBarred = (path: string) =>
+      barred.has(path) || /(^|\/)(\.windlass|\.env[^/]*|gha-creds-\w+\.json)$/.test(path)
     const context = await readContext({ root, patterns, isBarred, signal })
     return { instructions: readFileIfPresent(file) ?? '', context }
   } catch (error) {
@@ -100,12 +103,15 @@ async function readContext(options: {
   readonly signal: AbortSignal
 }): Promise<BuildContext> {
   const { root, patterns, isBarred, signal } = options
+  /** The files behind barred links, as with `.env -> config/production`. */
+  const linked = new Set<string>()
   async function walk(directory: string): Promise<Entry[]> {
     const entries: Entry[][] = []
     for (const name of readdirSync(join(root, directory)).toSorted()) {
       await giveWay(signal)
       const path = join(directory, name)
       const isIgnored = patterns.ignores(path)
+      if (isBarred(path) && fileAt(join(root, path))) linked.add(relative(root, realpathSync(join(root, path))))
       if (isBarred(path) || (isIgnored && !patterns.reachesInto(path))) continue
       const stats = lstatSync(join(root, path))
       const mode = stats.mode & 0o7777
@@ -117,7 +123,7 @@ async function readContext(options: {
     }
     return entries.flat()
   }
-  const entries = await walk('')
+  const entries = (await walk('')).filter(({ path }) => !linked.has(path))
   const hash = createHash('sha256')
   for (const entry of entries) {
     await giveWay(signal)
