@@ -149,7 +149,7 @@ function unreadableHint(file: string, error: unknown): string {
     return `It is a folder. For manifests, a kustomize tree or a chart, \`windlass init --from ${file}\` writes a stack.`
   const usual = 'Pass a file that exists, or create one with `windlass init`.'
   return nameSchema.safeParse(file).success
-    ? `${usual} For an environment write --env ${file}, for a component --component ${file}.`
+    ? `${usual} For an environment write --env ${file}, for a component --component ${file} (with plan, deploy and render).`
     : usual
 }
 

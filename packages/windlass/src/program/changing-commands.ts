@@ -1,4 +1,4 @@
-import type { Command } from 'commander'
+import { type Command, Option } from 'commander'
 import { onEveryCluster } from '../release/every-cluster.ts'
 import {
   choosing,
@@ -72,6 +72,8 @@ export function addChangingCommands(program: Command, run: Run): void {
     .option('--dry-run', 'only show the plan', false)
     .option('--restore', 'also restore the backups from before later migrations; newer data is set aside', false)
     .option('--emergency', 'delete and recreate all workloads; nothing serves meanwhile', false)
+    // Scripts pass it to every command that changes something. A rollback asks nothing.
+    .addOption(new Option('--yes').hideHelp())
     .description('roll back to an earlier release, verified like a deploy')
     .action(run(async () => (await import('../commands/rollback.ts')).rollback))
 

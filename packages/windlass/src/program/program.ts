@@ -40,7 +40,6 @@ export function createProgram(host: NodeJS.Process): { run(): Promise<ExitCode> 
   let code: ExitCode = exitCode.done
   const program = new Command('windlass')
     .description('Deploys blockchain systems, verifies each rollout, and rolls back what fails.')
-    .version(manifest.version, '--version', 'print the version')
     .option(
       '--home <directory>',
       'state directory of the local release (default: the nearest .windlass, or WINDLASS_HOME)',
@@ -49,6 +48,8 @@ export function createProgram(host: NodeJS.Process): { run(): Promise<ExitCode> 
     .option('--no-color', 'print without colours')
     .exitOverride()
     .configureHelp({ showGlobalOptions: true, optionDescription })
+  // `exec api node --version` must not answer with the version of Windlass.
+  if (!host.argv.includes('exec')) program.version(manifest.version, '--version', 'print the version')
 
   const run: Run =
     (load) =>

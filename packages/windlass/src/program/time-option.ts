@@ -1,4 +1,5 @@
 import { InvalidArgumentError } from 'commander'
+import { milliseconds } from './shared-options.ts'
 
 /** Reads a time. Refuses what `Date.parse` would guess: 12/11/2026, or the 30th of February. */
 export function timeMs(text: string): number {
@@ -7,4 +8,9 @@ export function timeMs(text: string): number {
   const isTime = !Number.isNaN(ms) && !/^\d\d?([/.-]\d|$)/.test(text)
   if (isTime && (day === undefined || new Date(day).toJSON()?.startsWith(day))) return ms
   throw new InvalidArgumentError('It is not a time such as 2026-03-31T14:00Z.')
+}
+
+/** Reads a duration, or a time as the duration since then. */
+export function agoMs(text: string): number {
+  return /^\d{4}-/.test(text) ? Math.max(1, Date.now() - timeMs(text)) : milliseconds(text)
 }

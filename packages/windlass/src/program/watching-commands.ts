@@ -1,10 +1,9 @@
-import type { Command } from 'commander'
+import { type Command, Option } from 'commander'
 import { exitCode } from '../command.ts'
 import { onEveryCluster } from '../release/every-cluster.ts'
 import {
   collect,
   describing,
-  milliseconds,
   ofStackFile,
   positiveNumber,
   type Run,
@@ -12,6 +11,7 @@ import {
   seconds,
   wholeNumber,
 } from './shared-options.ts'
+import { agoMs } from './time-option.ts'
 
 /** Commands that read from a target and change nothing in it. */
 export function addWatchingCommands(program: Command, run: Run): void {
@@ -45,8 +45,8 @@ export function addWatchingCommands(program: Command, run: Run): void {
   running(program.command('logs'))
     .argument('[component]', 'only this component, or one replica of it: node, node-0')
     .option('-f, --follow', 'stream new log lines', false)
-    .option('--tail <lines>', 'number of earlier lines per replica (default: 50)', wholeNumber)
-    .option('--since <time>', 'only the lines of this last time, such as 10m', milliseconds)
+    .option('-n, --tail <lines>', 'number of earlier lines per replica (default: 50)', wholeNumber)
+    .option('--since <time>', 'only the lines of this last time, such as 10m, or since 2026-03-31T14:00Z', agoMs)
     .option('--previous', 'logs of the previous run of each replica, such as before a crash', false)
     .description('print the logs of the replicas')
     .action(run(async () => (await import('../commands/logs.ts')).logs))
@@ -54,6 +54,10 @@ export function addWatchingCommands(program: Command, run: Run): void {
   running(program.command('exec'))
     .argument('<component>', 'a component for any ready replica, or one replica: node, node-0')
     .argument('<command...>', 'the command, after --')
+    // Habits from Docker and kubectl. Input and terminal are always passed on.
+    .addOption(new Option('-i, --interactive').hideHelp())
+    .addOption(new Option('-t, --tty').hideHelp())
+    .showHelpAfterError('hint: Write the command after --, as in `windlass exec api -- ls -l`.')
     .description('run a command in a replica')
     .action(run(async () => (await import('../commands/exec.ts')).exec))
 
