@@ -47,13 +47,20 @@ export async function readTransaction(options: {
     (sent.input !== '0x' && decoded.call === undefined) ||
     (output !== '0x' && (revertReason(output) ?? decoded.error) === undefined) ||
     decoded.events.some((event) => event.decoded === undefined)
+  const callsNothing = sent.to !== null && decoded.call !== undefined && decoded.contract === undefined
+  const notes = [
+    ...(callsNothing
+      ? ['No contract was found at this address. A call to an address without one succeeds, and does nothing.']
+      : []),
+    ...(isRaw ? notesOn(project, abis.directories) : []),
+  ]
   return {
     ...sent,
     input: sent.input.slice(0, shownDigits),
     inputBytes: sent.input.length / 2 - 1,
     receipt: run && { ...run.outcome, reason: failure && failureText(failure, decoded.error) },
     atMs: summarySchema.safeParse(block).data?.atMs,
-    decoded: { ...decoded, notes: isRaw ? notesOn(project, abis.directories) : [] },
+    decoded: { ...decoded, notes },
   }
 }
 
