@@ -122,3 +122,40 @@ test('commands about the running release work after the source of a job is gone'
   expect((await place.done(['status', '--env', 'local'])).stdout).toContain('contracts')
   await place.done(['down', '--env', 'local', '--yes'])
 })
+
+test('a rollback does not run a job with outputs again, so its users keep their contract until it is restarted', async () => {
+  await using place = await Place.make()
+  const run = [process.execPath, '-e', 'setInterval(() => {}, 1000)']
+  const components = {
+    contracts: { kind: 'job', run: [process.execPath, 'deploy.cjs'], outputs: ['address'], retries: 0 },
+    indexer: { kind: 'service', run, files: [], env: { GIVEN: '$(contracts.address)' } },
+  }
+  const deploying = "require('fs').writeFileSync(process.env.WINDLASS_OUTPUTS_FILE, 'address=' + crypto.randomUUID())"
+  const given = async () => (await place.done(['exec', '-it', 'indexer', '--', 'printenv', 'GIVEN'])).stdout
+  place.write('windlass.yaml', JSON.stringify({ name: 'token', components }))
+  place.write('deploy.cjs', deploying)
+  await place.done(['up', '--detach'])
+  const first = await given()
+  place.write('deploy.cjs', 'typo')
+  expect((await place.run(['deploy'])).exitCode).toBe(3)
+  place.write('deploy.cjs', deploying)
+  await place.done(['down', '--yes'])
+  await place.done(['up', '--detach'])
+  expect(await given()).toBe(first)
+
+  await place.done(['restart', 'contracts'])
+  await place.done(['deploy'])
+  expect(await given()).not.toBe(first)
+  expect((await place.run(['exec', 'indexer', 'node', '--version'])).stderr).toContain('after --')
+})
+
+test.each([
+  [{ run: ['true'], env: { GIVEN: '$(contract.address)' } }, 'there is no job `contract`'],
+  [{ build: { args: { GIVEN: '$(contracts.address)' } } }, 'an image is built before any job runs'],
+])('check names a reference that would arrive as text: %j', async (settings, message) => {
+  await using place = await Place.make()
+  const contracts = { kind: 'job', run: ['true'], outputs: ['address'] }
+  const components = { contracts, indexer: { kind: 'service', ...settings } }
+  place.write('windlass.yaml', JSON.stringify({ name: 'token', components }))
+  expect((await place.run(['check'])).stdout).toContain(message)
+})

@@ -39,6 +39,7 @@ import { hasCurrentUnit, installUnit } from './server/systemd-unit.ts'
 import { appliedSets } from './state/applied-sets.ts'
 import { backedUpAtMs } from './state/backup-times.ts'
 import { type DesiredSet, type Probing, readDesiredSet, readDesiredSets } from './state/desired-set.ts'
+import { countAsFinished } from './state/finished-jobs.ts'
 import { HiddenValues } from './state/hidden-values.ts'
 import { readOutputs } from './state/job-outputs.ts'
 import { processSetOf, renderReplicas } from './state/render-desired.ts'
@@ -64,6 +65,11 @@ export interface LocalTargetOptions {
   readonly nodeSnapshots?: NodeSnapshots
 }
 
+export interface PrepareOptions {
+  readonly missing: 'refuse' | 'keep'
+  readonly code?: CodeOptions | undefined
+}
+
 /** The local target, with operations that only a local release has. */
 export interface LocalTarget extends Target, AsyncDisposable {
   /**
@@ -75,10 +81,7 @@ export interface LocalTarget extends Target, AsyncDisposable {
    * Adds the content of programs and images to a release, before it is planned. Throws `LOCAL_SECRET_MISSING` if a secret
    * has no value, unless a missing one may keep the value that runs.
    */
-  prepare(
-    rendered: Rendered,
-    options: { readonly missing: 'refuse' | 'keep'; readonly code?: CodeOptions | undefined },
-  ): Promise<Rendered>
+  prepare(rendered: Rendered, options: PrepareOptions): Promise<Rendered>
   /** What stands in a release for a value that is stored apart. It is stored with the first change. */
   hide(value: string): string
   /** What the release that was prepared last takes over from compose, for a user to agree to; empty if nothing runs there. */
@@ -207,7 +210,8 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
       const observation = await observeHome(home, signal)
       if (compare !== 'all' || wanted.length === 0) return observation
       const collisions = findCollisions(home, wanted)
-      const { fileChanges, advice } = await adviceOn(home, wanted, prepared)
+      const { fileChanges, advice: ofCode = [] } = await adviceOn(home, wanted, prepared)
+      const advice = [...ofCode, ...(prepared?.projects.remarks ?? [])]
       return { ...observation, collisions: collisions.length > 0 ? collisions : undefined, fileChanges, advice }
     },
 
@@ -233,7 +237,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
       return { ...rendered, resources: prepared.resources }
     },
 
-    remarks: () => [...secretRemarks, ...(prepared?.remarks ?? []), ...(prepared?.projects.remarks ?? [])],
+    remarks: () => [...secretRemarks, ...(prepared?.remarks ?? [])],
 
     notes: (directory) => [...codeNotes(home, directory), ...composeNotes(home, directory)],
 
@@ -261,7 +265,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
 
     remains: () => remainsOfProjects(home),
 
-    async apply({ resource, replicas, signal }) {
+    async apply({ resource, replicas, hasRun, signal }) {
       signal.throwIfAborted()
       const { id, component } = resource
       const set = processSetOf(resource)
@@ -269,8 +273,11 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
       const entry = set.container ? set.program : resolveProgram(set.program)
       const secrets = resolveSecrets({ home, component, secrets: set.secrets, environment })
       await takeOver(signal)
+      // A later version must have ended, or it would overwrite the records.
+      if (hasRun) await target.remove({ id, volumes: 'keep', signal })
       recordApplied(home, resource)
       const applied = renderReplicas({ home, resource, set, entry, secrets, probing, maxLogBytes, runtime })
+      for (const replica of hasRun ? applied : []) countAsFinished(home, replica, resource)
       await wantProject(home, resource, applied, prepared?.projects.takeover)
       const generation = wantApplied({ home, resource, set, secrets, applied, replicas, inherited })
       const reached = (status: SetStatus) => status.generation >= generation

@@ -53,13 +53,14 @@ export interface Target {
    * `all` moves every replica to it. `hold` leaves replicas of an older revision unchanged (new ones are started), and
    * {@link Target.replaceReplica} then moves them one by one. Fields that other managers have set are taken over only
    * if `takes` names them. With `adopts`, an object that others created is adopted: its former state is recorded so that
-   * it can be restored.
+   * it can be restored. With `hasRun`, a job counts as completed without running, and has no outputs.
    */
   apply(options: {
     readonly resource: Resource
     readonly replicas: 'all' | 'hold'
     readonly takes?: readonly FieldOwner[]
     readonly adopts?: true | undefined
+    readonly hasRun?: true | undefined
     readonly signal: AbortSignal
   }): Promise<void>
 

@@ -1,11 +1,13 @@
 import { existsSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { deleteOwn } from '@windlass/contract/own-files'
+import type { Resource } from '@windlass/target/resource'
 import { z } from 'zod'
 import { listFiles, writeFileAtomic } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
 import { readDocument } from '../files/json-document.ts'
 import type { DesiredReplica } from './desired-set.ts'
+import { leaveOutputsToRelease } from './job-outputs.ts'
 
 /* A job that has completed does not run again after `down` or a power loss, as long as its data and that of its needs exist. */
 
@@ -18,6 +20,13 @@ const recordOf = (home: Home, replica: string) => join(home.volumes, `${replica}
 export function recordFinished(home: Home, replica: string, finished: z.infer<typeof finishedSchema>): void {
   if (readDocument(recordOf(home, replica), finishedSchema)?.revision === finished.revision) return
   writeFileAtomic(recordOf(home, replica), JSON.stringify(finished), { durable: true })
+}
+
+/** Keeps a job that a rollback puts back from running again. */
+export function countAsFinished(home: Home, replica: DesiredReplica, { id, needs }: Resource): void {
+  if (hasFinished(home, replica)) return
+  leaveOutputsToRelease(replica.launch)
+  recordFinished(home, replica.name, { id, revision: replica.revision, needs: [...needs] })
 }
 
 export function forgetFinished(home: Home, replica: string): void {

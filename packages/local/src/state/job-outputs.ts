@@ -1,7 +1,7 @@
-import { chmodSync, writeFileSync } from 'node:fs'
+import { chmodSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { outputsFileVariable, secretOutputsVariable, writtenOutputs } from '@windlass/contract/job-outputs'
-import { readFileIfPresent } from '../files/atomic-file.ts'
+import { readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
 import { dataDirectoryOf, type Home } from '../files/home.ts'
 import { type DesiredSet, type Launch, readDesiredSets } from './desired-set.ts'
 
@@ -15,8 +15,18 @@ export function clearOutputs({ environment, dataDirectory }: Launch): void {
   chmodSync(outputsFileOf(dataDirectory), 0o666)
 }
 
-export function readOutputs(home: Home, component: string): string {
-  return readFileIfPresent(outputsFileOf(dataDirectoryOf(home, component, 0))) ?? ''
+const onRecord = '# A rollback has put this job back. Its outputs are in the release.\n'
+
+/** Drops what a later version of a job has written. */
+export function leaveOutputsToRelease({ dataDirectory }: Launch): void {
+  mkdirSync(dataDirectory, { recursive: true, mode: 0o700 })
+  writeFileAtomic(outputsFileOf(dataDirectory), onRecord, { durable: true })
+}
+
+/** `null` if only the release has them. */
+export function readOutputs(home: Home, component: string): string | null {
+  const text = readFileIfPresent(outputsFileOf(dataDirectoryOf(home, component, 0))) ?? ''
+  return text === onRecord ? null : text
 }
 
 /** The secret outputs in the files of jobs. No release has those of a job that has just failed. */

@@ -17,7 +17,7 @@ export const jobOutputs: Gate<Extract<GateSpec, { kind: 'job-outputs' }>> = asyn
   }
   signal.throwIfAborted()
   const text = await target.readOutputs?.({ component, resource: operation.resource, signal })
-  // A cluster may have deleted the pod of a job that completed long ago. The release has its outputs.
+  // A rollback has put the job back, or a cluster has deleted its pod. The release has its outputs.
   if (text === null) return yield { state: 'pass', reason: 'its outputs are on record' }
   const parsed = parseOutputs(text, gate.names)
   yield 'problem' in parsed

@@ -72,16 +72,19 @@ export function operationSequence(options: ChangeStep) {
         remove(`is removed with its replicas and volumes kept, because ${fields} cannot be changed in place`, 'keep')
       }
       const adopts = holder?.kind === 'others' || context.adopted.has(resource.id)
+      // A second run would deploy a second contract, while the release passes on the address of the first.
+      const hasRun = context.intent.kind === 'rollback' && workload?.gates.some(({ kind }) => kind === 'job-outputs')
       add({
         id: `apply:${resource.id}`,
         kind: 'apply',
         ...operationOn(resource, after),
-        reason: `${subject} ${reason}`,
+        reason: `${subject} ${hasRun ? 'is put back without running again' : reason}`,
         difference: difference(),
         safety: programSafety(),
         replicas,
         takes: change.takes.length > 0 ? [...change.takes] : undefined,
         joins: adopts || undefined,
+        hasRun: hasRun || undefined,
       })
     },
 

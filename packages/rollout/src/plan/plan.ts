@@ -104,6 +104,8 @@ export const operationSchema = z.discriminatedUnion('kind', [
      * restores it on failure.
      */
     joins: z.literal(true).optional(),
+    /** A job that has run in this version, and must not run again. */
+    hasRun: z.literal(true).optional(),
   }),
   z.strictObject({
     kind: z.literal('replace-replica'),

@@ -92,9 +92,9 @@ async function runApply(operation: OperationOf<'apply'>, context: OperationConte
   const serving = operation.replicas === 'all' ? await quorumTakenByApply(resource, context) : undefined
   if (serving) return { state: 'failed', detail: `${serving}: deploy again to replace them one by one` }
   await rememberNodes(operation, context)
-  const { replicas, takes = [], joins: adopts } = operation
+  const { replicas, takes = [], joins: adopts, hasRun } = operation
   const signal = context.abandonSignal
-  const application = context.target.apply({ resource, replicas, takes, adopts, signal })
+  const application = context.target.apply({ resource, replicas, takes, adopts, hasRun, signal })
   await reporting(operation, context, application)
   return { state: 'done' }
 }

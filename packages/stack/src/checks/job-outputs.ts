@@ -9,7 +9,13 @@ export const checkOutputs = eachComponent(({ draft, system }) => {
     const names = outputNamesOf(writer)
     const isSecret = writer?.kind === 'job' && writer.secretOutputs?.includes(name)
     if (isSecret && path[0] === 'config') return { path, message: `\`${name}\` is secret`, hint: 'Pass it in `env`.' }
-    if (names.includes(name) || !system.names.has(job)) return []
+    if (names.includes(name)) return []
+    if (!system.names.has(job)) {
+      const writers = [...system.drafts].flatMap(([other, one]) => (outputNamesOf(one).includes(name) ? other : []))
+      const message = `there is no job \`${job}\`, so the text would be passed on as it is`
+      if (writers.length === 0) return []
+      return { path, severity: 'warning', message, hint: 'Name the job that writes it.', ...alternatives(job, writers) }
+    }
     // Earlier versions passed such a text on.
     const severity = names.length > 0 ? 'error' : 'warning'
     const hint = 'Declare it under `outputs` of a job of this environment.'

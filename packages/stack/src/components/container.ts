@@ -1,3 +1,4 @@
+import { outputReferences } from '@windlass/contract/job-outputs'
 import { tcpPortSchema } from '@windlass/contract/quantities'
 import { z } from 'zod'
 import { containerPathSchema, nameSchema, portNameSchema, secretNameSchema, variablesSchema } from './name.ts'
@@ -39,7 +40,13 @@ export const buildSchema = z
       context: z.string().min(1).default('.').describe('Directory with the sources'),
       dockerfile: z.string().min(1).optional().describe('Instructions, relative to the context'),
       target: z.string().min(1).optional().describe('Stage to build'),
-      args: variablesSchema.optional().describe('Values of ARG'),
+      args: variablesSchema
+        .refine(
+          (args) => JSON.stringify(args).search(outputReferences) < 0,
+          'an image is built before any job runs: pass the output in `env`',
+        )
+        .optional()
+        .describe('Values of ARG'),
     }),
   ])
   .describe('Directory with the Containerfile or Dockerfile of the image, or a map; in a cluster `image` wins')

@@ -1,9 +1,10 @@
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import type { Target } from '@windlass/target/target'
+import type { IJob } from 'kubernetes-models/batch/v1'
 import { patchObject, readObject } from '../../api/live/collection.ts'
 import { untilGone } from '../../api/live/informer.ts'
 import type { KindInventory } from '../../api/live/kind-inventory.ts'
-import { isGoing, isReady, type LiveObject, parseResourceId } from '../../api/live/live-object.ts'
+import { isGoing, isReady, type Live, type LiveObject, parseResourceId } from '../../api/live/live-object.ts'
 import { collectionPath, objectPath, type ServedKinds } from '../../api/live/served-kinds.ts'
 import {
   fieldManager,
@@ -44,7 +45,7 @@ interface ApplyContext {
  */
 export async function applyResource(
   { place, kinds, inventory }: ApplyContext,
-  { resource, replicas, takes = [], adopts, signal }: Parameters<Target['apply']>[0],
+  { resource, replicas, takes = [], adopts, hasRun, signal }: Parameters<Target['apply']>[0],
 ): Promise<LiveObject> {
   signal.throwIfAborted()
   const { apiVersion, kind, name } = parseResourceId(resource.id)
@@ -63,6 +64,7 @@ export async function applyResource(
   const request = { connection, path, object, takes, signal }
   const applyOnce = async (): Promise<LiveObject> => {
     await takeAddedFields(request)
+    if (hasRun && kind === 'Job') return applyCompleted(request)
     if (`${apiVersion}/${kind}` === 'apps/v1/StatefulSet') {
       const set = { ...request, namespace, name }
       return replicas === 'hold' ? holdStatefulSet(set) : moveStatefulSet(set)
@@ -124,6 +126,14 @@ function stateOf(live: LiveObject & { readonly status?: unknown }): object {
 
 interface WantedRequest extends ApplyOptions {
   readonly object: WantedObject
+}
+
+/** A Job that needs no completion is complete without a pod. The number of one that exists cannot be changed. */
+async function applyCompleted(request: WantedRequest): Promise<LiveObject> {
+  const { connection, path, object, signal } = request
+  const live = await readObject<Live<IJob>>({ connection, path, signal })
+  const spec = { ...(object['spec'] as object), completions: live?.spec?.completions ?? 0 }
+  return applyObject({ ...request, object: { ...object, spec } })
 }
 
 type StatefulSetRequest = WantedRequest & NamedRequest

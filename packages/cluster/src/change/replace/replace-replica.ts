@@ -131,7 +131,12 @@ function asApplied({ metadata, spec }: LiveJob): object {
     apiVersion: 'batch/v1',
     kind: 'Job',
     metadata: { name, namespace, labels: withoutOwn(labels), annotations },
-    spec: { ...rest, template: { ...template, metadata: { ...template?.metadata, labels: podLabels } } },
+    // One that a rollback has put back needed no completion.
+    spec: {
+      ...rest,
+      completions: spec?.completions || undefined,
+      template: { ...template, metadata: { ...template?.metadata, labels: podLabels } },
+    },
   }
 }
 

@@ -1,0 +1,40 @@
+import { expect, test } from 'vitest'
+import { CommandPlace } from './harness/command-place.ts'
+
+const resources = { requests: { cpu: '10m', memory: '16Mi' }, limits: { cpu: '1', memory: '128Mi' } }
+const running = (script: string) => ({
+  image: 'node:24-bookworm-slim',
+  resources,
+  pod: { command: ['node', '-e', script] },
+})
+const contracts = {
+  ...running("fs.writeFileSync(process.env.WINDLASS_OUTPUTS_FILE, 'address=' + crypto.randomUUID())"),
+  kind: 'job',
+  outputs: ['address'],
+  retries: 0,
+}
+const indexer = {
+  ...running("net.createServer().listen(9000); process.on('SIGTERM', () => process.exit())"),
+  kind: 'service',
+  ports: { any: 9000 },
+  env: { GIVEN: '$(contracts.address)' },
+}
+
+test('a rollback does not run a job with outputs again, but a restart does', { tags: 'rare' }, async () => {
+  await using place = await CommandPlace.make({ stack: { components: { contracts, indexer } } })
+  await place.ends(0, 'deploy')
+  place.write({ contracts: running('process.exit(1)') })
+  await place.ends(3, 'deploy')
+  place.write()
+  expect((await place.ends(0, 'deploy')).stdout).toContain('nothing to do')
+
+  place.write({ contracts: { env: { VERSION: '2' } } })
+  await place.ends(0, 'deploy')
+  await place.ends(0, 'rollback')
+  place.write()
+  expect((await place.ends(0, 'deploy')).stdout).toContain('nothing to do')
+  await place.ends(0, 'health')
+
+  await place.ends(0, 'restart', 'contracts')
+  expect((await place.ends(0, 'plan')).stdout).toContain('GIVEN')
+})
