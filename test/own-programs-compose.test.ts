@@ -332,3 +332,71 @@ test('what a program writes to its settings after a rollback is not dropped unas
   expect((await place.done(['plan'])).stdout).toContain('Nothing to do')
   await place.done(['down', '--volumes', '--yes'])
 })
+
+test('a takeover names variables that change, and a renamed service never runs beside its former self', async (context) => {
+  requireCompose(context)
+  const service = sleeper(runnableImage(context, [node]))
+  await using place = await Place.make()
+  const { project, docker, compose } = engineOf(place)
+  const settings = 'stop_grace_period: 2m, volumes: ["./keys:/keys"], environment: [NETWORK=$NETWORK, SAME=1, GRAFFITI]'
+  const write = (name: string) => place.write('compose.yaml', `services:\n  ${name}: { ${service}, ${settings} }`)
+  write('signer')
+  place.write('.env', 'NETWORK=hoodi\nGRAFFITI=ours')
+  compose('up', '--detach')
+  using _ = { [Symbol.dispose]: () => void compose('down', '--remove-orphans') }
+  place.write('.env', 'NETWORK=mainnet')
+  expect((await place.done(['up', '--detach', '--yes'])).stderr).toContain('so these change: NETWORK, GRAFFITI.')
+  expect(docker('inspect', '--format', '{{json .Config.StopTimeout}}', `${project}-signer-1`)).toBe('120')
+
+  write('validator')
+  expect((await place.run(['deploy'])).stderr).toContain('validator would start while signer still runs')
+  await place.done(['down', '--yes'])
+  await place.done(['up', '--detach'])
+  expect(docker('ps', '--filter', `name=${project}`, '--format', '{{.Names}}')).toBe(`${project}-validator-1`)
+  await place.done(['down', '--volumes', '--yes'])
+})
+
+test('data outlives a forgotten project name, a deleted home, and down after its volume became external', async (context) => {
+  requireCompose(context)
+  const service = sleeper(runnableImage(context, [node]))
+  await using place = await Place.make()
+  const { project, docker } = engineOf(place)
+  const write = (volume: string) =>
+    place.write(
+      'compose.yaml',
+      `services:\n  db: { ${service}, restart: always, volumes: ["db:/data"] }\nvolumes: { db: ${volume} }`,
+    )
+  write('{}')
+  await place.done(['up', '--detach'])
+  docker('exec', `${project}-db-1`, 'touch', '/data/rows')
+  place.write('.env', 'COMPOSE_PROJECT_NAME=other')
+  expect((await place.run(['deploy'])).stderr).toContain('it would start without its data')
+  place.write('.env', '')
+
+  rmSync(place.home, { recursive: true })
+  for (const words of [['status'], ['down', '--yes']])
+    expect((await place.run(words)).stdout).toContain(`their records were deleted: ${project}-db-1`)
+  await place.done(['up', '--detach', '--yes'])
+
+  write(`{ external: true, name: ${project}_db }`)
+  expect((await place.run(['down', '--volumes', '--yes'])).stderr).toContain(`call ${project}_db external`)
+  expect(docker('exec', `${project}-db-1`, 'ls', '/data')).toBe('rows')
+  write('{}')
+  await place.done(['down', '--volumes', '--yes'])
+})
+
+test('a takeover starts a stopped replica before it stops one that runs', async (context) => {
+  requireCompose(context)
+  await using place = await Place.make()
+  const { project, docker, compose } = engineOf(place)
+  place.write('compose.yaml', `services:\n  app: { ${sleeper(runnableImage(context, [node]))}, scale: 2 }`)
+  compose('up', '--detach')
+  using _ = { [Symbol.dispose]: () => void compose('down') }
+  const inspect = (field: string, name: string) => docker('inspect', '--format', `{{.${field}}}`, name)
+  const running = inspect('Id', `${project}-app-1`)
+  docker('stop', `${project}-app-2`)
+  await place.done(['up', '--detach', '--yes'])
+  const startedMs = Date.parse(inspect('State.StartedAt', `${project}-app-2`))
+  expect(Date.parse(inspect('State.FinishedAt', running))).toBeGreaterThan(startedMs)
+  await place.done(['down', '--volumes', '--yes'])
+})

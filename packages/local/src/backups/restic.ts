@@ -55,7 +55,10 @@ export async function restic(
       killSignal: 'SIGINT',
     })
     // Left alone, it would finish a copy of files that are in use again.
-    using _ = child.pid === undefined ? undefined : lastWill(['/bin/sh', '-c', `kill -INT ${child.pid}`], { env: {} })
+    using _ =
+      child.pid === undefined
+        ? undefined
+        : lastWill(['/bin/sh', '-c', 'kill -INT "$1"', 'sh', String(child.pid)], { env: {} })
     const ended = new Promise<number>((resolve, reject) =>
       child.on('error', reject).on('close', (code) => resolve(code ?? 1)),
     )

@@ -1,9 +1,11 @@
-import { relative } from 'node:path'
-import { ifReadable } from '../code/file-facts.ts'
+import { dirname, relative } from 'node:path'
+import { entriesOf, ifReadable } from '../code/file-facts.ts'
 import type { Home } from '../files/home.ts'
+import { findContainerRuntime } from '../processes/container-runtime.ts'
+import { homeLabel } from '../processes/containers.ts'
 import { originalHomeOf } from '../state/container-records.ts'
 import { readDesiredSets } from '../state/desired-set.ts'
-import { hasEnded } from './engine-containers.ts'
+import { hasEnded, labelOf } from './engine-containers.ts'
 import { overlaysOf } from './mounted-files.ts'
 import { foreignContainers, isCopyOf } from './predecessors.ts'
 
@@ -15,7 +17,8 @@ export function composeNotes(home: Home, directory: string): readonly string[] {
     ),
   )
   const [first] = replicas
-  const foreign = (first && ifReadable(() => foreignContainers(home, first.runtime))) ?? []
+  if (first === undefined) return ifReadable(() => forgottenNotes(home)) ?? []
+  const foreign = ifReadable(() => foreignContainers(home, first.runtime)) ?? []
   return replicas.flatMap(({ name, dataDirectory, compose }) => {
     const original = originalHomeOf(dataDirectory)
     if (original !== undefined) return [`${name} belongs to ${original}, of which this state directory is a copy.`]
@@ -26,4 +29,16 @@ export function composeNotes(home: Home, directory: string): readonly string[] {
       ...(files.length > 0 ? [`${name} sees ${files.join(', ')} as in its release; your files are unchanged.`] : []),
     ]
   })
+}
+
+/** Containers keep running when their state directory is deleted, as by `git clean`. */
+function forgottenNotes(home: Home): readonly string[] {
+  if (!entriesOf(dirname(home.root)).some(({ name }) => /compose.*\.ya?ml$/.test(name))) return []
+  const names = foreignContainers(home, findContainerRuntime('This is a compose project'))
+    .filter((found) => !hasEnded(found) && labelOf(found, homeLabel) === home.root)
+    .map(({ Name }) => Name)
+  if (names.length === 0) return []
+  return [
+    `These containers still run, but their records were deleted: ${names.join(', ')}. \`windlass up\` takes them over.`,
+  ]
 }

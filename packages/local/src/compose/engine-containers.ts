@@ -19,7 +19,11 @@ const inspectedSchema = z.object({
   Name: z.string().transform((name) => name.replace(/^\//, '')),
   Image: z.string(),
   State: z.object({ Status: z.string(), ExitCode: z.number(), StartedAt: z.string() }),
-  Config: z.object({ Labels: z.record(z.string(), z.string()).nullish(), Cmd: z.array(z.string()).nullish() }),
+  Config: z.object({
+    Labels: z.record(z.string(), z.string()).nullish(),
+    Cmd: z.array(z.string()).nullish(),
+    Env: z.array(z.string()).nullish(),
+  }),
   HostConfig: z.object({ RestartPolicy: z.object({ Name: z.string(), MaximumRetryCount: z.number() }).nullish() }),
   Mounts: z
     .array(

@@ -27,7 +27,11 @@ const ofSystem =
 
 function isConfiguration(path: string, isReadOnly: boolean): boolean {
   const name = basename(path)
-  if (isDataByName(name) || /state|slashing|addrbook|^nodes\.conf$/i.test(name)) return false
+  if (
+    isDataByName(name) ||
+    /state|slashing|addrbook|^validator_definitions\.|^(0x)?[0-9a-f]{96}\.|^nodes\.conf$/i.test(name)
+  )
+    return false
   const hasExtension = /\.(conf|config|cfg|cnf|ini|toml|ya?ml|properties|hcl|alloy|rules|template|tmpl)$/i.test(name)
   const isJson = /\.(json5?|xml)$/i.test(name) && (isReadOnly || /conf|setting|option/i.test(name))
   return hasExtension || isJson || name.startsWith('Caddyfile') || isSource(name)
@@ -55,9 +59,18 @@ function configurationOf(mount: PathMount, written: readonly string[]): string[]
   const { source, target, options, isSecret } = mount
   if (isSecret || ofSystem.test(source)) return []
   const isReadOnly = options.includes('ro') && !written.some((path) => isInside(source, path) || isInside(path, source))
-  if (fileAt(source) === undefined) return !isReadOnly && isDataDirectory(mount) ? [] : filesBelow(source, isReadOnly)
+  if (fileAt(source) === undefined) {
+    if (isReadOnly) return filesBelow(source, true)
+    return isDataDirectory(mount) ? [] : filesBelow(source, false).filter((path) => !mayBeRecords(path, mount))
+  }
   const isNamed = isConfiguration(source, isReadOnly) || isConfiguration(target, isReadOnly)
   return isNamed || (isReadOnly && !isDataByName(source)) ? [source] : []
+}
+
+/** Programs keep records in YAML too, as Teku does its last signatures. Where they can write, only its place marks one as settings. */
+function mayBeRecords(path: string, { source, target }: PathMount): boolean {
+  const place = join(target, relative(dirname(source), path))
+  return /\.ya?ml$/i.test(path) && !/^\/etc\/|conf|setting|option/i.test(place)
 }
 
 /** Programs keep settings of their own among their data, as PostgreSQL and Redis do. */

@@ -13,6 +13,7 @@ import { readDesiredSets } from '../state/desired-set.ts'
 import type { HiddenValues } from '../state/hidden-values.ts'
 import { processSetOf } from '../state/render-desired.ts'
 import { readMounted, refuseLostWrites } from './mounted-files.ts'
+import { refuseRenamed, refuseRenamedProject } from './renamed-services.ts'
 import { exchangedData } from './storage-conflicts.ts'
 import { findTakeover, refuseOtherFiles, type Takeover } from './takeover.ts'
 
@@ -35,7 +36,7 @@ interface PrepareOptions {
   /** The paths of the files that were read. */
   readonly files: readonly string[]
   readonly isPlanned: boolean
-  /** Whether containers may lose what they have written to stored copies of mounted files. */
+  /** Whether containers may lose what they have written to stored copies of mounted files, or to the volumes of a renamed project. */
   readonly dropsWrites: boolean
 }
 
@@ -56,12 +57,19 @@ export async function prepareProjects(options: PrepareOptions): Promise<Prepared
   const read = described.filter(([name, container]) => !keptOf(name, container)).map(([, container]) => container)
   // A refusal must not wait for a download.
   const { replaced } = findTakeover({ home, runtime, containers: new Map(described), values })
+  refuseRenamed(
+    [...running.values()].flatMap(({ container }) => container?.compose ?? []),
+    described.map(([, container]) => container),
+  )
   if (files.length > 0) refuseOtherFiles(replaced, files)
-  if (!options.dropsWrites)
+  if (!options.dropsWrites) {
+    const changing = described.filter(([name, container]) => !keptOf(name, container))
+    for (const [name, container] of changing) refuseRenamedProject(home, name, container)
     await refuseLostWrites(
       home,
-      described.flatMap(([name, container]) => (keptOf(name, container) ? [] : name)),
+      changing.map(([name]) => name),
     )
+  }
   refuseMissing(runtime, read)
   const images = prepareImages(runtime, read, options)
   const containers = new Map<string, ComposeContainer>()

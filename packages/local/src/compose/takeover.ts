@@ -7,6 +7,7 @@ import { type Home, homeAt } from '../files/home.ts'
 import type { ContainerRuntime } from '../processes/container-runtime.ts'
 import { homeLabel } from '../processes/containers.ts'
 import type { HiddenValues } from '../state/hidden-values.ts'
+import { changedSettings } from './changed-settings.ts'
 import { composeLabels, type EngineContainer, hasEnded, labelOf } from './engine-containers.ts'
 import { foreignContainers, isCopyOf, isRetired, type Predecessor, predecessorOf } from './predecessors.ts'
 import { abandonedData, sharedData } from './storage-conflicts.ts'
@@ -22,6 +23,8 @@ export interface Takeover {
   readonly surplus: readonly string[]
   /** The containers of the predecessors. */
   readonly replaced: readonly EngineContainer[]
+  /** For each running container whose successor gets other settings, a sentence that names them. */
+  changes(): readonly string[]
 }
 
 /**
@@ -63,6 +66,13 @@ export function findTakeover(options: {
   const surplus = wanted.flatMap((container) =>
     copiesOf(container).filter((found) => !hasEnded(found) && !isCopyOf(found, container, Number.POSITIVE_INFINITY)),
   )
+  const changesOf = (successor: ComposeContainer) =>
+    copiesOf(successor).flatMap((found) => {
+      const changed = hasEnded(found) ? [] : changedSettings({ runtime, found, successor, values })
+      return changed.length > 0
+        ? `${found.Name} differs from the files and this shell, so these change: ${changed.join(', ')}.`
+        : []
+    })
   const namesOf = (found: readonly EngineContainer[]) => found.map(({ Name }) => Name)
   return {
     runtime,
@@ -70,6 +80,7 @@ export function findTakeover(options: {
     others: namesOf(others),
     surplus: namesOf(surplus),
     replaced: [...taken].filter((found) => !isRetired(found)),
+    changes: () => wanted.flatMap(changesOf),
   }
 }
 
@@ -148,7 +159,7 @@ function refusal(message: string, hint: string): CodedError {
 }
 
 /** What a user has to agree to; empty if no container of compose runs. */
-export function takeoverLines({ predecessors, others, surplus }: Takeover): readonly string[] {
+export function takeoverLines({ predecessors, others, surplus, changes }: Takeover): readonly string[] {
   const all = [...predecessors.values()].flat()
   const running = all.filter(({ isRunning, name }) => isRunning && !surplus.includes(name)).map(({ name }) => name)
   const stopped = all.filter(({ isRunning, isDone }) => !isRunning && !isDone).map(({ name }) => name)
@@ -160,8 +171,10 @@ export function takeoverLines({ predecessors, others, surplus }: Takeover): read
       : []),
     ...(stopped.length > 0 ? [`These are stopped now, and will run too: ${stopped.join(', ')}.`] : []),
     ...(others.length > 0 ? [`These stay with compose: ${others.join(', ')}.`] : []),
+    ...changes(),
     'Volumes and directories stay in use. Files outside them stay in the old containers, which are kept without a restart policy.',
     'After a reboot nothing starts, unless you use `windlass up --boot`.',
+    'Stop them with `windlass down`: `docker compose down` does not, and after `docker stop` their restart policy applies.',
     'Do not run `docker compose up` or `start` afterwards: it would start a second instance.',
   ]
 }

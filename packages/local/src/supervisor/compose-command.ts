@@ -75,6 +75,8 @@ export async function composeProgram(start: ContainerStart, compose: ComposeCont
     ...mountOptions(mounts, directory),
     ...compose.options.map(reveal),
     ...Object.entries(labels).map(([key, value]) => `--label=${key}=${value}`),
+    // For when the engine stops it, as at a shutdown.
+    `--stop-timeout=${Math.ceil(compose.stopGraceMs / 1_000)}`,
     // The supervisor runs the check itself: the engine's option takes only a command for a shell.
     '--no-healthcheck',
     ...(compose.entrypoint ? ['--entrypoint', entryPoint] : []),

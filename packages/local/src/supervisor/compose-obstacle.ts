@@ -1,4 +1,4 @@
-import { hasEnded } from '../compose/engine-containers.ts'
+import { type EngineContainer, hasEnded } from '../compose/engine-containers.ts'
 import { foreignContainers, isCopyOf, isRetired, recordedPredecessors, retire } from '../compose/predecessors.ts'
 import type { Home } from '../files/home.ts'
 import { type DesiredReplica, readDesiredSet } from '../state/desired-set.ts'
@@ -10,7 +10,7 @@ const copyRetryMs = 5_000
 
 /**
  * Ends the containers of compose that a replica of the set `id` follows, or says why it cannot start. The replicas of a set take
- * their turns, so that the nodes of a chain keep their quorum.
+ * their turns, so that the nodes of a chain keep their quorum; those that were stopped come first.
  */
 export async function endPredecessors(
   home: Home,
@@ -23,10 +23,12 @@ export async function endPredecessors(
   const replicas = readDesiredSet(home, id)?.replicas ?? []
   const count = replicas.filter(({ launch }) => launch.container?.compose?.service === compose.service).length
   const agreed = recordedPredecessors(dataDirectory)
-  const before = readSetStatus(home, id)?.replicas.find(
-    ({ ordinal, readiness }) => ordinal < wanted.ordinal && readiness.state !== 'ready',
-  )
-  const copies = foreignContainers(home, runtime, compose.project).filter((found) => isCopyOf(found, compose, count))
+  const foreign = foreignContainers(home, runtime, compose.project)
+  const ready = readSetStatus(home, id)?.replicas.filter(({ readiness }) => readiness.state === 'ready') ?? []
+  const before = replicas
+    .filter(({ ordinal }) => ordinal !== wanted.ordinal && !ready.some((one) => one.ordinal === ordinal))
+    .find((other) => other.ordinal < wanted.ordinal || !runsInCompose(other, foreign))
+  const copies = foreign.filter((found) => isCopyOf(found, compose, count))
   for (const copy of copies.filter((found) => !isRetired(found))) {
     const isAgreed = agreed.some(({ id: other, name }) => other === copy.Id && name === copy.Name)
     if (!hasEnded(copy) && !isAgreed) {
@@ -40,4 +42,12 @@ export async function endPredecessors(
     await retire(runtime, copy, compose.stopGraceMs)
   }
   return undefined
+}
+
+function runsInCompose({ launch }: DesiredReplica, foreign: readonly EngineContainer[]): boolean {
+  const compose = launch.container?.compose
+  return (
+    compose !== undefined &&
+    foreign.some((found) => !hasEnded(found) && isCopyOf(found, compose, Number.POSITIVE_INFINITY))
+  )
 }

@@ -1,6 +1,6 @@
 import { writeSync } from 'node:fs'
 import { serveDrill } from '../backups/closed-agent.ts'
-import { giveUpClaim } from '../files/fenced-claim.ts'
+import { giveUpClaim, readClaim } from '../files/fenced-claim.ts'
 import { ensureHome, homeAt } from '../files/home.ts'
 import { limitSupervisorLog } from '../logs/log-files.ts'
 import { runService } from '../server/run-service.ts'
@@ -34,7 +34,9 @@ async function runSupervisor(): Promise<void> {
   const claim = claimSupervision(home)
   if (claim === undefined) return
   log('supervising', { home: home.root, pid: process.pid })
-  await supervise({ home, number: claim.number, log, signal: stop.signal, halt: halt.signal })
+  const holdsClaim = () => readClaim(home.supervisor).text === claim.text
+  await supervise({ home, number: claim.number, log, signal: stop.signal, halt: halt.signal, holdsClaim })
+  if (!holdsClaim()) return log('the home was replaced', {})
   giveUpClaim(home.supervisor, claim.number)
   log(stop.signal.aborted ? 'stop requested' : 'nothing left to supervise', {})
 }

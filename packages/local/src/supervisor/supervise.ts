@@ -29,6 +29,8 @@ export async function supervise(options: {
   readonly signal: AbortSignal
   /** Stops all programs in order, as before the machine goes off. */
   readonly halt?: AbortSignal
+  /** False once the home has been deleted. What a new home at its place wants is for another supervisor. */
+  readonly holdsClaim?: () => boolean
 }): Promise<void> {
   const { home, number, log, halt } = options
   const idle = new AbortController()
@@ -51,6 +53,10 @@ export async function supervise(options: {
     const desired = readOrLog(() => readDesiredSets(home), 'cannot read desired state')
     // Until it can be read, everything stays as it is.
     if (desired === undefined) return
+    if (desired.length > 0 && readOrLog(() => options.holdsClaim?.(), 'cannot read claim') === false) {
+      idle.abort()
+      return
+    }
     waiting ??= new Map(desired.map(({ id, generation }) => [id, generation]))
     for (const { id, component } of desired) {
       if (!sets.has(id)) add({ id, component, supervisor: number, generation: 0, replicas: [] })

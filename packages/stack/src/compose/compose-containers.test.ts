@@ -4,13 +4,13 @@ import { composeContainers } from './compose-containers.ts'
 import { isComposeText, nameFrom } from './compose-description.ts'
 
 /** Translates what `docker compose config` prints for files with this `text`. */
-function translate(project: object, text = '') {
+function translate(project: object, text = '', variables: Record<string, string> = {}) {
   const hidden: string[] = []
   const output = {
     json: JSON.stringify({ name: 'shop', ...project }),
     texts: [text],
     directory: '/shop',
-    variable: () => undefined,
+    variable: (name: string) => variables[name],
   }
   return { containers: composeContainers(output, (value) => hiddenValue(hidden.push(value))), hidden }
 }
@@ -27,6 +27,18 @@ test('what the files do not contain, or what looks secret, is kept apart', () =>
     DB_PASSWORD: hiddenValue(2),
     PRICE: '$5',
   })
+})
+
+test('the value of a variable inside a longer text is kept apart by itself, and a password beside it stays hidden', () => {
+  const variables = { RPC: 'https://rpc.example/key', OWNER: 'someone' }
+  const web = { image: 'web', command: [`sync ${variables.RPC} --fast`, 'db://someone:written@host'] }
+  const { containers, hidden } = translate(
+    { services: { web } },
+    'sync $RPC --fast db://$OWNER:written@host',
+    variables,
+  )
+  expect([containers[0]?.command[0], hidden[0]]).toEqual([`sync ${hiddenValue(1)} --fast`, variables.RPC])
+  expect(JSON.stringify(containers)).not.toMatch(/someone|written/)
 })
 
 test('every setting that cannot be kept is refused by name, all at once', () => {

@@ -1,7 +1,8 @@
-import { type ComposeContainer, hiddenValues } from '@windlass/contract/container-settings'
-import { looksSecret, passwordOfAddress } from '@windlass/contract/secret-names'
+import type { ComposeContainer } from '@windlass/contract/container-settings'
+import { looksSecret } from '@windlass/contract/secret-names'
 import { CodedError } from '@windlass/errors/coded-error'
 import { ComposeFields, type ComposeProject, containerNameOf } from './compose-fields.ts'
+import { hidingOf } from './hide-values.ts'
 import { runOptionsOf, sharedServicesOf } from './run-options.ts'
 import { imageOf } from './service-image.ts'
 import { mountsOf } from './service-mounts.ts'
@@ -26,16 +27,12 @@ const defaultGraceMs = 10_000
 export function composeContainers(output: ComposeOutput, keepApart: (value: string) => string): ComposeContainer[] {
   const unescaped = (text: string) => text.replaceAll('$$', () => '$')
   const written = unescaped(output.texts.join('\n'))
-  const hide = (text: string, isSecret = false) => {
-    const isPublic = written.includes(text) && text.search(passwordOfAddress) < 0 && text.search(hiddenValues) < 0
-    return text === '' || (isPublic && !isSecret) ? text : keepApart(text)
-  }
   const fields = new ComposeFields(JSON.parse(unescaped(output.json)), '')
   const project = {
     name: fields.text('name') ?? '',
     directory: output.directory,
     fields,
-    hide,
+    hide: hidingOf(written, output.variable, keepApart),
     variable: output.variable,
   }
   const services = fields.part('services')

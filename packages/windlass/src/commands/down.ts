@@ -1,6 +1,7 @@
 import { defaultEnvironment } from '@windlass/stack/description'
 import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
 import { agrees } from '../release/agrees.ts'
+import { refuseDeletingExternals } from '../release/compose-externals.ts'
 import { removeStack } from '../release/remove-stack.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 
@@ -11,6 +12,7 @@ export async function down(
 ): Promise<CommandResult> {
   if (options.leave) return (await import('../release/adopt/leave.ts')).leave(options, context)
   await using target = await openRunningTarget({ ...options, deletesData: options.volumes }, context, 'down')
+  if (options.volumes && target.place === undefined) await refuseDeletingExternals(target.records, context)
   const question = options.volumes
     ? 'Stop everything and DELETE ALL DATA, including the history?'
     : 'Stop everything? Data is kept.'
