@@ -146,3 +146,15 @@ test('check warns of objects that the gates cannot judge', async () => {
   expect(stdout).toContain('note: Job migrate outlives its `ttlSecondsAfterFinished`')
   expect(stdout).not.toContain('geth: has the update strategy')
 })
+
+test.skipIf(lacks('kubectl'))('the errors of files that cannot be read show no secret (needs kubectl)', async () => {
+  await write({
+    'windlass.yaml': stackOf({ kind: 'manifests', path: ['tree', 'secret.yaml'] }),
+    'tree/kustomization.yaml': { secretGenerator: [{ name: 'login', literals: ['KEY=hunter2', 'typo'] }] },
+    'secret.yaml': 'kind: Secret\nstringData: { key: *hunter2 }',
+  })
+  const { stdout } = await run('check')
+  expect(stdout).toContain('an entry of `literals` is not KEY=VALUE')
+  expect(stdout).toContain('secret.yaml:2: invalid YAML: a value begins with *')
+  expect(stdout).not.toContain('hunter2')
+})

@@ -185,6 +185,9 @@ test('a consensus client in its own StatefulSet is replaced with the gates of it
   expect((await team.uids()).slice(1)).toEqual(others)
   const strategies = await team.kubectl('get', 'statefulsets', '--output', 'jsonpath={..updateStrategy.type}')
   expect(strategies).toBe('OnDelete OnDelete')
+
+  await team.place.ends(1, 'deploy', '--no-rollback', '--timeout', '10')
+  expect((await team.place.ends(1, 'down', '--leave', '--yes')).stderr).toContain('Release 3 is not finished')
 })
 
 test('a change that reaches no pod is refused or named, and a finished Job does not expire', {
@@ -260,4 +263,30 @@ test('Secrets that were generated or filled by hand outlive changes of their cha
   expect(await left()).toBe('filled login')
   await place.ends(0, 'down', '--yes', '--volumes')
   expect(await left()).toBe('')
+})
+
+test('settings and objects from before an adoption outlive later changes and rollbacks', { tags: 'rare' }, async () => {
+  const team = await teamWith((path) => ({ kind: 'manifests', path }))
+  const { place } = team
+  const web = (container: object) => {
+    const set = statefulSet('web', container)
+    return { ...set, kind: 'Deployment', spec: { selector: set.spec.selector, template: set.spec.template } }
+  }
+  const applied = web({ env: variables({ LEVEL: 1, DATABASE: 'production' }) })
+  team.write(applied, secret('precious'))
+  await team.kubectl('apply', '--filename', team.folder)
+  await team.kubectl('set', 'env', 'deployment/web', 'BY_HAND=1')
+  team.write(web({ env: variables({ LEVEL: 1 }) }))
+  expect((await place.ends(1, 'deploy')).stderr).toMatch(/settings that its files lack \(\S+env\[name="DATABASE"\]\)/)
+  team.write(applied)
+  await place.ends(0, 'deploy')
+
+  team.write(web({}), secret('precious'))
+  await place.ends(0, 'deploy')
+  expect(await team.kubectl('get', 'deployment', 'web', '--output', 'jsonpath={..env[*].name}')).toBe('BY_HAND')
+
+  team.write(web({ command: ['false'] }), secret('precious'))
+  await place.ends(1, 'deploy', '--no-rollback')
+  await place.ends(0, 'rollback', '1')
+  expect(await team.password()).toBe('precious')
 })

@@ -41,10 +41,26 @@ export function locatedKubernetesYaml(text: string): {
     const [error] = document.errors
     const { line } = lineCounter.linePos(error?.pos[0] ?? document.contents?.range[0] ?? 0)
     if (error !== undefined) return { documents: [], error: { reason: error.message.replace(/: .*/s, ''), line } }
+    const aliasAt = unknownAliasIn(document)
+    if (aliasAt !== undefined) {
+      const reason = 'a value begins with * and names no anchor; put it in quotes'
+      return { documents: [], error: { reason, line: lineCounter.linePos(aliasAt).line } }
+    }
     const value = contentOf(document)
     if (value !== null) documents.push({ value, line })
   }
   return { documents }
+}
+
+/** The offset of the first alias without an anchor. It may be a password, which the parser's error would quote. */
+function unknownAliasIn(document: Document): number | undefined {
+  let offset: number | undefined
+  visit(document, {
+    Alias(_, alias) {
+      if (alias.resolve(document) === undefined) offset ??= alias.range?.[0]
+    },
+  })
+  return offset
 }
 
 function contentOf(document: Document): unknown {

@@ -38,6 +38,8 @@ export interface ResourceDifference {
   readonly changedBy: readonly FieldOwner[]
   /** Other managers of fields, which may reapply their values. */
   readonly owners: readonly FieldOwner[]
+  /** Of an object of others: settings that they have applied and that the resource lacks. They go with its next change. */
+  readonly undescribed?: readonly string[] | undefined
   readonly way: ChangeWay
   /** Why the target currently refuses the change: a policy, a quota. It may accept it later. */
   readonly refused?: string

@@ -37,7 +37,10 @@ export const judgeDeployment: WorkloadJudge<Live<IDeployment>> = (deployment, in
   })
   return {
     replicas,
-    readiness: workloadReadiness(deployment, index, { wanted: deployment.spec?.replicas ?? 1, replicas }),
+    readiness: workloadReadiness(deployment, index, {
+      wanted: deployment.spec?.replicas ?? 1,
+      replicas: moves ? replacing(deployment, replicas) : replicas,
+    }),
   }
 }
 
@@ -55,8 +58,20 @@ export const judgeDaemonSet: WorkloadJudge<Live<IDaemonSet>> = (set, index) => {
   })
   return {
     replicas,
-    readiness: workloadReadiness(set, index, { wanted: set.status?.desiredNumberScheduled ?? 0, replicas }),
+    readiness: workloadReadiness(set, index, {
+      wanted: set.status?.desiredNumberScheduled ?? 0,
+      replicas: moves ? replacing(set, replicas) : replicas,
+    }),
   }
+}
+
+/** A failed pod of an older revision does not fail the workload whose controller replaces it: that may be the repair. */
+function replacing({ metadata }: LiveObject, replicas: readonly ObservedReplica[]): readonly ObservedReplica[] {
+  return replicas.map((replica) => {
+    const { state, detail, sinceMs } = replica.readiness
+    if (state !== 'failed' || replica.digest === (metadata.annotations?.[digestAnnotation] ?? '')) return replica
+    return { ...replica, readiness: progressing('Updating', `still runs an older revision: ${detail}`, sinceMs) }
+  })
 }
 
 /** Ready if all desired pods exist and are ready, and all that are not held run the current revision. */

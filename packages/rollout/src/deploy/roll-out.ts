@@ -10,6 +10,7 @@ import { removalPhase } from '../plan/plan-removal.ts'
 import { failedBefore } from '../plan/replica-state.ts'
 import { masked } from '../plan/secrets.ts'
 import {
+  adoptedIn,
   adoptedResources,
   currentRelease,
   expectedRelease,
@@ -130,6 +131,12 @@ async function rollOutLocked(
   )
 }
 
+/** What a rollback leaves to its owners: it was adopted after the release to which it returns, and ran without Windlass then. */
+function adoptedSince(releases: readonly Release[], { intent, rendered }: WantedRelease): readonly string[] {
+  const later = releases.filter(({ number }) => intent.kind === 'rollback' && number > intent.to)
+  return [...adoptedIn(later)].filter((id) => !rendered.resources.some((resource) => resource.id === id))
+}
+
 interface Prepared {
   readonly plan: Plan
   readonly history: UsableHistory
@@ -158,7 +165,7 @@ async function prepare(context: ProcedureOptions, wanted: WantedRelease, options
     earlier: {
       previous: (recovered ?? current)?.rendered,
       leftovers: unfinished.flatMap((release) => release.rendered.resources),
-      adopted: adoptedResources(releases, observation),
+      adopted: new Set([...adoptedResources(releases, observation), ...adoptedSince(releases, wanted)]),
       failedBefore: failedBefore((recovered ?? currentRelease(releases))?.rendered, observation),
     },
     policy: {

@@ -42,7 +42,7 @@ export function adoptionRefusal(adoption: Adoption): Refusal | undefined {
     const reason = way.kind === 'none' ? way.why : (refused ?? fixed)
     return {
       why: `${exists}, and cannot be changed in place as described${reason === undefined ? '' : `: ${reason}`}`,
-      hint: resource.isGuest ? 'Make the files describe it as it runs.' : 'Remove it, or choose another name.',
+      hint: resource.isGuest ? guestHint(refused) : 'Remove it, or choose another name.',
     }
   }
   if (resource.isGuest) return guestRefusal({ ...adoption, holder })
@@ -57,15 +57,23 @@ export function adoptionRefusal(adoption: Adoption): Refusal | undefined {
   return undefined
 }
 
+function guestHint(refused: string | undefined): string {
+  if (!refused?.includes('duplicate entries')) return 'Make the files describe it as it runs.'
+  return 'Kubernetes cannot merge a list that has an entry twice. Remove one from the files and from the cluster first.'
+}
+
 const shownFields = 3
+
+function firstOf(paths: readonly string[]): string {
+  const more = paths.length > shownFields ? ` and ${paths.length - shownFields} more` : ''
+  return `${paths.slice(0, shownFields).join(', ')}${more}`
+}
 
 function guestRefusal(adoption: Adoption & { readonly holder: { readonly kind: 'others' } }): Refusal | undefined {
   const { context, workload, subject, holder, difference } = adoption
   // Windlass itself keeps finished Jobs.
   const changes = adoptionChanges(difference).filter(({ path }) => path !== 'spec.ttlSecondsAfterFinished')
-  const more = changes.length > shownFields ? ` and ${changes.length - shownFields} more` : ''
-  const paths = changes.slice(0, shownFields).map(({ path }) => path)
-  const differs = `${subject} runs otherwise than its files say (${paths.join(', ')}${more})`
+  const differs = `${subject} runs otherwise than its files say (${firstOf(changes.map(({ path }) => path))})`
   const restarts = difference.replicas === 'restart'
   // No release exists yet to which nodes could return one by one.
   if (workload !== undefined && restarts)
@@ -78,7 +86,18 @@ function guestRefusal(adoption: Adoption & { readonly holder: { readonly kind: '
       why: `${subject} has pods of an older revision`,
       hint: 'Finish that update first: `kubectl get pods -L controller-revision-hash` shows them.',
     }
-  if (context.owned !== 'refuse' || (!restarts && changes.every(({ from }) => from === undefined))) return undefined
+  if (context.owned !== 'refuse') return undefined
+  if (changes.some(({ path }) => path === 'spec.template.metadata.labels.windlass.dev/chart'))
+    return {
+      why: `the pods of ${subject} would restart, to get the label that network policies need`,
+      hint: 'Adopt them with `rules: { defaultDeny: false }` in the environment, or accept that with `--force-conflicts`.',
+    }
+  if (difference.undescribed?.length)
+    return {
+      why: `${subject} runs with settings that its files lack (${firstOf(difference.undescribed)}): its next change would drop them, and no rollback would bring them back`,
+      hint: 'Add them to the files, and remove them after the adoption. Or accept that with `--force-conflicts`.',
+    }
+  if (!restarts && changes.every(({ from }) => from === undefined)) return undefined
   return {
     why: restarts ? `${differs}, so its pods would restart` : differs,
     hint: 'Make the files describe what runs, or apply them as they are with `--force-conflicts`.',

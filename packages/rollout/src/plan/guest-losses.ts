@@ -47,6 +47,17 @@ export function reviewExchange(context: PlanContext, removed: readonly string[])
   })
 }
 
+/** Warns of the Jobs that an adoption starts: one that has set up the data may have been deleted since. */
+export function reviewNewJobs({ rendered, observed, differences, warnings }: PlanContext): void {
+  for (const { id, isGuest } of rendered.resources) {
+    const name = /^batch\/v1\/Job\/(.+)$/.exec(id)?.[1]
+    if (!isGuest || name === undefined || observed.has(id) || differences.get(id)?.holder.kind === 'others') continue
+    warnings.push(
+      `Job ${name} is not in the cluster, so it runs now. If it must not run twice, remove it from the files.`,
+    )
+  }
+}
+
 function guestWorkloads(resources: readonly Resource[]): readonly string[] {
   return resources.flatMap(({ id, isGuest }) =>
     isGuest && /^apps\/v1\/(StatefulSet|Deployment|DaemonSet)\//.test(id) ? [id] : [],

@@ -1,6 +1,6 @@
 import { restartedPods } from './adoption.ts'
 import { withChainsInTurn } from './chains-in-turn.ts'
-import { reviewExchange } from './guest-losses.ts'
+import { reviewExchange, reviewNewJobs } from './guest-losses.ts'
 import { isRemovedFirst, makeRoom, roomFirst, shrinks, withQuotaLast } from './make-room.ts'
 import type { Operation, Plan } from './plan.ts'
 import { type PlanReleaseOptions, planContext } from './plan-context.ts'
@@ -107,6 +107,8 @@ export function planRelease(options: PlanReleaseOptions): Plan {
     ...planRemovals({ ...removal, ids: broken, after: [] }),
     ...planRemovals({ ...removal, ids: removed.filter((id) => !broken.includes(id)), after: last }),
   ]
+  const adopts = operations.some((one) => one.kind === 'apply' && one.joins)
+  if (adopts) reviewNewJobs(context)
   return {
     intent: context.intent,
     ends: context.gates === 'none' ? 'applied' : 'verified',
@@ -115,7 +117,7 @@ export function planRelease(options: PlanReleaseOptions): Plan {
     warnings: context.warnings,
     obstacles: context.obstacles,
     failedBefore: context.failedBefore,
-    restartedPods: operations.some((one) => one.kind === 'apply' && one.joins) ? restartedPods(context) : undefined,
+    restartedPods: adopts ? restartedPods(context) : undefined,
   }
 }
 

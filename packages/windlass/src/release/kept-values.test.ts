@@ -82,3 +82,14 @@ test('only a Secret whose values differ between two renderings is marked as gene
   expect(marked.map(({ metadata }) => metadata.annotations)).toEqual([{ 'windlass.dev/generated': 'true' }, undefined])
   expect(marked.map(withoutGeneratedMark)).toEqual(both[0].objects)
 })
+
+test.each(['*', 'redis://:*@cache'])('a new Secret gets the password that it shares with the kept value %j', (form) => {
+  const login = (password: string) => secret('login', { data: { key: btoa(form.replace('*', password)) } })
+  const rendering = (password: string, own: string) => ({
+    objects: [secret('backup', { stringData: { url: `postgres://u:${password}@db`, own } }), login(password)],
+    hooks: [],
+  })
+  const both = [rendering('aB3dE6gH', 'own1own1'), rendering('Zy8wV5tS', 'own2own2')] as const
+  const [{ objects }] = withKeptValues(both, [[login('F1rstOne')]], () => new Error('refused'))
+  expect(objects).toEqual(rendering('F1rstOne', 'own1own1').objects)
+})

@@ -1,6 +1,6 @@
 import { recordAt } from '@windlass/stack/path'
 import { type ChartObject, counterpartIn, type RenderedChart } from './chart-objects.ts'
-import { withFormerRandomParts } from './random-parts.ts'
+import { replacedParts, withFormerRandomParts } from './random-parts.ts'
 
 /** Two renderings of a chart, which differ in their random values. */
 export type Renderings = readonly [RenderedChart, RenderedChart]
@@ -8,6 +8,7 @@ export type Renderings = readonly [RenderedChart, RenderedChart]
 /** Makes the error for a key of an object whose random part cannot be found again. */
 type Refuse = (object: ChartObject, key: string) => Error
 
+const valueKinds = ['Secret', 'ConfigMap']
 const valueFields = ['data', 'stringData'] as const
 
 /** The Secrets and ConfigMaps with values that differ between the renderings. */
@@ -16,7 +17,7 @@ export function randomObjects([rendered, again]: Renderings): readonly ChartObje
 }
 
 function randomValuesOf(one: ChartObject, other: ChartObject | undefined) {
-  if (other === undefined || !['Secret', 'ConfigMap'].includes(one.kind)) return []
+  if (other === undefined || !valueKinds.includes(one.kind)) return []
   return valueFields.flatMap((field) =>
     Object.entries(recordAt(one, [field]))
       .filter(([key, value]) => typeof value === 'string' && value !== recordAt(other, [field])[key])
@@ -26,7 +27,8 @@ function randomValuesOf(one: ChartObject, other: ChartObject | undefined) {
 
 /**
  * Gives the Secrets and ConfigMaps of both renderings the random parts that they have in `sources`, of which the first that fits
- * counts: programs have stored them. Throws what `refuse` returns if a value exists, but none fits.
+ * counts: programs have stored them. Wherever else the chart uses such a part, as in a new key, it gets the same one.
+ * Throws what `refuse` returns if a value exists, but none fits.
  */
 export function withKeptValues(
   [rendered, again]: Renderings,
@@ -34,6 +36,7 @@ export function withKeptValues(
   refuse: Refuse,
 ): Renderings {
   const [ones, others] = [structuredClone(rendered), structuredClone(again)]
+  const replaced: Replacement[] = []
   for (const one of ones.objects) {
     const other = counterpartIn(others.objects, one)
     for (const { field, key } of randomValuesOf(one, other)) {
@@ -44,11 +47,27 @@ export function withKeptValues(
         .map((former) => withFormerRandomParts(first, second, former))
         .find((text) => text !== undefined)
       if (kept === undefined) throw refuse(one, key)
+      replaced.push(...replacedParts(first, second, kept), ...replacedParts(second, first, kept))
       const value = Buffer.from(kept, 'latin1').toString(encodingOf(one, field))
       for (const object of [one, other]) Object.assign(recordAt(object, [field]), { [key]: value })
     }
   }
+  for (const object of [...ones.objects, ...others.objects]) replaceInValues(object, replaced)
   return [ones, others]
+}
+
+type Replacement = readonly [random: string, kept: string]
+
+function replaceInValues(object: ChartObject, replaced: readonly Replacement[]): void {
+  if (!valueKinds.includes(object.kind)) return
+  for (const field of valueFields)
+    for (const [key, value] of Object.entries(recordAt(object, [field]))) {
+      const encoding = encodingOf(object, field)
+      const bytes = Buffer.from(String(value), encoding).toString('latin1')
+      const text = replaced.reduce((before, [random, kept]) => before.replaceAll(random, () => kept), bytes)
+      if (text !== bytes)
+        Object.assign(recordAt(object, [field]), { [key]: Buffer.from(text, 'latin1').toString(encoding) })
+    }
 }
 
 function encodingOf({ kind }: ChartObject, field: string): BufferEncoding {

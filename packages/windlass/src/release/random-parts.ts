@@ -76,3 +76,15 @@ function hasSameStart(one: string, other: string, former: string): boolean {
   const [start = ''] = /^.*[^a-z0-9+]/is.exec(one.slice(0, length)) ?? []
   return !/[a-z]/i.test(start) || start.includes('-----') || former.startsWith(start)
 }
+
+/** A shorter word might stand in another value by chance. */
+const shortestRandom = 8
+
+/** The texts of `rendered` that a second rendering lacks, each with what has its place in `kept`. */
+export function replacedParts(rendered: string, again: string, kept: string): readonly (readonly [string, string])[] {
+  const [ones = [], others = []] = [rendered, kept].map((text) => partsOf(text, rendered.includes('://')))
+  const words = ones.length === others.length ? ones.map((part, index) => [part, others[index] ?? ''] as const) : []
+  return [[rendered, kept] as const, ...words].filter(
+    ([from]) => !again.includes(from) && from.length >= shortestRandom,
+  )
+}

@@ -23,6 +23,10 @@ export const editors: ReadonlySet<string> = new Set([
   'kubectl-set',
 ])
 
+/** Field managers that write whole objects from files. After an adoption, Windlass does that in their place. */
+export const appliers =
+  /^(kubectl(-client-side-apply|-create)?|before-first-apply|helm|(helm|kustomize)-controller|argocd-.*|terraform-provider-helm.*)$/
+
 /**
  * Fields with a life of their own: labels and annotations, also those of pods (`kubectl rollout restart` adds one), the
  * number of replicas, and the progress of a rolling update.
@@ -41,6 +45,20 @@ export function addedFields({ metadata }: LiveObject, wanted: unknown, isGuest =
   return byHand.flatMap(({ manager = '', fieldsV1 = {} }) =>
     fieldsOnlyIn(fieldsV1, others, wanted).map((field) => ({ owner: manager, ...field })),
   )
+}
+
+/** Items of lists, and fields that have no default: the API server credits its defaults to whoever applies an object. */
+const neverDefault =
+  /^(k:.*|f:(args|command|env|envFrom|ports|volumes|volumeMounts|initContainers|limits|requests|\w+Probe|lifecycle|nodeSelector|affinity|tolerations|imagePullSecrets))$/
+
+/** The settings of a workload or a ConfigMap that kubectl or Helm has applied, and that `wanted` lacks. */
+export function undescribedFields({ metadata }: LiveObject, wanted: { readonly kind: string }): readonly string[] {
+  if (!/^(Deployment|StatefulSet|DaemonSet|CronJob|ConfigMap)$/.test(wanted.kind)) return []
+  return (metadata.managedFields ?? [])
+    .filter(({ manager = '', subresource }) => appliers.test(manager) && subresource === undefined)
+    .flatMap(({ fieldsV1 = {} }) => fieldsOnlyIn(fieldsV1, [], wanted))
+    .filter(({ path }) => (path[0] === 'f:data' && path.length > 1) || neverDefault.test(path.at(-1) ?? ''))
+    .map((field) => ownerOfField({ ...field, owner: '' }).field.slice(1))
 }
 
 function fieldsOnlyIn(

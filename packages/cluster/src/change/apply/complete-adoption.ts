@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import type { FieldSet } from '../../api/live/added-fields.ts'
+import { appliers, type FieldSet } from '../../api/live/added-fields.ts'
 import { metadataOnly, patchObject, readObject } from '../../api/live/collection.ts'
 import { type LiveObject, resourceIdOf } from '../../api/live/live-object.ts'
 import { objectPath, type ServedKinds } from '../../api/live/served-kinds.ts'
@@ -8,10 +8,6 @@ import type { LiveStatefulSet } from '../../pods/stateful-set.ts'
 import type { AppliedObject } from '../../readiness/object-index.ts'
 
 type ManagedFields = NonNullable<LiveObject['metadata']['managedFields']>
-
-/** Field managers that write whole objects from files. After an adoption, Windlass does that in their place. */
-const appliers =
-  /^(kubectl(-client-side-apply|-create)?|before-first-apply|helm|(helm|kustomize)-controller|argocd-.*|terraform-provider-helm.*)$/
 
 /**
  * Makes these objects wholly those of the release: fields that their files drop from now on are removed, and their former

@@ -138,20 +138,28 @@ function isIn(takes: readonly FieldOwner[], { owner, field }: FieldOwner): boole
   return takes.some((taken) => taken.owner === owner && taken.field === field)
 }
 
-/** Moves fields from the managers that added them to ours. */
+/** Holds what was added by hand before an adoption. Without any owner, an item would go with the last one of ours in its list. */
+const formerEditor = 'kubectl-before-adoption'
+
+/** Moves fields from the managers that added them to ours; in an object that is being adopted, to {@link formerEditor}. */
 function withOwner(managedFields: ManagedFields, added: readonly AddedField[]): ManagedFields {
-  return managedFields.flatMap((entry) => {
-    const { manager, operation, subresource, fieldsV1 = {} } = entry
+  const taken = added.map(({ path, below }) => path.reduceRight((set, key) => ({ [key]: set }), below))
+  const edited = managedFields.find(({ manager }) => manager === added[0]?.owner)
+  const heir =
+    managedFields.find(({ manager, operation }) => manager === fieldManager && operation === 'Apply') ??
+    managedFields.find(({ manager }) => manager === formerEditor)
+  const entries = managedFields.flatMap((entry) => {
+    const { manager, subresource, fieldsV1 = {} } = entry
     if (subresource !== undefined) return [entry]
-    if (manager === fieldManager && operation === 'Apply') {
-      const taken = added.map(({ path, below }) => path.reduceRight((set, key) => ({ [key]: set }), below))
-      return [withFields(entry, taken.reduce(unionOf, fieldsV1))]
-    }
+    if (entry === heir) return [withFields(entry, taken.reduce(unionOf, fieldsV1))]
     const left = added
       .filter(({ owner }) => owner === manager)
       .reduce<FieldSet>((set, { path }) => without(set, path), fieldsV1)
     return Object.keys(left).length === 0 ? [] : [withFields(entry, left)]
   })
+  if (heir !== undefined || edited === undefined) return entries
+  const { subresource: _, ...kept } = edited
+  return [...entries, withFields({ ...kept, manager: formerEditor }, taken.reduce(unionOf))]
 }
 
 function withFields(entry: ManagedFields[number], fieldsV1: FieldSet): ManagedFields[number] {

@@ -4,7 +4,7 @@ import { quantityOf } from '@windlass/contract/quantities'
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import type { ChangeWay, FieldOwner, Holder, ResourceDifference } from '@windlass/target/difference'
 import type { IStorageClass } from 'kubernetes-models/storage.k8s.io/v1'
-import { addedFields, ownerOfField, withoutFields } from '../../api/live/added-fields.ts'
+import { addedFields, ownerOfField, undescribedFields, withoutFields } from '../../api/live/added-fields.ts'
 import { readIfAllowed } from '../../api/live/collection.ts'
 import type { Live, LiveObject } from '../../api/live/live-object.ts'
 import { digestAnnotation, fieldManager, formerStateAnnotation, type Place } from '../../api/ownership.ts'
@@ -31,7 +31,8 @@ export async function objectDifference(place: Place, asked: DifferenceOptions): 
   const claims = await sizedClaims(place, options)
   const object = withKeptSize(options.object, claims)
   const volumes = claims.some((claim) => lackingBytes(claim) > 0) ? 'grow' : 'same'
-  const plain = { ...noDifference, id, holder, volumes } as const
+  const undescribed = options.isGuest && holder.kind === 'others' ? undescribedFields(live, object) : undefined
+  const plain = { ...noDifference, id, holder, volumes, undescribed } as const
   try {
     const { applied, ...tried } = await tryChange(place, { ...options, object })
     const states = comparableStates(live, applied, object)
@@ -52,7 +53,7 @@ async function tryChange(
   const added = addedFields(live, object, isGuest)
   try {
     const tried = await tryApply({ connection, path, object, signal })
-    // An adopted object keeps the fields that were added by hand. They only lose their owner, so that they are no drift.
+    // An adopted object keeps the fields that were added by hand. They only get another owner, so that they are no drift.
     const paths = holder.kind === 'this-release' ? added.map((field) => field.path) : []
     const applied = withoutFields(tried.applied, paths)
     const { changedBy, owners } = byHand(live, object, tried.conflicts)

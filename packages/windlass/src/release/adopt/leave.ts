@@ -1,3 +1,6 @@
+import { CodedError } from '@windlass/errors/coded-error'
+import { lastDeployed, unfinishedReleases } from '@windlass/rollout/history'
+import type { Release } from '@windlass/rollout/release'
 import { removeRelease } from '@windlass/rollout/remove-release'
 import { defaultEnvironment } from '@windlass/stack/description'
 import { type CommandContext, type CommandResult, done, exitCode, usageError } from '../../command.ts'
@@ -26,6 +29,7 @@ export async function leave(
     ...procedureOf('down', target, context, reporter),
     volumes: 'keep',
     leaves: true,
+    preconditions: [refuseUnfinished],
     environment: options.env ?? defaultEnvironment,
     signal,
     findForeign: target.foreignBounds,
@@ -42,6 +46,19 @@ export async function leave(
   const objects = result.plan.operations.length
   return done({ ...data, state: 'left', objects }, [
     `Windlass has let go of ${objects} objects; nothing was deleted or restarted`,
-    'kubectl can apply the files again, and `helm upgrade --install` takes back the objects that Helm made',
+    'kubectl can apply the files again, and `helm upgrade --install` takes back the objects that Helm made; for newer ones add --take-ownership',
   ])
+}
+
+/** Half a release holds pods at two versions, with an update strategy that kubectl and Helm would never take back. */
+function refuseUnfinished({ releases }: { readonly releases: readonly Release[] }): void {
+  const unfinished = unfinishedReleases(releases).find(({ rendered }) => rendered.workloads.length > 0)
+  if (unfinished === undefined || lastDeployed(releases) === undefined) return
+  throw new CodedError(
+    'ROLLOUT_UNFINISHED',
+    `Release ${unfinished.number} is not finished, so its pods may be held at two versions.`,
+    {
+      hint: 'Nothing was changed. Run `windlass rollback`, or deploy again; then leave.',
+    },
+  )
 }

@@ -59,8 +59,15 @@ async function readPath(path: string, signal: AbortSignal): Promise<SourceFiles>
   } catch (error) {
     signal.throwIfAborted()
     const { message, hint } = describeError(error)
-    return failure(path, message.replace(/\.$/, ''), hint ?? 'Correct `path`.')
+    return failure(path, withoutValues(message).replace(/\.$/, ''), hint ?? 'Correct `path`.')
   }
+}
+
+/** Kustomize quotes the values of a generator that it cannot read. */
+function withoutValues(message: string): string {
+  return message
+    .replace(/literal sources \[.*/s, 'an entry of `literals` is not KEY=VALUE')
+    .replace(/(env source files: \[.*?\]: )(?!evalsymlink|open |security;).*/s, '$1a line is not KEY=VALUE in UTF-8')
 }
 
 async function readFolder(folder: string, signal: AbortSignal): Promise<SourceFiles> {
