@@ -3,12 +3,10 @@ import type { Stack } from '@windlass/stack/stack'
 import type { CommandContext, CommandResult } from '../command.ts'
 import { openClusters } from '../release/clusters.ts'
 import { onEveryCluster } from '../release/every-cluster.ts'
-import { deploy } from './deploy.ts'
-
-type Options = Parameters<typeof deploy>[0]
+import { type DeployArguments, deploy } from './deploy.ts'
 
 /** Deploys to one cluster after the other, each verified before the next. */
-export async function deployClusters(options: Options, context: CommandContext): Promise<CommandResult> {
+export async function deployClusters(options: DeployArguments, context: CommandContext): Promise<CommandResult> {
   return (await startChains(options, context)) ?? (await onEveryCluster(deploy, { isChanging: true })(options, context))
 }
 
@@ -16,7 +14,7 @@ export async function deployClusters(options: Options, context: CommandContext):
  * A chain that has most of its nodes in other clusters cannot be verified in the first one alone. Until any cluster
  * has a verified release, its nodes are first started in all of them, with what they need. Returns a start that failed.
  */
-async function startChains(options: Options, context: CommandContext): Promise<CommandResult | undefined> {
+async function startChains(options: DeployArguments, context: CommandContext): Promise<CommandResult | undefined> {
   const { file, env: environment, dryRun, wait, component } = options
   if (environment === undefined || dryRun || options.buildOnly || wait === false || component !== undefined)
     return undefined

@@ -22,11 +22,10 @@ interface DescriptionFlags {
   readonly component?: readonly string[]
 }
 
+export type DeployArguments = DeployFlags & DescriptionFlags & { readonly file: string | undefined }
+
 /** Deploys a description, or keeps the previous release if that fails. With `dryRun` it only shows the plan. */
-export async function deploy(
-  options: DeployFlags & DescriptionFlags & { readonly file: string | undefined },
-  context: CommandContext,
-): Promise<CommandResult> {
+export async function deploy(options: DeployArguments, context: CommandContext): Promise<CommandResult> {
   const loaded = await loadWanted(options, context)
   await using target = await openTarget(loaded.stack, context)
   const command = options.dryRun === true ? 'plan' : 'deploy'

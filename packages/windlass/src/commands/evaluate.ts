@@ -1,6 +1,7 @@
 import { writeFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { type Evaluation, evaluate as evaluateDetector } from '@windlass/detect/evaluate'
+import type { RealReport } from '@windlass/detect/evaluate-real'
 import { figureText, htmlReport, realTables } from '@windlass/detect/evaluation-report'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { tableLines } from '../reporters/text-layout.ts'
@@ -72,6 +73,6 @@ function evaluationLines(evaluation: Evaluation): readonly string[] {
   ]
 }
 
-function realLines(real: Parameters<typeof realTables>[0]): readonly string[] {
+function realLines(real: RealReport): readonly string[] {
   return realTables(real).flatMap(({ title, rows }) => [title, '', ...tableLines(rows), ''])
 }

@@ -83,12 +83,14 @@ interface Progress {
   readonly atMs: number
 }
 
-/** The state of a node in a few lines: head, sync, peers and pool. `since` is an earlier state, to measure speed. */
-export function nodeLines(options: {
+interface NodeView {
   readonly status: NodeStatus
   readonly since: Progress
   readonly nowMs: number
-}): readonly string[] {
+}
+
+/** The state of a node in a few lines: head, sync, peers and pool. `since` is an earlier state, to measure speed. */
+export function nodeLines(options: NodeView): readonly string[] {
   const { status, nowMs } = options
   const { name, chainId, height, headHash, headTimestampSeconds, peers, poolTransactions } = status
   const ageMs = Math.max(0, nowMs - headTimestampSeconds * 1_000)
@@ -101,7 +103,7 @@ export function nodeLines(options: {
   ]
 }
 
-function syncText({ status, since, nowMs }: Parameters<typeof nodeLines>[0]): string {
+function syncText({ status, since, nowMs }: NodeView): string {
   const { lagBlocks, height, peers, outvoted } = status
   if (outvoted) return 'most peers follow a chain that this node refuses: compare its settings with theirs'
   if (lagBlocks === 0) return peers.length === 0 ? 'no peers to compare with' : 'up to date'

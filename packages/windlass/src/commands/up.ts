@@ -18,22 +18,21 @@ import type { OpenedTarget } from '../target/opened-target.ts'
 import type { ServedPage } from './dashboard/serve-page.ts'
 import { verifyRunning } from './verify.ts'
 
+interface UpFlags extends DeployFlags {
+  readonly file: string | undefined
+  readonly detach: boolean
+  readonly allowChanges: boolean
+  readonly watch?: boolean
+  readonly freePorts?: boolean
+  readonly boot?: boolean
+}
+
 /**
  * Deploys, then shows the status until Ctrl-C drains the release. A second Ctrl-C kills the processes that still run.
  *
  * With `detach` it returns once the gates have passed and leaves the release running.
  */
-export async function up(
-  flags: DeployFlags & {
-    readonly file: string | undefined
-    readonly detach: boolean
-    readonly allowChanges: boolean
-    readonly watch?: boolean
-    readonly freePorts?: boolean
-    readonly boot?: boolean
-  },
-  context: CommandContext,
-): Promise<CommandResult> {
+export async function up(flags: UpFlags, context: CommandContext): Promise<CommandResult> {
   const { interruption, terminal, format } = context
   const options = { ...flags, detach: flags.detach || flags.boot === true }
   const { openLocal } = await import('../target/open-local.ts')
@@ -147,7 +146,7 @@ async function showUntilChanged(
 
 /** Deploys what has changed on disk. A file that is being edited may be wrong for a moment. */
 async function deployChanges(
-  options: Parameters<typeof up>[0],
+  options: UpFlags,
   target: OpenedTarget,
   context: CommandContext,
 ): Promise<readonly string[]> {
@@ -165,7 +164,7 @@ async function deployChanges(
 function failsLater(): void {}
 
 async function openPage(
-  { file, env, allowChanges }: Parameters<typeof up>[0],
+  { file, env, allowChanges }: UpFlags,
   target: OpenedTarget,
   context: CommandContext,
 ): Promise<ServedPage> {

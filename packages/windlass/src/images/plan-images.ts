@@ -1,5 +1,6 @@
 import type { Architectures } from '@windlass/cluster/architectures'
 import { CodedError } from '@windlass/errors/coded-error'
+import type { ComponentOf } from '@windlass/stack/component'
 import { valueAt } from '@windlass/stack/path'
 import { type Builds, unbuiltImage } from '@windlass/stack/registry'
 import type { Stack } from '@windlass/stack/stack'
@@ -37,16 +38,18 @@ export interface ImageQuestions {
 
 export const architectureLabel = 'kubernetes.io/arch'
 
+type OpenImage = Builds['images'][number] & {
+  readonly pod: ComponentOf<'service'>['pod']
+}
+
 /** The images that a deploy builds, each with the settings of its pods: all but those that `--image` has replaced. */
-export function openImages({ components }: Stack, { registry, images }: Builds) {
+export function openImages({ components }: Stack, { registry, images }: Builds): readonly OpenImage[] {
   return images.flatMap((image) => {
     const component = components[image.component]
     const isOpen = valueAt(component, image.path) === unbuiltImage(registry, image.name)
     return isOpen && component && 'pod' in component ? [{ ...image, pod: component.pod }] : []
   })
 }
-
-type OpenImage = ReturnType<typeof openImages>[number]
 
 /** Decides which image a component gets. Changes nothing. Throws `WINDLASS_MIXED_ARCHITECTURES`. */
 export async function planImage(image: OpenImage, questions: ImageQuestions): Promise<PlannedImage> {

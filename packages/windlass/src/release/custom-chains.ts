@@ -59,19 +59,18 @@ export function upgradedProgramPrecondition(next: Stack): Precondition {
   }
 }
 
+interface RunningChains {
+  readonly stack: Stack
+  readonly rendered: Rendered
+  readonly target: Target
+  readonly signal: AbortSignal
+}
+
 /**
  * Why a component counts as a validator, whose data holds its last vote; undefined if it does not. A node that cannot say
  * its voting power may have some.
  */
-async function whySigning(
-  options: {
-    readonly stack: Stack
-    readonly rendered: Rendered
-    readonly target: Target
-    readonly signal: AbortSignal
-  },
-  component: string,
-): Promise<string | undefined> {
+async function whySigning(options: RunningChains, component: string): Promise<string | undefined> {
   const { stack, rendered, target, signal } = options
   const chain = stack.components[component]
   const spec = rendered.workloads.find((one) => one.component === component)?.gates.find((one) => one.kind === 'chain')
@@ -88,10 +87,7 @@ async function whySigning(
 }
 
 /** Refuses to replace the data of validators by older data. Throws `WINDLASS_NODE_SIGNS`. */
-export async function refuseOlderVotes(
-  options: Parameters<typeof whySigning>[0],
-  components: readonly string[],
-): Promise<void> {
+export async function refuseOlderVotes(options: RunningChains, components: readonly string[]): Promise<void> {
   for (const component of components) {
     const why = await whySigning(options, component)
     if (why === undefined) continue

@@ -7,10 +7,9 @@ import { componentSchema } from '@windlass/stack/component'
 import { jobsUsedBy, outputNamesOf, usedOutputs, withOutputs } from '@windlass/stack/job-outputs'
 import { parseStack, type Stack } from '@windlass/stack/stack'
 import { takeComponents } from '@windlass/stack/with-components'
-import { deployStack } from './deploy-stack.ts'
+import { type DeployOptions, deployStack } from './deploy-stack.ts'
 import { runningStack } from './wanted-stack.ts'
 
-type DeployOptions = Parameters<typeof deployStack>[0]
 type Deployed = Extract<DeployResult, { state: 'deployed' }>
 type Outputs = NonNullable<Stack['outputs']>
 
@@ -77,7 +76,7 @@ export async function deployWithOutputs(options: DeployOptions): Promise<DeployR
   }
 }
 
-/** Adds to a failure what the earlier releases of the same deploy have changed: undoing that would run the former jobs again. */
+/** Adds to a failure what the earlier releases of the same deploy have changed: they stay. */
 function withStages(result: DeployResult, stages: readonly Deployed[]): DeployResult {
   const last = stages.at(-1)
   if (result.state !== 'rolled-back' || last === undefined) return result

@@ -56,8 +56,7 @@ export interface DeployFlags {
   readonly forceConflicts?: boolean
 }
 
-/** Renders a stack and deploys it to `target`, showing the progress. */
-export async function deployStack(options: {
+export interface DeployOptions {
   readonly stack: Stack
   readonly target: OpenedTarget
   readonly command: string
@@ -66,7 +65,10 @@ export async function deployStack(options: {
   readonly context: CommandContext
   /** Called once, when the release first waits for what it has started. */
   readonly meanwhile?: ((say: RolloutReporter['say']) => void) | undefined
-}): Promise<DeployResult> {
+}
+
+/** Renders a stack and deploys it to `target`, showing the progress. */
+export async function deployStack(options: DeployOptions): Promise<DeployResult> {
   const { target, command, intent, flags, context } = options
   const acceptConsensusRisk = flags.acceptConsensusRisk ?? false
   const signal = context.interruption.drain

@@ -40,13 +40,15 @@ export function liveReporter(terminal: Terminal): RolloutReporter {
   }
 }
 
-/** The whole view as lines. */
-export function viewLines(options: {
+interface Drawing {
   readonly view: RolloutView
   readonly frame: number
   readonly nowMs: number
   readonly terminal: Pick<Terminal, 'style'>
-}): readonly string[] {
+}
+
+/** The whole view as lines. */
+export function viewLines(options: Drawing): readonly string[] {
   const { view } = options
   const lines: string[] = view.release === undefined ? [] : [`release ${view.release}`]
   for (const [stage, phases] of view.stages) {
@@ -55,8 +57,6 @@ export function viewLines(options: {
   }
   return [...lines, ...view.notes.flatMap((text) => ['', text])]
 }
-
-type Drawing = Parameters<typeof viewLines>[0]
 
 function phaseLines(phase: PhaseView, drawing: Drawing): string[] {
   const { terminal, nowMs } = drawing

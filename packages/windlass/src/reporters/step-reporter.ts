@@ -1,6 +1,6 @@
 import type { RolloutEvent } from '@windlass/rollout/rollout-event'
 import { durationText } from './duration-text.ts'
-import { wantsEventLines } from './event-lines.ts'
+import { type ProgressContext, wantsEventLines } from './event-lines.ts'
 
 /** Prints the steps of a recovery on stderr. */
 export interface StepReporter extends Disposable {
@@ -20,7 +20,7 @@ const repeatMs = 25_000
  * One line for each step, and no live view, which would draw over a question. With `--json` the events of plans are JSON
  * lines. A step that takes long is repeated, so that no wait is silent.
  */
-export function stepReporter(context: Parameters<typeof wantsEventLines>[0]): StepReporter {
+export function stepReporter(context: ProgressContext): StepReporter {
   const { terminal } = context
   let timer: NodeJS.Timeout | undefined
   const rest = () => clearInterval(timer)

@@ -2,7 +2,7 @@ import type { Capabilities } from '@windlass/cluster/capabilities'
 import type { ClusterTarget } from '@windlass/cluster/cluster-target'
 import type { ForwardEvent, ForwardOptions } from '@windlass/cluster/forward-port'
 import type { ClusterQuestions } from '@windlass/cluster/open-cluster'
-import type { LocalTarget } from '@windlass/local/local-target'
+import type { LocalTarget, PrepareOptions } from '@windlass/local/local-target'
 import type { Deadlines } from '@windlass/rollout/deadlines'
 import type { Stack } from '@windlass/stack/stack'
 import type { Rendered } from '@windlass/target/resource'
@@ -16,10 +16,7 @@ export interface OpenedTarget extends Target, AsyncDisposable {
    * Finds the values of a release's secrets and returns the release to plan. With `missing: 'keep'` a secret whose
    * value is not found here keeps the value that runs.
    */
-  prepare(
-    rendered: Rendered,
-    options: Parameters<LocalTarget['prepare']>[1] & { readonly signal: AbortSignal },
-  ): Promise<Rendered>
+  prepare(rendered: Rendered, options: PrepareOptions & { readonly signal: AbortSignal }): Promise<Rendered>
   readonly commandIn: LocalTarget['commandIn']
   /** Only on this machine. */
   readonly remarks?: LocalTarget['remarks']
