@@ -7,7 +7,7 @@ import { WrittenFiles } from './code/written-files.ts'
 import { deleteVolumes } from './delete-volumes.ts'
 import { listDocuments, listFiles } from './files/atomic-file.ts'
 import { directoryChanges } from './files/directory-changes.ts'
-import { type Home, setPrefix } from './files/home.ts'
+import { type Home, ignoreFileOf, setPrefix } from './files/home.ts'
 import { observeHome } from './observe.ts'
 import { removeUnit } from './server/systemd-unit.ts'
 import { isStateFile } from './state/state-files.ts'
@@ -43,5 +43,5 @@ export async function removeHome(home: Home, signal: AbortSignal): Promise<void>
   for (const directory of Object.values(directories)) clear(directory)
   deleteCodeStore(home)
   clear(home.programs)
-  if (listFiles(root).length === 0) deleteOwn(root)
+  if (listFiles(root).every((name) => join(root, name) === ignoreFileOf(home))) deleteOwn(root)
 }

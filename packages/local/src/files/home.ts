@@ -1,5 +1,5 @@
-import { mkdirSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
+import { basename, join, resolve } from 'node:path'
 import { restrictToOwner } from '@windlass/contract/own-files'
 import { variableOfKey } from '@windlass/contract/process-environment'
 
@@ -58,6 +58,18 @@ export function ensureHome(home: Home): void {
   for (const path of Object.values(home)) mkdirSync(path, { recursive: true, mode: 0o700 })
   // The directory may already have existed, with other permissions.
   restrictToOwner(home.secrets)
+  const ignoreFile = ignoreFileOf(home)
+  if (ignoreFile === undefined || existsSync(ignoreFile)) return
+  try {
+    writeFileSync(ignoreFile, '*\n')
+  } catch {
+    // A full disk must not keep a release from being stopped.
+  }
+}
+
+/** Keeps secrets and data out of the user's repository. A home with another name may hold files of the user too. */
+export function ignoreFileOf({ root }: Home): string | undefined {
+  return basename(root) === '.windlass' ? join(root, '.gitignore') : undefined
 }
 
 /** Start of the ids of process sets, which distinguishes their documents from other files. */
