@@ -281,6 +281,8 @@ test('settings and objects from before an adoption outlive later changes and rol
   team.write(applied)
   await place.ends(0, 'deploy')
 
+  team.write(applied, secret('precious'))
+  await place.ends(0, 'deploy')
   team.write(web({}), secret('precious'))
   await place.ends(0, 'deploy')
   expect(await team.kubectl('get', 'deployment', 'web', '--output', 'jsonpath={..env[*].name}')).toBe('BY_HAND')

@@ -16,6 +16,7 @@ import {
   expectedRelease,
   intentText,
   pruneReleases,
+  readHistory,
   readUsableReleases,
   type UsableHistory,
   unfinishedReleases,
@@ -132,8 +133,14 @@ async function rollOutLocked(
 }
 
 /** What a rollback leaves to its owners: it was adopted after the release to which it returns, and ran without Windlass then. */
-function adoptedSince(releases: readonly Release[], { intent, rendered }: WantedRelease): readonly string[] {
-  const later = releases.filter(({ number }) => intent.kind === 'rollback' && number > intent.to)
+async function adoptedSince(
+  { target, signal }: ProcedureOptions,
+  known: readonly Release[],
+  { intent, rendered }: WantedRelease,
+): Promise<readonly string[]> {
+  if (intent.kind !== 'rollback') return []
+  const { releases } = await readHistory({ records: target.records, signal, known })
+  const later = releases.filter(({ number }) => number > intent.to)
   return [...adoptedIn(later)].filter((id) => !rendered.resources.some((resource) => resource.id === id))
 }
 
@@ -165,7 +172,10 @@ async function prepare(context: ProcedureOptions, wanted: WantedRelease, options
     earlier: {
       previous: (recovered ?? current)?.rendered,
       leftovers: unfinished.flatMap((release) => release.rendered.resources),
-      adopted: new Set([...adoptedResources(releases, observation), ...adoptedSince(releases, wanted)]),
+      adopted: new Set([
+        ...adoptedResources(releases, observation),
+        ...(await adoptedSince(context, releases, wanted)),
+      ]),
       failedBefore: failedBefore((recovered ?? currentRelease(releases))?.rendered, observation),
     },
     policy: {
