@@ -49,6 +49,11 @@ test('a job hands its outputs to a service, which restarts when they change and 
   const halfway = await place.run(['deploy'])
   expect([halfway.exitCode, halfway.stdout]).toEqual([3, expect.stringContaining('its changes to contracts stay')])
   expect(await given()).toBe('0x1 first-key')
+
+  place.write('deploy.cjs', writing({}))
+  expect((await place.run(['deploy'])).exitCode).toBe(3)
+  place.write('deploy.cjs', writing({ address: '0x4', key: 'fourth-key' }))
+  expect((await place.done(['plan'])).stdout).toMatch(/GIVEN.*0x4/)
   const records = readdirSync(join(place.home, 'records')).map((name) => place.read(`home/records/${name}`))
   expect(records.join()).not.toMatch(/first-key|second-key/)
 })

@@ -26,6 +26,7 @@ export function parseOutputs(
   const missing = names.filter((name) => textOf(name) === '')
   if (missing.length === 0) return { values: Object.fromEntries(names.map((name) => [name, textOf(name)])) }
   const problem = `did not write the output ${missing.join(', ')} to the file that ${outputsFileVariable} names`
+  if (missing.every((name) => values.has(name))) return { problem: `${problem}: its value is empty` }
   return { problem: isInvalidJson ? `${problem}: what it wrote is not valid JSON` : problem }
 }
 

@@ -51,6 +51,7 @@ function failureOf({ container, probe, reveal, mask, signal }: CommandWatch): Pr
       (error, stdout, stderr) => {
         if (error === null) return resolve(undefined)
         if (error.killed) return resolve(`its health check takes more than ${probe.timeoutMs} ms`)
+        if (/no such container/i.test(stderr)) return resolve('its container has not started yet')
         const output = mask(`${stdout}\n${stderr}`).trim().split('\n').at(-1)?.slice(0, 200)
         resolve(`its health check exits with code ${error.code}${output ? `: ${output}` : ''}`)
       },

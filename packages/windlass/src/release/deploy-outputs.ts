@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { parseOutputs } from '@windlass/contract/job-outputs'
 import { CodedError } from '@windlass/errors/coded-error'
 import { latestRelease, readRecentReleases } from '@windlass/rollout/history'
+import type { Release } from '@windlass/rollout/release'
 import type { DeployResult } from '@windlass/rollout/release-context'
 import { componentSchema } from '@windlass/stack/component'
 import { jobsUsedBy, outputNamesOf, usedOutputs, withOutputs } from '@windlass/stack/job-outputs'
@@ -24,12 +25,8 @@ export async function deployWithOutputs(options: DeployOptions): Promise<DeployR
   const jobs = [...new Set(Object.keys(components).flatMap(usedBy))]
   if (jobs.length === 0) return deployStack(options)
   const signal = context.interruption.drain
-  const description = latestRelease(await readRecentReleases({ records: target.records, signal }))?.description
-  let outputs = await withPresentOutputs(
-    options,
-    jobs,
-    (description ? parseStack(description).outputs : undefined) ?? {},
-  )
+  const recorded = recordedOutputs(await readRecentReleases({ records: target.records, signal }))
+  let outputs = await withPresentOutputs(options, jobs, recorded)
   const done = new Set<string>()
   /** The releases that this deploy has made for jobs. */
   const stages: Deployed[] = []
@@ -74,6 +71,15 @@ export async function deployWithOutputs(options: DeployOptions): Promise<DeployR
     if (lost !== undefined)
       throw unusable(`The outputs of ${lost} are gone.`, `Run it again with \`windlass restart ${lost}\`.`)
   }
+}
+
+/** What the jobs of the latest release wrote. If that is the first part of a deploy, only the second part has it, failed or not. */
+function recordedOutputs(releases: readonly Release[]): Outputs {
+  const latest = latestRelease(releases)
+  if (latest === undefined) return {}
+  const { description } =
+    releases.findLast(({ intent }) => intent.kind === 'deploy' && intent.completes === latest.number) ?? latest
+  return (description ? parseStack(description).outputs : undefined) ?? {}
 }
 
 /** Adds to a failure what the earlier releases of the same deploy have changed: they stay. */
