@@ -1,4 +1,4 @@
-import { readdirSync } from 'node:fs'
+import { readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { Place } from './harness/place.ts'
@@ -163,4 +163,27 @@ test.each([
   const components = { contracts, indexer: { kind: 'service', ...settings } }
   place.write('windlass.yaml', JSON.stringify({ name: 'token', components }))
   expect((await place.run(['check'])).stdout).toContain(message)
+})
+
+test('outputs outlive the failure of a later job and a failed start, and follow a job whose data was deleted', async () => {
+  await using place = await Place.make()
+  const node = (script: string) => ({ run: [process.execPath, '-e', script], files: [] })
+  const counting =
+    "fs.appendFileSync('runs.log', 'x'); fs.writeFileSync(process.env.WINDLASS_OUTPUTS_FILE, 'runs=' + fs.readFileSync('runs.log'))"
+  const up = async ({ seed = '0', indexer = 'setInterval(() => {}, 1000)' }) => {
+    const components = {
+      contracts: { kind: 'job', ...node(counting), outputs: ['runs'] },
+      seed: { kind: 'job', ...node(seed), needs: ['contracts'], retries: 0 },
+      indexer: { kind: 'service', ...node(indexer), env: { GIVEN: '$(contracts.runs)' } },
+    }
+    place.write('windlass.yaml', JSON.stringify({ name: 'token', components }))
+    return (await place.run(['up', '--detach'])).exitCode
+  }
+  const given = async () => (await place.done(['exec', 'indexer', '--', 'printenv', 'GIVEN'])).stdout.trim()
+  expect([await up({ seed: 'typo' }), await up({}), await given()]).toEqual([3, 0, 'x'])
+  await place.done(['down', '--yes'])
+  expect([await up({ indexer: 'typo' }), await given()]).toEqual([3, 'x'])
+  await place.done(['down', '--yes'])
+  rmSync(join(place.home, 'data/contracts-0'), { recursive: true })
+  expect([await up({}), await given()]).toEqual([0, 'xx'])
 })

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { CommandPlace } from './harness/command-place.ts'
+import { kubectl } from './harness/kubectl.ts'
 
 const resources = { requests: { cpu: '10m', memory: '16Mi' }, limits: { cpu: '1', memory: '128Mi' } }
 const running = (script: string) => ({
@@ -33,6 +34,8 @@ test('a rollback does not run a job with outputs again, but a restart does', { t
   await place.ends(0, 'rollback')
   place.write()
   expect((await place.ends(0, 'deploy')).stdout).toContain('nothing to do')
+  await kubectl(place.namespace, 'delete', 'jobs', '--all')
+  expect((await place.ends(0, 'deploy')).stderr).toContain('contracts is put back without running again')
   await place.ends(0, 'health')
 
   await place.ends(0, 'restart', 'contracts')

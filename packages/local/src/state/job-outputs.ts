@@ -17,10 +17,13 @@ export function clearOutputs({ environment, dataDirectory }: Launch): void {
 
 const onRecord = '# A rollback has put this job back. Its outputs are in the release.\n'
 
-/** Drops what a later version of a job has written. */
+/** Sets aside what a later version of a job has written: a key in it may exist nowhere else. */
 export function leaveOutputsToRelease({ dataDirectory }: Launch): void {
   mkdirSync(dataDirectory, { recursive: true, mode: 0o700 })
-  writeFileAtomic(outputsFileOf(dataDirectory), onRecord, { durable: true })
+  const file = outputsFileOf(dataDirectory)
+  const written = readFileIfPresent(file)
+  if (written && written !== onRecord) writeFileAtomic(`${file}.rolled-back-${Date.now()}`, written, { durable: true })
+  writeFileAtomic(file, onRecord, { durable: true })
 }
 
 /** `null` if only the release has them. */

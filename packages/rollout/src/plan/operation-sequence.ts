@@ -72,8 +72,7 @@ export function operationSequence(options: ChangeStep) {
         remove(`is removed with its replicas and volumes kept, because ${fields} cannot be changed in place`, 'keep')
       }
       const adopts = holder?.kind === 'others' || context.adopted.has(resource.id)
-      // A second run would deploy a second contract, while the release passes on the address of the first.
-      const hasRun = context.intent.kind === 'rollback' && workload?.gates.some(({ kind }) => kind === 'job-outputs')
+      const hasRun = isFinishedJob(options)
       add({
         id: `apply:${resource.id}`,
         kind: 'apply',
@@ -123,4 +122,15 @@ function replaceReason(context: PlanContext, resource: Resource, ordinal: number
     ...(replica.digest === resource.digest ? [] : ['runs another revision']),
   ]
   return `${replica.name} ${findings.join(' and ')}`
+}
+
+/**
+ * Whether this version of a job with outputs has run: a rollback returns to it, or someone has cleaned it up. A second run would
+ * deploy a second contract, while the release passes on the address of the first.
+ */
+function isFinishedJob({ context, resource, workload }: ChangeStep): boolean {
+  if (!workload?.gates.some(({ kind }) => kind === 'job-outputs')) return false
+  const isUnchanged =
+    context.previous?.resources.some(({ id, digest }) => id === resource.id && digest === resource.digest) ?? false
+  return context.intent.kind === 'rollback' || (isUnchanged && !context.observed.has(resource.id))
 }

@@ -1,7 +1,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import { parseOutputs } from '@windlass/contract/job-outputs'
 import { CodedError } from '@windlass/errors/coded-error'
-import { latestRelease, readRecentReleases } from '@windlass/rollout/history'
+import { expectedRelease, latestRelease, readRecentReleases } from '@windlass/rollout/history'
+import type { Plan } from '@windlass/rollout/plan'
 import type { Release } from '@windlass/rollout/release'
 import type { DeployResult } from '@windlass/rollout/release-context'
 import { componentSchema } from '@windlass/stack/component'
@@ -25,8 +26,9 @@ export async function deployWithOutputs(options: DeployOptions): Promise<DeployR
   const jobs = [...new Set(Object.keys(components).flatMap(usedBy))]
   if (jobs.length === 0) return deployStack(options)
   const signal = context.interruption.drain
-  const recorded = recordedOutputs(await readRecentReleases({ records: target.records, signal }))
-  let outputs = await withPresentOutputs(options, jobs, recorded)
+  const releases = await readRecentReleases({ records: target.records, signal })
+  const stopped = stack.target === 'local' && !expectedRelease(releases) ? latestRelease(releases) : undefined
+  let outputs = await withPresentOutputs(options, jobs, recordedOutputs(releases))
   const done = new Set<string>()
   /** The releases that this deploy has made for jobs. */
   const stages: Deployed[] = []
@@ -35,15 +37,24 @@ export async function deployWithOutputs(options: DeployOptions): Promise<DeployR
     const intent = completes === undefined ? options.intent : ({ kind: 'deploy', completes } as const)
     return withStages(await deployStack({ ...options, ...next, intent }), stages)
   }
+  const deployLast = async () => {
+    const result = await deployNext({ stack: checked({ ...stack, outputs }), flags })
+    if (stopped === undefined || result.state !== 'deployed') return result
+    // A finished job runs after all if the data that it needs is gone.
+    const written = await withPresentOutputs(options, jobs, outputs)
+    if (isDeepStrictEqual(written, outputs)) return result
+    stages.push(result)
+    return deployNext({ stack: checked({ ...stack, outputs: written }), flags })
+  }
   for (;;) {
     const wanted = { ...stack, outputs }
     const planned = await deployStack({ ...options, stack: wanted, flags: { ...flags, dryRun: true } })
-    const isApplied = (job: string) =>
-      planned.plan.operations.some(({ kind, component }) => kind === 'apply' && component === job)
-    const open = jobs.filter((job) => !done.has(job) && (isApplied(job) || outputs[job] === undefined))
+    const open = jobs.filter(
+      (job) => !done.has(job) && (runsIn(planned.plan, job, stopped) || outputs[job] === undefined),
+    )
     const users = Object.keys(components).filter((name) => usedBy(name).some((job) => open.includes(job)))
     const announcement = `${open.join(', ')} ${open.length === 1 ? 'runs first, in a release of its own. If its' : 'run first. If their'} outputs change, these restart: ${users.join(', ')}.`
-    if (open.length === 0) return flags.dryRun ? planned : deployNext({ stack: checked(wanted), flags })
+    if (open.length === 0) return flags.dryRun ? planned : deployLast()
     const running = await runningStack(target.records, signal)
     if (flags.dryRun) {
       // What these jobs wrote last is never passed on: they run first.
@@ -53,7 +64,9 @@ export async function deployWithOutputs(options: DeployOptions): Promise<DeployR
         : await deployStack({ ...options, stack: { ...stack, outputs: shown } })
       return { ...result, plan: { ...result.plan, warnings: [...result.plan.warnings, announcement] } }
     }
-    const held = withDependants(wanted, users)
+    // If one that waits for a job failed in the job's release, the rollback would discard what the job has written.
+    const waiting = open.flatMap((job) => [...withDependants(wanted, [job])].filter((name) => name !== job))
+    const held = withDependants(wanted, [...users, ...waiting])
     const first = Object.keys(components).filter((name) => !held.has(name))
     const stage = {
       ...takeComponents(running, wanted, first),
@@ -71,6 +84,13 @@ export async function deployWithOutputs(options: DeployOptions): Promise<DeployR
     if (lost !== undefined)
       throw unusable(`The outputs of ${lost} are gone.`, `Run it again with \`windlass restart ${lost}\`.`)
   }
+}
+
+/** Whether a plan runs a job. On this machine, an unchanged one of a `stopped` release stays finished. */
+function runsIn({ operations, rendered }: Plan, job: string, stopped: Release | undefined): boolean {
+  const digestIn = ({ resources }: Plan['rendered']) => resources.find(({ component }) => component === job)?.digest
+  if (stopped && digestIn(stopped.rendered) === digestIn(rendered)) return false
+  return operations.some((one) => one.kind === 'apply' && one.component === job && !one.hasRun)
 }
 
 /** What the jobs of the latest release wrote. If that is the first part of a deploy, only the second part has it, failed or not. */
