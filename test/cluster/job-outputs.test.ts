@@ -24,8 +24,8 @@ const indexer = {
 test('a rollback does not run a job with outputs again, but a restart does', { tags: 'rare' }, async () => {
   await using place = await CommandPlace.make({ stack: { components: { contracts, indexer } } })
   await place.ends(0, 'deploy')
-  place.write({ contracts: running('process.exit(1)') })
-  await place.ends(3, 'deploy')
+  place.write({ contracts: running('throw new Error("no " + "funds")') })
+  expect((await place.ends(3, 'deploy')).stdout).toContain('Error: no funds')
   place.write()
   expect((await place.ends(0, 'deploy')).stdout).toContain('nothing to do')
 

@@ -49,3 +49,17 @@ function valueText(value: unknown): string {
 function fieldsOf(text: string): Fields | undefined {
   return text.startsWith('{') ? (jsonIn(text) as Fields | undefined) : undefined
 }
+
+/** How many of the last lines {@link crashLines} needs. */
+export const readCrashLines = 200
+const shownLines = 10
+const shownFrames = 2
+
+/** The last lines of a program that has crashed. Long stack traces are cut, so that the error above them is among them. */
+export function crashLines(lines: readonly string[]): readonly string[] {
+  const all = lines.filter((line) => line.trim() !== '')
+  const isFrame = (line = '') => /^\s+at \S/.test(line)
+  const isDeepFrame = (index: number) =>
+    index >= shownFrames && all.slice(index - shownFrames, index + 1).every(isFrame)
+  return all.filter((_, index) => !isDeepFrame(index)).slice(-shownLines)
+}

@@ -1,4 +1,5 @@
 import { failureReasons } from '@windlass/contract/health'
+import { crashLines, readCrashLines } from '@windlass/contract/log-text'
 import { maskValues } from '@windlass/contract/secret-names'
 import type { CallReply } from '@windlass/target/target'
 import type { IPod } from 'kubernetes-models/v1'
@@ -23,7 +24,6 @@ const freshMs = 3_000
 const answerMs = 2_000
 /** Number of pods that are asked at once: after a node comes back, many pods are not ready for the same reason. */
 const askedAtOnce = 8
-const lastLines = 10
 const notShown = '(not shown, because the secrets that it may contain cannot be read)'
 
 /** Masks the values of a pod's secrets in a text from the pod. */
@@ -111,11 +111,12 @@ export class Explainer {
     return { probe: output || undefined, lastLines: Object.fromEntries(lines) }
   }
 
-  #linesOf({ metadata, status }: Live<IPod>, container: string, signal: AbortSignal): Promise<string> {
+  async #linesOf({ metadata, status }: Live<IPod>, container: string, signal: AbortSignal): Promise<string> {
     const found = status?.containerStatuses?.find(({ name }) => name === container)
     const previous = found?.state?.terminated === undefined
-    const options = { pod: metadata.name, container, tailLines: lastLines, previous, signal }
-    return readLog(this.#place, options).catch(() => '')
+    const options = { pod: metadata.name, container, tailLines: readCrashLines, previous, signal }
+    const text = await readLog(this.#place, options).catch(() => '')
+    return crashLines(text.split('\n')).join('\n')
   }
 }
 

@@ -49,7 +49,13 @@ function modelCheck({ current, training }: ActiveModel): HealthCheck {
     return { name, state: 'pass', reason: `${current.id}, trained on ${current.transactions} transactions` }
   if (training === undefined) return { name, state: 'fail', reason: 'No model is loaded yet' }
   const { source, transactions } = training
-  return { name, state: 'fail', reason: `Training on ${source.name}: ${transactions} transactions seen so far` }
+  const remedy =
+    source.kind === 'node' ? '. On a quiet chain, put { kind: blocks, path: mainnet-sample } first in `sources`' : ''
+  return {
+    name,
+    state: 'fail',
+    reason: `Training on ${source.name}: ${transactions} transactions seen so far${remedy}`,
+  }
 }
 
 function sourceCheck(source: Source, { detector, nowMs }: ReadyChecksOptions): DegradableCheck {
