@@ -141,7 +141,7 @@ test('a takeover is refused if the files would leave data behind, or start a sec
   requireCompose(context)
   const image = runnableImage(context, [node])
   await using place = await Place.make()
-  const { project, compose } = engineOf(place)
+  const { project, docker, compose } = engineOf(place)
   const planned = async (service: string, mounts: string) => {
     write(service, mounts)
     const { stdout, stderr } = await place.run(['plan'])
@@ -161,6 +161,12 @@ test('a takeover is refused if the files would leave data behind, or start a sec
   expect(await planned('signer', './other:/keys')).toContain('/keys at /keys, but the files mount')
   expect(await planned('validator', mounts)).toContain('as the new service validator would')
   expect(await planned('signer', mounts)).toMatch(/one restart each: \S+-signer-1\.\n.*no successor.*-signer-2\./)
+
+  docker('network', 'connect', 'bridge', `${project}-signer-1`)
+  expect(await planned('signer', mounts)).toContain('it leaves the network bridge')
+  compose('down')
+  compose('run', '--detach', 'signer')
+  expect(await planned('signer', mounts)).toMatch(/signer-run-\w+ stays with compose and writes to/)
 })
 
 test('containers of a description know each other by name, share a volume, and get files and secrets', async (context) => {

@@ -292,3 +292,18 @@ test('settings and objects from before an adoption outlive later changes and rol
   await place.ends(0, 'rollback', '1')
   expect(await team.password()).toBe('precious')
 })
+
+test('a renamed Deployment is refused while the former one has its claim', { tags: 'rare' }, async () => {
+  const team = await teamWith((path) => ({ kind: 'manifests', path }))
+  const writer = (name: string) => {
+    const set = statefulSet(name, {})
+    const { selector, template } = set.spec
+    const pod = { ...template.spec, volumes: [{ name: 'keys', persistentVolumeClaim: { claimName: 'keys' } }] }
+    return { ...set, kind: 'Deployment', spec: { replicas: 0, selector, template: { ...template, spec: pod } } }
+  }
+  team.write(writer('app'), writer('other'))
+  await team.place.ends(0, 'deploy')
+  team.write(writer('signer'), writer('other'))
+  const { stderr } = await team.place.ends(1, 'deploy')
+  expect(stderr).toContain('Deployment signer would start while Deployment app still writes to the claim keys')
+})

@@ -32,10 +32,14 @@ export function changedSettings(options: {
   const command = successor.command.map((word) => values.reveal(word))
   // The labels of compose give a built image another ID.
   const hasImage = successor.build !== undefined || found.Image.endsWith(successor.imageId ?? '')
+  // With `network_mode`, the files list none.
+  const joined = successor.networks.length > 0 ? Object.keys(found.NetworkSettings?.Networks ?? {}) : []
+  const left = joined.filter((name) => !successor.networks.some((network) => network.name === name))
   return [
     ...(hasImage ? [] : ['its image']),
     ...(command.length === 0 || JSON.stringify(Cmd) === JSON.stringify(command) ? [] : ['its command']),
     ...changed,
     ...lost,
+    ...left.map((name) => `it leaves the network ${name}`),
   ]
 }

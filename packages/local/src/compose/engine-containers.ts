@@ -25,6 +25,7 @@ const inspectedSchema = z.object({
     Env: z.array(z.string()).nullish(),
   }),
   HostConfig: z.object({ RestartPolicy: z.object({ Name: z.string(), MaximumRetryCount: z.number() }).nullish() }),
+  NetworkSettings: z.object({ Networks: z.record(z.string(), z.unknown()).nullish() }).nullish(),
   Mounts: z
     .array(
       z.object({

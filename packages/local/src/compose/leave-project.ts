@@ -7,7 +7,14 @@ import { containerDirectories, containerOf, originalHomeOf } from '../state/cont
 import type { DesiredSet } from '../state/desired-set.ts'
 import { readVolumeRecord } from './compose-volumes.ts'
 import { composeLabels, hasEnded, labelOf, listContainers } from './engine-containers.ts'
-import { foreignContainers, isCopyOf, keptSuffix, predecessorOf, recordPredecessors } from './predecessors.ts'
+import {
+  foreignContainers,
+  isCopyOf,
+  keptSuffix,
+  predecessorOf,
+  recordPredecessors,
+  runningOneOffs,
+} from './predecessors.ts'
 
 /**
  * Removes what the engine keeps for a set that has ended: its containers of compose, and their networks if no container is left
@@ -87,7 +94,7 @@ export function remainsOfProjects(home: Home): (volumes: 'keep' | 'delete') => r
   if (projects.size === 0) refuseCopiedHome(home, directories)
   return (volumes) =>
     [...projects].flatMap(([project, { runtime, unnamed }]) => {
-      const containers = foreignContainers(home, runtime, project).filter(
+      const containers = [...foreignContainers(home, runtime, project), ...runningOneOffs(runtime, project)].filter(
         (found) => volumes === 'delete' || !hasEnded(found),
       )
       const listed = (...words: readonly string[]) => {

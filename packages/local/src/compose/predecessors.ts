@@ -52,6 +52,12 @@ export function foreignContainers(home: Home, runtime: ContainerRuntime, project
   )
 }
 
+/** The containers of `docker compose run` that have not ended. */
+export function runningOneOffs(runtime: ContainerRuntime, project: string): readonly EngineContainer[] {
+  const filters = [`label=${composeLabels.project}=${project}`, `label=${composeLabels.isOneOff}=True`]
+  return listContainers(runtime, filters).filter((found) => !hasEnded(found))
+}
+
 /** Whether a container is a copy of this one. Of more copies than the file has, the first container takes the rest. */
 export function isCopyOf(
   found: EngineContainer,

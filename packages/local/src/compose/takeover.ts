@@ -9,7 +9,14 @@ import { homeLabel } from '../processes/containers.ts'
 import type { HiddenValues } from '../state/hidden-values.ts'
 import { changedSettings } from './changed-settings.ts'
 import { composeLabels, type EngineContainer, hasEnded, labelOf } from './engine-containers.ts'
-import { foreignContainers, isCopyOf, isRetired, type Predecessor, predecessorOf } from './predecessors.ts'
+import {
+  foreignContainers,
+  isCopyOf,
+  isRetired,
+  type Predecessor,
+  predecessorOf,
+  runningOneOffs,
+} from './predecessors.ts'
 import { abandonedData, sharedData } from './storage-conflicts.ts'
 
 /** What compose has started for the services of a release. */
@@ -58,7 +65,10 @@ export function findTakeover(options: {
   const taken = new Set(wanted.flatMap(copiesOf))
   const isOfProject = (found: EngineContainer) =>
     wanted.some(({ project }) => project === labelOf(found, composeLabels.project))
-  const others = running.filter((found) => isOfProject(found) && !taken.has(found))
+  const oneOffs = [...new Set(wanted.map(({ project }) => project))].flatMap((project) =>
+    runningOneOffs(runtime, project),
+  )
+  const others = [...running.filter((found) => isOfProject(found) && !taken.has(found)), ...oneOffs]
   for (const [replica, container] of containers) {
     const isNew = copiesOf(container).length === 0 && !existsSync(join(home.data, replica))
     if (isNew) for (const other of others) refuseFormerName(other, container)

@@ -98,9 +98,12 @@ function guestRefusal(adoption: Adoption & { readonly holder: { readonly kind: '
       hint: 'Add them to the files, and remove them after the adoption. Or accept that with `--force-conflicts`.',
     }
   if (!restarts && changes.every(({ from }) => from === undefined)) return undefined
+  const scaled = changes.some(({ path }) => path === 'spec.replicas')
+    ? ' If an autoscaler sets `replicas`, remove that from the files.'
+    : ''
   return {
     why: restarts ? `${differs}, so its pods would restart` : differs,
-    hint: 'Make the files describe what runs, or apply them as they are with `--force-conflicts`.',
+    hint: `Make the files describe what runs, or apply them as they are with \`--force-conflicts\`.${scaled}`,
   }
 }
 

@@ -105,11 +105,17 @@ function subjectsOf({ resources, workloads }: Rendered): ReadonlyMap<string, str
   const workloadIds = new Set(workloads.map((workload) => workload.resource))
   const byComponent = Map.groupBy(resources, ({ component }) => component)
   return new Map(
-    resources.map(({ id, component }) => {
-      const isAlone = byComponent.get(component)?.length === 1
-      return [id, workloadIds.has(id) || isAlone ? component : id.split('/').slice(-2).join(' ')]
+    resources.map(({ id, component, isGuest }) => {
+      // Users know the objects of their own files by name.
+      const isAlone = (!isGuest || id.startsWith('v1/Namespace/')) && byComponent.get(component)?.length === 1
+      return [id, workloadIds.has(id) || isAlone ? component : objectName(id)]
     }),
   )
+}
+
+/** `Deployment web` */
+export function objectName(id: string): string {
+  return id.split('/').slice(-2).join(' ')
 }
 
 /** The name of a resource in messages. */

@@ -1,6 +1,6 @@
 import { restartedPods } from './adoption.ts'
 import { withChainsInTurn } from './chains-in-turn.ts'
-import { reviewExchange, reviewNewJobs } from './guest-losses.ts'
+import { reviewExchange, reviewNewJobs, reviewRenamed } from './guest-losses.ts'
 import { isRemovedFirst, makeRoom, roomFirst, shrinks, withQuotaLast } from './make-room.ts'
 import type { Operation, Plan } from './plan.ts'
 import { type PlanReleaseOptions, planContext } from './plan-context.ts'
@@ -93,6 +93,7 @@ export function planRelease(options: PlanReleaseOptions): Plan {
     (id) => !wanted.has(id) && !kept.has(withoutVersion(id)) && !stays(id) && !stops.has(id),
   )
   reviewExchange(context, removed)
+  reviewRenamed(context, removed)
   const broken = removed.filter((id) => isRemovedFirst(context.intent, observed.get(id)))
   const removal = {
     known: [...begunNow, ...leftovers, ...(previous?.resources ?? [])],

@@ -54,6 +54,7 @@ function reasonIn(operation: ChangeOperation, { resources }: Observation, { plan
       return replica ? stateOf(replica.name, replica) : `the successor of ${operation.name} has not started yet`
     }
     case 'remove':
+      if (operation.givesBack) return `${id} is being handed back to its owners`
       return endingOf(id, observed)
     case 'apply':
       if (observed?.digest === '') return endingOf(id, observed)

@@ -69,11 +69,14 @@ function resultLines(result: DeployResult, target: string): readonly string[] {
         `release ${result.release.number} was applied to ${target}, but not verified`,
         '`windlass health` shows its state; `windlass verify` waits until it is healthy, and then counts it as deployed',
       ]
-    case 'interrupted':
+    case 'interrupted': {
+      const wayBack =
+        result.release.number === 1 ? '`windlass down` removes it' : '`windlass rollback` restores the previous release'
       return [
         `release ${result.release.number} was interrupted and is incomplete`,
-        'the next deploy continues from the running state; `windlass rollback` restores the previous release',
+        `the next deploy continues from the running state; ${wayBack}`,
       ]
+    }
     case 'failed':
     case 'rolled-back':
     case 'rollback-failed': {
