@@ -359,6 +359,7 @@ test('a takeover names variables that change, and a renamed service never runs b
   await place.done(['down', '--yes'])
   await place.done(['up', '--detach'])
   expect(docker('ps', '--filter', `name=${project}`, '--format', '{{.Names}}')).toBe(`${project}-validator-1`)
+  expect((await place.done(['rollback', '1'])).stderr).toMatch(/validator is stopped first.*signer is created/s)
   await place.done(['down', '--volumes', '--yes'])
 })
 

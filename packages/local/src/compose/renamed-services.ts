@@ -5,21 +5,36 @@ import type { Home } from '../files/home.ts'
 import { readVolumeRecord } from './compose-volumes.ts'
 import { commonData } from './storage-conflicts.ts'
 
-/**
- * Throws `LOCAL_TAKEOVER_REFUSED` if a new service has the data or the container name of one that the release drops. What is
- * dropped stops last, so both would run at once, and a validator would sign twice.
- */
-export function refuseRenamed(running: readonly ComposeContainer[], wanted: readonly ComposeContainer[]): void {
+interface Renamed {
+  readonly former: ComposeContainer
+  readonly added: ComposeContainer
+  /** In words. */
+  readonly shared: string
+}
+
+/** New services with the data or the container name of one that is dropped. If both ran at once, a validator would sign twice. */
+export function findRenamed(
+  running: readonly ComposeContainer[],
+  wanted: readonly ComposeContainer[],
+): readonly Renamed[] {
   const dropped = servicesOnlyIn(running, wanted).filter(({ kind }) => kind !== 'job')
-  for (const added of servicesOnlyIn(wanted, running))
-    for (const former of dropped) {
+  return servicesOnlyIn(wanted, running).flatMap((added) =>
+    dropped.flatMap((former) => {
       const shared = former.name === added.name ? `the container name ${added.name}` : commonData(former, added)
-      if (shared === undefined) continue
-      const message = `The new service ${added.service} would start while ${former.service} still runs, and both use ${shared}.`
-      throw new CodedError('LOCAL_TAKEOVER_REFUSED', message, {
-        hint: `Nothing was changed. Deploy without either first, or run \`windlass down\`; then add ${added.service}. Named volumes and directories stay.`,
-      })
-    }
+      return shared === undefined ? [] : { former, added, shared }
+    }),
+  )
+}
+
+/** Throws `LOCAL_TAKEOVER_REFUSED` for a renamed service. It may be one node of a chain, which a plan cannot stop first. */
+export function refuseRenamed(running: readonly ComposeContainer[], wanted: readonly ComposeContainer[]): void {
+  const [renamed] = findRenamed(running, wanted)
+  if (renamed === undefined) return
+  const { former, added, shared } = renamed
+  const message = `The new service ${added.service} would start while ${former.service} still runs, and both use ${shared}.`
+  throw new CodedError('LOCAL_TAKEOVER_REFUSED', message, {
+    hint: `Nothing was changed. Deploy without either first, or run \`windlass down\`; then add ${added.service}. Named volumes and directories stay.`,
+  })
 }
 
 function servicesOnlyIn(these: readonly ComposeContainer[], others: readonly ComposeContainer[]): ComposeContainer[] {

@@ -11,13 +11,13 @@ import {
   readlinkSync,
   readSync,
   realpathSync,
+  statSync,
   symlinkSync,
 } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { CodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
-import { fileAt } from '../code/file-facts.ts'
 import { readFileIfPresent } from '../files/atomic-file.ts'
 import { type IgnorePatterns, ignorePatterns } from './ignore-patterns.ts'
 
@@ -111,7 +111,8 @@ async function readContext(options: {
       await giveWay(signal)
       const path = join(directory, name)
       const isIgnored = patterns.ignores(path)
-      if (isBarred(path) && fileAt(join(root, path))) linked.add(relative(root, realpathSync(join(root, path))))
+      if (isBarred(path) && statSync(join(root, path), { throwIfNoEntry: false })?.isFile())
+        linked.add(relative(root, realpathSync(join(root, path))))
       if (isBarred(path) || (isIgnored && !patterns.reachesInto(path))) continue
       const stats = lstatSync(join(root, path))
       const mode = stats.mode & 0o7777

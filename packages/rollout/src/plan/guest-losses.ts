@@ -49,7 +49,7 @@ export function reviewExchange(context: PlanContext, removed: readonly string[])
 
 /** Refuses a new workload of a guest that has the claim of one that is dropped: that one stops last, so both would write to it. */
 export function reviewRenamed(context: PlanContext, removed: readonly string[]): void {
-  if (context.intent.kind === 'rollback' || context.owned === 'take') return
+  if (context.owned !== 'refuse') return
   const dropped = context.previous?.resources.filter(({ id }) => removed.includes(id)) ?? []
   for (const added of context.rendered.resources.filter(({ id }) => !context.observed.has(id)))
     for (const former of dropped) {

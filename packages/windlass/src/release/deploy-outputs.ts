@@ -64,9 +64,7 @@ export async function deployWithOutputs(options: DeployOptions): Promise<DeployR
         : await deployStack({ ...options, stack: { ...stack, outputs: shown } })
       return { ...result, plan: { ...result.plan, warnings: [...result.plan.warnings, announcement] } }
     }
-    // If one that waits for a job failed in the job's release, the rollback would discard what the job has written.
-    const waiting = open.flatMap((job) => [...withDependants(wanted, [job])].filter((name) => name !== job))
-    const held = withDependants(wanted, [...users, ...waiting])
+    const held = withDependants(wanted, [...users, ...open.flatMap((job) => waitingFor(wanted, job))])
     const first = Object.keys(components).filter((name) => !held.has(name))
     const stage = {
       ...takeComponents(running, wanted, first),
@@ -115,6 +113,16 @@ function withStages(result: DeployResult, stages: readonly Deployed[]): DeployRe
 
 function pick(outputs: Outputs, jobs: ReadonlySet<string>): Outputs {
   return Object.fromEntries(Object.entries(outputs).filter(([job]) => jobs.has(job)))
+}
+
+/**
+ * The components that stay out of the release of a job: if one of them failed there, the rollback would discard the outputs. A job
+ * that runs `before` others runs with each change of them, so they have to share its release.
+ */
+function waitingFor(stack: Stack, job: string): readonly string[] {
+  const settings = stack.components[job]
+  if (settings?.kind === 'job' && settings.before.length > 0) return []
+  return [...withDependants(stack, [job])].filter((name) => name !== job)
 }
 
 /** These components, and all that wait for one of them. */
