@@ -5,13 +5,13 @@ import type { CommandContext } from '../command.ts'
 import { readComposeProjects, withUnreadProjects } from './compose-projects.ts'
 import { releasedStack } from './wanted-stack.ts'
 
-/** Throws `LOCAL_TAKEOVER_REFUSED` if the compose files now call a volume external that the release would delete as its own. */
+/** Throws `WINDLASS_VOLUME_EXTERNAL` if the compose files now call a volume external that the release would delete as its own. */
 export async function refuseDeletingExternals(records: RecordStore, context: CommandContext): Promise<void> {
   // A release whose files or history are lost can still be removed.
   const names = await newExternals(records, context).catch(() => context.interruption.drain.throwIfAborted())
   if (!names?.length) return
   const message = `The compose files call ${names.join(', ')} external, but the release does not know that yet.`
-  throw new CodedError('LOCAL_TAKEOVER_REFUSED', message, {
+  throw new CodedError('WINDLASS_VOLUME_EXTERNAL', message, {
     hint: 'Nothing was changed. Deploy the files first; `down --volumes` then keeps external volumes.',
   })
 }

@@ -55,7 +55,7 @@ function refuseUnfinished({ releases }: { readonly releases: readonly Release[] 
   const unfinished = unfinishedReleases(releases).find(({ rendered }) => rendered.workloads.length > 0)
   if (unfinished === undefined || lastDeployed(releases) === undefined) return
   throw new CodedError(
-    'ROLLOUT_UNFINISHED',
+    'WINDLASS_LEAVE_REFUSED',
     `Release ${unfinished.number} is not finished, so its pods may be held at two versions.`,
     {
       hint: 'Nothing was changed. Run `windlass rollback`, or deploy again; then leave.',
