@@ -2,7 +2,7 @@ import type { ObservedResource } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
 import type { BackedUpComponent } from '@windlass/target/volumes'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
-import { operationOn } from '../plan/plan-context.ts'
+import { objectName, operationOn } from '../plan/plan-context.ts'
 import { inSequence, operationOnVolumes } from './plan-restore.ts'
 
 /** The release of a cluster as it is, or would be, while that is the active one. */
@@ -37,7 +37,7 @@ export function planFence(
     id: `remove:${id}`,
     kind: 'remove',
     ...operationOn({ id, component, phase: 'core' }, []),
-    reason: `stopping ${id.split('/').slice(-2).join(' ')}`,
+    reason: `stopping ${objectName(id)}`,
     volumes: 'keep',
     replicas: isLost ? 'give-up-lost' : undefined,
   })

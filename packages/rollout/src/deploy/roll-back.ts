@@ -4,6 +4,7 @@ import type { Observation } from '@windlass/target/observation'
 import { observeChains } from '../findings/chain-findings.ts'
 import type { Aftermath } from '../findings/paragraph.ts'
 import { type Plan, refuseObstacles } from '../plan/plan.ts'
+import { objectName } from '../plan/plan-context.ts'
 import { planRelease } from '../plan/plan-release.ts'
 import { planRemoval } from '../plan/plan-removal.ts'
 import { failedBefore, notReadyBefore, serves } from '../plan/replica-state.ts'
@@ -89,7 +90,7 @@ async function tryRollBack(run: FailedRun): Promise<FailureEnd & { readonly isEr
       await writeRelease({ records: target.records, signal: lost, release: { ...fallback, status: 'deployed' } })
     const givenBack = plan.operations
       .filter((operation) => operation.kind === 'remove' && operation.givesBack)
-      .map(({ resource }) => resource.split('/').slice(-2).join(' '))
+      .map(({ resource }) => objectName(resource))
     return { status: 'rolled-back', release: planned, aftermath: { kind: 'rolled-back', to, kept, givenBack } }
   } catch (error) {
     lost.throwIfAborted()

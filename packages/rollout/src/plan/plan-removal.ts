@@ -1,6 +1,7 @@
 import type { Observation } from '@windlass/target/observation'
 import { phases, type Resource } from '@windlass/target/resource'
 import type { Operation, Plan } from './plan.ts'
+import { objectName } from './plan-context.ts'
 
 /** Phase of removals in events and descriptions. They follow all phases. */
 export const removalPhase = 'removal'
@@ -57,7 +58,7 @@ export function planRemovals(options: {
   const subject = (id: string) => {
     const component = componentOf(id)
     const isWhole = objects.get(component)?.length === 1 && !staying.has(component)
-    return isWhole ? component : id.split('/').slice(-2).join(' ')
+    return isWhole ? component : objectName(id)
   }
   const rank = (id: string) => {
     const resource = resourceOf(id)

@@ -1,6 +1,6 @@
 import type { Resource, Trial, Workload } from '@windlass/target/resource'
 import type { Operation, TrialGate } from './plan.ts'
-import { operationOn, type PlanContext } from './plan-context.ts'
+import { objectName, operationOn, type PlanContext } from './plan-context.ts'
 import { planResource } from './plan-resource.ts'
 
 interface PlannedTrial {
@@ -67,8 +67,7 @@ export function planTrial(
   if (reached < 0 && !isAt(route)) add(apply(route, 'before', `all requests go to ${workload.component}`))
   if (reached < 0 && (trial.reverts || trial.detector))
     gate({ kind: 'baseline', trial: { ...rest, component } }, `the chain must be known before ${component} starts`)
-  const nameOf = ({ id }: Resource) => id.split('/').slice(-2).join(' ')
-  add(...next.map((one) => apply(one, 'trial', `${nameOf(one)} is created for the new version`)))
+  add(...next.map((one) => apply(one, 'trial', `${objectName(one.id)} is created for the new version`)))
   gate({ kind: 'trial-ready', digest: pods.digest, replicas: trial.replicas }, `${component} must be ready`)
   if (port !== undefined) {
     const pair = { old: { component: workload.component, ordinal: 0 }, next: { component, ordinal: 0 } }

@@ -47,7 +47,7 @@ export function addedFields({ metadata }: LiveObject, wanted: unknown, isGuest =
   )
 }
 
-/** Items of lists, and fields that have no default: the API server credits its defaults to whoever applies an object. */
+/** Items of lists, and fields that have no default: the manager that applies an object also owns its defaults. */
 const neverDefault =
   /^(k:.*|f:(args|command|env|envFrom|ports|volumes|volumeMounts|initContainers|limits|requests|\w+Probe|lifecycle|nodeSelector|affinity|tolerations|imagePullSecrets))$/
 
