@@ -41,7 +41,7 @@ export function adoptedWorkload(
   const rpcPort = callPort(rpcPortOf(chain))
   const gate = {
     kind: 'chain',
-    custom: { requests, auth: typeof facts === 'string' ? undefined : facts.auth, quorum: rule },
+    custom: { requests, auth: typeof facts === 'string' ? undefined : facts.auth, quorum: rule, signs: chain.signs },
     reference,
     rpcPort,
     metricsPort: rpcPort,

@@ -47,6 +47,7 @@ function programDigest(component: Component): string {
     autoscaling: __,
     resources: ___,
     storage: ____,
+    signs: _____,
     ...program
   } = withoutDefaults(component, defaultsOf(component.kind))
   return digestOf(program).slice(0, 12)

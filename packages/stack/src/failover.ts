@@ -21,22 +21,3 @@ export function copiesOf(component: Component | undefined): Copies | undefined {
   const backup = component !== undefined && 'backup' in component ? component.backup : undefined
   return backup !== undefined && 'copies' in backup ? backup.copies : undefined
 }
-
-/** Whether a component has data that cannot be recreated. */
-export function keepsData(component: Component): boolean {
-  switch (component.kind) {
-    case 'chain':
-    case 'database':
-      return true
-    case 'broker':
-      return component.form === 'brokers'
-    case 'detector':
-    case 'service':
-      return component.storage !== undefined
-    case 'cache':
-      // Data that may be evicted at any time is also stored elsewhere.
-      return component.config.persistence && component.config.eviction === 'noeviction'
-    default:
-      return false
-  }
-}

@@ -3,12 +3,14 @@ import type { StatefulSetChain } from '@windlass/stack/adopted-chain'
 import type { Stack } from '@windlass/stack/stack'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { GateSpec } from '@windlass/target/gate-spec'
+import { lastingKinds } from '@windlass/target/object-claims'
 import type { Rendered, Resource, Workload } from '@windlass/target/resource'
 import type { IStatefulSet } from 'kubernetes-models/apps/v1'
 import type { IHorizontalPodAutoscaler } from 'kubernetes-models/autoscaling/v2'
 import { adoptedWorkload } from '../adopted-workload.ts'
 import { ownPrefix } from '../object/context.ts'
 import type { Manifest } from '../object/object.ts'
+import { refuseUnknownSigners } from '../unknown-signers.ts'
 
 /** Annotation: the type of update strategy to which a StatefulSet returns once its pods are replaced. */
 const strategyAnnotation = `${ownPrefix}/update-strategy`
@@ -35,7 +37,10 @@ type Refuse = (reason: string, hint: string) => CodedError
 export function withAdoptedChains(stack: Stack, rendered: Rendered): Rendered {
   const workloads = new Map<string, Workload>()
   for (const [owner, component] of Object.entries(stack.components)) {
-    const chains = component.kind === 'manifests' || component.kind === 'chart' ? component.chains : undefined
+    if (component.kind !== 'manifests' && component.kind !== 'chart') continue
+    const { chains, objects } = component
+    const lasting = objects?.filter(({ kind }) => lastingKinds.includes(kind)).map(({ metadata }) => metadata.name)
+    if (lasting) refuseUnknownSigners(owner, component, lasting)
     for (const [name, chain] of Object.entries(chains ?? {})) {
       const refuse: Refuse = (reason, hint) =>
         new CodedError('RENDER_CHAIN_UNUSABLE', `\`chains.${name}\` of \`${owner}\`: ${reason}.`, { hint })

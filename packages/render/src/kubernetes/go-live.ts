@@ -1,6 +1,6 @@
 import type { IExternalSecret } from '@kubernetes-models/external-secrets/external-secrets.io/v1'
+import { keepsData } from '@windlass/contract/keeps-data'
 import type { Component } from '@windlass/stack/component'
-import { keepsData } from '@windlass/stack/failover'
 import { rulesOf } from '@windlass/stack/namespace-rules'
 import { secretsOf } from '@windlass/stack/references'
 import { nodeKeyNames } from '@windlass/stack/replicas'

@@ -5,6 +5,7 @@ import { digestOf } from '@windlass/target/canonical-json'
 import type { ProcessReplica, ProcessSet } from '@windlass/target/process-set'
 import type { Workload } from '@windlass/target/resource'
 import { adoptedWorkload } from '../adopted-workload.ts'
+import { refuseUnknownSigners } from '../unknown-signers.ts'
 import { unrenderable } from '../unrenderable.ts'
 import { loopback } from './process-set.ts'
 
@@ -34,7 +35,9 @@ const startMs = 90_000
 export function composeParts(component: string, compose: Compose, calls: readonly number[]): readonly ComposePart[] {
   const { containers } = compose
   if (containers === undefined) throw unrenderable(component, 'its compose files have not been read')
-  const groups = groupsOf(component, compose.chains, [...new Set(containers.map(({ service }) => service))])
+  const names = [...new Set(containers.map(({ service }) => service))]
+  refuseUnknownSigners(component, compose, names)
+  const groups = groupsOf(component, compose.chains, names)
   return groups.map(({ name, services, chain }) => {
     const own = services.flatMap((service) => containers.filter((container) => container.service === service))
     const needed = new Set(own.flatMap(({ needs }) => needs))

@@ -1,4 +1,5 @@
 import { leastQuorum } from '@windlass/contract/chain-requests'
+import { maySign, signingOf } from '@windlass/contract/signing'
 import type { Backup } from '../components/backup.ts'
 import { hasPassword } from '../copies-address.ts'
 import type { Draft } from '../draft.ts'
@@ -43,11 +44,11 @@ function checkConsistency(draft: Draft, { before, stop }: Exclude<Backup, { meth
     'Set `before` and `after`, which make it write its data and pause, or accept an interruption with `stop: true`.'
   if (draft.kind !== 'chain') return refusal(['backup'], 'would copy files while they are written', hint)
   if (draft.client === 'windlass') return []
-  const { replicas = 1, quorum = 'majority', signs } = draft
+  const { replicas = 1, quorum = 'majority' } = draft
   if (replicas - 1 < Math.max(1, leastQuorum(quorum, replicas)))
     return refusal(['backup'], 'would stop a node without which too few others serve', hint)
   // One node may have any share of the voting power.
-  return quorum === 'two-thirds' && signs !== false
+  return quorum === 'two-thirds' && maySign(signingOf(draft))
     ? refusal(['backup'], 'would stop a node that may be needed for blocks', hint)
     : []
 }

@@ -1,4 +1,4 @@
-import { variableOfKey } from '@windlass/contract/process-environment'
+import { maySign, signingOf } from '@windlass/contract/signing'
 import type { Draft } from '../draft.ts'
 import { alternatives } from '../finding.ts'
 import type { Path } from '../path.ts'
@@ -32,7 +32,7 @@ const neverRepaired: Refusal = ['signs, and is never repaired automatically', 'R
 function checkRepairs({ repairs, volumeUsage }: WatcherDraft, system: System): Findings {
   const { restart = [], revert = [], grow = {} } = repairs ?? {}
   const repaired = (path: Path, name: string, refuse: (other: Draft) => Refusal | undefined) =>
-    named(system, ['repairs', ...path], name, (other) => (signs(other) ? neverRepaired : refuse(other)))
+    named(system, ['repairs', ...path], name, (other) => (maySign(signingOf(other)) ? neverRepaired : refuse(other)))
   return [
     restart.map((name, index) =>
       repaired(['restart', index], name, ({ kind }) =>
@@ -68,11 +68,4 @@ function named(system: System, path: Path, name: string, refuse: (other: Draft) 
   const other = system.drafts.get(name)
   const refusal = other && refuse(other)
   return refusal ? { path, message: `\`${name}\` ${refusal[0]}`, hint: refusal[1] } : []
-}
-
-/** The nodes of a custom or an adopted chain may hold any key, unless the description says that they do not. */
-function signs(draft: Draft): boolean {
-  if (draft.kind !== 'chain') return draft.kind === 'validator' || ('chains' in draft && draft.chains !== undefined)
-  if (draft.facts !== undefined) return draft.signs !== false
-  return draft.signers !== undefined || variableOfKey('signerKeyFile') in (draft.env ?? {})
 }

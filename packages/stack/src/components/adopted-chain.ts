@@ -12,6 +12,7 @@ export const adoptedChainSchema = z
     facts: chainFactsSchema.describe('How to ask a node: the preset evm, bitcoin or cometbft, or your own requests'),
     port: nodePortSchema.optional().describe('Name or number of the port that answers; that of the preset by default'),
     quorum: customChainFields.quorum,
+    signs: customChainFields.signs,
     blockSeconds: customChainFields.blockSeconds,
     observeBlocks: z
       .int()
@@ -47,3 +48,9 @@ export const statefulSetChainsSchema = z
   .record(z.string().min(1), statefulSetChainSchema)
   .optional()
   .describe('By the name of a StatefulSet: nodes that are replaced one at a time, with the gates of a chain')
+
+/** `signs` of compose projects, manifests and charts. */
+export const adoptedSignsSchema = z
+  .union([z.boolean(), z.record(z.string().min(1), z.boolean())])
+  .optional()
+  .describe('Which services or objects sign with a key, by name: {validator: true}; true or false for all')

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { statefulSetChainsSchema } from './adopted-chain.ts'
+import { adoptedSignsSchema, statefulSetChainsSchema } from './adopted-chain.ts'
 import { kubernetesObjectSchema } from './manifests.ts'
 import { dnsLabelSchema } from './name.ts'
 import { placementFields } from './placement.ts'
@@ -31,6 +31,7 @@ export const chartSchema = z
     valuesFiles: z.array(z.string().min(1)).optional().describe('Files with values; later ones win, and `values` last'),
     values: z.record(z.string(), z.unknown()).default({}).describe('Values of the chart'),
     talksTo: z.array(z.string()).default([]).describe('Components that its pods call'),
+    signs: adoptedSignsSchema,
     chains: statefulSetChainsSchema,
     isGuest: z.boolean().optional().describe('Set by Windlass: whether its objects are applied without added labels'),
     objects: z

@@ -1,7 +1,7 @@
 import { composeContainerSchema } from '@windlass/contract/container-settings'
 import { tcpPortSchema } from '@windlass/contract/quantities'
 import { z } from 'zod'
-import { adoptedChainSchema } from './adopted-chain.ts'
+import { adoptedChainSchema, adoptedSignsSchema } from './adopted-chain.ts'
 import { placementFields } from './placement.ts'
 
 const pathsSchema = z.array(z.string().min(1))
@@ -28,6 +28,7 @@ export const composeSchema = z
       .optional()
       .describe('Name of the project, as with `docker compose -p`'),
     directory: z.string().min(1).default('.').describe('Where compose is called; that of the stack file by default'),
+    signs: adoptedSignsSchema,
     chains: z.record(z.string().min(1), composeChainSchema).default({}).describe('Gates for services that are nodes'),
     containers: z
       .array(composeContainerSchema)

@@ -72,6 +72,7 @@ export const ownProgramFields = {
 /** Fields of such a component that keeps running. */
 export const servingProgramFields = {
   ...ownProgramFields,
+  signs: z.boolean().optional().describe('Whether it signs with a key that must never run in two places'),
   publish: z
     .record(portNameSchema, z.union([tcpPortSchema, publicationSchema]))
     .optional()

@@ -55,11 +55,11 @@ export const customChainFields = {
     .max(3600)
     .optional()
     .describe('Usual time between blocks; that of the preset, or 12'),
-  signs: z.boolean().optional().describe('Whether the nodes vote with a key; by default, those with voting power do'),
   upgrade: upgradeSchema.optional(),
   dataPath: containerPathSchema.optional().describe('Mount path of the volume of a custom chain; /data by default'),
   metrics: metricsSchema.optional(),
   ...servingProgramFields,
+  signs: z.boolean().optional().describe('Whether the nodes vote with a key; by default, they may'),
 }
 
 export function presetOf(facts: unknown): ChainPreset | undefined {

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { statefulSetChainsSchema } from './adopted-chain.ts'
+import { adoptedSignsSchema, statefulSetChainsSchema } from './adopted-chain.ts'
 import { placementFields } from './placement.ts'
 
 /** One Kubernetes object, with whatever fields its kind has. */
@@ -17,6 +17,7 @@ export const manifestsSchema = z
       .union([z.string().min(1), z.array(z.string().min(1)).min(1)])
       .optional()
       .describe('A file, a folder or a kustomize tree, or a list of them; read at each deploy'),
+    signs: adoptedSignsSchema,
     chains: statefulSetChainsSchema,
     objects: z
       .array(kubernetesObjectSchema)

@@ -38,4 +38,8 @@ export const serviceSchema = z
     backup: backupSchema.optional(),
     probes: probesSchema.default({}),
   })
+  .refine(({ signs, rollout }) => !signs || rollout === undefined, {
+    path: ['rollout'],
+    message: 'would run two versions at once, which `signs: true` forbids',
+  })
   .meta({ id: 'service' })

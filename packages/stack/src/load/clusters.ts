@@ -1,6 +1,9 @@
+import { keepsData } from '@windlass/contract/keeps-data'
+import { maySign, signingOf } from '@windlass/contract/signing'
+import type { Component } from '../component.ts'
 import { chainSchema } from '../components/chain.ts'
 import type { Environment } from '../environment.ts'
-import { copiesOf, keepsData, moves } from '../failover.ts'
+import { copiesOf, moves } from '../failover.ts'
 import { alternatives, type StackFinding } from '../finding.ts'
 import { isRecord, type Path, recordAt, valueAt } from '../path.ts'
 import type { Elsewhere, Stack } from '../stack.ts'
@@ -83,31 +86,47 @@ export function clusterFindings(description: unknown, stack: Stack): readonly St
   return [...unknown, ...sharedKeys(description, stack), ...(stack.failover ? unmovable(stack) : [])]
 }
 
-/** Fields that say with which keys a component signs or identifies itself. */
-const keyFields = ['keys', 'signers', 'publicKeys']
+/** The fields that may hold the keys with which a component signs or identifies itself. */
+function keyFields(component: Component): readonly Path[] {
+  const own = [['keys'], ['signers'], ['publicKeys']]
+  const namesKeys = component.kind === 'validator' || (component.kind === 'chain' && component.signers !== undefined)
+  if (namesKeys || !maySign(signingOf(component))) return own
+  if (component.kind === 'manifests') return [['path'], ['objects']]
+  // Without any override, a chart renders the same keys everywhere.
+  if (component.kind === 'chart') return [[]]
+  return [...own, ...Object.keys('secrets' in component ? component.secrets : {}).map((name) => ['secrets', name])]
+}
 
 /** Reports keys that an earlier cluster has, too. A Secret that exists is another one in each cluster. */
-function sharedKeys(description: unknown, { environment, cluster, components }: Stack): readonly StackFinding[] {
+function sharedKeys(description: unknown, stack: Stack): readonly StackFinding[] {
+  const { environment, cluster, components } = stack
   const clusters = clustersOf(description, environment)
   const written = (name: string | undefined) =>
     environmentComponents(description, { environment, cluster: name }).components
   const own = written(cluster)
   return clusters.slice(0, clusters.indexOf(cluster ?? '')).flatMap((other) => {
     const theirs = written(other)
-    const running = Object.keys(components).filter((name) => valueAt(theirs, [name, 'enabled']) !== false)
-    const paths = running.flatMap((name) => keyFields.map((field) => [name, field]))
+    const running = Object.entries(components).filter(
+      ([name]) => valueAt(theirs, [name, 'enabled']) !== false && !moves(stack, name),
+    )
     const keysAt = (described: unknown, path: Path) =>
       [valueAt(described, path) ?? []]
         .flat()
         .flatMap((key) => (valueAt(key, ['from']) === 'existing' ? [] : JSON.stringify(key)))
-    return paths
-      .filter((path) => keysAt(own, path).some((key) => keysAt(theirs, path).includes(key)))
-      .map((path) => ({
-        path: ['components', ...path],
-        at: 'key',
-        message: `${other} and ${cluster} would use the same keys`,
-        hint: `Give each cluster its own under \`clusters.${cluster}.overrides\`, or disable the component there.`,
-      }))
+    const remedy = `Give each cluster its own under \`clusters.${cluster}.overrides\`, or disable the component there.`
+    return running.flatMap(([name, component]) =>
+      keyFields(component)
+        .map((field) => [name, ...field])
+        .filter((path) => keysAt(own, path).some((key) => keysAt(theirs, path).includes(key)))
+        .map((path): StackFinding => {
+          const place = { path: ['components', ...path], at: 'key' } as const
+          // Files of others may refer to Secrets that differ between the clusters.
+          const isCertain = 'secrets' in component && (path[1] !== 'secrets' || signingOf(component) === 'yes')
+          if (isCertain) return { ...place, message: `${other} and ${cluster} would use the same keys`, hint: remedy }
+          const message = `${other} and ${cluster} may sign with the same keys`
+          return { ...place, severity: 'warning', message, hint: `${remedy} If it holds no key, set \`signs: false\`.` }
+        }),
+    )
   })
 }
 

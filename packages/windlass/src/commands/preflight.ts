@@ -1,6 +1,6 @@
 import type { CheckResult } from '@windlass/cluster/check-result'
 import type { PreflightOptions } from '@windlass/cluster/preflight'
-import { keepsData } from '@windlass/stack/failover'
+import { keepsData } from '@windlass/contract/keeps-data'
 import type { Stack } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
 import { withImages } from '../images/with-images.ts'

@@ -22,6 +22,7 @@ const minReadySeconds = 5
 interface Replicated extends ObjectContext {
   readonly component: {
     readonly replicas: number
+    readonly signs?: boolean | undefined
     readonly autoscaling?: { readonly maxReplicas: number } | undefined
   }
 }
@@ -37,7 +38,9 @@ export function deployment(context: Replicated, template: IPodTemplateSpec): Man
       revisionHistoryLimit,
       selector: { matchLabels: { ...context.selector } },
       minReadySeconds,
-      strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } },
+      strategy: context.component.signs
+        ? { type: 'Recreate' }
+        : { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } },
       template,
     },
   }

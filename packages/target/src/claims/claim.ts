@@ -1,0 +1,105 @@
+import { signings } from '@windlass/contract/signing'
+import { z } from 'zod'
+
+/** How messages name each kind of claim. */
+const nouns = {
+  /** The data directory of a replica on one machine, or the volume that its container has instead. */
+  directory: 'the data directory ',
+  path: '',
+  volume: 'the volume ',
+  'anonymous-volume': 'the anonymous volume of ',
+  'volume-claim': 'the volume claim ',
+  secret: 'the secret ',
+  port: 'port ',
+  replica: 'the replica name ',
+  container: 'the container name ',
+} as const
+
+/** Something that the replicas of a workload hold while they run. A name with slashes lies inside its shorter forms. */
+export const claimSchema = z.object({
+  kind: z.enum(Object.keys(nouns) as (keyof typeof nouns)[]),
+  name: z.string(),
+  /** Tells claims apart whose names do not, such as two variables with the same secret value. */
+  id: z.string().optional(),
+})
+
+/** A workload with everything that it claims. Each service of a compose project is a holder of its own. */
+export const holderSchema = z.object({
+  /** Its name in messages, which is unique in a release: `node`, `StatefulSet validator`. */
+  name: z.string(),
+  resource: z.string(),
+  component: z.string(),
+  digest: z.string(),
+  signs: z.enum(signings),
+  /** Public keys, from the description or from the answers of its nodes. */
+  keys: z.array(z.string()),
+  /** The secrets and mounts that it gets, read-only ones too. They stand for a key that is not known. */
+  inputs: z.array(claimSchema),
+  /** The places that it writes to. */
+  data: z.array(claimSchema),
+  /** Every program on one machine gets a data directory. If this is false, that counts only once it has files. */
+  declaresData: z.boolean(),
+  /** Ports and names of one machine. */
+  addresses: z.array(claimSchema),
+  /** The time that a replica may take to stop. */
+  drainMs: z.number(),
+  isJob: z.boolean(),
+  /** Whether its controller starts a new replica before the old one has ended, on an update or on a restart. */
+  overlapsOn: z.array(z.enum(['update', 'restart'])),
+  /** Whether it keeps running when a release drops it, as `helm.sh/resource-policy: keep` demands. */
+  outlivesRelease: z.boolean(),
+  /** Whether its nodes can be asked for their voting power, and have not all said that they have none. */
+  mayHavePower: z.boolean(),
+  /** Whether its data holds its last vote. The signers of a Clique chain keep none. */
+  keepsVotes: z.boolean(),
+  /** Until this time it may start without its votes. */
+  newHistoryUntilMs: z.number().optional(),
+  /** For a validator of Ethereum: the client that keeps its slashing history, and a digest of the file name that it imports. */
+  slashingHistory: z.object({ client: z.string(), isRemote: z.boolean(), imports: z.string().optional() }).optional(),
+})
+
+export type Claim = z.infer<typeof claimSchema>
+export type Holder = z.infer<typeof holderSchema>
+
+/** What a target finds at a place for data. `present` means that it cannot look inside. */
+export type DataState = 'filled' | 'present' | 'empty' | 'missing' | 'unknown'
+
+export function claimId({ kind, name, id = name }: Claim): string {
+  return `${kind} ${id}`
+}
+
+/** Whether `inner` is `outer` or lies inside it. */
+function contains(outer: Claim, inner: Claim): boolean {
+  return `${claimId(inner)}/`.startsWith(`${claimId(outer)}/`)
+}
+
+/** The claims of `these` that one of `others` reaches, as a whole or in part. */
+export function sharedClaims(these: readonly Claim[], others: readonly Claim[]): Claim[] {
+  return these.filter((claim) => others.some((other) => contains(other, claim) || contains(claim, other)))
+}
+
+/** The claims of `these` that `others` does not have in exactly this form. */
+export function claimsExcept(these: readonly Claim[], others: readonly Claim[]): Claim[] {
+  const ids = new Set(others.map(claimId))
+  return these.filter((claim) => !ids.has(claimId(claim)))
+}
+
+/** Names claims in a message: `the volume db, /srv/keys`. */
+export function claimsInWords(claims: readonly Claim[]): string {
+  return [...new Set(claims.map(({ kind, name }) => `${nouns[kind]}${name}`))].join(', ')
+}
+
+/** Many unrelated programs mount these paths, and none keeps keys or data there. */
+const systemPath =
+  /^\/((proc|sys|dev|var\/log|etc\/ssl\/certs)(\/|$)|(etc(\/(localtime|timezone|machine-id|hostname|hosts))?|(var\/)?run|tmp)?$)|\.sock$/
+
+/** The claim on a file or directory of a machine; none for a path of the system. */
+export function pathClaims(path: string): Claim[] {
+  return systemPath.test(path) ? [] : [{ kind: 'path', name: path.replace(/\/+$/, '') }]
+}
+
+/** The part of a holder that the body of a resource shows. `part` is its name under `signs` and `chains`. */
+export type BodyClaims = Pick<
+  Holder,
+  'name' | 'inputs' | 'data' | 'addresses' | 'drainMs' | 'isJob' | 'overlapsOn' | 'outlivesRelease'
+> & { readonly part?: string | undefined }

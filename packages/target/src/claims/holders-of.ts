@@ -1,0 +1,98 @@
+import { isRecord } from '@windlass/contract/json-text'
+import { type DataFields, keepsData } from '@windlass/contract/keeps-data'
+import { maySign, type SigningFields, signingOf } from '@windlass/contract/signing'
+import { digestOf } from '../canonical-json.ts'
+import { processSetSchema } from '../process-set.ts'
+import type { Rendered, Resource } from '../resource.ts'
+import { type BodyClaims, type Claim, type Holder, pathClaims } from './claim.ts'
+import { objectClaims } from './object-claims.ts'
+import { processClaims } from './process-claims.ts'
+
+type SecretSource = Readonly<Partial<Record<'from' | 'path' | 'name' | 'key' | 'variable', string>>>
+
+/** The fields of a stored component that claims come from. Every released format has them in this form, or lacks them. */
+interface StoredComponent extends SigningFields, DataFields {
+  readonly secrets?: Readonly<Record<string, SecretSource>>
+  readonly signers?: SecretSource
+  readonly keys?: SecretSource
+  readonly containers?: readonly { readonly service: string }[]
+  readonly client?: string
+  readonly publicKeys?: readonly string[]
+  readonly remoteSigner?: string
+  readonly slashingHistory?: SecretSource
+  readonly newHistoryUntil?: string
+}
+
+type StoredComponents = Readonly<Record<string, StoredComponent>>
+
+export interface DescribedRelease {
+  readonly rendered: Rendered
+  /** The stack that it was rendered from; `null` if that is unknown. */
+  readonly description: unknown
+}
+
+/**
+ * Derives the keys, data and ports that each workload of a release holds. Claims are no part of a release, so they restart
+ * nothing, and a release of an earlier Windlass has them too.
+ */
+export function holdersOf({ rendered, description }: DescribedRelease): readonly Holder[] {
+  const components = ((isRecord(description) && description['components']) || {}) as StoredComponents
+  return rendered.resources.flatMap((resource) => {
+    if (resource.trialOf !== undefined) return []
+    const gates = rendered.workloads.find((workload) => workload.resource === resource.id)?.gates ?? []
+    const tellsPower = gates.some((gate) => gate.kind === 'chain' && gate.custom?.requests.power !== undefined)
+    return bodyClaims(resource, components).map(({ part, ...claims }): Holder => {
+      const component = ownerOf(resource, part, components)
+      const { kind, facts, publicKeys = [], newHistoryUntil } = component
+      const signs = signingOf(component, part)
+      return {
+        ...claims,
+        resource: resource.id,
+        component: resource.component,
+        digest: resource.digest,
+        signs,
+        keys: [...publicKeys],
+        inputs: [...describedSecrets(component), ...claims.inputs],
+        declaresData: keepsData(component) || maySign(signs),
+        mayHavePower: tellsPower,
+        keepsVotes: kind !== 'chain' || facts !== undefined,
+        newHistoryUntilMs: newHistoryUntil === undefined ? undefined : Date.parse(newHistoryUntil),
+        slashingHistory: kind === 'validator' ? slashingHistoryOf(component) : undefined,
+      }
+    })
+  })
+}
+
+function bodyClaims(resource: Resource, components: StoredComponents): readonly BodyClaims[] {
+  const { body, component } = resource
+  if (!isRecord(body)) return []
+  if (body['kind'] !== 'processes') {
+    const { kind = 'manifests' } = components[component] ?? {}
+    return objectClaims(resource, kind === 'manifests' || kind === 'chart')
+  }
+  // The target reports an invalid body when it is applied.
+  const set = processSetSchema.safeParse(body).data
+  return set ? processClaims(component, set) : []
+}
+
+/** Compose services and adopted chains have component names of their own, which the description lacks. */
+function ownerOf({ component }: Resource, part: string | undefined, components: StoredComponents): StoredComponent {
+  const all = Object.values(components)
+  const project = all.find(({ containers }) => containers?.some(({ service }) => service === part))
+  return project ?? components[component] ?? all.find(({ chains = {} }) => Object.hasOwn(chains, component)) ?? {}
+}
+
+/** A rendered Secret is named after its component. Only the source of the value shows that two components get the same one. */
+function describedSecrets({ kind, secrets = {}, signers, keys }: StoredComponent): readonly Claim[] {
+  const sources = Object.entries({ ...secrets, signers, keystores: kind === 'validator' ? keys : undefined })
+  return sources.flatMap(([name, source]): readonly Claim[] => {
+    // The pods themselves name a Secret that exists.
+    if (source === undefined || source.from === 'existing') return []
+    if (source.path !== undefined) return pathClaims(source.path)
+    return [{ kind: 'secret', name: source.variable ?? name, id: digestOf(source) }]
+  })
+}
+
+function slashingHistoryOf({ client = '', remoteSigner, slashingHistory }: StoredComponent): Holder['slashingHistory'] {
+  return { client, isRemote: remoteSigner !== undefined, imports: slashingHistory && digestOf(slashingHistory) }
+}

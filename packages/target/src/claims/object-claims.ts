@@ -1,0 +1,107 @@
+import type { Resource } from '../resource.ts'
+import { type BodyClaims, type Claim, pathClaims } from './claim.ts'
+
+/* The fields of Kubernetes objects that claims come from. Charts render `null` for many empty ones. */
+type Fields<T> = { readonly [Key in keyof T]?: T[Key] | null }
+type SecretSource = Fields<{ name: string; secretName: string; key: string; items: readonly { key: string }[] }>
+type VolumeMount = Fields<{ name: string; readOnly: boolean; subPath: string }>
+type Container = Fields<{
+  env: readonly Fields<{ valueFrom: Fields<{ secretKeyRef: SecretSource }> }>[]
+  envFrom: readonly Fields<{ secretRef: SecretSource }>[]
+  volumeMounts: readonly VolumeMount[]
+}>
+type Volume = Fields<{
+  name: string
+  secret: SecretSource
+  projected: Fields<{ sources: readonly Fields<{ secret: SecretSource }>[] }>
+  csi: Fields<{ volumeAttributes: Fields<{ secretProviderClass: string }> }>
+  persistentVolumeClaim: { claimName: string; readOnly?: boolean }
+  hostPath: { path: string }
+  nfs: { server: string; path: string }
+}>
+type PodSpec = Fields<{
+  containers: readonly Container[]
+  initContainers: readonly Container[]
+  volumes: readonly Volume[]
+  terminationGracePeriodSeconds: number
+}>
+type Metadata = Fields<{ name: string; annotations: Readonly<Record<string, string>> }>
+type ControllerSpec = Fields<{
+  replicas: number
+  ordinals: Fields<{ start: number }>
+  strategy: Fields<{ type: string }>
+  template: Fields<{ spec: PodSpec }>
+  volumeClaimTemplates: readonly Fields<{ metadata: Metadata }>[]
+}>
+type PodOwner = Fields<{ kind: string; metadata: Metadata; spec: ControllerSpec & PodSpec }>
+
+/** Kinds whose pods run until they are stopped. */
+export const lastingKinds = ['StatefulSet', 'Deployment', 'DaemonSet', 'ReplicaSet', 'Pod']
+
+/** The claims of the pods of a Kubernetes object; none if it has no lasting pods. Pull secrets are no claims. */
+export function objectClaims({ body, component }: Resource, isAdopted: boolean): readonly BodyClaims[] {
+  const { kind, metadata, spec } = body as PodOwner
+  const name = metadata?.name
+  if (!kind || !lastingKinds.includes(kind) || !name || !spec) return []
+  const pod: PodSpec = spec.template?.spec ?? spec
+  const containers = [...(pod.initContainers ?? []), ...(pod.containers ?? [])]
+  const mounts = containers.flatMap(({ volumeMounts }) => volumeMounts ?? []).flatMap((mount) => mounted(mount, pod))
+  return [
+    {
+      name: isAdopted ? `${kind} ${name}` : component,
+      part: name,
+      inputs: [...containers.flatMap(secretsInVariables), ...mounts.flatMap(({ claims }) => claims)],
+      data: [...templateClaims(name, spec), ...mounts.flatMap(({ claims, isWritten }) => (isWritten ? claims : []))],
+      addresses: [],
+      drainMs: (pod.terminationGracePeriodSeconds ?? 30) * 1_000,
+      isJob: false,
+      overlapsOn: overlapsOf(kind, spec),
+      outlivesRelease: metadata.annotations?.['helm.sh/resource-policy'] === 'keep',
+    },
+  ]
+}
+
+/** A ReplicaSet replaces a pod as soon as that begins to stop. */
+function overlapsOf(kind: string, { strategy }: ControllerSpec): BodyClaims['overlapsOn'] {
+  if (kind === 'Deployment' && strategy?.type !== 'Recreate') return ['update', 'restart']
+  return kind === 'Deployment' || kind === 'ReplicaSet' ? ['restart'] : []
+}
+
+function templateClaims(set: string, { volumeClaimTemplates, replicas, ordinals }: ControllerSpec): readonly Claim[] {
+  const numbers = Array.from({ length: replicas || 1 }, (_, index) => (ordinals?.start ?? 0) + index)
+  return (volumeClaimTemplates ?? []).flatMap(({ metadata }) =>
+    numbers.map((ordinal): Claim => ({ kind: 'volume-claim', name: `${metadata?.name}-${set}-${ordinal}` })),
+  )
+}
+
+function mounted(mount: VolumeMount, pod: PodSpec): { readonly claims: readonly Claim[]; readonly isWritten: boolean } {
+  const volume = pod.volumes?.find(({ name }) => name === mount.name) ?? {}
+  const { persistentVolumeClaim: claim, hostPath, nfs, secret, projected, csi } = volume
+  const within = (name: string) => (mount.subPath ? `${name}/${mount.subPath}` : name)
+  const isWritten = !mount.readOnly && !claim?.readOnly
+  if (claim) return { claims: [{ kind: 'volume-claim', name: within(claim.claimName) }], isWritten }
+  if (hostPath) return { claims: pathClaims(within(hostPath.path)), isWritten }
+  if (nfs) return { claims: pathClaims(within(`${nfs.server}:${nfs.path}`)), isWritten }
+  const secrets = [
+    secret && { ...secret, key: mount.subPath ?? null },
+    ...(projected?.sources ?? []).map((source) => source.secret),
+    { name: csi?.volumeAttributes?.secretProviderClass ?? null },
+  ]
+  return { claims: secrets.flatMap(secretClaims), isWritten: false }
+}
+
+function secretsInVariables({ env, envFrom }: Container): readonly Claim[] {
+  return [
+    ...(env ?? []).map(({ valueFrom }) => valueFrom?.secretKeyRef),
+    ...(envFrom ?? []).map(({ secretRef }) => secretRef),
+  ].flatMap(secretClaims)
+}
+
+/** Two validators may keep their keys in one Secret, so a pod claims only the entries that it gets. */
+function secretClaims(source: SecretSource | null | undefined): readonly Claim[] {
+  const secret = source?.secretName ?? source?.name
+  if (!secret) return []
+  const keys = source?.items?.map(({ key }) => key) ?? (source?.key ? [source.key] : [])
+  const names = keys.length > 0 ? keys.map((key) => `${secret}/${key}`) : [secret]
+  return names.map((name) => ({ kind: 'secret', name }))
+}
