@@ -25,7 +25,8 @@ test('the words that people know from compose and kubectl work', async () => {
   ).toContain('operation-started')
   expect((await place.done(['ps'])).stdout).toMatch(/web-0 +ready/)
   expect((await place.done(['status', 'windlass.yaml'])).stdout).toMatch(/web-0 +ready/)
-  expect((await place.run(['down', 'web', '--yes'])).stderr).toContain('Cannot read the stack file web')
+  expect((await place.run(['down', 'web', '--yes'])).stderr).toContain('run `windlass stop web`')
+  expect((await place.run(['scale', 'web', '0'])).stderr).toContain('use `windlass stop web`')
   expect(await place.run(['status', 'windlass.yaml', '--file', 'other.yaml'])).toMatchObject({ exitCode: 64 })
   expect((await place.run(['stop'])).stderr).toContain('`down`, which stops a stack')
   place.write(
@@ -38,6 +39,11 @@ test('the words that people know from compose and kubectl work', async () => {
   const ran = await place.run(['exec', 'web', '--', 'sh', '-c', 'echo "$GREETING" --json; ls web.cjs; exit 7'])
   expect(ran).toMatchObject({ exitCode: 7, stdout: 'hello --json\nweb.cjs\n' })
   expect((await place.run(['deploy', 'production'])).stderr).toContain('--env production')
+  await place.done(['stop', 'web'])
+  place.write('web.cjs', `${program}\n// changed`)
+  expect((await place.done(['deploy'])).stderr).toContain('Stopped until `windlass start web`: web-0.')
+  expect((await place.done(['ps'])).stdout).toMatch(/^healthy.*web-0 +stopped/ms)
+  expect((await place.done(['start', 'web'])).stdout).toContain('started web-0')
   await place.done(['down', '-v', '--yes'])
 })
 

@@ -25,6 +25,7 @@ import { completeAdoption } from './change/apply/complete-adoption.ts'
 import { listSigners, runTask } from './change/ethereum-operations.ts'
 import { removeResource } from './change/remove/remove-resource.ts'
 import { replacePod, restartPod, Turns } from './change/replace/replace-replica.ts'
+import { startPods, stopPods } from './change/replace/stop-replicas.ts'
 import { Mirror } from './observe/mirror.ts'
 import { appliedObjects, observePlace, seePlace } from './observe/observe-place.ts'
 import { PodCaller } from './pods/call/pod-caller.ts'
@@ -180,6 +181,8 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
     async restartReplica(request) {
       await restartPod(context, request).finally(() => mirror.renew(parseResourceId(request.id).kind))
     },
+    stopReplicas: (choice) => stopPods(place, choice).finally(() => mirror.renew(parseResourceId(choice.id).kind)),
+    startReplicas: (choice) => startPods(place, choice).finally(() => mirror.renew(parseResourceId(choice.id).kind)),
     signers: (signal) => listSigners(place, signal),
     runTask: (task) => runTask(place, task),
     call: (request) => caller.call(request),

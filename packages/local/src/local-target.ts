@@ -46,6 +46,7 @@ import { processSetOf, renderReplicas } from './state/render-desired.ts'
 import { changedSecrets, resolveSecrets } from './state/secret-files.ts'
 import type { ReplicaStatus, SetStatus } from './state/set-status.ts'
 import { forgetSet, wantApplied, wantEntry, wantOrdered, wantRemoved, wantReplaced } from './state/want.ts'
+import { startReplicas, stopReplicas } from './stop-replicas.ts'
 import { createSupervision } from './supervision.ts'
 import type { Supervisor } from './supervisor/supervisor-claim.ts'
 import { CpuMeter, surveyHome } from './survey-home.ts'
@@ -309,6 +310,10 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
     replaceReplica: (request) => replace(request, { restart: false }),
 
     restartReplica: (request) => replace(request, { restart: true }),
+
+    stopReplicas: (choice) => stopReplicas({ home, until }, choice),
+
+    startReplicas: (choice) => startReplicas({ home, until }, choice),
 
     async runTask({ id, ordinal, name, text, signal }) {
       const file = join(home.data, name, 'task')

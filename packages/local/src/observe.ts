@@ -1,11 +1,19 @@
 import { readFileSync } from 'node:fs'
-import type { Observation, ObservedReplica, ObservedResource, Readiness } from '@windlass/target/observation'
+import {
+  type Observation,
+  type ObservedReplica,
+  type ObservedResource,
+  type Readiness,
+  stoppedReadiness,
+  stoppedReason,
+} from '@windlass/target/observation'
 import { directoryChanges } from './files/directory-changes.ts'
 import { ensureHome, type Home } from './files/home.ts'
 import { isFrozen, measuredProcess } from './processes/containers.ts'
-import { isRunning, sumOfTree } from './processes/process-identity.ts'
+import { isOfThisBoot, isRunning, sumOfTree } from './processes/process-identity.ts'
 import { type DesiredReplica, type DesiredSet, readDesiredSets } from './state/desired-set.ts'
 import { type ReplicaStatus, readSetStatuses, type SetStatus } from './state/set-status.ts'
+import { isStopped } from './state/stops.ts'
 import { endInWords, restsForGood } from './supervisor/judge-end.ts'
 import { probe } from './supervisor/probe.ts'
 import { presentSupervisor, type Supervisor } from './supervisor/supervisor-claim.ts'
@@ -21,9 +29,11 @@ export async function observeHome(home: Home, signal: AbortSignal): Promise<Obse
   const statuses = new Map(readSetStatuses(home).map((status) => [status.id, status]))
   const ids = [...new Set([...desired.keys(), ...statuses.keys()])].toSorted()
   const observed = await Promise.all(
-    ids.map((id) => observeSet({ desired: desired.get(id), status: statuses.get(id), supervisor, nowMs, signal })),
+    ids.map((id) =>
+      observeSet({ home, desired: desired.get(id), status: statuses.get(id), supervisor, nowMs, signal }),
+    ),
   )
-  const resources = observed.filter(({ replicas }) => replicas.length > 0)
+  const resources = observed.filter(({ replicas, stopped }) => replicas.length > 0 || stopped)
   if (supervisor !== undefined || resources.length === 0) return { atMs: nowMs, resources, warnings: [] }
   const runs = resources.some(({ replicas }) => replicas.some(({ readiness }) => readiness.reason === 'Unsupervised'))
   return { atMs: nowMs, resources, warnings: [runs ? unsupervised : allStopped] }
@@ -36,6 +46,7 @@ const unsupervised =
   '`windlass up` or the next command that changes the release starts it again.'
 
 interface SetView {
+  readonly home: Home
   readonly desired: DesiredSet | undefined
   readonly status: SetStatus | undefined
   readonly supervisor: Supervisor | undefined
@@ -46,7 +57,7 @@ interface SetView {
 async function observeSet(view: SetView): Promise<ObservedResource> {
   const { desired, status } = view
   const ordinals = [...(desired?.replicas ?? []), ...(status?.replicas ?? [])].map((replica) => replica.ordinal)
-  const replicas = await Promise.all(
+  const all = await Promise.all(
     [...new Set(ordinals)]
       .toSorted((a, b) => a - b)
       .map((ordinal) =>
@@ -57,12 +68,15 @@ async function observeSet(view: SetView): Promise<ObservedResource> {
         }),
       ),
   )
+  const stopped = all.filter(({ readiness }) => readiness.reason === stoppedReason)
+  const replicas = all.filter((replica) => !stopped.includes(replica))
   return {
     id: desired?.id ?? status?.id ?? '',
     component: desired?.component ?? status?.component ?? '',
     digest: desired?.digest ?? '',
     readiness: summarize(replicas),
     replicas,
+    stopped: stopped.length > 0 ? stopped : undefined,
   }
 }
 
@@ -104,6 +118,8 @@ function digestOf(running: ReplicaStatus | DesiredReplica | undefined, desired: 
 
 async function readinessOf(view: ReplicaView): Promise<Readiness> {
   const { wanted, seen, desired, status, supervisor, nowMs } = view
+  const hasEnded = !seen?.process || !isOfThisBoot(seen.process)
+  if (wanted && hasEnded && isStopped(view.home, wanted.name)) return stoppedReadiness(seen?.readiness.sinceMs ?? nowMs)
   // The status that an earlier supervisor wrote may be outdated.
   if (supervisor === undefined || (status && status.supervisor !== supervisor.number))
     return unsupervisedReadiness(view)

@@ -134,6 +134,12 @@ export class SimulatedTarget implements Target {
   restartReplica: Target['restartReplica'] = ({ id, ordinal, signal }) =>
     this.#change('restartReplica', signal, () => this.#world.replace(id, ordinal))
 
+  stopReplicas: Target['stopReplicas'] = ({ id, ordinals, signal }) =>
+    this.#change('stopReplicas', signal, () => this.#world.keepStopped(id, ordinals))
+
+  startReplicas: Target['startReplicas'] = ({ id, ordinals, signal }) =>
+    this.#change('startReplicas', signal, () => this.#world.startStopped(id, ordinals))
+
   runTask: Target['runTask'] = async ({ id, ordinal, text, signal }) => {
     await this.#change('runTask', signal, () => this.#world.replace(id, ordinal))
     return `${text.split(' ')[0]} 0\n`

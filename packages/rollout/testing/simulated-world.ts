@@ -1,5 +1,11 @@
 import { EventEmitter } from 'node:events'
-import type { Observation, ObservedReplica, ObservedResource, Readiness } from '@windlass/target/observation'
+import {
+  type Observation,
+  type ObservedReplica,
+  type ObservedResource,
+  type Readiness,
+  stoppedReadiness,
+} from '@windlass/target/observation'
 import type { AppliedResource, Resource } from '@windlass/target/resource'
 import type { Survey } from '@windlass/target/survey'
 import type { CallOptions, CallReply, LeaseHolder } from '@windlass/target/target'
@@ -32,6 +38,8 @@ export class SimulatedWorld {
   readonly adopted = new Set<string>()
   survey: Omit<Survey, 'atMs'> = { containers: [], volumes: [], machines: [], gaps: [] }
   readonly #sets = new Map<string, SimulatedSet>()
+  /** By resource id: the ordinals of the replicas that a user has stopped. */
+  readonly #stopped = new Map<string, readonly number[]>()
   /** Removed resources that are still draining. */
   readonly #draining = new Map<string, SimulatedSet & { readonly goneAtMs: number }>()
 
@@ -45,7 +53,15 @@ export class SimulatedWorld {
       const replicas = set.replicas.map((replica) => this.#observeReplica(replica))
       const readiness = set.body.replicas === undefined ? this.#readiness(set.body, set.appliedAtMs) : worst(replicas)
       const isAdopted = this.adopted.has(id) && { isAdopted: true as const }
-      return { id, component: set.component, digest: set.digest, ...isAdopted, readiness, replicas }
+      return {
+        id,
+        component: set.component,
+        digest: set.digest,
+        ...isAdopted,
+        readiness,
+        replicas,
+        stopped: this.#observeStopped(id, set),
+      }
     })
     return {
       atMs: this.clock.nowMs(),
@@ -95,6 +111,25 @@ export class SimulatedWorld {
     this.#set(id, { ...set, replicas })
   }
 
+  keepStopped(id: string, ordinals: readonly number[]): void {
+    const set = this.#sets.get(id)
+    if (!set) throw new Error(`${id} does not exist`)
+    this.#stopped.set(id, [...new Set([...(this.#stopped.get(id) ?? []), ...ordinals])])
+    this.#set(id, set)
+  }
+
+  startStopped(id: string, ordinals: readonly number[]): void {
+    const set = this.#sets.get(id)
+    if (!set) throw new Error(`${id} does not exist`)
+    const stopped = this.#stopped.get(id) ?? []
+    const started = stopped.filter((ordinal) => ordinals.includes(ordinal)).map((ordinal) => this.#start(set, ordinal))
+    this.#stopped.set(
+      id,
+      stopped.filter((ordinal) => !ordinals.includes(ordinal)),
+    )
+    this.#set(id, { ...set, replicas: [...set.replicas, ...started].toSorted((a, b) => a.ordinal - b.ordinal) })
+  }
+
   /** Stops these replicas until their resource is applied again. */
   stopReplicas(id: string, names: readonly string[]): void {
     const set = this.#sets.get(id)
@@ -121,6 +156,7 @@ export class SimulatedWorld {
 
   remove(id: string): void {
     this.#sets.delete(id)
+    this.#stopped.delete(id)
     this.changes.emit('change')
   }
 
@@ -151,13 +187,22 @@ export class SimulatedWorld {
 
   #set(id: string, set: SimulatedSet): void {
     this.#draining.delete(id)
-    this.#sets.set(id, set)
+    const replicas = set.replicas.filter(({ ordinal }) => !this.#stopped.get(id)?.includes(ordinal))
+    this.#sets.set(id, { ...set, replicas })
     this.changes.emit('change')
   }
 
   #observeReplica(replica: SimulatedReplica): ObservedReplica {
     const { ordinal, name, digest, body, startedAtMs } = replica
     return { ordinal, name, digest, readiness: this.#readiness(body, startedAtMs), restarts: 0, addresses: {} }
+  }
+
+  #observeStopped(id: string, { component, digest, body }: SimulatedSet): ObservedReplica[] | undefined {
+    const ordinals = this.#stopped.get(id)?.filter((ordinal) => ordinal < (body.replicas ?? 0)) ?? []
+    const common = { digest, readiness: stoppedReadiness(0), restarts: 0, addresses: {} }
+    return ordinals.length > 0
+      ? ordinals.map((ordinal) => ({ ...common, ordinal, name: `${component}-${ordinal}` }))
+      : undefined
   }
 
   #observeDraining(): ObservedResource[] {

@@ -53,6 +53,8 @@ export interface ObservedResource {
   readonly isAdopted?: true | undefined
   readonly readiness: Readiness
   readonly replicas: readonly ObservedReplica[]
+  /** The replicas that a user has stopped and that have ended. They are not among `replicas`. */
+  readonly stopped?: readonly ObservedReplica[] | undefined
 }
 
 export interface ObservedReplica {
@@ -65,6 +67,8 @@ export interface ObservedReplica {
   readonly restarts: number
   /** How its previous run ended, if it was restarted: `exited with code 1: no such device`, `was killed (out of memory)`. */
   readonly lastEnd?: { readonly atMs: number; readonly detail: string } | undefined
+  /** The paths and volumes that held its data and have vanished. */
+  readonly lostData?: readonly string[] | undefined
   /** Resident memory in bytes, if the target knows it. */
   readonly memoryBytes?: number | undefined
   /** Named ports as reachable from this host: `rpc` → `127.0.0.1:8546`. Empty if none is directly reachable. */
@@ -88,3 +92,10 @@ export interface Readiness {
   /** When this state began, in milliseconds since the epoch. */
   readonly sinceMs: number
 }
+
+/** The readiness of a replica that a user has stopped. */
+export function stoppedReadiness(sinceMs: number): Readiness {
+  return { state: 'progressing', reason: stoppedReason, detail: 'is stopped until `windlass start`', sinceMs }
+}
+
+export const stoppedReason = 'StoppedByUser'

@@ -105,6 +105,15 @@ export interface Target {
     readonly signal: AbortSignal
   }): Promise<void>
 
+  /**
+   * Drains replicas, and returns when they have ended. They stay stopped, also if their resource is applied again, until
+   * they are started or their resource is removed.
+   */
+  stopReplicas(choice: ChosenReplicas): Promise<void>
+
+  /** Lets stopped replicas start in the applied revision. */
+  startReplicas(choice: ChosenReplicas): Promise<void>
+
   /** Restarts an Ethereum node with a task, and returns its result: the task's first word, exit code and last lines. */
   runTask(task: NodeTask): Promise<string>
 
@@ -141,6 +150,13 @@ export interface Target {
     readonly component: string
     readonly signal: AbortSignal
   }): Promise<Readonly<Record<string, string>>>
+}
+
+/** Some replicas of the resource `id`. */
+export interface ChosenReplicas {
+  readonly id: string
+  readonly ordinals: readonly number[]
+  readonly signal: AbortSignal
 }
 
 export interface Volumes extends VolumeOperations<Target> {

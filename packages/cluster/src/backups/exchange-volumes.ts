@@ -1,11 +1,14 @@
 import type { Target } from '@windlass/target/target'
 import type { VolumeBinding, VolumeRequest } from '@windlass/target/volumes'
+import { readObject } from '../api/live/collection.ts'
 import { untilGone } from '../api/live/informer.ts'
 import type { LiveObject } from '../api/live/live-object.ts'
 import { ServedKinds } from '../api/live/served-kinds.ts'
 import { claimOwnerLabel, type Place } from '../api/ownership.ts'
 import { deletePod, detachPods, listDetached } from '../change/remove/delete-exactly.ts'
 import { podsPath } from '../pods/component-pods.ts'
+import type { LivePod } from '../pods/stateful-set.ts'
+import { isStoppedPod } from '../pods/stopped-pods.ts'
 import { type BackedUp, isClaimOf } from './backed-up.ts'
 import { bindVolumes, keepVolume } from './bind-volumes.ts'
 
@@ -47,6 +50,9 @@ async function stopReplicas(
   await detachPods(place, { served, name, signal })
   const detached = await listDetached(place, { name, signal })
   const stop = async (pod: LiveObject) => {
+    // The pod of a stopped replica uses no volume, and its successor would run.
+    const whole = await readObject<LivePod>({ connection, path: `${podsPath(place)}/${pod.metadata.name}`, signal })
+    if (whole && isStoppedPod(whole)) return
     await deletePod({ connection, namespace: place.namespace, signal }, pod)
     await untilGone({ connection, path: podsPath(place), name: pod.metadata.name, uid: pod.metadata.uid, signal })
   }

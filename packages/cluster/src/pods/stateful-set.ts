@@ -12,7 +12,7 @@ export type LivePod = Live<IPod>
 export type UpdateStrategy = NonNullable<IStatefulSetSpec['updateStrategy']>
 
 /** Label of a pod: the revision that it was created from. */
-const revisionLabel = 'controller-revision-hash'
+export const revisionLabel = 'controller-revision-hash'
 
 export function revisionOf(pod: LivePod): string | undefined {
   return pod.metadata.labels?.[revisionLabel]

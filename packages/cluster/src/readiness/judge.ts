@@ -5,6 +5,7 @@ import type { ObjectIndex } from './object-index.ts'
 export interface Judgement {
   readonly readiness: Readiness
   readonly replicas: readonly ObservedReplica[]
+  readonly stopped?: readonly ObservedReplica[] | undefined
 }
 
 /** Judges objects of one kind, based on observed objects alone. */

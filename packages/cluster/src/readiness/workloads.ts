@@ -1,4 +1,4 @@
-import type { ObservedReplica, Readiness } from '@windlass/target/observation'
+import { type ObservedReplica, type Readiness, stoppedReadiness } from '@windlass/target/observation'
 import type { IDaemonSet, IDeployment } from 'kubernetes-models/apps/v1'
 import type { IJob } from 'kubernetes-models/batch/v1'
 import type { IPod } from 'kubernetes-models/v1'
@@ -16,6 +16,7 @@ import {
 import { appliedAtMs, digestAnnotation, restartBudgetAnnotation } from '../api/ownership.ts'
 import { inOrder, presentPods } from '../pods/component-pods.ts'
 import { type LiveStatefulSet, ordinalOf, revisionOf } from '../pods/stateful-set.ts'
+import { hasPodEnded, isStoppedPod, stoppedCount } from '../pods/stopped-pods.ts'
 import { failed, progressing, ready, type WorkloadJudge, worst } from './judge.ts'
 import type { ObjectIndex } from './object-index.ts'
 import { lastEndOf, podReadiness, restartsOf } from './pod.ts'
@@ -37,6 +38,7 @@ export const judgeDeployment: WorkloadJudge<Live<IDeployment>> = (deployment, in
   })
   return {
     replicas,
+    stopped: scaledToZero(deployment, index),
     readiness: workloadReadiness(deployment, index, {
       wanted: deployment.spec?.replicas ?? 1,
       replicas: moves ? replacing(deployment, replicas) : replicas,
@@ -81,7 +83,11 @@ export const judgeStatefulSet: WorkloadJudge<LiveStatefulSet> = (set, index) => 
   /** Lowest ordinal that the controller updates to the current revision. */
   const partition = type === 'OnDelete' ? Number.POSITIVE_INFINITY : (rollingUpdate?.partition ?? 0)
   const pods = [...index.podsOf(set), ...index.detachedPodsOf(set)]
+  // While the template has the gate, a stop is unfinished, and running it again must find its replicas.
+  const gated = isStoppedPod(set.spec?.template ?? {}) ? [] : pods.filter(isStoppedPod)
+  const stopped = gated.map((pod) => stoppedReplica(set, ordinalOf(pod), timeMs(pod.metadata.creationTimestamp)))
   const replicas = pods
+    .filter((pod) => !gated.includes(pod))
     .toSorted((a, b) => ordinalOf(a) - ordinalOf(b))
     .map((pod) => {
       const name = revisionOf(pod)
@@ -90,7 +96,24 @@ export const judgeStatefulSet: WorkloadJudge<LiveStatefulSet> = (set, index) => 
       const isCurrent = observed && name !== undefined && name === set.status?.updateRevision
       return observedReplica(set, index, { pod, ordinal, revision, isCurrent, moves: observed && ordinal >= partition })
     })
-  return { replicas, readiness: workloadReadiness(set, index, { wanted: set.spec?.replicas ?? 1, replicas }) }
+  return {
+    replicas,
+    stopped: stopped.length > 0 ? stopped : scaledToZero(set, index),
+    readiness: workloadReadiness(set, index, { wanted: (set.spec?.replicas ?? 1) - stopped.length, replicas }),
+  }
+}
+
+/** The replicas of a workload that was stopped as a whole, once all of its pods have ended. */
+function scaledToZero(workload: LiveObject, index: ObjectIndex): readonly ObservedReplica[] | undefined {
+  const length = stoppedCount(workload)
+  if (!length || !index.podsOf(workload).every(hasPodEnded)) return undefined
+  return Array.from({ length }, (_, ordinal) => stoppedReplica(workload, ordinal, appliedAtMs(workload)))
+}
+
+function stoppedReplica({ metadata }: LiveObject, ordinal: number, sinceMs: number): ObservedReplica {
+  const digest = metadata.annotations?.[digestAnnotation] ?? ''
+  const name = `${metadata.name}-${ordinal}`
+  return { ordinal, name, digest, readiness: stoppedReadiness(sinceMs), restarts: 0, addresses: {} }
 }
 
 /** Judges a pod that was applied directly. No controller replaces it once it has ended. */

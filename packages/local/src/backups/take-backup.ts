@@ -3,6 +3,7 @@ import { copyFileSync, mkdirSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import { deleteOwn } from '@windlass/contract/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
+import { stoppedReason } from '@windlass/target/observation'
 import type { VolumeRequest } from '@windlass/target/volumes'
 import { entriesOf } from '../code/file-facts.ts'
 import { listFiles } from '../files/atomic-file.ts'
@@ -44,7 +45,12 @@ export async function takeBackup(context: BackupContext, request: VolumeRequest)
   const methods = { commands: copyBetweenCommands, node: copySnapshot, stop: copyStopped }
   for (const replica of replicas) {
     request.report(`copying ${replica.name}`)
-    await methods[backup.method]({ ...backedUp, ...request, context, replica })
+    // The files of a stopped replica are at rest, and it could answer no request.
+    const isAtRest = readSetStatus(context.home, resource.id)?.replicas.some(
+      ({ name, readiness }) => name === replica.name && readiness.reason === stoppedReason,
+    )
+    const method = isAtRest ? copy : methods[backup.method]
+    await method({ ...backedUp, ...request, context, replica })
   }
   recordBackedUp(context.home, request.component, startedMs)
   await deleteOldCopies(repository, backup, request)

@@ -21,7 +21,8 @@ import { configFileOf, holdReplicas } from './render-desired.ts'
 import type { ResolvedSecret } from './secret-files.ts'
 import { readSetStatus, statusPath } from './set-status.ts'
 import { isStateFile } from './state-files.ts'
-import { claimVolumes } from './volumes.ts'
+import { forgetStop } from './stops.ts'
+import { claimedVolumes, claimVolumes } from './volumes.ts'
 
 /*
  * All changes of the wanted state. Each runs without a pause between reading and writing, so that commands of one
@@ -141,6 +142,7 @@ export function wantRemoved(home: Home, id: string): number | undefined {
 
 /** Deletes the files of a drained set, including the secrets and configuration that no other set uses. */
 export function forgetSet(home: Home, id: string): void {
+  for (const directory of claimedVolumes(home, id)) forgetStop(home, basename(directory))
   deleteOwn(join(home.desired, fileOfName(id)))
   deleteOwn(statusPath(home, id))
   const used = new Set(readDesiredSets(home).flatMap(filesUsedBy))

@@ -21,7 +21,7 @@ import { type Program, ProgramPlace } from './program-place.ts'
 import { adoptProcess, drainReplica, type EndOfProcess, type ProcessHandle, startProcess } from './run-process.ts'
 import type { RunnerContext } from './runner-context.ts'
 import { untilNextRun } from './schedule.ts'
-import { findStartObstacle } from './start-obstacle.ts'
+import { findHold, findStartObstacle } from './start-obstacle.ts'
 import { type HealthFinding, watchHealth } from './watch-health.ts'
 
 /** What the replicas of a set have in common. */
@@ -206,6 +206,7 @@ export class ReplicaRunner {
         return this.#find(completed, { startedAtMs: Date.now() })
       }
       const obstacle =
+        findHold(home, name) ??
         (await endPredecessors(home, this.#set.id, wanted)) ??
         (await findStartObstacle(home, wanted, this.#context.running))
       if (this.#wanted !== wanted) return

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs'
 import { isAbsolute } from 'node:path'
+import { stoppedReadiness } from '@windlass/target/observation'
 import type { Home } from '../files/home.ts'
 import { askRuntimeLater } from '../processes/container-runtime.ts'
 import { findPortHolder, type PortHolder } from '../processes/port-holder.ts'
@@ -8,6 +9,7 @@ import { findStrays, homeOfProcess } from '../processes/stray-processes.ts'
 import { madeVolumeOf } from '../state/container-records.ts'
 import type { DesiredReplica, Launch } from '../state/desired-set.ts'
 import { pauseOf } from '../state/pauses.ts'
+import { isStopped } from '../state/stops.ts'
 import type { HealthFinding } from './watch-health.ts'
 
 /** The running replicas, by the process group that each of them leads. */
@@ -24,6 +26,14 @@ const takenPortRetryMs = 5_000
 const drainingPortRetryMs = 100
 const pauseRetryMs = 250
 
+/** Says that a command holds a replica back: for work on its data, or because a user has stopped it. */
+export function findHold(home: Home, replica: string): StartObstacle | undefined {
+  const pause = pauseOf(home, replica)
+  if (pause !== undefined)
+    return { finding: { state: 'progressing', reason: 'Paused', detail: pause }, retryMs: pauseRetryMs }
+  return isStopped(home, replica) ? { finding: stoppedReadiness(Date.now()), retryMs: pauseRetryMs } : undefined
+}
+
 /** Finds the reason why a replica cannot be started now; `undefined` if there is none. */
 export async function findStartObstacle(
   home: Home,
@@ -31,9 +41,6 @@ export async function findStartObstacle(
   running: () => RunningReplicas,
 ): Promise<StartObstacle | undefined> {
   const { entry, secretFiles, ports } = launch
-  const pause = pauseOf(home, replica)
-  if (pause !== undefined)
-    return { finding: { state: 'progressing', reason: 'Paused', detail: pause }, retryMs: pauseRetryMs }
   // Its next backup would hide the last good one.
   const loss = care.isBackedUp ? await lostData(replica, launch) : undefined
   if (loss !== undefined)

@@ -1,3 +1,4 @@
+import { stoppedReason } from '@windlass/target/observation'
 import { phases } from '@windlass/target/resource'
 import type { DesiredSet } from '../state/desired-set.ts'
 import type { SetRunner } from './set-runner.ts'
@@ -13,7 +14,9 @@ export function awaitedSet(
 ): string | undefined {
   if (order === undefined) return undefined
   return all.find(({ id, order: other, replicas }) => {
-    const states = runners.get(id)?.replicas.map(({ status }) => status.readiness.state) ?? []
+    const found = runners.get(id)?.replicas.map(({ status }) => status.readiness) ?? []
+    if (found.length > 0 && found.every(({ reason }) => reason === stoppedReason)) return false
+    const states = found.map(({ state }) => state)
     if (replicas.length === 0 || states.includes('ready')) return false
     const isEarlier = other !== undefined && phases.indexOf(other.phase) < phases.indexOf(order.phase)
     return order.needs.includes(id) || (isEarlier && !states.includes('failed'))

@@ -6,6 +6,7 @@ import { gateOperations } from '../plan/gate-operations.ts'
 import type { GateScope } from '../plan/plan.ts'
 import { operationOn, type PlanContext, planContext } from '../plan/plan-context.ts'
 import { membersOf, quorumWhileStopping } from '../plan/quorum.ts'
+import { stoppedNotes } from '../plan/replica-state.ts'
 import { orderResources } from '../plan/resource-order.ts'
 import { followersIn } from './followers.ts'
 
@@ -22,7 +23,7 @@ export interface RestartOptions {
 }
 
 /** Kinds from manifests and charts whose controller starts a stopped replica again. */
-const restartedKinds = /^apps\/v1\/(Deployment|StatefulSet|DaemonSet)\//
+export const restartedKinds = /^apps\/v1\/(Deployment|StatefulSet|DaemonSet)\//
 
 /**
  * Plans a restart. Pure.
@@ -52,7 +53,7 @@ export function planRestart(options: RestartOptions): RunnablePlan {
       after = step.map(({ id }) => id)
     }
   }
-  return { rendered, operations, warnings: context.warnings }
+  return { rendered, operations, warnings: [...context.warnings, ...stoppedNotes(observation.resources)] }
 }
 
 interface Restarted {

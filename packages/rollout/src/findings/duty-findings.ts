@@ -1,4 +1,5 @@
 import { askAttestations, findBeacon } from '../gates/nodes/attestations.ts'
+import { isAllStopped } from '../plan/replica-state.ts'
 import { type Finding, listed } from './finding.ts'
 import type { AskedRelease } from './network-findings.ts'
 
@@ -8,7 +9,10 @@ const namedKeys = 3
 
 /** Attestations of the validators of a release that are in no block, in the last epoch that is settled. */
 export async function askDuties(options: AskedRelease): Promise<readonly Finding[]> {
-  const validators = options.rendered.workloads.flatMap(({ component, gates }) =>
+  const running = options.rendered.workloads.filter(
+    ({ resource }) => !isAllStopped(options.observation.resources.find(({ id }) => id === resource)),
+  )
+  const validators = running.flatMap(({ component, gates }) =>
     gates.flatMap((spec) => (spec.kind === 'validator-duties' ? [{ component, spec }] : [])),
   )
   const findings = validators.map(async ({ component, spec }): Promise<readonly Finding[]> => {

@@ -1,5 +1,6 @@
 import { omitEmpty } from '@windlass/contract/omit-empty'
 import type { Survey } from '@windlass/target/survey'
+import { stoppedNotes } from '../plan/replica-state.ts'
 import { expectedRelease } from '../releases/history.ts'
 import type { ReleaseStatus } from '../releases/release.ts'
 import { type AreaHealth, areasOf } from './areas.ts'
@@ -93,6 +94,7 @@ export function judgeHealth(snapshot: ReleaseSnapshot): ReleaseHealth {
             notedCauses.has(cause) || (['not-seen', 'duties-missed'].includes(cause) && state === 'healthy'),
         )
         .map(({ facts }) => facts),
+      ...stoppedNotes(snapshot.observation?.resources ?? []),
       ...(expected ? unseenParts(snapshot) : []),
     ],
     areas: areasOf(snapshot),

@@ -1,7 +1,7 @@
 import type { Observation, ObservedResource } from '@windlass/target/observation'
 import type { Rendered, Resource, Workload } from '@windlass/target/resource'
 import { fieldDifference, shortenedChange } from '../plan/field-difference.ts'
-import { replicaCount, serves } from '../plan/replica-state.ts'
+import { replicaCount, serves, unstoppedOrdinals } from '../plan/replica-state.ts'
 import { drifted } from '../plan/resource-change.ts'
 import type { Finding } from './finding.ts'
 import { problemOf, replicaFindings } from './replica-findings.ts'
@@ -76,7 +76,7 @@ function wantedFindings(resource: Resource, release: ObservedRelease): readonly 
 
 function countFindings(workload: Workload, observed: ObservedResource): readonly Finding[] {
   const { component, rolling } = workload
-  const wanted = replicaCount(workload, observed)
+  const wanted = unstoppedOrdinals(replicaCount(workload, observed), observed).length
   const serving = observed.replicas.filter(serves).length
   const least = Math.min(rolling.kind === 'one-at-a-time' ? rolling.quorum : 1, wanted)
   const findings: Finding[] = []

@@ -60,7 +60,7 @@ function replicaRows(seen: ReleaseSnapshot, releases: readonly Release[]): Repli
     (a, b) => rank(a.id) - rank(b.id) || (a.id < b.id ? -1 : 1),
   )
   return resources.flatMap((resource) =>
-    resource.replicas
+    [...resource.replicas, ...(resource.stopped ?? [])]
       .toSorted((a, b) => a.ordinal - b.ordinal)
       .map((replica): ReplicaStatus => {
         const { name, ordinal, digest, readiness, restarts, lastEnd, memoryBytes, addresses } = replica

@@ -2,6 +2,8 @@ import { z } from 'zod'
 import { type Operation, operationFields, operationSchema, type Plan } from './plan.ts'
 import { purposeSchema, restoreSchema } from './restore-record.ts'
 
+const replicasSchema = z.array(z.strictObject({ ordinal: z.int(), name: z.string() }))
+
 /** Operations that only actions have. They never enter the record of a release, which older commands must read. */
 const actionOperationSchema = z.discriminatedUnion('kind', [
   /** Stops one replica and starts it again as it is. */
@@ -15,6 +17,9 @@ const actionOperationSchema = z.discriminatedUnion('kind', [
     /** Work that an Ethereum node does on its data before it starts: `resync` or `prune`, with arguments. */
     task: z.strictObject({ id: z.string(), words: z.array(z.string()) }).optional(),
   }),
+  /** Stops replicas until a user starts them again. */
+  z.strictObject({ kind: z.literal('stop-replicas'), ...operationFields, replicas: replicasSchema }),
+  z.strictObject({ kind: z.literal('start-replicas'), ...operationFields, replicas: replicasSchema }),
   /** Takes a backup as the schedule does. */
   z.strictObject({ kind: z.literal('back-up'), ...operationFields }),
   /** Fills new volumes from backups, beside those in use. */
@@ -31,7 +36,7 @@ const actionOperationSchema = z.discriminatedUnion('kind', [
     kind: z.literal('exchange-volumes'),
     ...operationFields,
     direction: z.enum(['restore', 'undo']),
-    replicas: z.array(z.strictObject({ ordinal: z.int(), name: z.string() })),
+    replicas: replicasSchema,
     /** Whether the replicas exist, so that they are stopped and started again. */
     isDeployed: z.boolean(),
     keepsQuorum: z.boolean(),
@@ -55,7 +60,7 @@ const actionOperationSchema = z.discriminatedUnion('kind', [
 
 export const anyOperationSchema = z.union([operationSchema, actionOperationSchema])
 
-export type VolumeOperation = Exclude<ActionOperation, { kind: 'restart-replica' }>
+export type VolumeOperation = Exclude<ActionOperation, { kind: 'restart-replica' | 'stop-replicas' | 'start-replicas' }>
 type ActionOperation = z.infer<typeof actionOperationSchema>
 export type AnyOperation = Operation | ActionOperation
 export type AnyOperationOf<Kind extends AnyOperation['kind']> = Extract<AnyOperation, { kind: Kind }>

@@ -8,6 +8,7 @@ import {
   type ResourceStep,
   subjectOf,
 } from './plan-context.ts'
+import { isAllStopped, unstoppedOrdinals } from './replica-state.ts'
 
 /**
  * The gates of one resource: readiness, and the gates that its workload declares. They run in parallel.
@@ -15,8 +16,10 @@ import {
  * Before the first node of a network is replaced only the chain gate runs: no other gate tells whether the network
  * produces blocks.
  */
-export function gateOperations(options: ResourceStep, scope: GateScope): Operation[] {
+export function gateOperations(options: ResourceStep, wholeScope: GateScope): Operation[] {
   const { context, resource, workload, after } = options
+  const scope = withoutStopped(options, wholeScope)
+  if (scope === undefined) return []
   // Jobs are always gated: their result cannot be checked later, and other components depend on it.
   if (context.gates === 'none' && workload?.rolling.kind !== 'once') return []
   const declared = workload?.gates ?? []
@@ -39,6 +42,17 @@ export function gateOperations(options: ResourceStep, scope: GateScope): Operati
     }
   })
   return [...gates, ...comparison(options, scope, step)]
+}
+
+/** No gate waits for a replica that a user has stopped. Returns `undefined` if no other one is left to judge. */
+function withoutStopped({ context, resource, workload }: ResourceStep, scope: GateScope): GateScope | undefined {
+  const observed = context.observed.get(resource.id)
+  if (observed?.stopped === undefined || scope.kind === 'network') return scope
+  if (isAllStopped(observed)) return undefined
+  if (workload === undefined) return scope
+  const ordinals = unstoppedOrdinals(workload.replicas, observed)
+  if (scope.kind === 'component') return { kind: 'replicas', ordinals, moved: ordinals }
+  return { ...scope, ordinals: scope.ordinals.filter((ordinal) => ordinals.includes(ordinal)) }
 }
 
 /** A chain node with another program must answer like one that still has the old one before the next is replaced. */

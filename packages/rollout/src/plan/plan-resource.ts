@@ -4,7 +4,7 @@ import { chainGateOf, countsPower, haltUpgradeOf } from './chain-gate.ts'
 import { counted } from './describe-plan.ts'
 import { type ChangeStep, operationSequence, type ResourcePlan } from './operation-sequence.ts'
 import { type ResourceStep, subjectOf } from './plan-context.ts'
-import { compareReplicas, failedExtras, type ReplicaComparison, replicaCount } from './replica-state.ts'
+import { compareReplicas, failedExtras, type ReplicaComparison, replicaCount, stoppedNotes } from './replica-state.ts'
 import { type ResourceChange, resourceChange } from './resource-change.ts'
 import { planRollingUpdate } from './rolling-waves.ts'
 
@@ -16,10 +16,14 @@ export function planResource(options: ResourceStep): ResourcePlan {
   const unrepaired = options.workload && failedExtras(options.workload, observed)
   const known = { ...options, workload, change, unrepaired }
   if (change.way === 'leave') return { operations: [], exits: options.after }
+  if (observed?.stopped) {
+    context.warnings.push(...stoppedNotes([observed]))
+    if (change.way === 'recreate' || change.way === 'around-replicas') return refuseRecreation(options)
+  }
   // Objects without a `Workload`, such as those of a Helm chart, may be workloads too.
   const runs = observed && (workload || observed.area === 'workloads')
   // Never recreate an adopted resource: its former state could not be restored.
-  const recreates = context.recreate && runs && !context.adopted.has(resource.id)
+  const recreates = context.recreate && runs && !context.adopted.has(resource.id) && !observed.stopped
   if (change.way === 'recreate' || recreates) return planRecreation(known)
   if (staysFailed(known)) return { operations: [], exits: options.after }
   if (hadFailed(known) && context.intent.kind === 'rollback') return putBack(known)
@@ -32,6 +36,17 @@ export function planResource(options: ResourceStep): ResourcePlan {
   const chain = chainGateOf(workload)
   const ignoresPower = chain !== undefined && countsPower(chain) && context.accept.quorumLoss
   return planRolling({ ...known, workload, quorum: ignoresPower ? 0 : workload.rolling.quorum })
+}
+
+/** A target forgets with a resource which of its replicas are stopped, so they would start unasked. */
+function refuseRecreation({ context, resource, after }: ResourceStep): ResourcePlan {
+  context.obstacles.push({
+    resource: resource.id,
+    code: 'ROLLOUT_IMMUTABLE',
+    why: `${subjectOf(context, resource)} would be recreated, which would start its stopped replicas`,
+    hint: `Run \`windlass start ${resource.component}\` first.`,
+  })
+  return { operations: [], exits: after }
 }
 
 /** A chain that has halted makes blocks again only once most nodes run the new program: all are replaced at once. */

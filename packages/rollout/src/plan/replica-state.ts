@@ -5,6 +5,8 @@ import type { Rendered, Resource, Workload } from '@windlass/target/resource'
 export interface ReplicaComparison {
   /** Ready, on any revision. Includes replicas of unknown state, since they may be serving. */
   readonly serving: readonly number[]
+  /** Stopped by a user; these are in no other list. */
+  readonly stopped: readonly number[]
   /** Not created yet. */
   readonly missing: readonly number[]
   /** Beyond the wanted number. */
@@ -28,7 +30,7 @@ export function compareReplicas(options: {
   readonly unrepaired?: ReadonlySet<number>
 }): ReplicaComparison {
   const { resource, workload, observed, restarts, unrepaired } = options
-  const wanted = Array.from({ length: workload.replicas }, (_, ordinal) => ordinal)
+  const wanted = unstoppedOrdinals(workload.replicas, observed)
   const replicas = observed?.replicas ?? []
   const byOrdinal = new Map(replicas.map((replica) => [replica.ordinal, replica]))
   const where = (matches: (replica: ObservedReplica) => boolean) =>
@@ -42,6 +44,7 @@ export function compareReplicas(options: {
   const extra = replicas.filter((replica) => replica.ordinal >= workload.replicas)
   return {
     serving: where((replica) => state(replica) === 'ready' || state(replica) === 'unknown'),
+    stopped: (observed?.stopped ?? []).map(({ ordinal }) => ordinal).filter((ordinal) => ordinal < workload.replicas),
     missing: wanted.filter((ordinal) => !byOrdinal.has(ordinal)),
     extra: extra.map((replica) => replica.ordinal),
     extraServing: extra.filter((replica) => state(replica) === 'ready').map((replica) => replica.ordinal),
@@ -49,6 +52,24 @@ export function compareReplicas(options: {
     failed: where((replica) => current(replica) && state(replica) === 'failed' && !unrepaired?.has(replica.ordinal)),
     starting: where((replica) => current(replica) && state(replica) !== 'failed' && state(replica) !== 'ready'),
   }
+}
+
+/** The ordinals below `count` of the replicas that no user has stopped. */
+export function unstoppedOrdinals(count: number, observed: ObservedResource | undefined): number[] {
+  const ordinals = Array.from({ length: count }, (_, ordinal) => ordinal)
+  return ordinals.filter((ordinal) => !observed?.stopped?.some((replica) => replica.ordinal === ordinal))
+}
+
+/** Whether a user has stopped all replicas of a resource. */
+export function isAllStopped(observed: ObservedResource | undefined): boolean {
+  return observed?.stopped !== undefined && observed.replicas.length === 0
+}
+
+/** One sentence for each resource with stopped replicas. */
+export function stoppedNotes(resources: readonly ObservedResource[]): string[] {
+  return resources.flatMap(({ component, stopped }) =>
+    stopped ? `Stopped until \`windlass start ${component}\`: ${stopped.map(({ name }) => name).join(', ')}.` : [],
+  )
 }
 
 /** Whether the replica answers clients. One that is about to be replaced serves until then. */
@@ -76,9 +97,13 @@ export function givenUpWarnings({ resources }: Observation): readonly string[] {
  * Number of replicas that a workload should have now: the observed number, since an autoscaler may have set it, limited
  * to the described bounds.
  */
-export function replicaCount(workload: Workload, observed: Pick<ObservedResource, 'replicas'> | undefined): number {
+export function replicaCount(
+  workload: Workload,
+  observed: Pick<ObservedResource, 'replicas' | 'stopped'> | undefined,
+): number {
   const { replicas, maxReplicas = replicas } = workload
-  return Math.min(Math.max(replicas, observed?.replicas.length ?? 0), maxReplicas)
+  const present = (observed?.replicas.length ?? 0) + (observed?.stopped?.length ?? 0)
+  return Math.min(Math.max(replicas, present), maxReplicas)
 }
 
 /**

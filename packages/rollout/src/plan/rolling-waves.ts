@@ -43,7 +43,7 @@ export function planRollingUpdate(options: {
   const quorumServes = serving.length >= quorum
   const brokenWaves = quorumServes ? broken.map((ordinal) => [ordinal]) : broken.length > 0 ? [broken] : []
 
-  const spare = workload.replicas - 1
+  const spare = workload.replicas - comparison.stopped.length - 1
   const warnings: string[] = []
   if (healthy.length > 0 && spare < quorum) {
     if (workload.replicas === 1)
@@ -72,7 +72,7 @@ function quorumError(workload: Workload, finding: string, quorum: number): Coded
     'ROLLOUT_QUORUM',
     `${workload.component} would lose its quorum: ${finding}, but ${quorum} must serve at all times.`,
     {
-      hint: `Scale ${workload.component} to at least ${quorum + 1} serving replicas first, or accept the loss of quorum.`,
+      hint: `Scale ${workload.component} to at least ${quorum + 1} serving replicas first, start stopped ones, or accept the loss of quorum.`,
       details: { component: workload.component, replicas: workload.replicas, quorum },
     },
   )

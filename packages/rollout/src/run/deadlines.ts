@@ -36,6 +36,8 @@ export function deadlineMs(operation: AnyOperation, rendered: Rendered, deadline
   switch (operation.kind) {
     case 'apply':
       return deadlines.applyMs
+    case 'stop-replicas':
+    case 'start-replicas':
     case 'replace-replica':
       return Math.max(deadlines.replaceMs, turnoverMs)
     case 'restart-replica':

@@ -59,6 +59,11 @@ function reasonIn(operation: ChangeOperation, { resources }: Observation, { plan
     case 'apply':
       if (observed?.digest === '') return endingOf(id, observed)
       return 'the target has not accepted the change yet'
+    case 'stop-replicas':
+    case 'start-replicas': {
+      const replica = observed?.replicas.find(({ name }) => operation.replicas.some((one) => one.name === name))
+      return replica ? stateOf(replica.name, replica) : 'the target has not completed the change yet'
+    }
     case 'grow-volumes':
       return 'the volumes do not have their new size yet'
   }

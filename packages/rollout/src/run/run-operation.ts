@@ -54,6 +54,9 @@ export async function runOperation(operation: AnyOperation, context: OperationCo
       const left = await reporting(operation, context, removal)
       return left.length === 0 ? { state: 'done' } : { state: 'done', left }
     }
+    case 'stop-replicas':
+    case 'start-replicas':
+      return runStopOrStart(operation, context)
     case 'grow-volumes':
       return runGrowth(operation, context)
     case 'gate':
@@ -107,6 +110,17 @@ async function rememberNodes(
   const spec = chainGateOf(plan.rendered.workloads.find((workload) => workload.resource === resource))
   if (spec?.custom === undefined || earlierNodes === undefined || earlierNodes.has(resource)) return
   earlierNodes.set(resource, await askEarlierNodes({ target, clock, signal, component, spec }, resource))
+}
+
+async function runStopOrStart(
+  operation: AnyOperationOf<'stop-replicas' | 'start-replicas'>,
+  context: OperationContext,
+): Promise<OperationResult> {
+  const { target, abandonSignal: signal } = context
+  const choice = { id: operation.resource, ordinals: operation.replicas.map(({ ordinal }) => ordinal), signal }
+  const change = operation.kind === 'stop-replicas' ? target.stopReplicas(choice) : target.startReplicas(choice)
+  await reporting(operation, context, change)
+  return { state: 'done' }
 }
 
 async function runGrowth(operation: OperationOf<'grow-volumes'>, context: OperationContext): Promise<OperationResult> {

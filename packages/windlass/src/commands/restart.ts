@@ -31,15 +31,27 @@ export async function restart(options: RestartFlags, context: CommandContext): P
     },
   })
   const restarted = result.plan.operations.flatMap((one) => (one.kind === 'restart-replica' ? one.name : []))
-  const summary = restarted.length === 0 ? 'Nothing is running.' : `restarted ${restarted.join(', ')}`
+  const summary =
+    restarted.length === 0
+      ? ['Nothing is running.', ...result.plan.warnings].join(' ')
+      : `restarted ${restarted.join(', ')}`
   return undoneResult(result, target) ?? done({ target: target.description, restarted }, [summary])
 }
 
 /** The component or replica that `name` means. In a cluster, `node-1` also names the pod `STACK-node-1`. */
-export function replicaSelection(name: string | undefined, resources: readonly ObservedResource[]): Selection {
+export function replicaSelection(name: string | undefined, observed: readonly ObservedResource[]): Selection {
+  const resources = observed.map(({ component, replicas, stopped = [] }) => ({
+    component,
+    replicas: [...replicas, ...stopped],
+  }))
   const [short] = resources.flatMap(({ component, replicas }) =>
     replicas.filter(({ ordinal }) => `${component}-${ordinal}` === name),
   )
   const isComponent = resources.some(({ component }) => component === name)
-  return selection(isComponent ? name : (short?.name ?? name), resources)
+  // A compose service that is a node of a chain is no component, and its replica is named `SERVICE-0`.
+  const ofService = resources
+    .flatMap(({ replicas }) => replicas)
+    .filter((one) => one.name.replace(/-\d+$/, '') === name)
+  const only = ofService.length === 1 ? ofService[0] : undefined
+  return selection(isComponent ? name : ((short ?? only)?.name ?? name), resources)
 }

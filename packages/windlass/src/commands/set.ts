@@ -1,5 +1,6 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { extname } from 'node:path'
+import { CodedError } from '@windlass/errors/coded-error'
 import type { StackChange } from '@windlass/stack/change'
 import { changeStack } from '@windlass/stack/change-stack'
 import { componentSchemas } from '@windlass/stack/component'
@@ -28,7 +29,11 @@ export const setImage: SetCommand<{ readonly image: string }> = ({ component, im
   set({ changes: [{ kind: 'image', component, image }], ...flags }, context)
 
 export const setReplicas: SetCommand<{ readonly count: number }> = ({ component, count, ...flags }, context) =>
-  set({ changes: [{ kind: 'replicas', component, replicas: count }], ...flags }, context)
+  set({ changes: [{ kind: 'replicas', component, replicas: count }], ...flags }, context).catch((error: unknown) => {
+    if (count > 0 || !(error instanceof CodedError) || !error.code.startsWith('STACK_')) throw error
+    const hint = `To run no replica for a while, use \`windlass stop ${component}\`.`
+    throw new CodedError(error.code, error.message, { hint, details: error.details })
+  })
 
 /** Sets each `key=value`. */
 export const setConfig: SetCommand<{ readonly 'key=value': readonly string[] }> = (options, context) => {

@@ -49,6 +49,21 @@ export function addChangingCommands(program: Command, run: Run): void {
     .description('restart replicas, one at a time and each verified by its gates')
     .action(run(async () => (await import('../commands/restart.ts')).restart))
 
+  running(program.command('stop'))
+    .argument('<component>', 'a component, or one replica of it: node, node-0')
+    .option('--dry-run', 'only show the plan', false)
+    .option('--accept-quorum-loss', 'stop nodes even if too few others serve', false)
+    .showHelpAfterError('hint: Name a component or a replica, or use `down`, which stops a stack.')
+    .description('stop replicas until `start`, also over deploys and reboots')
+    .action(run(async () => (await import('../commands/stop.ts')).stop))
+
+  running(program.command('start'))
+    .argument('<component>', 'a component, or one replica of it: node, node-0')
+    .option('--dry-run', 'only show the plan', false)
+    .showHelpAfterError('hint: Name a component or a replica, or use `up`, which starts a stack.')
+    .description('start replicas that `stop` has stopped, verified by their gates')
+    .action(run(async () => (await import('../commands/stop.ts')).start))
+
   const set = program.command('set').description('change one setting of the last release in a new release')
   const setting = (command: Command): Command =>
     forcing(running(command))

@@ -1,5 +1,6 @@
 import type { HealthReason, ReleaseHealth } from '@windlass/rollout/health'
 import type { ReleaseStatusReport, ReplicaStatus } from '@windlass/rollout/status'
+import { stoppedReason } from '@windlass/target/observation'
 import { durationText } from './duration-text.ts'
 import { tableLines } from './text-layout.ts'
 
@@ -42,11 +43,16 @@ function reasonLine({ state, component, reason }: HealthReason): string {
   return `  ${state}: ${component === undefined ? '' : `${component}: `}${reason.replaceAll('\n', '\n    ')}`
 }
 
+function stateText({ state, reason }: ReplicaStatus['readiness']): string {
+  if (reason === stoppedReason) return 'stopped'
+  return state === 'ready' ? 'ready' : `${state} (${reason})`
+}
+
 function replicaCells(replica: ReplicaStatus): string[] {
   const { readiness, release, restarts, memoryBytes, height, peers, addresses } = replica
   return [
     replica.replica,
-    readiness.state === 'ready' ? 'ready' : `${readiness.state} (${readiness.reason})`,
+    stateText(readiness),
     release === undefined ? 'unknown' : String(release),
     durationText(replica.ageMs),
     String(restarts),

@@ -27,7 +27,9 @@ import {
   type UpdateStrategy,
   untilObserved,
 } from '../../pods/stateful-set.ts'
+import { isStoppedPod, keepingStopped } from '../../pods/stopped-pods.ts'
 import { deletePod, listDetached } from '../remove/delete-exactly.ts'
+import { passOverStopped, removeGateFromTemplate } from '../replace/stop-replicas.ts'
 import { sizedClaims, withKeptSize } from './claim-sizes.ts'
 import { immutableError } from './immutable.ts'
 import { type ApplyOptions, applyObject, takeAddedFields } from './server-side-apply.ts'
@@ -58,15 +60,17 @@ export async function applyResource(
   const claims = kind === 'PersistentVolumeClaim' ? await sizedClaims(place, { object: described, signal }) : []
   const path = objectPath(served, namespace, name)
   const hasClaims = (described['spec'] as LiveStatefulSet['spec'])?.volumeClaimTemplates !== undefined
-  const before = adopts || hasClaims ? await readObject({ connection, path, signal }) : undefined
+  const mayBeStopped = kind === 'StatefulSet' || kind === 'Deployment'
+  const before = adopts || hasClaims || mayBeStopped ? await readObject({ connection, path, signal }) : undefined
   const sized = withClaimsLike(before && !isGoing(before) ? before : undefined, withKeptSize(described, claims))
-  const object = adopts && before ? withFormerState(sized, before) : sized
+  const object = keepingStopped(before, adopts && before ? withFormerState(sized, before) : sized)
   const request = { connection, path, object, takes, signal }
   const applyOnce = async (): Promise<LiveObject> => {
     await takeAddedFields(request)
     if (hasRun && kind === 'Job') return applyCompleted(request)
     if (`${apiVersion}/${kind}` === 'apps/v1/StatefulSet') {
       const set = { ...request, namespace, name }
+      if (before && !isGoing(before)) await updateStopped(set, before as LiveStatefulSet)
       return replicas === 'hold' ? holdStatefulSet(set) : moveStatefulSet(set)
     }
     if (kind === 'Deployment') await leaveReplicas(request)
@@ -137,6 +141,14 @@ async function applyCompleted(request: WantedRequest): Promise<LiveObject> {
 }
 
 type StatefulSetRequest = WantedRequest & NamedRequest
+
+/** Moves the stopped pods of a StatefulSet to the wanted revision while all pods are held, so that they stay stopped. */
+async function updateStopped(request: StatefulSetRequest, live: LiveStatefulSet): Promise<void> {
+  await removeGateFromTemplate({ ...request, live })
+  if (!(await podsOf(request, live)).some(isStoppedPod)) return
+  const held = await holdStatefulSet(request)
+  await passOverStopped(request, held.metadata.generation)
+}
 
 /** Changes a StatefulSet but keeps pods of an older revision at that revision. */
 async function holdStatefulSet(request: StatefulSetRequest): Promise<LiveObject> {

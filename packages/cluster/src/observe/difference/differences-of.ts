@@ -19,6 +19,7 @@ import {
 } from '../../api/ownership.ts'
 import { tryApply } from '../../change/apply/server-side-apply.ts'
 import { wantedObject } from '../../change/apply/wanted-object.ts'
+import { keepingStopped } from '../../pods/stopped-pods.ts'
 import type { AppliedObject, ObservedObjects } from '../../readiness/object-index.ts'
 import { isJudgedByContent } from '../../readiness/readiness-of.ts'
 import { parseNamedSecret } from '../../state/secrets/resolve-secrets.ts'
@@ -58,7 +59,7 @@ export async function differencesOf(
     const { apiVersion, kind, name } = parseResourceId(id)
     const served = await kinds.find({ apiVersion, kind, signal })
     if (served === undefined) return undefined
-    const object = wantedObject(place, resource, served.namespaced)
+    const object = keepingStopped(applied.get(id)?.object, wantedObject(place, resource, served.namespaced))
     const path = objectPath(served, place.namespace, name)
     const present = applied.get(id)
     if (present === undefined) {

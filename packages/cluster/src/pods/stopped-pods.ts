@@ -1,0 +1,42 @@
+import type { LiveObject } from '../api/live/live-object.ts'
+import type { LivePod } from './stateful-set.ts'
+
+/*
+ * A StatefulSet cannot leave out one of its pods. So a stopped replica is a pod with a scheduling gate: it holds the name, but
+ * gets no machine, and so is never evicted either. Other workloads stop as a whole, by being scaled to zero.
+ */
+
+/** Name of that scheduling gate, and of the annotation with the number of replicas to which a stopped workload returns. */
+export const stoppedMark = 'windlass.dev/stopped'
+
+/** Whether a pod, or a template for pods, has the scheduling gate. */
+export function isStoppedPod({ spec }: Pick<LivePod, 'spec'>): boolean {
+  return spec?.schedulingGates?.some(({ name }) => name === stoppedMark) ?? false
+}
+
+/** The number of replicas of a workload that was stopped as a whole; `undefined` if it was not, or was scaled up since. */
+export function stoppedCount(workload: LiveObject | undefined): number | undefined {
+  const count = workload?.metadata.annotations?.[stoppedMark]
+  return count !== undefined && (workload as Scaled).spec?.replicas === 0 ? Number(count) : undefined
+}
+
+interface Scaled {
+  readonly metadata: { readonly annotations?: Readonly<Record<string, string>> | undefined }
+  readonly spec?: { readonly replicas?: number }
+}
+
+/** A wanted object in the form that leaves a stopped workload stopped. */
+export function keepingStopped<Wanted extends Pick<Scaled, 'metadata'>>(
+  live: LiveObject | undefined,
+  wanted: Wanted,
+): Wanted {
+  const count = stoppedCount(live)
+  if (count === undefined) return wanted
+  const { metadata, spec } = wanted as Scaled
+  const annotations = { ...metadata.annotations, [stoppedMark]: String(spec?.replicas ?? count) }
+  return { ...wanted, metadata: { ...metadata, annotations }, spec: { ...spec, replicas: 0 } }
+}
+
+export function hasPodEnded({ status }: LivePod): boolean {
+  return status?.phase === 'Failed' || status?.phase === 'Succeeded'
+}

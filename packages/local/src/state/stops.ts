@@ -1,0 +1,21 @@
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { deleteOwn } from '@windlass/contract/own-files'
+import { writeFileAtomic } from '../files/atomic-file.ts'
+import type { Home } from '../files/home.ts'
+
+/* That a user has stopped a replica is recorded beside its wanted state, so that no deploy overwrites it. */
+
+const recordOf = (home: Home, replica: string) => join(home.volumes, `${replica}.stopped`)
+
+export function recordStop(home: Home, replica: string): void {
+  writeFileAtomic(recordOf(home, replica), '', { durable: true })
+}
+
+export function forgetStop(home: Home, replica: string): void {
+  deleteOwn(recordOf(home, replica))
+}
+
+export function isStopped(home: Home, replica: string): boolean {
+  return existsSync(recordOf(home, replica))
+}

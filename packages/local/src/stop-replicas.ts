@@ -1,0 +1,43 @@
+import { stoppedReason } from '@windlass/target/observation'
+import type { ChosenReplicas } from '@windlass/target/target'
+import type { BackupContext } from './backups/backup-context.ts'
+import { type DesiredReplica, readDesiredSet } from './state/desired-set.ts'
+import type { ReplicaStatus } from './state/set-status.ts'
+import { forgetStop, isStopped, recordStop } from './state/stops.ts'
+import { wantReplaced } from './state/want.ts'
+
+type Context = Pick<BackupContext, 'home' | 'until'>
+
+/** Stops replicas until {@link startReplicas}, and waits until they have ended. */
+export async function stopReplicas(context: Context, choice: ChosenReplicas): Promise<void> {
+  const replicas = await chosenReplicas(context, choice)
+  for (const { name } of replicas) recordStop(context.home, name)
+  // A restart ends the process, and the record keeps its successor from starting.
+  await restart(context, choice, replicas)
+}
+
+/** Lets stopped replicas start, and waits until the supervisor has turned to them. */
+export async function startReplicas(context: Context, choice: ChosenReplicas): Promise<void> {
+  const replicas = (await chosenReplicas(context, choice)).filter(({ name }) => isStopped(context.home, name))
+  // A rolling update has passed them by. They get its revision first, so that the older one never starts.
+  await restart(context, choice, replicas)
+  for (const { name } of replicas) forgetStop(context.home, name)
+  const isWaiting = ({ ordinal, readiness }: ReplicaStatus) =>
+    choice.ordinals.includes(ordinal) && readiness.reason === stoppedReason
+  await context.until(choice.id, (status) => !status.replicas.some(isWaiting), choice.signal)
+}
+
+async function chosenReplicas({ home, until }: Context, { id, ordinals, signal }: ChosenReplicas) {
+  // This replaces a supervisor of an earlier version, which would ignore the records.
+  await until(id, () => true, signal)
+  return readDesiredSet(home, id)?.replicas.filter(({ ordinal }) => ordinals.includes(ordinal)) ?? []
+}
+
+/** Gives replicas a new revision, and waits until the supervisor holds that back. */
+async function restart({ home, until }: Context, { id, signal }: ChosenReplicas, replicas: readonly DesiredReplica[]) {
+  const wanted = replicas.map(({ ordinal }) => wantReplaced(home, id, ordinal, { restart: true }).replica)
+  for (const { revision } of wanted) {
+    const hasEnded = (seen: ReplicaStatus) => seen.revision === revision && seen.process === null
+    await until(id, (status) => status.replicas.some(hasEnded), signal)
+  }
+}

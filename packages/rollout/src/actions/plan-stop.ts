@@ -1,0 +1,152 @@
+import { CodedError } from '@windlass/errors/coded-error'
+import type { ObservedReplica, ObservedResource } from '@windlass/target/observation'
+import type { Resource, Workload } from '@windlass/target/resource'
+import { type ObservedChain, observeChains } from '../findings/chain-findings.ts'
+import { lackOfPower, powerOf } from '../gates/voting-power.ts'
+import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
+import { countsPower } from '../plan/chain-gate.ts'
+import type { TargetContext } from '../plan/clock.ts'
+import { gateOperations } from '../plan/gate-operations.ts'
+import { operationOn, planContext } from '../plan/plan-context.ts'
+import { membersOf } from '../plan/quorum.ts'
+import { isAllStopped } from '../plan/replica-state.ts'
+import { orderResources } from '../plan/resource-order.ts'
+import { followersIn } from './followers.ts'
+import { type RestartOptions, restartedKinds } from './plan-restart.ts'
+
+type Replica = Pick<ObservedReplica, 'ordinal' | 'name'>
+
+interface Stoppable {
+  readonly resource: Resource
+  readonly workload: Workload | undefined
+  readonly observed: ObservedResource
+}
+
+/**
+ * Plans to stop a component or one of its replicas until it is started again. It asks the nodes of a chain for their
+ * voting power, and changes nothing. Throws `ROLLOUT_QUORUM` and `ROLLOUT_NOT_STOPPABLE`.
+ */
+export async function planStop(options: RestartOptions, context: TargetContext): Promise<RunnablePlan> {
+  const { rendered, observation, acceptQuorumLoss } = options
+  // Stopped nodes are asked too. One that has signed a recent block would otherwise count as another operator's.
+  const resources = stoppableOf(options).map(({ observed }) => ({
+    ...observed,
+    replicas: [...observed.replicas, ...(observed.stopped ?? [])],
+  }))
+  const asked = { ...context, rendered, observation: { ...observation, resources } }
+  const chains = acceptQuorumLoss ? [] : await observeChains(asked)
+  const operations: AnyOperation[] = []
+  const warnings: string[] = []
+  for (const stoppable of stoppableOf(options).toReversed()) {
+    const { resource, workload, observed } = stoppable
+    const running = membersOf(workload, observed).filter((member) => !isAmong(observed.stopped, member))
+    const replicas = chosenOf(running, options)
+    // A workload without replicas may still have pods that drain.
+    if (isAllStopped(observed) || (replicas.length === 0 && options.replica !== undefined)) continue
+    const chain = chains.find((one) => one.resource === resource.id)
+    if (!acceptQuorumLoss) refuseQuorumLoss(stoppable, replicas, chain)
+    if (replicas.length === running.length) warnings.push(...clientWarnings(resource, options))
+    operations.push({
+      id: `stop:${resource.id}`,
+      kind: 'stop-replicas',
+      ...operationOn(
+        resource,
+        operations.map(({ id }) => id),
+      ),
+      reason: `stopping ${namesOf(replicas) || resource.component}`,
+      replicas,
+    })
+  }
+  return { rendered, operations, warnings }
+}
+
+/** Plans to start stopped replicas. They start together, because they may need each other to become ready. Pure. */
+export function planStart(options: RestartOptions): RunnablePlan {
+  const { rendered, observation } = options
+  const context = planContext({ rendered, observation, intent: { kind: 'deploy' } })
+  const operations: AnyOperation[] = []
+  for (const { resource, workload, observed } of stoppableOf(options)) {
+    const replicas = chosenOf(observed.stopped ?? [], options)
+    if (replicas.length === 0) continue
+    const id = `start:${resource.id}`
+    const reason = `starting ${namesOf(replicas)}`
+    operations.push({ id, kind: 'start-replicas', ...operationOn(resource, []), reason, replicas })
+    const left = observed.stopped?.filter((replica) => !isAmong(replicas, replica)) ?? []
+    const started = observed.stopped?.filter((replica) => isAmong(replicas, replica)) ?? []
+    const stopped = left.length > 0 ? left : undefined
+    context.observed.set(resource.id, { ...observed, replicas: [...observed.replicas, ...started], stopped })
+    // A chain may need the nodes that stay stopped.
+    const gated = { ...context, accept: { stalledNetwork: stopped !== undefined } }
+    operations.push(...gateOperations({ context: gated, resource, workload, after: [id] }, { kind: 'component' }))
+    const names = new Set(replicas.map(({ name }) => name))
+    for (const follower of rendered.resources.flatMap((other) => followersIn(other, rendered.resources, names)))
+      context.warnings.push(`${follower} is attached to the stopped container: run \`windlass restart ${follower}\`.`)
+  }
+  return { rendered, operations, warnings: context.warnings }
+}
+
+/** The resources of the chosen component whose replicas run permanently, in the order of a deploy. */
+function stoppableOf({ rendered, observation, component }: RestartOptions): readonly Stoppable[] {
+  const found = orderResources(rendered.resources).flatMap((resource) => {
+    const observed = observation.resources.find(({ id }) => id === resource.id)
+    const workload = rendered.workloads.find((candidate) => candidate.resource === resource.id)
+    const isPermanent = workload ? workload.rolling.kind !== 'once' : restartedKinds.test(resource.id)
+    return resource.component === component && observed && isPermanent ? [{ resource, workload, observed }] : []
+  })
+  if (found.length > 0) return found
+  throw new CodedError('ROLLOUT_NOT_STOPPABLE', `The release has no replicas of ${component} that run permanently.`, {
+    hint: 'Nothing was changed. To switch a job off, set `enabled: false` and deploy; `windlass restart` runs it again.',
+  })
+}
+
+function chosenOf(replicas: readonly Replica[], { replica, replicaName }: RestartOptions): Replica[] {
+  return replicas
+    .filter(({ ordinal, name }) => (replica ?? ordinal) === ordinal && (replicaName ?? name) === name)
+    .map(({ ordinal, name }) => ({ ordinal, name }))
+}
+
+function isAmong(replicas: readonly Replica[] | undefined, { ordinal }: Replica): boolean {
+  return replicas?.some((replica) => replica.ordinal === ordinal) ?? false
+}
+
+function namesOf(replicas: readonly Replica[]): string {
+  return replicas.map(({ name }) => name).join(', ')
+}
+
+function clientWarnings({ id, component }: Resource, { rendered }: RestartOptions): string[] {
+  const clients = rendered.resources.filter((other) => other.component !== component && other.needs.includes(id))
+  const names = new Set(clients.map((client) => client.component))
+  return [...names].map((name) => `${name} needs ${component}, and is not stopped with it.`)
+}
+
+/** Unlike a restart, a stop lasts. So it needs consent even if the chain is too small to spare a node. */
+function refuseQuorumLoss(stoppable: Stoppable, leaving: readonly Replica[], chain: ObservedChain | undefined): void {
+  const isByPower = chain !== undefined && countsPower(chain.spec)
+  const lack = isByPower ? lostPower(chain, leaving) : lostNodes(stoppable, leaving)
+  if (lack === undefined) return
+  const { component } = stoppable.resource
+  throw new CodedError('ROLLOUT_QUORUM', `${component} would lose its quorum: without ${namesOf(leaving)}, ${lack}.`, {
+    hint: 'Nothing was changed. Stop fewer nodes, bring back the absent ones first, or pass --accept-quorum-loss.',
+    details: { component },
+  })
+}
+
+function lostPower(chain: ObservedChain, leaving: readonly Replica[]): string | undefined {
+  const isPowerless = ({ ordinal }: Replica) =>
+    chain.facts.nodes.some((node) => node.ordinal === ordinal && powerOf(node) === 0)
+  if (leaving.every(isPowerless)) return undefined
+  return lackOfPower(
+    chain,
+    leaving.map(({ ordinal }) => ordinal),
+  )
+}
+
+function lostNodes({ workload, observed }: Stoppable, leaving: readonly Replica[]): string | undefined {
+  if (workload?.rolling.kind !== 'one-at-a-time' || workload.replicas === 1) return undefined
+  const { quorum } = workload.rolling
+  const serving = membersOf(workload, observed).filter(({ serves }) => serves)
+  const left = serving.filter((member) => !isAmong(leaving, member)).length
+  return left < quorum && serving.length >= quorum
+    ? `${left} of its replicas would serve, and ${quorum} must`
+    : undefined
+}

@@ -1,0 +1,56 @@
+import { appliedRendered } from '@windlass/rollout/applied-rendered'
+import { planStart, planStop } from '@windlass/rollout/plan-stop'
+import { runAction } from '@windlass/rollout/run-action'
+import { type CommandContext, type CommandResult, done } from '../command.ts'
+import { throwFailure, undoneResult } from '../release/action-result.ts'
+import { procedureOf } from '../release/procedure.ts'
+import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
+import { chooseReporter } from '../reporters/choose-reporter.ts'
+import { replicaSelection } from './restart.ts'
+
+interface StopFlags extends RunningFlags {
+  readonly component: string
+  readonly dryRun: boolean
+  readonly acceptQuorumLoss?: boolean
+}
+
+/** Stops a component or a replica until `start`. */
+export function stop(options: StopFlags, context: CommandContext): Promise<CommandResult> {
+  return stopOrStart('stop', options, context)
+}
+
+/** Starts what `stop` has stopped, and waits for its gates. */
+export function start(options: StopFlags, context: CommandContext): Promise<CommandResult> {
+  return stopOrStart('start', options, context)
+}
+
+const commands = {
+  stop: { plan: planStop, outcome: 'stopped', unchanged: 'is stopped already' },
+  start: { plan: planStart, outcome: 'started', unchanged: 'is not stopped' },
+} as const
+
+async function stopOrStart(command: keyof typeof commands, options: StopFlags, context: CommandContext) {
+  const { component: name, dryRun: isDryRun, acceptQuorumLoss } = options
+  const { plan, outcome, unchanged } = commands[command]
+  await using target = await openRunningTarget(options, context, command, name)
+  using reporter = await chooseReporter(context)
+  const procedure = procedureOf(command, target, context, reporter)
+  const result = await runAction(procedure, {
+    what: `${command} ${name}`,
+    isDryRun,
+    plan(facts) {
+      const { observation, signal } = facts
+      const chosen = replicaSelection(name, observation.resources)
+      return plan(
+        { rendered: appliedRendered(facts), observation, acceptQuorumLoss, ...chosen },
+        { ...procedure, signal },
+      )
+    },
+  })
+  throwFailure(result)
+  const names = result.plan.operations.flatMap((one) =>
+    one.kind === 'stop-replicas' || one.kind === 'start-replicas' ? one.replicas.map((replica) => replica.name) : [],
+  )
+  const summary = names.length === 0 ? `${name} ${unchanged}` : `${outcome} ${names.join(', ')}`
+  return undoneResult(result, target) ?? done({ target: target.description, [outcome]: names }, [summary])
+}
