@@ -9,9 +9,9 @@ import type { IStatefulSet } from 'kubernetes-models/apps/v1'
 import type { ICronJob } from 'kubernetes-models/batch/v1'
 import type { IPod } from 'kubernetes-models/v1'
 import { type ApiReply, type ApiRequest, type Connection, openConnection } from './api/connection.ts'
-import { listObjects, readObject } from './api/live/collection.ts'
+import { listObjects } from './api/live/collection.ts'
 import { type Live, timeMs } from './api/live/live-object.ts'
-import type { Place } from './api/ownership.ts'
+import { componentAnnotation, type Place, stackSelector } from './api/ownership.ts'
 import { createClusterTarget } from './cluster-target.ts'
 import { podsPath } from './pods/component-pods.ts'
 
@@ -96,9 +96,13 @@ async function askKubelet(
 
 /** When the backups of a component last succeeded, or else were scheduled; `undefined` if they have no CronJob. */
 async function backedUpAtMs(place: Place, component: string, signal: AbortSignal): Promise<number | undefined> {
-  const { connection, namespace, stack } = place
-  const path = `/apis/batch/v1/namespaces/${namespace}/cronjobs/${stack}-${component}-backup`
-  const found = await readObject<Live<ICronJob>>({ connection, path, signal })
+  const { connection, namespace } = place
+  const path = `/apis/batch/v1/namespaces/${namespace}/cronjobs`
+  const jobs = await listObjects<Live<ICronJob>>({ connection, path, labelSelector: stackSelector(place), signal })
+  // After a rename, only the annotation has the present name.
+  const found = jobs.find(
+    ({ metadata }) => metadata.annotations?.[componentAnnotation] === component && metadata.name.endsWith('-backup'),
+  )
   return found && timeMs(found.status?.lastSuccessfulTime ?? found.metadata.creationTimestamp)
 }
 

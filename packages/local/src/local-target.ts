@@ -19,7 +19,7 @@ import { deleteVolumes } from './delete-volumes.ts'
 import { evidenceOf } from './evidence.ts'
 import { createFileRecords } from './file-records.ts'
 import { readFileIfPresent, writeFileAtomic } from './files/atomic-file.ts'
-import { type Home, homeAt } from './files/home.ts'
+import { type Home, homeAt, setNameOf } from './files/home.ts'
 import { findCollisions } from './find-collisions.ts'
 import { inheritedFrom } from './inherited-variables.ts'
 import { killHome } from './kill-home.ts'
@@ -39,7 +39,7 @@ import { hasCurrentUnit, installUnit } from './server/systemd-unit.ts'
 import { appliedSets } from './state/applied-sets.ts'
 import { backedUpAtMs } from './state/backup-times.ts'
 import { type DesiredSet, type Probing, readDesiredSet, readDesiredSets } from './state/desired-set.ts'
-import { countAsFinished } from './state/finished-jobs.ts'
+import { countAsFinished, keepFinishedAfterMove } from './state/finished-jobs.ts'
 import { HiddenValues } from './state/hidden-values.ts'
 import { readOutputs } from './state/job-outputs.ts'
 import { processSetOf, renderReplicas } from './state/render-desired.ts'
@@ -256,7 +256,10 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
 
     checkNeeds: (rendered) => checkNeeds(home, rendered, environment),
 
-    backedUpAtMs: (component) => backedUpAtMs(home, component),
+    backedUpAtMs(component) {
+      const set = readDesiredSets(home).find((one) => one.component === component)
+      return backedUpAtMs(home, set ? setNameOf(set.id) : component)
+    },
 
     hide: (value) => values.hide(value),
 
@@ -278,6 +281,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
       if (hasRun) await target.remove({ id, volumes: 'keep', signal })
       recordApplied(home, resource)
       const applied = renderReplicas({ home, resource, set, entry, secrets, probing, maxLogBytes, runtime })
+      for (const replica of applied) keepFinishedAfterMove(home, replica)
       for (const replica of hasRun ? applied : []) countAsFinished(home, replica, resource)
       await wantProject(home, resource, applied, prepared?.projects.takeover)
       const generation = wantApplied({ home, resource, set, secrets, applied, replicas, inherited })
@@ -328,7 +332,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
 
     call: (request) => callProcess(home, request),
 
-    readOutputs: async ({ component }) => readOutputs(home, component),
+    readOutputs: async ({ resource }) => readOutputs(home, resource),
 
     logs: (request) => readLogs(home, { ...request, signal: orClosed(request.signal) }),
 

@@ -38,7 +38,7 @@ test('a moved home continues with its data, and deletes only its own contents', 
   await using place = original
   const signal = suite.signal()
   await place.target.remove({ id: resource.id, volumes: 'keep', signal })
-  const formerData = dataDirectoryOf(place.home, resource.component, 0)
+  const formerData = dataDirectoryOf(place.home, resource.id, 0)
   renameSync(place.home.root, other.root)
   const target = place.another({ home: other.root })
   const moved = new SuiteContext({ target, another: () => target, [Symbol.asyncDispose]: async () => {} }, localSuite)

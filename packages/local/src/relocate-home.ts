@@ -1,52 +1,106 @@
 import { existsSync, statSync } from 'node:fs'
-import { dirname, join, sep } from 'node:path'
+import { dirname, join } from 'node:path'
+import { jsonIn } from '@windlass/contract/json-text'
 import { deleteOwn } from '@windlass/contract/own-files'
+import { digestOf } from '@windlass/target/canonical-json'
+import { z } from 'zod'
+import { manifestsOf } from './code/manifest.ts'
+import { listFiles, readFileIfPresent, writeFileAtomic } from './files/atomic-file.ts'
 import { giveUpClaim, readClaim } from './files/fenced-claim.ts'
 import type { Home } from './files/home.ts'
 import { type DesiredReplica, readDesiredSets, revisionOf, writeDesiredSet } from './state/desired-set.ts'
+import { keepFinishedAfterMove } from './state/finished-jobs.ts'
+import { afterMove, inMovedHome, type Move, recordFormerRoot, withTexts } from './state/moves.ts'
 import { isStateFile } from './state/state-files.ts'
+import { reclaimVolumes, recordedRoots } from './state/volumes.ts'
 
 /**
- * Adapts a home that was copied or moved, because its wanted state names files by absolute paths. The processes in the
- * status of a copy belong to the original and are left alone.
+ * Adapts a home that was copied or moved, because its wanted state and its history name files by absolute paths. Afterwards
+ * it looks as if the project had always been here: a plan finds no change, no job runs again, and a rollback finds its code.
  *
- * Does nothing if the home has not moved.
+ * Does nothing if the home has not moved. If it is interrupted, the next call continues.
  */
 export function relocateHome(home: Home): void {
-  const sets = readDesiredSets(home)
-  const [replica] = sets.flatMap(({ applied, replicas }) => [...applied, ...replicas])
-  if (replica === undefined) return
-  const former = dirname(dirname(replica.launch.dataDirectory))
-  if (former === home.root || isSameDirectory(former, home.root)) return
-  if (existsSync(join(former, 'desired'))) deleteOwn(home.status, (path) => isStateFile(home, path))
-  for (const directory of [home.supervisor, home.lease]) {
-    const { number, text } = readClaim(directory)
-    if (text !== '') giveUpClaim(directory, number)
+  const [replica] = readDesiredSets(home).flatMap(({ applied, replicas }) => [...applied, ...replicas])
+  const running = replica ? [dirname(dirname(replica.launch.dataDirectory))] : []
+  const formerRoots = [...new Set([...running, ...recordedRoots(home)])].filter(
+    (root) => root !== home.root && !isSameDirectory(root, home.root),
+  )
+  for (const from of formerRoots) {
+    if (running.includes(from)) leaveProcesses(home, from)
+    recordFormerRoot(home, from)
+    followMove(home, { from, to: home.root })
   }
-  const move = (replicas: readonly DesiredReplica[]) =>
-    replicas.map((one) => moved(one, { from: former, to: home.root }))
-  for (const set of sets) writeDesiredSet(home, { ...set, applied: move(set.applied), replicas: move(set.replicas) })
+  if (formerRoots.length > 0) reclaimVolumes(home)
 }
 
 /** Whether two paths lead to the same directory, for example through a symbolic link. */
 function isSameDirectory(one: string, other: string): boolean {
-  const [a, b] = [one, other].map((path) => statSync(path, { throwIfNoEntry: false }))
+  const [a, b] = [one, other].map((path) => (existsSync(path) ? statSync(path) : undefined))
   return a !== undefined && b !== undefined && a.ino === b.ino && a.dev === b.dev
 }
 
-function moved(replica: DesiredReplica, { from, to }: { readonly from: string; readonly to: string }): DesiredReplica {
-  const inHome = (path: string) => (path.startsWith(from + sep) ? to + path.slice(from.length) : path)
-  const allInHome = (paths: Readonly<Record<string, string>>) =>
-    Object.fromEntries(Object.entries(paths).map(([name, path]) => [name, inHome(path)]))
-  // A program of the project has moved with it.
-  const { entry } = replica.launch
-  const besideHome = entry.startsWith(dirname(from) + sep) ? dirname(to) + entry.slice(dirname(from).length) : entry
-  const launch = {
-    ...replica.launch,
-    entry: existsSync(besideHome) ? besideHome : entry,
-    environment: allInHome(replica.launch.environment),
-    dataDirectory: inHome(replica.launch.dataDirectory),
-    secretFiles: allInHome(replica.launch.secretFiles),
+/** The processes in the status of a copy belong to the original and are left alone. */
+function leaveProcesses(home: Home, formerRoot: string): void {
+  if (existsSync(join(formerRoot, 'desired'))) deleteOwn(home.status, (path) => isStateFile(home, path))
+  for (const directory of [home.supervisor, home.lease]) {
+    const { number, text } = readClaim(directory)
+    if (text !== '') giveUpClaim(directory, number)
   }
-  return { ...replica, launch, revision: revisionOf({ name: replica.name, launch }) }
+}
+
+/** The releases are rewritten last, because the new digests are derived from their former content. */
+function followMove(home: Home, move: Move): void {
+  const releases = listFiles(home.records)
+    .filter((name) => /^release-\d+\.json$/.test(name))
+    .map((name) => join(home.records, name))
+  const digests = new Map(releases.flatMap((path) => movedDigests(path, move)))
+  const follow = (text: string) => digests.get(text) ?? afterMove(text, move)
+  for (const name of listFiles(manifestsOf(home))) {
+    // The code of a program without files of its own is stored under the digest of its resource.
+    const movedName = name.split('.').map(follow).join('.')
+    rewrite(join(manifestsOf(home), name), follow, join(manifestsOf(home), movedName))
+  }
+  rewrite(join(home.programs, 'latest.json'), follow)
+  const moved = (replica: DesiredReplica): DesiredReplica => {
+    // The containers of a compose project keep their mounts until its files are read again.
+    const launch = withTexts(
+      replica.launch,
+      replica.launch.container?.compose ? (text) => inMovedHome(text, move) : follow,
+    )
+    if (digestOf(launch) === digestOf(replica.launch)) return replica
+    return { ...replica, launch, digest: follow(replica.digest), revision: revisionOf({ name: replica.name, launch }) }
+  }
+  for (const set of readDesiredSets(home)) {
+    const replicas = set.replicas.map(moved)
+    for (const replica of replicas) keepFinishedAfterMove(home, replica)
+    const backup = set.backup && withTexts(set.backup, follow)
+    writeDesiredSet(home, { ...set, digest: follow(set.digest), backup, applied: set.applied.map(moved), replicas })
+  }
+  for (const path of releases) rewrite(path, follow)
+}
+
+const bodySchema = z.looseObject({ replicas: z.array(z.looseObject({ compose: z.unknown().optional() })) })
+const releaseSchema = z.object({
+  rendered: z.object({ resources: z.array(z.object({ digest: z.string(), body: bodySchema })) }),
+})
+
+/** For each resource of a stored release that a move changes: its former digest and its new one. */
+function movedDigests(path: string, move: Move): readonly (readonly [string, string])[] {
+  const resources = releaseSchema.safeParse(jsonAt(path)).data?.rendered.resources ?? []
+  return resources.flatMap(({ digest, body }) => {
+    const moved = withTexts(body, (text) => afterMove(text, move))
+    const isCompose = body.replicas.some(({ compose }) => compose !== undefined)
+    return isCompose || digestOf(moved) === digestOf(body) ? [] : [[digest, digestOf(moved)] as const]
+  })
+}
+
+/** A damaged file counts as missing here. It is reported where it is read for its own sake. */
+function jsonAt(path: string): unknown {
+  return jsonIn(readFileIfPresent(path) ?? '')
+}
+
+function rewrite(path: string, follow: (text: string) => string, destination = path): void {
+  const value = jsonAt(path)
+  if (value !== undefined) writeFileAtomic(destination, JSON.stringify(withTexts(value, follow)), { durable: true })
 }

@@ -70,7 +70,7 @@ test('an unrecorded process is stopped before its replacement starts', async () 
   const { suite } = place
   const resource = await suite.resource()
   // The state after a supervisor was killed between starting and recording a process.
-  const directory = dataDirectoryOf(place.home, resource.component, 0)
+  const directory = dataDirectoryOf(place.home, resource.id, 0)
   mkdirSync(directory, { recursive: true })
   const stray = spawn(process.execPath, ['-e', 'setInterval(() => {}, 1000)'], {
     detached: true,

@@ -1,4 +1,5 @@
 import type { Component } from '@windlass/stack/component'
+import { originalNameOf } from '@windlass/stack/former-name'
 import type { Stack } from '@windlass/stack/stack'
 import { digestOf } from '@windlass/target/canonical-json'
 import { defaultsOf, withoutDefaults } from './defaults.ts'
@@ -6,7 +7,7 @@ import { defaultsOf, withoutDefaults } from './defaults.ts'
 /**
  * Lists the components a job runs for, with their digests: if one of them changes, the Job changes too and runs again.
  */
-const runsForVariable = 'WINDLASS_RUNS_FOR'
+export const runsForVariable = 'WINDLASS_RUNS_FOR'
 
 /**
  * Completes the relations that jobs declare: a component that a job runs before gets that job in its `needs`, and each
@@ -28,13 +29,21 @@ export function withJobs(stack: Stack): Stack {
 
 function runsFor(
   { before, after }: { readonly before: readonly string[]; readonly after: readonly string[] },
-  { components }: Stack,
+  stack: Stack,
 ): Readonly<Record<string, string>> {
-  const versions = [...new Set([...before, ...after])].toSorted().flatMap((name) => {
-    const component = components[name]
-    return component === undefined ? [] : [`${name}@${programDigest(component)}`]
+  const named = new Map([...before, ...after].map((name) => [originalNameOf(stack, name), stack.components[name]]))
+  const versions = [...named.keys()].toSorted().flatMap((name) => {
+    const component = named.get(name)
+    return component === undefined ? [] : [`${name}@${programDigest(withoutRenames(component, stack))}`]
   })
   return versions.length === 0 ? {} : { [runsForVariable]: versions.join(' ') }
+}
+
+/** A component as it was described before it, or one that it calls, was renamed. */
+function withoutRenames({ formerName: _, ...component }: Component, stack: Stack): Component {
+  const originals = (names: readonly string[]) => names.map((name) => originalNameOf(stack, name))
+  const needing = { ...component, needs: originals(component.needs) }
+  return 'talksTo' in needing ? { ...needing, talksTo: originals(needing.talksTo) } : needing
 }
 
 /**

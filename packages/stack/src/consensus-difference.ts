@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { type ConsensusRules, rulesAt } from '@windlass/contract/consensus-rules'
+import { nameIn } from './former-name.ts'
 import type { Stack } from './stack.ts'
 
 /** A consensus key on which nodes of two descriptions would disagree. */
@@ -21,7 +22,7 @@ export interface ConsensusDifference {
  */
 export function consensusDifference(previous: Stack, next: Stack): readonly ConsensusDifference[] {
   return Object.entries(next.components).flatMap(([component, wanted]) => {
-    const present = previous.components[component]
+    const present = previous.components[nameIn(previous, next, component) ?? component]
     if (wanted.kind !== 'chain' || present?.kind !== 'chain') return []
     return rulesDifference(present.consensus, wanted.consensus).map((difference) => ({ component, ...difference }))
   })

@@ -1,4 +1,4 @@
-import { listReplicaPods } from '../pods/component-pods.ts'
+import { componentLabel, listReplicaPods } from '../pods/component-pods.ts'
 
 /** The outputs of a job are the termination message of its latest pod that succeeded; `null` if that pod is gone. */
 export async function readOutputs(
@@ -13,7 +13,6 @@ export async function readOutputs(
     .filter(({ status }) => status?.phase === 'Succeeded')
     .toSorted((a, b) => createdAt(b).localeCompare(createdAt(a)))
   if (latest === undefined) return null
-  return (
-    latest.status?.containerStatuses?.find(({ name }) => name === options.component)?.state?.terminated?.message ?? ''
-  )
+  const container = latest.metadata.labels?.[componentLabel]
+  return latest.status?.containerStatuses?.find(({ name }) => name === container)?.state?.terminated?.message ?? ''
 }

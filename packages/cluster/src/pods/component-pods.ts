@@ -9,7 +9,7 @@ import type { SharedInformers } from '../api/live/shared-informers.ts'
 import { componentAnnotation, type Place, probeLabel, stackSelector } from '../api/ownership.ts'
 import { ordinalOf } from './stateful-set.ts'
 
-const componentLabel = 'app.kubernetes.io/name'
+export const componentLabel = 'app.kubernetes.io/name'
 const stackLabel = 'app.kubernetes.io/instance'
 
 /** A pod of a component, with the ordinal that identifies it among the component's replicas. */
@@ -33,6 +33,9 @@ export async function listReplicaPods(
   const workloads = foreign ? await foreignWorkloads(place, component, signal) : []
   const choice = { component, workloads }
   const pods = await listObjects<Live<IPod>>({ ...podsCollection(place, choice), connection: place.connection, signal })
+  // The pods of a renamed component have the label of its former name, so only their workload leads to them.
+  if (pods.length === 0 && component !== undefined && !foreign)
+    return listReplicaPods(place, { ...options, foreign: true })
   return replicaPods(chosenPods(place, { ...choice, pods }), workloads)
 }
 
@@ -144,7 +147,7 @@ export function inOrder(pods: readonly Live<IPod>[]): readonly Live<IPod>[] {
   return pods.toSorted((a, b) => (key(a) < key(b) ? -1 : 1))
 }
 
-/** A workload whose pods have labels of their own, because its object comes from `manifests` or from a chart. */
+/** A workload whose pods have labels of their own, because its object comes from `manifests` or a chart, or its component was renamed. */
 interface ForeignWorkload {
   readonly component: string
   readonly selector: LabelSelector

@@ -3,7 +3,7 @@ import type { LocalBackup } from '@windlass/target/local-backup'
 import type { ProcessSet } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
 import type { VolumeRequest } from '@windlass/target/volumes'
-import type { Home } from '../files/home.ts'
+import { type Home, setNameOf } from '../files/home.ts'
 import type { HiddenValues } from '../state/hidden-values.ts'
 import { beginPause } from '../state/pauses.ts'
 import { processSetOf } from '../state/render-desired.ts'
@@ -46,7 +46,12 @@ export function backedUpSet(
     throw new CodedError('LOCAL_BACKUP_FAILED', `${component} has no backup.`, {
       hint: 'Add `backup` to it, and deploy.',
     })
-  return { resource, set, backup: set.backup, repository: repositoryOf(set.backup, formerName ?? component, context) }
+  return {
+    resource,
+    set,
+    backup: set.backup,
+    repository: repositoryOf(set.backup, formerName ?? setNameOf(resource.id), context),
+  }
 }
 
 /** Stops a replica, and keeps it from starting until its pause ends. */

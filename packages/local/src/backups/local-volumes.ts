@@ -1,5 +1,6 @@
 import type { Rendered } from '@windlass/target/resource'
 import type { LeaseLock, Target, Volumes } from '@windlass/target/target'
+import { setNameOf } from '../files/home.ts'
 import { processSetOf } from '../state/render-desired.ts'
 import { type BackupContext, backedUpSet } from './backup-context.ts'
 import { listCopies } from './copies.ts'
@@ -45,15 +46,15 @@ export function localVolumes(context: BackupContext, drillLock: LeaseLock, targe
     },
 
     async listBackups(request) {
-      const { component, formerName, from } = request
-      const { repository, backup } = backedUpSet(context, request)
+      const { formerName, from } = request
+      const { resource, repository, backup } = backedUpSet(context, request)
       if (from === 'copy') refuseMissingDisk(context.home, repository)
       const copies = from === 'copy' ? await listCopies(repository, backup, request) : []
       if (formerName === undefined) return copies
       return copies.map((copy) => ({
         ...copy,
         formerName,
-        claim: `${component}${copy.claim.slice(formerName.length)}`,
+        claim: `${setNameOf(resource.id)}${copy.claim.slice(formerName.length)}`,
       }))
     },
 

@@ -7,6 +7,7 @@ import { stoppedReason } from '@windlass/target/observation'
 import type { VolumeRequest } from '@windlass/target/volumes'
 import { entriesOf } from '../code/file-facts.ts'
 import { listFiles } from '../files/atomic-file.ts'
+import { setNameOf } from '../files/home.ts'
 import { recordBackedUp } from '../state/backup-times.ts'
 import { type DesiredReplica, readDesiredSet } from '../state/desired-set.ts'
 import { endPause } from '../state/pauses.ts'
@@ -52,7 +53,7 @@ export async function takeBackup(context: BackupContext, request: VolumeRequest)
     const method = isAtRest ? copy : methods[backup.method]
     await method({ ...backedUp, ...request, context, replica })
   }
-  recordBackedUp(context.home, request.component, startedMs)
+  recordBackedUp(context.home, setNameOf(resource.id), startedMs)
   await deleteOldCopies(repository, backup, request)
 }
 

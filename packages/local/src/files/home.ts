@@ -76,6 +76,11 @@ export function ignoreFileOf({ root }: Home): string | undefined {
 /** Start of the ids of process sets, which distinguishes their documents from other files. */
 export const setPrefix = 'processes/'
 
+/** The name that the replicas, data and backups of a process set have. It stays when its component is renamed. */
+export function setNameOf(id: string): string {
+  return id.slice(setPrefix.length)
+}
+
 /** File name of the document about a resource or record; {@link nameOfFile} is the inverse. */
 export function fileOfName(name: string): string {
   return `${encodeURIComponent(name)}.json`
@@ -100,7 +105,7 @@ export function supervisorLogOf(home: Home): string {
 /** The variable that names the directory a process keeps its data in. */
 export const dataDirectoryVariable = variableOfKey('dataDir')
 
-/** Data directory of a component's replica, kept across restarts and releases. */
-export function dataDirectoryOf(home: Home, component: string, ordinal: number): string {
-  return join(home.data, `${component}-${ordinal}`)
+/** Data directory of a replica of a process set, kept across restarts and releases. */
+export function dataDirectoryOf(home: Home, id: string, ordinal: number): string {
+  return join(home.data, `${setNameOf(id)}-${ordinal}`)
 }

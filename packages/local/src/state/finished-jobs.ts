@@ -6,8 +6,9 @@ import { z } from 'zod'
 import { listFiles, writeFileAtomic } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
 import { readDocument } from '../files/json-document.ts'
-import type { DesiredReplica } from './desired-set.ts'
+import { type DesiredReplica, revisionOf } from './desired-set.ts'
 import { leaveOutputsToRelease } from './job-outputs.ts'
+import { formerRootsOf, inMovedHome, inMovedProject, withTexts } from './moves.ts'
 
 /* A job that has completed does not run again after `down` or a power loss, as long as its data and that of its needs exist. */
 
@@ -27,6 +28,20 @@ export function countAsFinished(home: Home, replica: DesiredReplica, { id, needs
   if (hasFinished(home, replica)) return
   leaveOutputsToRelease(replica.launch)
   recordFinished(home, replica.name, { id, revision: replica.revision, needs: [...needs] })
+}
+
+/** Keeps a job finished that differs from the one that has completed only in the path of its home or its project. */
+export function keepFinishedAfterMove(home: Home, replica: DesiredReplica): void {
+  const { name, launch, revision } = replica
+  const finished = readDocument(recordOf(home, name), finishedSchema)
+  if (finished === undefined || hasFinished(home, replica)) return
+  const formerRevisions = formerRootsOf(home).flatMap((root) =>
+    [inMovedHome, inMovedProject].map((follow) =>
+      revisionOf({ name, launch: withTexts(launch, (text) => follow(text, { from: home.root, to: root })) }),
+    ),
+  )
+  if (formerRevisions.some((former) => finished.revision.startsWith(former)))
+    recordFinished(home, name, { ...finished, revision })
 }
 
 export function forgetFinished(home: Home, replica: string): void {

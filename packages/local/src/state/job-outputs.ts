@@ -11,24 +11,30 @@ export const outputsFileOf = (dataDirectory: string) => join(dataDirectory, 'out
 /** Before each run, so that no output of an earlier one counts. The job may run as any user. */
 export function clearOutputs({ environment, dataDirectory }: Launch): void {
   if (!(outputsFileVariable in environment)) return
+  setAside(outputsFileOf(dataDirectory), 'replaced')
   writeFileSync(outputsFileOf(dataDirectory), '')
   chmodSync(outputsFileOf(dataDirectory), 0o666)
 }
 
 const onRecord = '# A rollback has put this job back. Its outputs are in the release.\n'
 
-/** Sets aside what a later version of a job has written: a key in it may exist nowhere else. */
+/** Keeps a copy of outputs that are about to be overwritten: a key in them may exist nowhere else. */
+function setAside(file: string, reason: 'replaced' | 'rolled-back'): void {
+  const written = readFileIfPresent(file)
+  if (written && written !== onRecord) writeFileAtomic(`${file}.${reason}-${Date.now()}`, written, { durable: true })
+}
+
+/** Sets aside what a later version of a job has written. */
 export function leaveOutputsToRelease({ dataDirectory }: Launch): void {
   mkdirSync(dataDirectory, { recursive: true, mode: 0o700 })
   const file = outputsFileOf(dataDirectory)
-  const written = readFileIfPresent(file)
-  if (written && written !== onRecord) writeFileAtomic(`${file}.rolled-back-${Date.now()}`, written, { durable: true })
+  setAside(file, 'rolled-back')
   writeFileAtomic(file, onRecord, { durable: true })
 }
 
 /** `null` if only the release has them. */
-export function readOutputs(home: Home, component: string): string | null {
-  const text = readFileIfPresent(outputsFileOf(dataDirectoryOf(home, component, 0))) ?? ''
+export function readOutputs(home: Home, id: string): string | null {
+  const text = readFileIfPresent(outputsFileOf(dataDirectoryOf(home, id, 0))) ?? ''
   return text === onRecord ? null : text
 }
 

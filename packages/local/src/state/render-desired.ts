@@ -3,7 +3,7 @@ import { configFileVariable } from '@windlass/contract/process-environment'
 import { CodedError } from '@windlass/errors/coded-error'
 import { type ProcessReplica, type ProcessSet, processSetSchema } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
-import { dataDirectoryOf, dataDirectoryVariable, type Home } from '../files/home.ts'
+import { dataDirectoryOf, dataDirectoryVariable, type Home, setNameOf } from '../files/home.ts'
 import type { ContainerRuntime } from '../processes/container-runtime.ts'
 import { composeReplica } from './compose-replicas.ts'
 import { containerOf, newContainerName } from './container-records.ts'
@@ -25,8 +25,8 @@ export function processSetOf(resource: Resource): ProcessSet {
 }
 
 /** The configuration file of a process set, named by a hash of its content. */
-export function configFileOf(home: Home, component: string, set: ProcessSet): { path: string; text: string } {
-  const path = join(home.config, `${component}-${revisionOf(set.config)}.json`)
+export function configFileOf(home: Home, id: string, set: ProcessSet): { path: string; text: string } {
+  const path = join(home.config, `${setNameOf(id)}-${revisionOf(set.config)}.json`)
   return { path, text: JSON.stringify(set.config, null, 2) }
 }
 
@@ -45,7 +45,7 @@ export function renderReplicas(options: {
   const { home, resource, set, entry, secrets, probing, maxLogBytes, runtime } = options
   const shared = {
     ...set.environment,
-    [configFileVariable]: configFileOf(home, resource.component, set).path,
+    [configFileVariable]: configFileOf(home, resource.id, set).path,
     ...Object.fromEntries(secrets.map((secret) => [secret.fileVariable, secret.path])),
   }
   const { restart, stopGraceMs, container } = set
@@ -75,7 +75,7 @@ export function renderReplicas(options: {
         runtime,
         care: { probing, maxLogBytes },
       })
-    const dataDirectory = dataDirectoryOf(home, resource.component, replica.ordinal)
+    const dataDirectory = dataDirectoryOf(home, resource.id, replica.ordinal)
     const written = { ...shared, ...replica.environment, [dataDirectoryVariable]: container?.dataPath ?? dataDirectory }
     const known = expanded(written, new Set(Object.keys(set.environment)))
     const environment = { ...known, [dataDirectoryVariable]: dataDirectory }

@@ -5,7 +5,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import type { ProcessSet } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
 import { writeFileAtomic } from '../files/atomic-file.ts'
-import { ensureHome, fileOfName, type Home } from '../files/home.ts'
+import { ensureHome, fileOfName, type Home, setNameOf } from '../files/home.ts'
 import { backedUpAtMs, recordBackedUp } from './backup-times.ts'
 import { recordContainer, recordSharedVolume, sharedDirectoryOf } from './container-records.ts'
 import {
@@ -45,7 +45,7 @@ export function wantApplied(options: {
   const before = readDesiredSet(home, id)
   const applied = keepRestarts(options.applied, before)
   for (const secret of secrets) writeFileAtomic(secret.path, secret.value, { durable: true })
-  const config = configFileOf(home, component, set)
+  const config = configFileOf(home, id, set)
   writeFileAtomic(config.path, config.text, { durable: true })
   const replicas = options.replicas === 'hold' ? holdReplicas(applied, before?.replicas ?? []) : applied
   const directories = replicas.map((replica) => replica.launch.dataDirectory)
@@ -57,7 +57,7 @@ export function wantApplied(options: {
   const shared = mounts.flatMap((mount) => (mount.kind === 'volume' ? sharedDirectoryOf(home, mount.name ?? '') : []))
   claimVolumes(home, id, shared)
   if (runtime) for (const directory of shared) recordSharedVolume(directory, runtime)
-  if (set.backup && backedUpAtMs(home, component) === undefined) recordBackedUp(home, component, Date.now())
+  if (set.backup && backedUpAtMs(home, setNameOf(id)) === undefined) recordBackedUp(home, setNameOf(id), Date.now())
   const generation = nextGeneration(home, id, before)
   writeDesiredSet(home, {
     id,

@@ -16,12 +16,12 @@ export function createSetRunner(
   { onReplicaGone, onChange }: { readonly onReplicaGone: () => void; readonly onChange: () => void },
 ) {
   const runners = new Map<number, ReplicaRunner>()
-  let { generation } = initial
+  let { generation, component } = initial
   let written = ''
 
   const write = (): void => {
     const replicas = [...runners.values()].map((runner) => runner.status).toSorted((a, b) => a.ordinal - b.ordinal)
-    const status = { ...initial, generation, replicas }
+    const status = { ...initial, component, generation, replicas }
     const text = JSON.stringify(status)
     if (text === written) return
     onChange()
@@ -51,7 +51,8 @@ export function createSetRunner(
     /** Sets the wanted state; a set that is no longer wanted is drained. No process starts while a component is `awaited`. */
     want(desired: DesiredSet | undefined, awaited: string | undefined): void {
       const { replicas = [], inherited = {}, order } = desired ?? {}
-      const set = { id: initial.id, component: initial.component, needs: order?.needs ?? [], inherited, awaited }
+      component = desired?.component ?? component
+      const set = { id: initial.id, component, needs: order?.needs ?? [], inherited, awaited }
       const retry = desired !== undefined && desired.generation > generation
       generation = desired?.generation ?? generation
       for (const replica of replicas) if (!runners.has(replica.ordinal)) adopt(statusOfNew(replica))

@@ -1,3 +1,4 @@
+import { nameIn } from '@windlass/stack/former-name'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
 import { canonicalJson, digestOf } from '@windlass/target/canonical-json'
 import type { Rendered } from '@windlass/target/resource'
@@ -40,10 +41,15 @@ export function withRunningPods<C extends RenderedComponent>(
   const [storedStack, comparedStack] = withoutStoredDefaults(stored.data, stack)
   const before = new Map(render(storedStack).map((component) => [component.name, podsOf(component)]))
   const compared = comparedStack === stack ? components : render(comparedStack)
-  const unchanged = new Set(compared.filter((one) => before.get(one.name) === podsOf(one)).map(({ name }) => name))
+  const runningName = (name: string) => nameIn(stored.data, stack, name) ?? name
+  const unchanged = new Set(
+    compared.filter((one) => before.get(runningName(one.name)) === podsOf(one)).map(({ name }) => name),
+  )
   const resources = Map.groupBy(running.rendered.resources, ({ component }) => component)
   return components.map((component) =>
-    unchanged.has(component.name) ? keepPods(component, asRendered(resources.get(component.name) ?? [])) : component,
+    unchanged.has(component.name)
+      ? keepPods(component, asRendered(resources.get(runningName(component.name)) ?? []))
+      : component,
   )
 }
 

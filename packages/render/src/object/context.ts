@@ -1,6 +1,7 @@
 import { omitEmpty } from '@windlass/contract/omit-empty'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { ComponentKind, ComponentOf } from '@windlass/stack/component'
+import { originalNameOf } from '@windlass/stack/former-name'
 import type { Stack } from '@windlass/stack/stack'
 import type { Workload } from '@windlass/target/resource'
 import type { KubernetesObject, ObjectMetadata } from './object.ts'
@@ -69,7 +70,7 @@ export function metadataOf(
 
 /** Name of the objects of a component. */
 export function objectNameOf(stack: Stack, component: string): string {
-  return `${stack.name}-${component}`
+  return `${stack.name}-${originalNameOf(stack, component)}`
 }
 
 /** Labels of every object; `component` is its owner. */
@@ -84,12 +85,12 @@ export function labelsOf(stack: Stack, component: string, kind: string): Readonl
 
 /** The labels that select the pods of a component. They never change during its life. */
 export function selectorOf(stack: Stack, component: string): Readonly<Record<string, string>> {
-  return { 'app.kubernetes.io/name': component, 'app.kubernetes.io/instance': stack.name }
+  return { 'app.kubernetes.io/name': originalNameOf(stack, component), 'app.kubernetes.io/instance': stack.name }
 }
 
 /** Set on the pods of a chart. The chart's own selectors may use any other label. */
-export function chartPodLabels(component: string): Readonly<Record<string, string>> {
-  return { [`${ownPrefix}/chart`]: component }
+export function chartPodLabels(stack: Stack, component: string): Readonly<Record<string, string>> {
+  return { [`${ownPrefix}/chart`]: originalNameOf(stack, component) }
 }
 
 /** Pods that serve a component without being its replicas: they create its topics or its backups. */
@@ -101,7 +102,7 @@ export type Companion = 'topics' | 'backup'
  */
 export function companionContext(context: ObjectContext, companion: Companion): ObjectContext {
   const { stack, namespace } = context
-  const name = `${context.name}-${companion}`
+  const name = `${originalNameOf(stack, context.name)}-${companion}`
   return {
     stack,
     namespace,

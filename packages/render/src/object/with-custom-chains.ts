@@ -1,6 +1,7 @@
 import { variableOfKey } from '@windlass/contract/process-environment'
 import { type Component, type ComponentOf, componentSchemas } from '@windlass/stack/component'
 import { customPorts } from '@windlass/stack/custom-chain'
+import { originalNameOf } from '@windlass/stack/former-name'
 import { localPort } from '@windlass/stack/replicas'
 import type { Stack } from '@windlass/stack/stack'
 import type { Workload } from '@windlass/target/resource'
@@ -38,7 +39,9 @@ function databaseOf(stack: Stack, name: string, chain: ComponentOf<'chain'>): Co
   const env: Record<string, string> = { [variableOfKey('peers')]: peers.join(',') }
   if (!isLocal) env[variableOfKey('dataDir')] = dataPath
   const nameVariable = { name: variableOfKey('name'), valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } }
-  const named = { spec: { template: { spec: { containers: [{ name, env: [nameVariable] }] } } } }
+  const named = {
+    spec: { template: { spec: { containers: [{ name: originalNameOf(stack, name), env: [nameVariable] }] } } },
+  }
   const shared = Object.entries(chain).filter(([key]) => Object.hasOwn(componentSchemas.database.shape, key))
   return {
     ...(Object.fromEntries(shared) as ComponentOf<'database'>),

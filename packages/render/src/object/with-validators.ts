@@ -1,6 +1,7 @@
 import { omitEmpty } from '@windlass/contract/omit-empty'
 import { variableOfKey } from '@windlass/contract/process-environment'
 import type { Component, ComponentOf } from '@windlass/stack/component'
+import { originalNameOf } from '@windlass/stack/former-name'
 import { localPort } from '@windlass/stack/replicas'
 import { keyedSource } from '@windlass/stack/secret'
 import type { Stack } from '@windlass/stack/stack'
@@ -24,7 +25,7 @@ export function withValidators(stack: Stack): Stack {
   const components = Object.entries(stack.components).map(([name, component]): [string, Component] => [
     name,
     component.kind === 'validator'
-      ? Object.assign(programOf(stack, name, component), { [described]: component })
+      ? Object.assign(programOf(stack, originalNameOf(stack, name), component), { [described]: component })
       : component,
   ])
   return { ...stack, components: Object.fromEntries(components) }

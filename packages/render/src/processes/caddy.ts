@@ -1,5 +1,6 @@
 import { configFileVariable, variableOfKey } from '@windlass/contract/process-environment'
 import type { Component, ComponentOf } from '@windlass/stack/component'
+import { originalNameOf } from '@windlass/stack/former-name'
 import { localPort } from '@windlass/stack/replicas'
 import type { Stack } from '@windlass/stack/stack'
 import type { ProcessSet } from '@windlass/target/process-set'
@@ -77,7 +78,7 @@ export function caddyProcesses(name: string, components: Stack['components']): P
   const dataDirectory = `$(${variableOfKey('dataDir')})`
   const isReachable = ['', '0.0.0.0', loopback].includes(address)
   return processSet({
-    name,
+    name: originalNameOf({ components }, name),
     component: { image: 'caddy', env: { XDG_DATA_HOME: dataDirectory, XDG_CONFIG_HOME: dataDirectory }, secrets: {} },
     args: ['run', '--config', `$(${configFileVariable})`],
     config: JSON.parse(JSON.stringify(config)),

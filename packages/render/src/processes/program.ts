@@ -10,7 +10,7 @@ import type { Workload } from '@windlass/target/resource'
 import { outputGates, outputVariables } from '../job-outputs.ts'
 import { clientPortOf, portsOf } from '../object/ports.ts'
 import { endpointGates, serviceProbes } from '../service-health.ts'
-import { environmentName } from '../variable-names.ts'
+import { addressPrefixes } from '../variable-names.ts'
 import { commandProbeOf, containerSettings, isContainer, withPublishedPorts } from './container-settings.ts'
 import { loopback, processSet, rpcUrls } from './process-set.ts'
 
@@ -38,7 +38,7 @@ export function programProcesses(name: string, program: Program, { components, p
     directory,
     container,
     config: isTraffic ? { ...config, urls: chainUrls(program, components) } : config,
-    connections: isTraffic ? {} : connectionVariables(called, container ? containerHost : loopback),
+    connections: isTraffic ? {} : connectionVariables(program, called, container ? containerHost : loopback),
     ...(program.kind === 'job'
       ? { ports, replicas: 1, restart: retried(program) }
       : {
@@ -83,10 +83,13 @@ export function callablePorts(called: Called): number[] {
 }
 
 /** The same variables as on Kubernetes, with the address for clients of each component that a program calls. */
-function connectionVariables(called: Called, host: string): Record<string, string> {
+function connectionVariables(caller: Program, called: Called, host: string): Record<string, string> {
   const variables = called.flatMap(([name, component]) => {
-    const [prefix, port] = [environmentName(name), clientPortOf(component)?.port]
-    return port === undefined ? [] : Object.entries({ [`${prefix}_HOST`]: host, [`${prefix}_PORT`]: String(port) })
+    const port = clientPortOf(component)?.port
+    if (port === undefined) return []
+    return addressPrefixes(caller, name, component.formerName).flatMap((prefix) =>
+      Object.entries({ [`${prefix}_HOST`]: host, [`${prefix}_PORT`]: String(port) }),
+    )
   })
   return Object.fromEntries(variables)
 }

@@ -1,4 +1,5 @@
 import type { Component } from '@windlass/stack/component'
+import { originalNameOf } from '@windlass/stack/former-name'
 import { isBuiltinProgram } from '@windlass/stack/program'
 import type { LocalPods, Stack } from '@windlass/stack/stack'
 import { digestOf } from '@windlass/target/canonical-json'
@@ -36,9 +37,9 @@ export function renderProcesses(options: { readonly stack: Stack }): Rendered {
   refuseSameNames(parts)
   const rendered = ordered.flatMap(([name, { phase, needs: others }]) =>
     (parts.get(name) ?? []).map(({ name: component, needs: siblings, body, workload }) => {
-      const id = idOf(component)
+      const id = idOf(stack, component)
       const needed = others.flatMap((other) => parts.get(other)?.map((part) => part.name) ?? [other])
-      const needs = [...needed, ...siblings].map(idOf).toSorted()
+      const needs = [...needed, ...siblings].map((need) => idOf(stack, need)).toSorted()
       return {
         resource: { id, component, phase, needs, digest: digestOf(body), body },
         workload: { component, resource: id, ...workload },
@@ -60,7 +61,7 @@ function partsOf(name: string, component: Component, stack: Stack, described: St
     const workload = { replicas: 1, rolling: { kind: 'together' }, gates: [{ kind: 'replicas-ready' }] } as const
     return caddy ? [{ name, needs: [], body: caddy, workload }] : []
   }
-  const { body, workload } = formOf(name, component, stack)
+  const { body, workload } = formOf(originalNameOf(stack, name), component, stack)
   return [
     {
       name,
@@ -122,6 +123,6 @@ function formOf(name: string, component: Component, stack: Stack): Form {
   }
 }
 
-function idOf(component: string): string {
-  return `processes/${component}`
+function idOf(stack: Stack, component: string): string {
+  return `processes/${originalNameOf(stack, component)}`
 }

@@ -1,7 +1,9 @@
+import { withOutputs } from '@windlass/stack/job-outputs'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { ProcessSet } from '@windlass/target/process-set'
 import type { Rendered } from '@windlass/target/resource'
+import { runsForVariable } from '../with-jobs.ts'
 import { renderProcesses } from './render-processes.ts'
 
 /** The components that start through scripts of Windlass: Ethereum nodes and validators. */
@@ -30,6 +32,29 @@ export function renderWithRunningScripts(
     if (!scripted.includes(resource.component) || !before.has(resource.digest) || former?.program !== set.program)
       return resource
     const body = { ...set, arguments: former.arguments, environment: former.environment }
+    return { ...resource, body, digest: digestOf(body) }
+  })
+  return { ...rendered, resources }
+}
+
+/**
+ * Keeps jobs from running again for components that have not changed since the `latest` release. The digests of those
+ * components depend on the path of the project, so they differ after the project was moved.
+ */
+export function withUnchangedJobs(
+  rendered: Rendered,
+  latest: { readonly description: unknown; readonly rendered: Rendered },
+): Rendered {
+  const runsForIn = ({ resources }: Rendered, id: string) =>
+    (resources.find((resource) => resource.id === id)?.body as ProcessSet | undefined)?.environment[runsForVariable]
+  const stored = stackSchema.safeParse(latest.description).data
+  if (stored?.target !== 'local') return rendered
+  const resources = rendered.resources.map((resource) => {
+    const [wanted, ran] = [runsForIn(rendered, resource.id), runsForIn(latest.rendered, resource.id)]
+    if (ran === undefined || ran === wanted) return resource
+    if (runsForIn(renderProcesses({ stack: withOutputs(stored) }), resource.id) !== wanted) return resource
+    const set = resource.body as ProcessSet
+    const body = { ...set, environment: { ...set.environment, [runsForVariable]: ran } }
     return { ...resource, body, digest: digestOf(body) }
   })
   return { ...rendered, resources }

@@ -77,6 +77,10 @@ function restartSteps(
   const broken = chosen.filter(({ ordinal }) => !serving.has(ordinal))
   if (healthy.length > 0 && members.length === 1 && workload?.rolling.kind !== 'once')
     context.warnings.push(`${resource.component} has one replica and is unavailable while it restarts.`)
+  if (chosen.length > 0 && workload?.gates.some(({ kind }) => kind === 'job-outputs'))
+    context.warnings.push(
+      `${resource.component} runs again, which replaces its outputs. The next deploy passes them on.`,
+    )
   // Like a deploy, begin with the last replica of a database: the first one is usually its primary.
   const inTurn = workload?.rolling.kind === 'in-turn' ? healthy.toReversed() : healthy
   const waves = [broken, ...inTurn.map((one) => [one])].filter((wave) => wave.length > 0)

@@ -1,11 +1,13 @@
 import type { Resource } from '@windlass/target/resource'
 import { adoptionChanges } from './adoption.ts'
 import { fieldDifference } from './field-difference.ts'
+import { isFinishedJob } from './finished-jobs.ts'
 import { gateOperations } from './gate-operations.ts'
 import type { FieldChange, GateScope, Operation, OperationOf, Safety } from './plan.ts'
 import {
   changesProgram,
   changesSinceApplied,
+  isRenamed,
   operationOn,
   type PlanContext,
   type ResourceStep,
@@ -77,7 +79,7 @@ export function operationSequence(options: ChangeStep) {
         id: `apply:${resource.id}`,
         kind: 'apply',
         ...operationOn(resource, after),
-        reason: `${subject} ${hasRun ? 'is put back without running again' : reason}`,
+        reason: `${subject} ${hasRun && !isRenamed(context, resource) ? 'is put back without running again' : reason}`,
         difference: difference(),
         safety: programSafety(),
         replicas,
@@ -122,15 +124,4 @@ function replaceReason(context: PlanContext, resource: Resource, ordinal: number
     ...(replica.digest === resource.digest ? [] : ['runs another revision']),
   ]
   return `${replica.name} ${findings.join(' and ')}`
-}
-
-/**
- * Whether this version of a job with outputs has run: a rollback returns to it, or someone has cleaned it up. A second run would
- * deploy a second contract, while the release passes on the address of the first.
- */
-function isFinishedJob({ context, resource, workload }: ChangeStep): boolean {
-  if (!workload?.gates.some(({ kind }) => kind === 'job-outputs')) return false
-  const isUnchanged =
-    context.previous?.resources.some(({ id, digest }) => id === resource.id && digest === resource.digest) ?? false
-  return context.intent.kind === 'rollback' || (isUnchanged && !context.observed.has(resource.id))
 }

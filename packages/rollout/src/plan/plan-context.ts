@@ -150,3 +150,9 @@ export function changesSinceApplied(context: PlanContext, { id, body }: Resource
 export function changesProgram(changes: readonly FieldChange[]): boolean {
   return changes.some(({ path }) => /(^|[.\]])(image|program)$/.test(path))
 }
+
+/** Whether a resource is applied as it is wanted, but under another name of its component. */
+export function isRenamed({ observed }: PlanContext, { id, digest, component }: Resource): boolean {
+  const found = observed.get(id)
+  return found?.digest === digest && found.component !== component
+}

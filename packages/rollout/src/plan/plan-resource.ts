@@ -3,8 +3,8 @@ import type { Workload } from '@windlass/target/resource'
 import { chainGateOf, countsPower, haltUpgradeOf } from './chain-gate.ts'
 import { counted } from './describe-plan.ts'
 import { type ChangeStep, operationSequence, type ResourcePlan } from './operation-sequence.ts'
-import { type ResourceStep, subjectOf } from './plan-context.ts'
 import { compareReplicas, failedExtras, type ReplicaComparison, replicaCount, stoppedNotes } from './replica-state.ts'
+import { isRenamed, type ResourceStep, subjectOf } from './plan-context.ts'
 import { type ResourceChange, resourceChange } from './resource-change.ts'
 import { planRollingUpdate } from './rolling-waves.ts'
 
@@ -176,6 +176,8 @@ function applyReason({ context, resource, change }: ChangeStep, comparison: Repl
   if (isRemoved) return 'was deleted and is recreated'
   if (change.drift !== undefined) return change.drift
   if (observed.digest !== resource.digest) return comparison ? changeInWords(change) : 'changes'
+  if (isRenamed(context, resource))
+    return `belongs to ${resource.component} now, which was called ${observed.component}`
   if (!comparison) return observed.readiness.state === 'failed' ? `failed: ${observed.readiness.detail}` : undefined
   if (comparison.missing.length > 0) return `lacks ${counted(comparison.missing.length, 'replica')}`
   if (comparison.extra.length > 0) return `has ${counted(comparison.extra.length, 'replica')} too many`

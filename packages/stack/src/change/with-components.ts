@@ -1,4 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import { nameIn } from '../former-name.ts'
 import { resolveComponents } from '../load/resolve.ts'
 import { formatPath } from '../path.ts'
 import { invalidStack, unknownComponent } from '../problem.ts'
@@ -53,8 +54,10 @@ export function takeComponents(running: Stack | undefined, wanted: Stack, names:
   const components = { ...running?.components }
   for (const name of names) {
     const component = wanted.components[name]
+    const runningName = component && nameIn({ components }, wanted, name)
+    if (runningName !== undefined && runningName !== name) delete components[runningName]
     if (component !== undefined) components[name] = component
-    else if (components[name] !== undefined) delete components[name]
+    else if (running?.components[name] !== undefined) delete components[name]
     else throw unknownComponent(name, Object.keys(wanted.components))
   }
   const pods = Object.keys(components).flatMap((name) => {

@@ -13,6 +13,7 @@ import {
 import { checkImages, checkWritable } from './containers.ts'
 import { checkClientVersions, checkNetworkFiles } from './ethereum.ts'
 import { checkExposure, checkRights } from './exposure.ts'
+import { checkFormerNames } from './former-names.ts'
 import { checkIngresses } from './ingress.ts'
 import { checkOutputs } from './job-outputs.ts'
 import { checkLocalForm, checkLocalPorts, checkVariableForms } from './local-form.ts'
@@ -28,6 +29,7 @@ import { checkWatcher } from './watcher.ts'
 
 const everywhere: readonly Check[] = [
   checkReferences,
+  checkFormerNames,
   checkCycles,
   checkPortNames,
   checkSchedules,

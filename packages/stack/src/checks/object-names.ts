@@ -20,7 +20,7 @@ export function checkObjectNames(system: System): Findings {
 
 function checkName(system: System, name: string, draft: Draft): Findings {
   const path = ['components', name]
-  const objectName = `${system.stack}-${name}`
+  const objectName = `${system.stack}-${draft.formerName ?? name}`
   if (reservedNames.includes(name)) {
     const message =
       'is reserved for objects that belong to no component, such as the namespace and its default policies'
@@ -99,7 +99,7 @@ export function checkServiceNames(system: System): Findings {
 }
 
 function servicesOf(system: System, name: string, draft: Draft): readonly string[] {
-  const base = `${system.stack}-${name}`
+  const base = `${system.stack}-${draft.formerName ?? name}`
   if ('front' in draft) return [draft.front?.name ?? base]
   return (serviceSuffixes[draft.kind] ?? []).map((suffix) => `${base}${suffix}`)
 }
@@ -146,7 +146,7 @@ function containersOf(name: string, draft: Draft): readonly Taken[] {
   const programs = draft.kind === 'cache' ? cachePrograms : []
   return [
     ...programs.map((program) => ({ key: program, path: [], what: `the ${program} container of the cache` })),
-    { key: name, path: [], what: 'the main container' },
+    { key: draft.formerName ?? name, path: [], what: 'the main container' },
     ...sidecarsOf(draft).map(([sidecar]) => ({
       key: sidecar,
       path: ['pod', 'sidecars', sidecar],

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { annotationsSchema, labelsSchema } from './name.ts'
+import { annotationsSchema, labelsSchema, nameSchema } from './name.ts'
 
 const kindSchema = z.string().regex(/^[A-Z][A-Za-z0-9]*$/, 'expected a kind of Kubernetes object: Service')
 
@@ -44,6 +44,9 @@ type Phase = z.infer<typeof phaseSchema>
 export function placementFields(defaultPhase: Phase) {
   return {
     enabled: z.boolean().default(true).describe('false omits the component from this environment'),
+    formerName: nameSchema
+      .optional()
+      .describe('After a rename: its first name, under which it keeps its data, outputs and backups'),
     phase: phaseSchema.default(defaultPhase),
     needs: z.array(z.string()).default([]).describe('Components that must be ready before this one starts'),
     ...objectSettingsFields,

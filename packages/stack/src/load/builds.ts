@@ -1,5 +1,6 @@
 import { dirname, resolve } from 'node:path'
 import { buildSchema } from '../components/container.ts'
+import { originalNameOf } from '../former-name.ts'
 import { isRecord, valueAt } from '../path.ts'
 import { builtinPrograms, isBuiltinProgram } from '../program.ts'
 import { imagesOf, withImagesAt } from '../references.ts'
@@ -38,7 +39,7 @@ export function withBuilds(
     if (isBuiltinProgram(image)) return { name: builtinPrograms[image].repository }
     if (image === imageOfBackups) return { name: 'windlass-kubectl' }
     return {
-      name: `${stack.name}-${component}`,
+      name: `${stack.name}-${originalNameOf(stack, component)}`,
       build: absoluteBuild(valueAt(written, [component, 'build']), directory),
     }
   }

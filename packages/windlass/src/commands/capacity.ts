@@ -5,6 +5,7 @@ import { fullRequests, pastSurveys } from '@windlass/rollout/capacity-history'
 import { systemClock } from '@windlass/rollout/clock'
 import { expectedRelease, readRecentReleases } from '@windlass/rollout/history'
 import type { StackChange } from '@windlass/stack/change'
+import { originalNameOf } from '@windlass/stack/former-name'
 import type { Stack } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
 import { openRunningTarget, type RunningFlags, stackOfRunning } from '../release/running-release.ts'
@@ -69,7 +70,7 @@ function namespaceOf(stack: Stack | undefined): string {
  */
 function changesOf({ containers, volumes }: Capacity, { components }: Stack): readonly StackChange[] {
   const amounts = containers
-    .filter(({ component, container }) => component === container)
+    .filter(({ component, container }) => originalNameOf({ components }, component) === container)
     .flatMap(({ component, advice }) => advice.map((one) => ({ component, ...one })))
     .filter(({ verdict }) => verdict !== 'keep')
     .map(({ component, amount, of, should }) => ({

@@ -13,6 +13,7 @@ import type { Release } from '@windlass/rollout/release'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { onEveryCluster } from '../release/every-cluster.ts'
 import { jointHistoryLines } from '../release/joint-history.ts'
+import { jobRunLine, readJobRuns } from '../release/kept-outputs.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 import { durationText } from '../reporters/duration-text.ts'
 import { tableLines } from '../reporters/text-layout.ts'
@@ -64,11 +65,13 @@ async function historyOfTarget(
   const { releases, damaged } = await readHistory({ records, signal })
   const rows = releases.map((release) => releaseSummary(release, releases))
   const actions = (await readActions({ records, signal })).map(({ operations: _, ...summary }) => summary)
+  const outputs = await readJobRuns(records, signal)
   return done(
     {
       target: target.description,
       releases: rows,
       actions: actions.length > 0 ? actions : undefined,
+      outputs: outputs.length > 0 ? outputs : undefined,
       damaged: damaged.length > 0 ? damaged.map(({ record, error }) => ({ record, reason: error.message })) : undefined,
     },
     [
@@ -86,6 +89,7 @@ async function historyOfTarget(
             ]),
           ])),
       ...actionTable(actions),
+      ...outputs.map(jobRunLine),
       ...damagedLines(damaged),
     ],
   )

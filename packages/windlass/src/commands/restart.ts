@@ -4,6 +4,7 @@ import { runAction } from '@windlass/rollout/run-action'
 import type { ObservedResource } from '@windlass/target/observation'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { undoneResult } from '../release/action-result.ts'
+import { keepingOutputs } from '../release/kept-outputs.ts'
 import { procedureOf } from '../release/procedure.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 import { chooseReporter } from '../reporters/choose-reporter.ts'
@@ -21,7 +22,7 @@ export async function restart(options: RestartFlags, context: CommandContext): P
   const words = name ? ['restart', name] : ['restart']
   await using target = await openRunningTarget(options, context, ...words)
   using reporter = await chooseReporter(context)
-  const result = await runAction(procedureOf('restart', target, context, reporter), {
+  const result = await runAction(procedureOf('restart', keepingOutputs(target), context, reporter), {
     what: words.join(' '),
     isDryRun,
     plan(facts) {

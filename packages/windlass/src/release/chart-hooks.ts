@@ -27,6 +27,11 @@ export function updatedChart(
   return haveRun && isDeepStrictEqual(objects, former) ? deployed : [...objects, ...upgrade]
 }
 
+/** Whether an object is the Job of a hook that runs in an installation. */
+export function isInstallHook(object: ChartObject): boolean {
+  return object.kind === 'Job' && hookEventsOf(object).some((event) => event.endsWith('-install'))
+}
+
 function namesOf(objects: readonly ChartObject[]): readonly string[] {
   return objects.map(({ metadata }) => metadata.name)
 }

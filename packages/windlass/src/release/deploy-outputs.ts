@@ -2,14 +2,16 @@ import { isDeepStrictEqual } from 'node:util'
 import { parseOutputs } from '@windlass/contract/job-outputs'
 import { CodedError } from '@windlass/errors/coded-error'
 import { expectedRelease, latestRelease, readRecentReleases } from '@windlass/rollout/history'
-import type { Plan } from '@windlass/rollout/plan'
 import type { Release } from '@windlass/rollout/release'
 import type { DeployResult } from '@windlass/rollout/release-context'
 import { componentSchema } from '@windlass/stack/component'
+import { nameIn } from '@windlass/stack/former-name'
 import { jobsUsedBy, outputNamesOf, usedOutputs, withOutputs } from '@windlass/stack/job-outputs'
 import { parseStack, type Stack } from '@windlass/stack/stack'
 import { takeComponents } from '@windlass/stack/with-components'
 import { type DeployOptions, deployStack } from './deploy-stack.ts'
+import { readJobRuns } from './kept-outputs.ts'
+import { runsJob } from './loss-warnings.ts'
 import { runningStack } from './wanted-stack.ts'
 
 type Deployed = Extract<DeployResult, { state: 'deployed' }>
@@ -28,7 +30,7 @@ export async function deployWithOutputs(options: DeployOptions): Promise<DeployR
   const signal = context.interruption.drain
   const releases = await readRecentReleases({ records: target.records, signal })
   const stopped = stack.target === 'local' && !expectedRelease(releases) ? latestRelease(releases) : undefined
-  let outputs = await withPresentOutputs(options, jobs, recordedOutputs(releases))
+  let outputs = await withPresentOutputs(options, jobs, recordedOutputs(stack, releases))
   const done = new Set<string>()
   /** The releases that this deploy has made for jobs. */
   const stages: Deployed[] = []
@@ -50,7 +52,7 @@ export async function deployWithOutputs(options: DeployOptions): Promise<DeployR
     const wanted = { ...stack, outputs }
     const planned = await deployStack({ ...options, stack: wanted, flags: { ...flags, dryRun: true } })
     const open = jobs.filter(
-      (job) => !done.has(job) && (runsIn(planned.plan, job, stopped) || outputs[job] === undefined),
+      (job) => !done.has(job) && (runsJob(planned.plan, job, releases) || outputs[job] === undefined),
     )
     const users = Object.keys(components).filter((name) => usedBy(name).some((job) => open.includes(job)))
     const announcement = `${open.join(', ')} ${open.length === 1 ? 'runs first, in a release of its own. If its' : 'run first. If their'} outputs change, these restart: ${users.join(', ')}.`
@@ -84,20 +86,19 @@ export async function deployWithOutputs(options: DeployOptions): Promise<DeployR
   }
 }
 
-/** Whether a plan runs a job. On this machine, an unchanged one of a `stopped` release stays finished. */
-function runsIn({ operations, rendered }: Plan, job: string, stopped: Release | undefined): boolean {
-  const digestIn = ({ resources }: Plan['rendered']) => resources.find(({ component }) => component === job)?.digest
-  if (stopped && digestIn(stopped.rendered) === digestIn(rendered)) return false
-  return operations.some((one) => one.kind === 'apply' && one.component === job && !one.hasRun)
-}
-
 /** What the jobs of the latest release wrote. If that is the first part of a deploy, only the second part has it, failed or not. */
-function recordedOutputs(releases: readonly Release[]): Outputs {
+function recordedOutputs(stack: Stack, releases: readonly Release[]): Outputs {
   const latest = latestRelease(releases)
   if (latest === undefined) return {}
   const { description } =
     releases.findLast(({ intent }) => intent.kind === 'deploy' && intent.completes === latest.number) ?? latest
-  return (description ? parseStack(description).outputs : undefined) ?? {}
+  if (!description) return {}
+  const recorded = parseStack(description)
+  const renamed = Object.entries(recorded.outputs ?? {}).map(([job, values]) => [
+    nameIn(stack, recorded, job) ?? job,
+    values,
+  ])
+  return Object.fromEntries(renamed)
 }
 
 /** Adds to a failure what the earlier releases of the same deploy have changed: they stay. */
@@ -144,13 +145,17 @@ async function withPresentOutputs(
 ): Promise<Outputs> {
   const outputs = { ...known }
   const signal = context.interruption.drain
-  const workloads =
-    latestRelease(await readRecentReleases({ records: target.records, signal }))?.rendered.workloads ?? []
+  const latest = latestRelease(await readRecentReleases({ records: target.records, signal }))
+  const released = latest?.description ? parseStack(latest.description) : stack
+  const runs = await readJobRuns(target.records, signal)
   for (const name of jobs) {
     const job = stack.components[name]
-    const resource = workloads.find(({ component }) => component === name)?.resource
-    const text = resource && (await target.readOutputs?.({ component: name, resource, signal }))
-    const parsed = parseOutputs(text ?? undefined, outputNamesOf(job))
+    const component = nameIn(released, stack, name) ?? name
+    const resource = latest?.rendered.workloads.find((workload) => workload.component === component)?.resource
+    const text = resource && (await target.readOutputs?.({ component, resource, signal }))
+    // If the pod is gone, the last run may be a restart, which no release knows.
+    const lastRun = runs.findLast((run) => run.resource === resource)
+    const parsed = parseOutputs(text ?? lastRun?.text, outputNamesOf(job))
     if ('problem' in parsed || job?.kind !== 'job') continue
     const kept = (key: string, value: string) =>
       job.secretOutputs?.includes(key) ? (target.hide?.(value) ?? '') : value

@@ -6,7 +6,7 @@ import { currentRelease, expectedRelease, latestRelease, readUsableReleases } fr
 import type { Intent } from '@windlass/rollout/plan'
 import type { DeployResult, Precondition, ProcedureOptions } from '@windlass/rollout/release-context'
 import { type RollOutOptions, rollOut, type WantedRelease } from '@windlass/rollout/roll-out'
-import { parseStack, type Stack } from '@windlass/stack/stack'
+import { parseStack, type Stack, stackSchema } from '@windlass/stack/stack'
 import type { Rendered } from '@windlass/target/resource'
 import type { CommandContext } from '../command.ts'
 import { chooseReporter } from '../reporters/choose-reporter.ts'
@@ -27,8 +27,11 @@ import { accessPrecondition, addressPrecondition, restorePrecondition } from './
 import { loginPrecondition, newProgramPrecondition, upgradedProgramPrecondition } from './custom-chains.ts'
 import { fundingBeforeJobs } from './fund-before-jobs.ts'
 import { heldPodsInWords, heldPodsOf } from './held-pods.ts'
+import { keepingOutputs } from './kept-outputs.ts'
+import { lossWarnings } from './loss-warnings.ts'
 import { procedureOf } from './procedure.ts'
 import { backupFirst, backupsFor, restoreOffer } from './release-backups.ts'
+import { renamePrecondition } from './renames.ts'
 import { dependsOnRunning, renderStack } from './render-stack.ts'
 import { stackFileHere } from './stack-file.ts'
 import { keysPrecondition } from './validator-keys.ts'
@@ -85,7 +88,7 @@ export async function deployStack(options: DeployOptions): Promise<DeployResult>
     signal,
   })
   const file = intent.kind === 'deploy' ? (flags.file ?? stackFileHere(context)) : undefined
-  const rendered = await renderStack(stack, expectedRelease(releases))
+  const rendered = await renderStack(stack, expectedRelease(releases), latestRelease(releases))
   let { meanwhile } = options
   const missing = intent.kind === 'deploy' && flags.component === undefined ? 'refuse' : 'keep'
   const stackFile = flags.file ?? stackFileHere(context)
@@ -131,6 +134,7 @@ export async function deployStack(options: DeployOptions): Promise<DeployResult>
     },
     preconditions: [
       sameStackPrecondition(stack),
+      renamePrecondition(stack),
       ...(acceptConsensusRisk ? [] : [consensusPrecondition(stack), upgradedProgramPrecondition(stack)]),
       newProgramPrecondition(stack),
       addressPrecondition(stack),
@@ -170,9 +174,11 @@ export async function deployRendered(
   const permitted = await target.leaveForeignBounds?.(rendered, signal)
   const missing: string[] = []
   const report = options.until === 'planned' ? (text: string) => void missing.push(text) : undefined
+  const warn = report ?? ((text: string) => options.say?.(`warning: ${text}`))
+  const stack = stackSchema.safeParse(options.description).data
   const first = backup && { ...backup, target, signal, isPlanned: !!report, say: report ?? backup.say }
   const result = await rollOut(
-    { ...procedureOf(command, target, context, options), environment },
+    { ...procedureOf(command, keepingOutputs(target, rendered.workloads), context, options), environment },
     { ...options, rendered: permitted?.rendered ?? rendered, warnings: [...warnings, ...(permitted?.warnings ?? [])] },
     {
       ...options,
@@ -195,6 +201,7 @@ export async function deployRendered(
           acceptsRisk: options.accept?.consensusRisk ?? false,
           say: report ?? options.say ?? (() => undefined),
         }),
+        ...(stack ? [lossWarnings(stack, warn)] : []),
         ...(first ? [accessPrecondition(first), backupFirst(first)] : []),
       ],
     },

@@ -6,10 +6,11 @@ import { runProgram } from '@windlass/local/run-program'
 import { namespaceOf } from '@windlass/render/object/context'
 import type { ComponentOf } from '@windlass/stack/component'
 import { rulesOf } from '@windlass/stack/namespace-rules'
-import { recordAt } from '@windlass/stack/path'
+import { recordAt, valueAt } from '@windlass/stack/path'
 import type { Stack } from '@windlass/stack/stack'
 import { asStored, isSecret, withoutNulls } from './adopt/source-objects.ts'
-import { installedChart, updatedChart } from './chart-hooks.ts'
+import { installedChart, isInstallHook, updatedChart } from './chart-hooks.ts'
+import { releaseNameOf } from './chart-identity.ts'
 import {
   type ChartObject,
   chartObjectsIn,
@@ -52,7 +53,9 @@ export async function renderChart(options: ChartOptions): Promise<ChartWithObjec
   const chart = isGuest ? { ...component, isGuest, releaseName: helm?.name ?? component.releaseName } : component
   const renderings = await renderTwice({ ...options, component: chart }, (helm?.revision ?? 1) > 1)
   const random = randomObjects(renderings)
-  const running = (await existing?.counterparts(isGuest ? renderings[0].objects : random, signal)) ?? []
+  const workloads = renderings[0].objects.filter(({ kind }) => workloadKinds.has(kind))
+  const sought = isGuest ? renderings[0].objects : [...new Set([...random, ...workloads])]
+  const running = (await existing?.counterparts(sought, signal)) ?? []
   // A claim or a definition may be left from an installation that is long gone.
   const isAdoption =
     helm !== undefined || running.some(({ object, isForeign }) => isForeign && workloadKinds.has(object.kind))
@@ -77,9 +80,34 @@ async function renderUpdate(options: ChartOptions, before: ChartWithObjects): Pr
   const live = ((await existing?.counterparts(random, signal)) ?? []).map(
     ({ object }) => object as unknown as ChartObject,
   )
-  const objects = updatedChart(...withKeptValues(renderings, [live, former], lostRandomPart(name)), former)
+  const updated = updatedChart(...withKeptValues(renderings, [live, former], lostRandomPart(name)), former)
+  const isInstalled = updated === former && former.some(isInstallHook) && (await hasOnlyDataLeft(options, former))
+  const objects = isInstalled ? former.filter((object) => !isInstallHook(object)) : updated
   // A mark alone is no reason for a release.
   return { ...chart, objects: objects === former ? stored : withGeneratedMarked(objects, random) }
+}
+
+/** Whether `down` has removed the workloads of a chart and kept a volume, which its install hooks have set up already. */
+async function hasOnlyDataLeft({ existing, signal }: ChartOptions, objects: readonly ChartObject[]): Promise<boolean> {
+  const workloads = objects.filter(({ kind }) => workloadKinds.has(kind))
+  const claims = objects
+    .flatMap(claimNamesOf)
+    .map((name) => ({ apiVersion: 'v1', kind: claimKind, metadata: { name } }))
+  if (existing === undefined || claims.length === 0) return false
+  const found = await existing.counterparts([...workloads, ...claims], signal)
+  return found.length > 0 && found.every(({ object }) => object.kind === claimKind)
+}
+
+const claimKind = 'PersistentVolumeClaim'
+
+/** The claims that the first pod of a workload mounts. */
+function claimNamesOf(object: ChartObject): readonly string[] {
+  const listAt = (...path: string[]) => [valueAt(object, ['spec', ...path]) ?? []].flat()
+  const templates = listAt('volumeClaimTemplates').map((template) => valueAt(template, ['metadata', 'name']))
+  const mounted = listAt('template', 'spec', 'volumes').flatMap(
+    (volume) => valueAt(volume, ['persistentVolumeClaim', 'claimName']) ?? [],
+  )
+  return [...templates.map((template) => `${template}-${object.metadata.name}-0`), ...mounted.map(String)]
 }
 
 function lostRandomPart(name: string) {
@@ -103,7 +131,7 @@ const workloadKinds: ReadonlySet<string> = new Set(['StatefulSet', 'Deployment',
  */
 async function helmReleaseOf({ stack, name, component, existing, signal }: ChartOptions, isVisitor: boolean) {
   const releases = (await existing?.helmReleases(signal)) ?? []
-  const named = releases.find((release) => release.name === (component.releaseName ?? `${stack.name}-${name}`))
+  const named = releases.find((release) => release.name === releaseNameOf(stack, name, component))
   if (named !== undefined || component.releaseName !== undefined || !isVisitor) return named
   const claimed = Object.values(stack.components).map((other) => other.kind === 'chart' && other.releaseName)
   const chartNameOf = ({ chart }: Chart) => basename(chart).replace(/(-v?\d+\.\d+.*)?\.tgz$|:[^:]+$/, '')
@@ -132,10 +160,10 @@ function normalFormOf({ isGuest, chains, valuesFiles }: Chart): (object: ChartOb
 
 async function objectsOf(options: ChartOptions, isUpgrade: boolean): Promise<RenderedChart> {
   const { stack, name, component, capabilities = usualCapabilities, signal } = options
-  const { chart, repository, version, releaseName = `${stack.name}-${name}`, values, valuesFiles = [] } = component
+  const { chart, repository, version, values, valuesFiles = [] } = component
   const namespace = namespaceOf(stack)
   const args = [
-    ...['template', releaseName, chart, '--namespace', namespace, '--include-crds'],
+    ...['template', releaseNameOf(stack, name, component), chart, '--namespace', namespace, '--include-crds'],
     // Helm splits the option at commas, as a line of CSV.
     ...valuesFiles.flatMap((file) => ['--values', /[",]/.test(file) ? `"${file.replaceAll('"', '""')}"` : file]),
     ...['--values', '-', '--kube-version', capabilities.version],

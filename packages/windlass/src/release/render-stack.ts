@@ -5,19 +5,23 @@ import type { Rendered } from '@windlass/target/resource'
 
 /**
  * Renders a stack for its target. Loads only the renderer of that target. Where `running` has the same pods, they stay as
- * they are.
+ * they are. `latest` is the release that ran last, even if it was stopped.
  */
-export async function renderStack(described: Stack, running?: RunningRelease): Promise<Rendered> {
+export async function renderStack(described: Stack, running?: RunningRelease, latest = running): Promise<Rendered> {
   const stack = withOutputs(described)
   if (stack.target === 'local') {
-    const { renderWithRunningScripts } = await import('@windlass/render/processes/running-scripts')
-    return renderWithRunningScripts(stack, running)
+    const { renderWithRunningScripts, withUnchangedJobs } = await import('@windlass/render/processes/running-scripts')
+    const rendered = renderWithRunningScripts(stack, running)
+    return latest ? withUnchangedJobs(rendered, latest) : rendered
   }
   const { renderKubernetes } = await import('@windlass/render/kubernetes/render-kubernetes')
   return renderKubernetes({ stack, running })
 }
 
-/** Whether the running release can affect how a stack is rendered. On this machine, only Ethereum's clients have scripts. */
+/** Whether the running release can affect how a stack is rendered. On this machine, it does for jobs and Ethereum's clients. */
 export function dependsOnRunning({ target, components }: Stack): boolean {
-  return target !== 'local' || Object.values(components).some((one) => one.kind === 'chain' && one.beacon !== undefined)
+  return (
+    target !== 'local' ||
+    Object.values(components).some((one) => one.kind === 'job' || (one.kind === 'chain' && one.beacon !== undefined))
+  )
 }

@@ -3,6 +3,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
 import { objectNameOf } from '@windlass/render/object/context'
 import { systemClock } from '@windlass/rollout/clock'
+import { originalNameOf } from '@windlass/stack/former-name'
 import { durationText } from '../reporters/duration-text.ts'
 import type { ActiveForm, Steps } from './standby.ts'
 
@@ -53,7 +54,7 @@ async function readLagMs(standby: ActiveForm, container: string, signal: AbortSi
   const command = stack.failover?.replicated?.[container]?.lag ?? []
   const pod = `${objectNameOf(stack, container)}-0`
   const limit = AbortSignal.any([signal, AbortSignal.timeout(answerMs)])
-  const output = (await place.runCommand({ pod, container, command }, limit)).trim()
+  const output = (await place.runCommand({ pod, container: originalNameOf(stack, container), command }, limit)).trim()
   if (output === '' || !Number.isFinite(Number(output)))
     throw notFollowing(standby, container, '`lag` has printed no number of seconds')
   return Math.max(0, Math.ceil(Number(output) * 1_000))

@@ -38,7 +38,10 @@ export async function runGoLive(options: GoLiveOptions): Promise<readonly CheckR
   const { place, checks, observe, secrets, probeImage, signal } = options
   const facts = new ClusterFacts(place, signal)
   using caller = new PodCaller(place)
-  const [observation, pods] = await Promise.all([observe({ signal }), listReplicaPods(place, { signal })])
+  const [observation, pods] = await Promise.all([
+    observe({ signal }),
+    listReplicaPods(place, { foreign: true, signal }),
+  ])
   const nowMs = place.connection.now()
   const look: GoLiveLook = { facts, caller, secrets, observation, pods, nowMs, probeImage }
   const results = new Map<string, CheckResult>()

@@ -9,12 +9,21 @@ import type { Connection } from '../../api/connection.ts'
 import { readObject } from '../../api/live/collection.ts'
 import { SharedInformers } from '../../api/live/shared-informers.ts'
 import type { Place } from '../../api/ownership.ts'
-import { knownPort, knownReplicaPods, listReplicaPods, podsPath, type ReplicaPod } from '../component-pods.ts'
+import {
+  componentLabel,
+  knownPort,
+  knownReplicaPods,
+  listReplicaPods,
+  podsPath,
+  type ReplicaPod,
+} from '../component-pods.ts'
 import type { LivePod } from '../stateful-set.ts'
 import { openPortForward, type PodPort } from './port-forward.ts'
 
 /** Sends requests to replicas through the API server, or as their watcher over the network. */
 export class PodCaller implements Disposable {
+  /** By component: the name in the label of its pods, which a rename does not change. */
+  readonly #labels = new Map<string, string>()
   readonly #place: Place
   readonly #informers: SharedInformers
   readonly #agent: Agent
@@ -72,11 +81,15 @@ export class PodCaller implements Disposable {
   /** If the replica is not known to run, lists the pods again: it may have started since. */
   async #find(component: string, replica: number, signal: AbortSignal): Promise<ReplicaPod> {
     const known = await knownReplicaPods(this.#place, this.#informers, signal)
-    const found = known.find((one) => one.component === component && one.ordinal === replica)
+    const label = this.#labels.get(component) ?? component
+    const found = known.find((one) => one.component === label && one.ordinal === replica)
     if (found?.pod.status?.phase === 'Running') return found
     const pods = await listReplicaPods(this.#place, { component, signal })
     const listed = pods.find(({ ordinal }) => ordinal === replica)
-    if (listed !== undefined) return listed
+    if (listed !== undefined) {
+      this.#labels.set(component, listed.pod.metadata.labels?.[componentLabel] ?? component)
+      return listed
+    }
     throw new CodedError('CLUSTER_REPLICA_UNKNOWN', `${component} has no replica ${replica}.`, {
       hint: `It has ${pods.length} pods; \`windlass status\` lists them.`,
     })

@@ -1,5 +1,6 @@
 import type { NodeConfig, NodeConfigInput } from '@windlass/contract/node-config'
 import { variableOfKey } from '@windlass/contract/process-environment'
+import { originalNameOf } from '@windlass/stack/former-name'
 import { nodeKeyNames } from '@windlass/stack/replicas'
 import { keyedSource, type SecretSource } from '@windlass/stack/secret'
 import { chainWorkload } from '../../chain-workload.ts'
@@ -78,7 +79,7 @@ function nodePods(context: ComponentContext<'chain'>, storage: ComponentStorage)
     context,
     pod: chain.pod,
     container: {
-      name,
+      name: originalNameOf(stack, name),
       image: chain.image,
       env: [
         ...processVariables({ configFile, dataDirectory }),

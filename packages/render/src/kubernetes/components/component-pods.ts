@@ -1,4 +1,5 @@
 import type { ComponentOf } from '@windlass/stack/component'
+import { originalNameOf } from '@windlass/stack/former-name'
 import type { IEnvVar, IPodTemplateSpec } from 'kubernetes-models/v1'
 import type { ObjectContext } from '../../object/context.ts'
 import type { KubernetesObject } from '../../object/object.ts'
@@ -34,7 +35,8 @@ export function componentPods<Storage extends ComponentStorage | undefined>(
   },
   parts: PodParts<Storage>,
 ): ComponentPods<Storage> {
-  const { component, name } = context
+  const { component } = context
+  const name = originalNameOf(context.stack, context.name)
   const { config, secrets, storage, args = [], ports = portsOf(component), probes, pod = component.pod } = parts
   const env = [...parts.env, ...secrets.env, ...plainVariables(component.env)]
   const container = { name, image: component.image, args, env, ports, probes, resources: component.resources }

@@ -1,4 +1,5 @@
 import { variableOfKey } from '@windlass/contract/process-environment'
+import { originalNameOf } from '@windlass/stack/former-name'
 import { syncsAnnotation } from '@windlass/target/ethereum-operations'
 import type { INetworkPolicy } from 'kubernetes-models/networking.k8s.io/v1'
 import type { IContainer, IEnvVar, IService } from 'kubernetes-models/v1'
@@ -35,7 +36,8 @@ const helperResources = { requests: { cpu: '50m', memory: '64Mi' }, limits: { cp
 /** The pods of an Ethereum chain, which have both clients, with an address for the peers of each. */
 export function ethereumPods(context: ComponentContext<'chain'>, chain: EthereumChain, storage: ComponentStorage) {
   const dataDirectory = storage.mount.mountPath
-  const { name, objectName, namespace, stack } = context
+  const { objectName, namespace, stack } = context
+  const name = originalNameOf(stack, context.name)
   const { network, beacon, pod, addresses = [] } = chain
   const configMap = typeof network === 'string' ? undefined : network.configMap
   if (typeof network !== 'string' && configMap === undefined)

@@ -127,7 +127,7 @@ export function chartObjects(context: ComponentContext<'chart'>): ComponentObjec
     ? component.objects.filter((one) => !isNamespace(one, namespace)).map((one) => guestObject(context, one))
     : component.objects.map((one) => namespacedObject(context, one))
   if (isGuest(component) && !defaultDeny) return { objects: placed }
-  const podLabels = chartPodLabels(name)
+  const podLabels = chartPodLabels(context.stack, name)
   const policy: Manifest<INetworkPolicy> = {
     apiVersion: 'networking.k8s.io/v1',
     kind: 'NetworkPolicy',

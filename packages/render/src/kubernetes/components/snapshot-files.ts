@@ -1,5 +1,6 @@
 import { omitEmpty } from '@windlass/contract/omit-empty'
 import type { Backup } from '@windlass/stack/backup'
+import { originalNameOf } from '@windlass/stack/former-name'
 import type { Pod } from '@windlass/stack/pod'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { ObjectContext } from '../../object/context.ts'
@@ -62,7 +63,7 @@ export function scriptInput(options: {
   const variables = omitEmpty<Texts>({
     HOME: '/tmp',
     BACKUP_REPLICAS: pods.join(' '),
-    BACKUP_CONTAINER: context.name,
+    BACKUP_CONTAINER: originalNameOf(context.stack, context.name),
     BACKUP_LIMIT_SECONDS: String(Math.max(900, Math.ceil(backup.recoveryPointHours * 3600))),
     BACKUP_SELECTOR: Object.entries(companion.selector)
       .map((pair) => pair.join('='))

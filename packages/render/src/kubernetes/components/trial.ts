@@ -1,5 +1,6 @@
 import type { IHTTPRoute, IHTTPRouteRule } from '@kubernetes-models/gateway-api/gateway.networking.k8s.io/v1'
 import type { ComponentOf } from '@windlass/stack/component'
+import { originalNameOf } from '@windlass/stack/former-name'
 import type { Stack } from '@windlass/stack/stack'
 import { type Strategy, sharesOf } from '@windlass/stack/strategy'
 import { digestOf } from '@windlass/target/canonical-json'
@@ -99,7 +100,8 @@ function withTrial(tried: Tried, rendered: Rendered): Rendered {
 
 /** Whether an object leads to the pods of the component, or allows their connections. */
 function isConnection(tried: Tried, { kind, metadata, ...rest }: KubernetesObject): boolean {
-  if (kind === 'NetworkPolicy') return JSON.stringify(rest).includes(`"${nameLabel}":"${tried.name}"`)
+  if (kind === 'NetworkPolicy')
+    return JSON.stringify(rest).includes(`"${nameLabel}":"${originalNameOf(tried.stack, tried.name)}"`)
   return kind === 'Service' && metadata.name === frontsOf(tried)[0]?.name
 }
 
@@ -110,8 +112,11 @@ function frontsOf({ stack, name, ingress }: Tried) {
 }
 
 /** The same object for the pods of the new version, which have another name. */
-function copyOf({ name, replicas }: Tried, original: KubernetesObject): KubernetesObject & { spec: unknown } {
-  const text = JSON.stringify(original).replaceAll(`"${nameLabel}":"${name}"`, `"${nameLabel}":"${name}${suffix}"`)
+function copyOf({ stack, name, replicas }: Tried, original: KubernetesObject): KubernetesObject & { spec: unknown } {
+  const text = JSON.stringify(original).replaceAll(
+    `"${nameLabel}":"${originalNameOf(stack, name)}"`,
+    `"${nameLabel}":"${name}${suffix}"`,
+  )
   const { metadata, ...object } = JSON.parse(text) as Manifest<IDeployment>
   // One policy may name several components that have a `rollout`.
   const ending = original.kind === 'NetworkPolicy' ? `-for-${name}${suffix}` : suffix

@@ -1,3 +1,4 @@
+import { originalNameOf } from '@windlass/stack/former-name'
 import type { Stack } from '@windlass/stack/stack'
 import type { Companion } from '../../object/context.ts'
 import { chartPodLabels, namespaceComponent, objectNameOf, selectorOf } from '../../object/context.ts'
@@ -67,7 +68,7 @@ export const everyAddress = '0.0.0.0/0'
 export function podsOf(stack: Stack, name: string): OwnPods {
   const component = stack.components[name]
   const policy = objectNameOf(stack, name)
-  if (component?.kind === 'chart') return { kind: 'own', component: name, policy, labels: chartPodLabels(name) }
+  if (component?.kind === 'chart') return { kind: 'own', component: name, policy, labels: chartPodLabels(stack, name) }
   const isStrimzi = component?.kind === 'broker' && component.form === 'strimzi'
   const labels = isStrimzi ? { 'strimzi.io/cluster': policy, 'strimzi.io/kind': 'Kafka' } : selectorOf(stack, name)
   return { kind: 'own', component: name, policy, labels }
@@ -75,7 +76,7 @@ export function podsOf(stack: Stack, name: string): OwnPods {
 
 /** The companion pods of a component: they serve it without being its replicas. */
 export function companionPodsOf(stack: Stack, name: string, companion: Companion): OwnPods {
-  const companionName = `${name}-${companion}`
+  const companionName = `${originalNameOf(stack, name)}-${companion}`
   return {
     kind: 'own',
     component: name,

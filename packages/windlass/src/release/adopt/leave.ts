@@ -46,7 +46,8 @@ export async function leave(
   const objects = result.plan.operations.length
   return done({ ...data, state: 'left', objects }, [
     `Windlass has let go of ${objects} objects; nothing was deleted or restarted`,
-    'kubectl can apply the files again, and `helm upgrade --install` takes back the objects that Helm made; for newer ones add --take-ownership',
+    'kubectl can apply the files again, and `helm upgrade --install --no-hooks` takes back the objects that Helm made; for newer ones add --take-ownership',
+    'without its record, Helm takes that for an installation: --no-hooks keeps it from running the install hooks on your data again',
   ])
 }
 

@@ -9,6 +9,7 @@ import { invalidStack } from '@windlass/stack/problem'
 import { parseStack, type Stack, stackSchema } from '@windlass/stack/stack'
 import { storedValuesAnnotation } from '@windlass/target/resource'
 import type { OpenedTarget } from '../../target/opened-target.ts'
+import { continuedChart, withFormerChartNames } from '../chart-identity.ts'
 import type { ChartObject } from '../chart-objects.ts'
 import { renderChart } from '../render-charts.ts'
 import { readManifestFiles } from './manifest-files.ts'
@@ -35,7 +36,8 @@ function isUnread(component: Component): component is ComponentOf<'manifests' | 
  */
 export async function readSources(described: Stack, options: SourceOptions): Promise<Stack> {
   const { signal } = options
-  const stack = withFormerRules(described, stackSchema.safeParse(options.former).data)
+  const stored = stackSchema.safeParse(options.former).data
+  const stack = withFormerChartNames(withFormerRules(described, stored), stored)
   const unread = Object.values(stack.components).filter(isUnread)
   if (unread.length === 0) return stack
   const former = options.former ? parseStack(options.former) : undefined
@@ -46,7 +48,7 @@ export async function readSources(described: Stack, options: SourceOptions): Pro
       const objects = await manifestObjects(component, namespaceOf(stack), signal)
       return [name, { ...component, objects: await withValuesApart(objects, options) }]
     }
-    const before = await formerChart(former?.components[name], options)
+    const before = await formerChart(former?.components[continuedChart(stack, name, former) ?? name], options)
     const existing = options.cluster?.existing
     const chart = await renderChart({ stack, name, component, before, capabilities, existing, signal })
     // The releases of other charts have always contained their Secrets.

@@ -1,0 +1,54 @@
+import { existsSync } from 'node:fs'
+import { dirname, join, sep } from 'node:path'
+import { z } from 'zod'
+import { writeFileAtomic } from '../files/atomic-file.ts'
+import type { Home } from '../files/home.ts'
+import { readDocument } from '../files/json-document.ts'
+
+/** The former and the present path of a directory. */
+export interface Move {
+  readonly from: string
+  readonly to: string
+}
+
+const formerHomesSchema = z.object({ version: z.literal(1), roots: z.array(z.string()) })
+
+const recordOf = (home: Home) => join(home.records, 'former-homes.json')
+
+/** The paths that a home had before it was moved or copied. */
+export function formerRootsOf(home: Home): readonly string[] {
+  return readDocument(recordOf(home), formerHomesSchema)?.roots ?? []
+}
+
+export function recordFormerRoot(home: Home, root: string): void {
+  const roots = [...new Set([...formerRootsOf(home), root])]
+  writeFileAtomic(recordOf(home), JSON.stringify({ version: 1, roots }), { durable: true })
+}
+
+/** A copy of a JSON value with each text changed. */
+export function withTexts<T>(value: T, change: (text: string) => string): T {
+  return JSON.parse(JSON.stringify(value), (_, part) => (typeof part === 'string' ? change(part) : part))
+}
+
+function isWithin(path: string, directory: string): boolean {
+  return (path + sep).startsWith(directory + sep)
+}
+
+/** Follows the move of a home in a text. Such a path may stand anywhere in it, where `$(WINDLASS_DATA_DIR)` stood. */
+export function inMovedHome(text: string, { from, to }: Move): string {
+  return text.split(from + sep).join(to + sep)
+}
+
+/** Follows the move of a home in a text, and that of the project around it. */
+export function inMovedProject(text: string, move: Move): string {
+  const [from, to] = [dirname(move.from), dirname(move.to)]
+  if (text.includes(move.from + sep) || !isWithin(text, from)) return inMovedHome(text, move)
+  return to + text.slice(from.length)
+}
+
+/** Like {@link inMovedProject}, but a path stays if its file has not come along: a home may have been moved alone. */
+export function afterMove(text: string, move: Move): string {
+  const moved = inMovedProject(text, move)
+  const hasFollowed = moved !== text && (existsSync(moved) || !existsSync(dirname(move.from)))
+  return hasFollowed ? moved : inMovedHome(text, move)
+}

@@ -1,0 +1,19 @@
+/*
+ * A rename changes only what the stack file and the commands call a component. Its objects, replicas, data and backups keep
+ * the name under which they were created, so nothing moves, and a rollback finds everything where it was.
+ */
+
+interface Named {
+  readonly components: Readonly<Record<string, { readonly formerName?: string | undefined }>>
+}
+
+/** The name that the objects, replicas, data and backups of a component have. */
+export function originalNameOf({ components }: Named, name: string): string {
+  return components[name]?.formerName ?? name
+}
+
+/** The name that a component of `stack` has in `other`, an earlier or later state of it; `undefined` if it is not there. */
+export function nameIn(other: Named, stack: Named, name: string): string | undefined {
+  const original = originalNameOf(stack, name)
+  return Object.keys(other.components).find((candidate) => originalNameOf(other, candidate) === original)
+}
