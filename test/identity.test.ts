@@ -25,7 +25,7 @@ const serviceOf = (place: Place, jobName: string) => ({
 
 async function answerOf(place: Place): Promise<Record<string, unknown>> {
   const reply = await fetch(`http://127.0.0.1:${place.ports.api}/`, { headers: { connection: 'close' } })
-  return JSON.parse(await reply.text())
+  return (await reply.json()) as Record<string, unknown>
 }
 
 test('renamed components keep their data, outputs and backups, also through a second rename and a rollback', async () => {

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { CommandPlace } from './harness/command-place.ts'
+import { kubectl } from './harness/kubectl.ts'
 import { registryImage } from './harness/registry-image.ts'
 import { smallResources } from './harness/stand-in-components.ts'
 
@@ -78,4 +79,19 @@ test('the hooks of a chart run before and after its other programs, and again wh
   const second = await jobs()
   expect(second).toHaveLength(2)
   expect(second.filter((name) => first.includes(name))).toEqual([])
+})
+
+test('neither a rename of its component nor a rollback runs a hook of a chart again', async () => {
+  const uids = async () =>
+    (await kubectl(place.namespace, 'get', 'pods', '-o', 'jsonpath={.items[*].metadata.uid}')).split(' ')
+  const before = await uids()
+  const depot = { kind: 'chart', chart, releaseName: 'shop-store', values: { image, mode: 'fast' } }
+  place.write({ store: { enabled: false }, depot })
+  await place.ends(0, 'deploy')
+  expect(await uids()).toEqual(before)
+  expect((await place.ends(0, 'deploy')).stdout).toContain('nothing to do')
+
+  await place.ends(0, 'rollback', '1')
+  expect(before).toEqual(expect.arrayContaining(await uids()))
+  await place.ends(0, 'health')
 })

@@ -41,3 +41,33 @@ test('a rollback does not run a job with outputs again, but a restart does', { t
   await place.ends(0, 'restart', 'contracts')
   expect((await place.ends(0, 'plan')).stdout).toContain('GIVEN')
 })
+
+test('renamed components keep their pods and outputs, and outputs outlive the pod of their job', {
+  tags: 'rare',
+}, async () => {
+  const serving = running(
+    "http.createServer((_, reply) => reply.end()).listen(9000); process.on('SIGTERM', () => process.exit())",
+  )
+  const stored = { ...indexer, ...serving, healthPath: '/', storage: { size: '16Mi' } }
+  await using place = await CommandPlace.make({ stack: { components: { contracts, indexer: stored } } })
+  const uids = () => kubectl(place.namespace, 'get', 'pods,pvc', '-o', 'jsonpath={.items[*].metadata.uid}')
+  await place.ends(0, 'deploy')
+  const before = await uids()
+  place.write({
+    contracts: { enabled: false },
+    indexer: { enabled: false },
+    token: { ...contracts, formerName: 'contracts' },
+    search: { ...stored, formerName: 'indexer', env: { GIVEN: '$(token.address)' } },
+  })
+  await place.ends(0, 'deploy')
+  await place.ends(0, 'health')
+  await place.ends(0, 'rollback')
+  await place.ends(0, 'deploy')
+  expect(await uids()).toBe(before)
+
+  await place.ends(0, 'restart', 'token')
+  await kubectl(place.namespace, 'delete', 'pods', '-l', 'job-name')
+  const { outputs } = await place.json<{ outputs: readonly { text: string }[] }>('history')
+  expect(outputs).toHaveLength(2)
+  expect((await place.ends(0, 'plan')).stdout).toContain(outputs[1]?.text.replace('address=', ''))
+})

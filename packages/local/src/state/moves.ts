@@ -27,7 +27,7 @@ export function recordFormerRoot(home: Home, root: string): void {
 
 /** A copy of a JSON value with each text changed. */
 export function withTexts<T>(value: T, change: (text: string) => string): T {
-  return JSON.parse(JSON.stringify(value), (_, part) => (typeof part === 'string' ? change(part) : part))
+  return JSON.parse(JSON.stringify(value), (_, part) => (typeof part === 'string' ? change(part) : part)) as T
 }
 
 function isWithin(path: string, directory: string): boolean {

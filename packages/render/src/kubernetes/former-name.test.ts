@@ -1,6 +1,7 @@
 import type { Stack } from '@windlass/stack/stack'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { componentLabel } from './objects/services.ts'
 import { renderKubernetes } from './render-kubernetes.ts'
 import { loadDescription, randomDescriptions } from './testing/random-stacks.ts'
 
@@ -14,19 +15,21 @@ function withAllRenamed(stack: Stack): Stack {
   }
   const components = Object.entries(stack.components).map(([name, component]) => [
     renamed(name),
-    { ...JSON.parse(JSON.stringify(component), follow), formerName: name },
+    { ...(JSON.parse(JSON.stringify(component), follow) as object), formerName: name },
   ])
   return { ...stack, components: Object.fromEntries(components) }
 }
 
-/** The objects that hold data, run pods or lead to them, without the variables that callers get for the new names. */
+/** The objects that hold data, run pods or lead to them, without the variables and the label that have the new names. */
 function lastingObjects(stack: Stack): object {
   const lasting = renderKubernetes({ stack }).resources.filter(({ id }) =>
     /\/(StatefulSet|Deployment|Job|CronJob|PodTemplate|Service|Secret|Persistent\w+|StorageClass|Kafka\w*)\//.test(id),
   )
-  const withoutNewVariables = (key: string, value: { readonly name: string }[]) =>
-    key === 'env' ? value.filter(({ name }) => !name.startsWith('NEW_')) : value
-  return Object.fromEntries(lasting.map(({ id, body }) => [id, JSON.parse(JSON.stringify(body), withoutNewVariables)]))
+  const withoutNewNames = (key: string, value: { readonly name: string }[]) => {
+    if (key === componentLabel) return undefined
+    return key === 'env' ? value.filter(({ name }) => !name.startsWith('NEW_')) : value
+  }
+  return Object.fromEntries(lasting.map(({ id, body }) => [id, JSON.parse(JSON.stringify(body), withoutNewNames)]))
 }
 
 test('with formerName, a rename changes no volume, secret, backup, job or address', async () => {

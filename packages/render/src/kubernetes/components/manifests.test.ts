@@ -17,7 +17,7 @@ test.each(['Deployment', 'StatefulSet', 'DaemonSet', 'Job', 'CronJob'])(
     }
     const stack = stackOf({ agent: { kind: 'chart', chart: './agent', objects: [object] } })
     const found = renderObjects({ stack }).find(({ object: { metadata } }) => metadata.name === 'agent')?.object
-    expect(found && podTemplateOf(found)?.metadata?.labels).toEqual({ app: 'agent', ...chartPodLabels('agent') })
+    expect(found && podTemplateOf(found)?.metadata?.labels).toEqual({ app: 'agent', ...chartPodLabels(stack, 'agent') })
   },
 )
 
