@@ -32,7 +32,7 @@ test('renamed components keep their data, outputs and backups, also through a se
   await using place = await Place.make()
   const password = { from: 'literal', value: 'not-secret', test: true }
   const backup = { method: 'copy', stop: true, copies: { to: join(place.directory, 'copies'), password } }
-  const watcher = { kind: 'watcher', ports: { http: place.ports.metrics } }
+  const watcher = { kind: 'watcher', ports: { api: place.ports.metrics } }
   const describe = (name: string, formerName?: string) => {
     const components = {
       [`${name}-setup`]: { ...job, formerName: formerName && `${formerName}-setup` },

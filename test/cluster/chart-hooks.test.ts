@@ -85,7 +85,7 @@ test('neither a rename of its component nor a rollback runs a hook of a chart ag
   const uids = async () =>
     (await kubectl(place.namespace, 'get', 'pods', '-o', 'jsonpath={.items[*].metadata.uid}')).split(' ')
   const before = await uids()
-  const depot = { kind: 'chart', chart, releaseName: 'shop-store', values: { image, mode: 'fast' } }
+  const depot = { kind: 'chart', chart, releaseName: 'tested-store', values: { image, mode: 'fast' } }
   place.write({ store: { enabled: false }, depot })
   await place.ends(0, 'deploy')
   expect(await uids()).toEqual(before)

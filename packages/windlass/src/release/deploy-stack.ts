@@ -174,7 +174,7 @@ export async function deployRendered(
   const permitted = await target.leaveForeignBounds?.(rendered, signal)
   const missing: string[] = []
   const report = options.until === 'planned' ? (text: string) => void missing.push(text) : undefined
-  const warn = report ?? ((text: string) => options.say?.(`warning: ${text}`))
+  const warn = report ?? ((text: string) => sayLines([`warning: ${text}`], context))
   const stack = stackSchema.safeParse(options.description).data
   const first = backup && { ...backup, target, signal, isPlanned: !!report, say: report ?? backup.say }
   const result = await rollOut(
