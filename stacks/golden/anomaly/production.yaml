@@ -1446,7 +1446,9 @@ template:
         list) snapshots --tag windlass ;;
         restore)
           open_repository
-          restic --no-lock restore "$2" --sparse --exclude "/$empty_mark" --target "$data"
+          sparse=
+          case $(restic restore --help) in *--sparse*) sparse=--sparse ;; esac
+          restic --no-lock restore "$2" ${sparse:+"$sparse"} --exclude "/$empty_mark" --target "$data"
           ;;
         mark)
           open_repository

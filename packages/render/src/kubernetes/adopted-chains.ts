@@ -1,5 +1,6 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { StatefulSetChain } from '@windlass/stack/adopted-chain'
+import { isStandby, moves } from '@windlass/stack/failover'
 import type { Stack } from '@windlass/stack/stack'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { GateSpec } from '@windlass/target/gate-spec'
@@ -44,6 +45,11 @@ export function withAdoptedChains(stack: Stack, rendered: Rendered): Rendered {
     for (const [name, chain] of Object.entries(chains ?? {})) {
       const refuse: Refuse = (reason, hint) =>
         new CodedError('RENDER_CHAIN_UNUSABLE', `\`chains.${name}\` of \`${owner}\`: ${reason}.`, { hint })
+      if (isStandby(stack) && moves(stack, owner))
+        throw refuse(
+          `a failover cannot move adopted nodes, which would start in ${stack.cluster} without their data`,
+          `List \`${owner}\` under \`failover.everywhere\` and give each cluster its own keys, or disable it in the \`overrides\` of ${stack.cluster}.`,
+        )
       const own = rendered.resources.filter((resource) => resource.component === owner)
       const nodes = nodeSetOf(own, name, refuse)
       const beacon = chain.beacon && nodeSetOf(rendered.resources, chain.beacon.statefulSet, refuse)

@@ -66,3 +66,20 @@ test('a guard comes before the replicas and the backups of data; only it gets th
     expect(podOf(render('eu', 'ingress', false), kind)?.initContainers).toBeUndefined()
   }
 })
+
+test('adopted nodes cannot move to a standby, but can run in every cluster', () => {
+  const template = { spec: { containers: [{ name: 'main', image: 'node:1' }] } }
+  const set = {
+    apiVersion: 'apps/v1',
+    kind: 'StatefulSet',
+    metadata: { name: 'geth' },
+    spec: { replicas: 3, template },
+  }
+  const stack = stackOf({
+    nodes: { kind: 'manifests', objects: [set], chains: { geth: { facts: 'evm', port: 8545 } } },
+  })
+  const standby = (everywhere: string[]) =>
+    renderKubernetes({ stack: { ...stack, cluster: 'us', failover: { active: 'eu', everywhere, guard: true } } })
+  expect(() => standby([])).toThrow('a failover cannot move adopted nodes')
+  expect(standby(['nodes']).workloads).toMatchObject([{ component: 'geth' }])
+})

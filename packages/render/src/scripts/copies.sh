@@ -150,7 +150,10 @@ list) snapshots --tag windlass ;;
 # The data is at the root of each copy, so that restoring it does not touch the mount point, which belongs to root.
 restore)
   open_repository
-  restic --no-lock restore "$2" --sparse --exclude "/$empty_mark" --target "$data"
+  # Restic knows this option since version 0.15.
+  sparse=
+  case $(restic restore --help) in *--sparse*) sparse=--sparse ;; esac
+  restic --no-lock restore "$2" ${sparse:+"$sparse"} --exclude "/$empty_mark" --target "$data"
   ;;
 mark)
   open_repository

@@ -204,6 +204,19 @@ describe.skipIf(!hasRestic)('copies (needs restic 0.17 or later)', () => {
     expect(statSync(join(directory, 'data/sparse')).blocks * 512).toBeLessThan(16 * 2 ** 20)
   })
 
+  test('a restore works with a restic that lacks --sparse, as version 0.14 does', async () => {
+    const older = `#!/bin/sh
+      PATH=\${PATH#*:}
+      case "$*" in *--sparse*) exit 1 ;; *--help*) restic "$@" | grep -v sparse ;; *) exec restic "$@" ;; esac`
+    write('older/restic', older, 0o755)
+    write('data/orders', 'kept')
+    const pod = copyPod({ appendOnly: true }, { env: { PATH: `${directory}/older:${process.env['PATH']}` } })
+    await pod.call('backup', 'data-shop-db-0', '2024-03-01 12:00:00')
+    rmSync(join(directory, 'data'), { recursive: true })
+    expect(await pod.call('restore', 'latest')).toMatchObject({ code: 0 })
+    expect(readFileSync(join(directory, 'data/orders'), 'utf8')).toBe('kept')
+  })
+
   test('the lock of a killed pod does not hold up the next backup or its retention', async () => {
     const pod = copyPod({ keep: { days: 1, weeks: 0, months: 0 } })
     await pod.call('backup', 'data-shop-db-0', '2024-03-01 12:00:00')
