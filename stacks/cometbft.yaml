@@ -6,7 +6,7 @@
 #   windlass up FILE      starts them
 #   windlass deploy FILE  after a change, replaces one at a time while the others make blocks
 #
-# For a chain of your own, replace `run`; for a cluster, add an `image`.
+# For a chain of your own, replace `run`; for a cluster, add an `image` and `pod.command`.
 name: cometbft
 
 components:
@@ -30,6 +30,7 @@ components:
     facts: cometbft # how to ask a node, and the quorum: more than two thirds of the voting power
     replicas: 4 # the fewest validators of equal power that can spare one
     blockSeconds: 1
+    lastVote: data/priv_validator_state.json # a node does not start while this file is missing or older
     ports: { rpc: 26657, p2p: 26656 } # of node-0; each further node adds 10
     needs: [keys]
     args: [--proxy_app, kvstore, --p2p.pex=false]

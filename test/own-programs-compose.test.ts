@@ -407,3 +407,39 @@ test('a takeover starts a stopped replica before it stops one that runs', async 
   expect(Date.parse(inspect('State.FinishedAt', running))).toBeGreaterThan(startedMs)
   await place.done(['down', '--volumes', '--yes'])
 })
+
+test('after a takeover, a stop by compose lasts, and a signer never gets a second container', async (context) => {
+  requireCompose(context)
+  const service = sleeper(runnableImage(context, [node]))
+  await using place = await Place.make()
+  const { project, docker, compose } = engineOf(place)
+  place.write(
+    'compose.yaml',
+    `services:\n  signer: { ${service}, restart: always, volumes: ["db:/data"] }\nvolumes: { db: {} }`,
+  )
+  place.write('windlass.yaml', 'name: shop\ncomponents: { all: { kind: compose, signs: true } }')
+  const running = () => docker('ps', '--filter', `name=${project}`, '--format', '{{.Names}}')
+  const status = async () => (await place.run(['status'])).stdout
+  const oneOff = () => place.run(['exec', '--new', 'signer', '--', 'sh', '-c', 'ls /data; exit 7'])
+  compose('up', '--detach')
+  using _ = { [Symbol.dispose]: () => void compose('down', '--volumes') }
+  const kept = compose('ps', '--quiet')
+  docker('exec', kept, 'touch', '/data/rows', '/vote')
+  expect((await place.done(['up', '--detach', '--yes'])).stderr).toContain('has written /vote outside its volumes')
+  expect(() => docker('start', kept)).toThrow('not found')
+  expect((await oneOff()).stderr).toContain('`windlass stop signer-0` first')
+
+  compose('stop', 'signer')
+  await expect.poll(status).toMatch(/signer-0 +stopped/)
+  expect(await oneOff()).toMatchObject({ exitCode: 7, stdout: 'rows\n' })
+  await place.done(['deploy'])
+  expect(running()).toBe('')
+  docker('start', `${project}-signer-1`)
+  await expect.poll(status).toMatch(/signer-0 +ready/)
+
+  compose('down', '--volumes')
+  await expect.poll(status).toMatch(/signer-0 +stopped/)
+  expect((await place.run(['start', 'signer'])).exitCode).not.toBe(0)
+  expect(running()).toBe('')
+  await place.done(['down', '--volumes', '--yes'])
+})

@@ -1,3 +1,4 @@
+import { writeFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { expect, test } from 'vitest'
 import { parse, stringify } from 'yaml'
@@ -127,4 +128,29 @@ test('an upgrade waits for its halt height, replaces all nodes together, and is 
   expect((await outcomeOf(place, ['deploy']))[1]).toContain('would return to the program that release 3 replaced')
   change({ run: program('') })
   expect((await outcomeOf(place, ['plan']))[1]).not.toContain('runs another revision')
+})
+
+test('a stopped validator does not return with an older vote, and a second one cannot be spared', async (context) => {
+  needsNode(context, 'cometbft')
+  await using place = await Place.make()
+  await template(place)
+  await place.done(['up', '--detach'])
+  await place.done(['stop', 'node-1'])
+  expect((await outcomeOf(place, ['stop', 'node-2']))[1]).toContain('2 of 4 voting power remain')
+  expect(await healthText(place)).toContain(' healthy: release')
+
+  const vote = (height: number) =>
+    writeFileSync(
+      resolve(place.home, 'data/node-1/data/priv_validator_state.json'),
+      `{"height":"${height}","round":0,"step":0}`,
+    )
+  vote(1)
+  expect(await outcomeOf(place, ['start', 'node-1'])).toEqual([
+    1,
+    expect.stringMatching(/is at height 1 .* could vote twice/),
+  ])
+  const height = await heightOf(place)
+  await expect.poll(() => heightOf(place)).toBeGreaterThan(height + 1)
+  vote(height + 2)
+  await expect.poll(() => healthText(place), { timeout: 60_000 }).toContain(' healthy: release')
 })

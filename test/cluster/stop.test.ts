@@ -32,3 +32,30 @@ test('a service and the middle replica of a database stay stopped over releases'
   expect(await stopped()).toEqual([])
   await place.ends(0, 'health')
 })
+
+/** A node that adds a block each second, and votes once at its start. */
+const node = `fs.writeFileSync('/data/vote', '{"height": 7}'); process.on('SIGTERM', process.exit)
+http.createServer(({ url }, reply) => reply.end(JSON.stringify({ height: Math.floor(Date.now() / 1000), hash: url }))).listen(8080)`
+
+test('a node does not restart without its last vote', { tags: 'rare' }, async () => {
+  const facts = { head: { get: '/', height: 'height' }, hash: { get: '/{height}', value: 'hash' } }
+  const chain = {
+    ...program,
+    kind: 'chain',
+    client: 'custom',
+    facts,
+    replicas: 1,
+    blockSeconds: 1,
+    ports: { rpc: 8080 },
+  }
+  const plain = { ...chain, storage: { size: '1Gi' }, pod: { ...pod, command: ['node', '-e', node] } }
+  await using place = await CommandPlace.make({ stack: { components: { node: plain } } })
+  const inNode = (script: string) => place.run('exec', 'node', '--', 'sh', '-c', script)
+  await place.ends(0, 'deploy')
+  place.write({ node: { lastVote: 'vote' } })
+  await place.ends(0, 'deploy')
+  await inNode('rm /data/vote; kill 1')
+  await expect.poll(async () => (await place.run('logs', 'node')).stdout).toContain('has voted at height 7')
+  await inNode(`echo '{"height": 7}' >/data/vote`)
+  await expect.poll(async () => (await place.run('health')).exitCode).toBe(0)
+})

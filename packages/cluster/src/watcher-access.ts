@@ -110,6 +110,7 @@ async function backedUpAtMs(place: Place, component: string, signal: AbortSignal
 function withVolumeSize(resource: Resource, bytes: number): Resource {
   const body = structuredClone(resource.body) as IStatefulSet
   const resources = { requests: { storage: `${Math.floor(bytes / 2 ** 20)}Mi` } }
-  for (const claim of body.spec?.volumeClaimTemplates ?? []) claim.spec = { ...claim.spec, resources }
+  for (const claim of body.spec?.volumeClaimTemplates ?? [])
+    if (claim.metadata?.name !== 'last-vote') claim.spec = { ...claim.spec, resources }
   return { ...resource, body }
 }

@@ -9,6 +9,8 @@ import { volumeOf } from './state/container-records.ts'
 import { forgetFinished } from './state/finished-jobs.ts'
 import { endPause } from './state/pauses.ts'
 import { claimedVolumes, volumesPath } from './state/volumes.ts'
+import { forgetHeldData } from './supervisor/held-data.ts'
+import { forgetVote } from './supervisor/last-votes.ts'
 
 /** Deletes the data and the logs of a resource. After an interruption the next call deletes the rest. */
 export function deleteVolumes(home: Home, id: string): void {
@@ -17,6 +19,8 @@ export function deleteVolumes(home: Home, id: string): void {
     if (!deleteInEngine(directory)) continue
     forgetFinished(home, basename(directory))
     endPause(home, basename(directory))
+    forgetHeldData(home, basename(directory))
+    forgetVote(home, basename(directory))
     deleteOwn(directory)
   }
   const replicas = new Set(directories.map((directory) => basename(directory)))

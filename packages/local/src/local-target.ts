@@ -9,9 +9,7 @@ import type { NodeSnapshots } from './backups/backup-context.ts'
 import { localVolumes } from './backups/local-volumes.ts'
 import { callProcess } from './call-process.ts'
 import { hashFile } from './code/file-facts.ts'
-import { codeNotes } from './code-advice.ts'
 import { commandIn } from './command-in.ts'
-import { composeNotes } from './compose/compose-notes.ts'
 import { leavePlaceholders, remainsOfProjects, removeEnded } from './compose/leave-project.ts'
 import { takeoverLines } from './compose/takeover.ts'
 import { giveBack, wantProject } from './compose/want-project.ts'
@@ -25,7 +23,10 @@ import { inheritedFrom } from './inherited-variables.ts'
 import { killHome } from './kill-home.ts'
 import { createLeaseLock } from './lease-lock.ts'
 import { keptLogs, readLogs } from './logs/read-logs.ts'
+import { acceptLosses, lostDataWarnings } from './lost-data.ts'
+import { forgottenProcessNotes, notesOf } from './notes.ts'
 import { observeHome, watchHome } from './observe.ts'
+import { createOneOff, type OneOff } from './one-off.ts'
 import type { CodeOptions } from './prepare-code.ts'
 import { adviceOn, type PreparedRelease, prepareRelease, recordApplied, storeRelease } from './prepared-release.ts'
 import { removeStackNetwork } from './processes/container-network.ts'
@@ -96,6 +97,10 @@ export interface LocalTarget extends Target, AsyncDisposable {
   serverFacts(): ServerFacts
   /** What runs a command in a replica. */
   commandIn(options: { readonly replica: string; readonly command: readonly string[] }): AttachedCommand
+  /** Names the processes that run without a record, so that no removal ends them. */
+  forgotten(): readonly string[]
+  /** Creates a one-off container of a compose service, and returns what runs and then removes it. */
+  oneOff(options: OneOff): Promise<AttachedCommand>
   /** Throws if a secret of a release has no value, or its containers cannot run or be backed up. */
   checkNeeds(rendered: Rendered): void
   /** When the last backup of a component began, or since when it has had a schedule. */
@@ -181,6 +186,8 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
     how: { restart: boolean },
   ) => {
     await takeOver(signal)
+    if (!how.restart)
+      await acceptLosses(home, readDesiredSet(home, id)?.replicas.filter((one) => one.ordinal === ordinal) ?? [])
     const { generation, replica } = wantReplaced(home, id, ordinal, how)
     const reached = (status: SetStatus) => {
       const seen = status.replicas.find((one) => one.ordinal === ordinal)
@@ -212,7 +219,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
       if (compare !== 'all' || wanted.length === 0) return observation
       const collisions = findCollisions(home, wanted)
       const { fileChanges, advice: ofCode = [] } = await adviceOn(home, wanted, prepared)
-      const advice = [...ofCode, ...(prepared?.projects.remarks ?? [])]
+      const advice = [...(await lostDataWarnings(home, wanted)), ...ofCode, ...(prepared?.projects.remarks ?? [])]
       return { ...observation, collisions: collisions.length > 0 ? collisions : undefined, fileChanges, advice }
     },
 
@@ -240,7 +247,9 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
 
     remarks: () => [...secretRemarks, ...(prepared?.remarks ?? [])],
 
-    notes: (directory) => [...codeNotes(home, directory), ...composeNotes(home, directory)],
+    notes: (directory) => notesOf(home, directory),
+
+    forgotten: () => forgottenProcessNotes(home),
 
     async startAtBoot({ stack, signal }) {
       const isNew = !hasCurrentUnit(home, stack)
@@ -251,6 +260,8 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
     },
 
     commandIn: ({ replica, command }) => commandIn(home, replica, command),
+
+    oneOff: (request) => createOneOff(home, request),
 
     serverFacts: () => serverFacts(home, inherited),
 
@@ -283,6 +294,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
       const applied = renderReplicas({ home, resource, set, entry, secrets, probing, maxLogBytes, runtime })
       for (const replica of applied) keepFinishedAfterMove(home, replica)
       for (const replica of hasRun ? applied : []) countAsFinished(home, replica, resource)
+      await acceptLosses(home, applied)
       await wantProject(home, resource, applied, prepared?.projects.takeover)
       const generation = wantApplied({ home, resource, set, secrets, applied, replicas, inherited })
       const reached = (status: SetStatus) => status.generation >= generation

@@ -14,6 +14,7 @@ import { isOfThisBoot, isRunning, sumOfTree } from './processes/process-identity
 import { type DesiredReplica, type DesiredSet, readDesiredSets } from './state/desired-set.ts'
 import { type ReplicaStatus, readSetStatuses, type SetStatus } from './state/set-status.ts'
 import { isStopped } from './state/stops.ts'
+import { lostDataOf } from './supervisor/data-guard.ts'
 import { endInWords, restsForGood } from './supervisor/judge-end.ts'
 import { probe } from './supervisor/probe.ts'
 import { presentSupervisor, type Supervisor } from './supervisor/supervisor-claim.ts'
@@ -92,12 +93,15 @@ async function observeReplica(view: ReplicaView): Promise<ObservedReplica> {
   // How the run before the current one ended, unless it was stopped for a change.
   const exit = seen?.exits.findLast(({ cause }) => cause !== 'stopped')
   const readiness = await readinessOf(view)
+  const isDown = readiness.state === 'failed' || readiness.reason === stoppedReason
+  const lostData = wanted && isDown ? await lostDataOf(view.home, wanted) : []
   const isPaused = readiness.state === 'ready' && wanted?.launch.container && measured && isFrozen(measured)
   return {
     ordinal: wanted?.ordinal ?? seen?.ordinal ?? 0,
     name: wanted?.name ?? seen?.name ?? '',
     digest: digestOf(seen ?? wanted, desired),
     readiness: isPaused ? progressing('Frozen', 'its container is paused', readiness.sinceMs) : readiness,
+    lostData: lostData.length > 0 ? lostData : undefined,
     restarts: seen?.restarts ?? 0,
     memoryBytes: measured && residentBytes(measured),
     lastEnd: exit && { atMs: exit.endedAtMs, detail: endInWords(exit) },

@@ -5,6 +5,7 @@ type ScriptName =
   | 'copies'
   | 'ensure-topics'
   | 'export-history'
+  | 'guard-last-vote'
   | 'is-synced'
   | 'ping-redis'
   | 'prepare-node'

@@ -94,6 +94,8 @@ export const processSetSchema = z.strictObject({
   /** A job runs at these times, five cron fields in UTC, and not when it is applied. */
   schedule: z.string().optional(),
   backup: localBackupSchema.optional(),
+  /** The file with the last vote of a replica: a path in its data, or an absolute one in its container. */
+  lastVote: z.string().optional(),
   /** Time to drain after SIGTERM before SIGKILL. */
   stopGraceMs: z.int().min(0).default(10_000),
 })

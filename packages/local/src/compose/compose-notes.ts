@@ -1,13 +1,14 @@
-import { dirname, relative } from 'node:path'
+import { basename, dirname, relative } from 'node:path'
 import { entriesOf, ifReadable } from '../code/file-facts.ts'
 import type { Home } from '../files/home.ts'
 import { findContainerRuntime } from '../processes/container-runtime.ts'
 import { homeLabel } from '../processes/containers.ts'
-import { originalHomeOf } from '../state/container-records.ts'
+import { containerDirectories, originalHomeOf } from '../state/container-records.ts'
 import { readDesiredSets } from '../state/desired-set.ts'
+import { readVolumeRecord } from './compose-volumes.ts'
 import { hasEnded, labelOf } from './engine-containers.ts'
 import { overlaysOf } from './mounted-files.ts'
-import { foreignContainers, isCopyOf } from './predecessors.ts'
+import { foreignContainers, isCopyOf, recordedPredecessors } from './predecessors.ts'
 
 /** What a user would not expect about the containers of compose projects. Paths are relative to `directory`. */
 export function composeNotes(home: Home, directory: string): readonly string[] {
@@ -17,7 +18,7 @@ export function composeNotes(home: Home, directory: string): readonly string[] {
     ),
   )
   const [first] = replicas
-  if (first === undefined) return ifReadable(() => forgottenNotes(home)) ?? []
+  if (first === undefined) return ifReadable(() => [...forgottenNotes(home), ...missedVolumeNotes(home)]) ?? []
   const foreign = ifReadable(() => foreignContainers(home, first.runtime)) ?? []
   return replicas.flatMap(({ name, dataDirectory, compose }) => {
     const original = originalHomeOf(dataDirectory)
@@ -41,4 +42,17 @@ function forgottenNotes(home: Home): readonly string[] {
   return [
     `These containers still run, but their records were deleted: ${names.join(', ')}. \`windlass up\` takes them over.`,
   ]
+}
+
+/** Compose finds anonymous volumes through its kept container, which lacks those that a service got after the takeover. */
+function missedVolumeNotes(home: Home): readonly string[] {
+  return containerDirectories(home).flatMap((directory) => {
+    const kept = recordedPredecessors(directory).at(-1)
+    return Object.entries(readVolumeRecord(directory).anonymous)
+      .filter(([path, name]) => kept !== undefined && kept.volumes[path] !== name)
+      .map(
+        ([path, name]) =>
+          `Compose would start ${basename(directory)} with an empty ${path}. Before you return to compose, mount ${name} there as an external volume.`,
+      )
+  })
 }

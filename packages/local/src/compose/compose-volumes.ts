@@ -71,7 +71,15 @@ export async function anonymousVolumes(options: {
   const volumes = Object.fromEntries(paths.map((path) => [path, nameOf(path)]))
   const anonymous = { ...record.anonymous, ...volumes }
   writeFileAtomic(recordOf(directory), JSON.stringify({ ...record, anonymous }), { durable: true })
+  writeFileAtomic(mountedRecordOf(directory), JSON.stringify(Object.values(volumes)), { durable: true })
   return volumes
+}
+
+const mountedRecordOf = (directory: string) => join(directory, 'mounted-volumes.json')
+
+/** The anonymous volumes of the container that started last. The record of volumes also has those of earlier ones. */
+export function mountedAnonymous(directory: string): readonly string[] {
+  return readDocument(mountedRecordOf(directory), z.array(z.string())) ?? []
 }
 
 /** Deletes the volumes of a container that were made for its project. One that another container uses stays. */

@@ -8,10 +8,12 @@ import type { DesiredSet } from '../state/desired-set.ts'
 import { readVolumeRecord } from './compose-volumes.ts'
 import { composeLabels, hasEnded, labelOf, listContainers } from './engine-containers.ts'
 import {
+  allowStart,
   foreignContainers,
   isCopyOf,
   keptSuffix,
   predecessorOf,
+  recordedPredecessors,
   recordPredecessors,
   runningOneOffs,
 } from './predecessors.ts'
@@ -21,10 +23,12 @@ import {
  * in them. A container that runs belongs to another set now.
  */
 export function removeEnded({ applied }: DesiredSet): void {
-  for (const { container } of applied.map(({ launch }) => launch)) {
+  for (const { container, dataDirectory } of applied.map(({ launch }) => launch)) {
     if (container?.compose === undefined) continue
     const { runtime, compose } = container
     for (const id of ownContainers(container)) askRuntime(runtime, ['rm', id])
+    const kept = ownContainers(container).length === 0 ? recordedPredecessors(dataDirectory) : []
+    for (const { id } of kept) allowStart(runtime, id)
     for (const { name } of compose.networks.filter(({ creation }) => creation !== undefined))
       if (askRuntime(runtime, ['ps', '--all', '--quiet', '--filter', `network=${name}`]) === '')
         askRuntime(runtime, ['network', 'rm', name])

@@ -5,8 +5,8 @@ import { z } from 'zod'
 import { writeFileAtomic } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
 import { readDocument } from '../files/json-document.ts'
-import { askRuntime, type ContainerRuntime, commandRuntime } from '../processes/container-runtime.ts'
-import { ownerLabel } from '../processes/containers.ts'
+import { askRuntime, askRuntimeLater, type ContainerRuntime, commandRuntime } from '../processes/container-runtime.ts'
+import { excludesLabel, ownerLabel } from '../processes/containers.ts'
 import { containerDirectories, containerOf } from '../state/container-records.ts'
 import { composeLabels, type EngineContainer, hasEnded, labelOf, listContainers } from './engine-containers.ts'
 
@@ -58,6 +58,14 @@ export function runningOneOffs(runtime: ContainerRuntime, project: string): read
   return listContainers(runtime, filters).filter((found) => !hasEnded(found))
 }
 
+/** The one-off container that has the key of a service, from its creation until the engine has removed it. */
+export function exclusiveOneOff(
+  runtime: ContainerRuntime,
+  { project, service }: ComposeContainer,
+): EngineContainer | undefined {
+  return listContainers(runtime, [`label=${excludesLabel}=${project}/${service}`])[0]
+}
+
 /** Whether a container is a copy of this one. Of more copies than the file has, the first container takes the rest. */
 export function isCopyOf(
   found: EngineContainer,
@@ -75,7 +83,7 @@ export function isRetired(found: EngineContainer): boolean {
   return hasEnded(found) && found.Name.includes(keptSuffix) && restartOf(found) === 'no'
 }
 
-function restartOf({ HostConfig }: EngineContainer): string {
+export function restartOf({ HostConfig }: EngineContainer): string {
   const { Name = '', MaximumRetryCount = 0 } = HostConfig.RestartPolicy ?? {}
   return Name === 'on-failure' && MaximumRetryCount > 0 ? `${Name}:${MaximumRetryCount}` : Name || 'no'
 }
@@ -108,8 +116,28 @@ export async function retire(runtime: ContainerRuntime, found: EngineContainer, 
     throw new CodedError('LOCAL_TAKEOVER_REFUSED', `The container ${Name} of compose has not ended.`, {
       hint: `Stop it with \`${runtime} stop ${Name}\`.`,
     })
+  await blockStart(runtime, Id)
   if (!Name.includes(keptSuffix))
     await commandRuntime(runtime, ['rename', Id, `${Name}${keptSuffix}-${Id.slice(0, 6)}`])
+}
+
+const blockingNetworkOf = (id: string) => `windlass-runs-this-service-${id.slice(0, 12)}`
+
+/**
+ * `docker compose start` would run a kept container beside its successor. Docker starts no container with a network that is gone,
+ * so it gets one. That fails for a container without a network of its own, and Podman removes no network that is in use.
+ */
+async function blockStart(runtime: ContainerRuntime, id: string): Promise<void> {
+  if (runtime !== 'docker') return
+  const network = blockingNetworkOf(id)
+  await askRuntimeLater(runtime, ['network', 'create', '--internal', network])
+  await askRuntimeLater(runtime, ['network', 'connect', network, id])
+  await askRuntimeLater(runtime, ['network', 'rm', network])
+}
+
+/** Lets a kept container start again. */
+export function allowStart(runtime: ContainerRuntime, id: string): void {
+  if (runtime === 'docker') askRuntime(runtime, ['network', 'disconnect', '--force', blockingNetworkOf(id), id])
 }
 
 /** Gives containers their names and restart policies back, and starts those that ran. Returns what happened, in words. */
@@ -121,6 +149,7 @@ export function reinstate(runtime: ContainerRuntime, predecessors: readonly Pred
   )) {
     const [found] = listContainers(runtime, [`id=${id}`])
     if (found === undefined || (found.Name === name && !hasEnded(found) && restartOf(found) === restart)) continue
+    allowStart(runtime, id)
     const steps = [
       ...(found.Name === name ? [] : [['rename', id, name]]),
       ...(restart === restartOf(found) ? [] : [['update', `--restart=${restart}`, id]]),

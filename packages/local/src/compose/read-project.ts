@@ -48,7 +48,12 @@ export async function readProject(
     // The first version and podman-compose cannot write JSON.
     if (!version.isDone || !version.stdout.includes('Docker Compose version')) continue
     const { isDone, stdout, stderr } = await run([...program, ...options, 'config', '--format', 'json'])
-    if (isDone) return { json: stdout, texts: textsOf(files, directory), warnings: warningsIn(stderr) }
+    if (isDone)
+      return {
+        json: withExplicitCreation(stdout, version.stdout),
+        texts: textsOf(files, directory),
+        warnings: warningsIn(stderr),
+      }
     const message = `\`${program.join(' ')} config\` cannot read the project: ${withoutValues(stderr).slice(-2_000)}`
     throw new CodedError('LOCAL_PROGRAM_FAILED', message, { hint: 'Correct the file that it names.' })
   }
@@ -59,6 +64,18 @@ export async function readProject(
       hint: 'Install it as the plugin `docker compose`, or as the program `docker-compose`. It also works beside Podman.',
     },
   )
+}
+
+/** Compose 2 leaves `create_host_path` out if it is false, and later versions if it is true. */
+function withExplicitCreation(json: string, version: string): string {
+  if (!/version v?2\./.test(version)) return json
+  const explicit = (key: string, value: unknown) =>
+    key === 'volumes' && Array.isArray(value)
+      ? value.map((volume) =>
+          volume?.bind ? { ...volume, bind: { create_host_path: false, ...volume.bind } } : volume,
+        )
+      : value
+  return JSON.stringify(JSON.parse(json, explicit))
 }
 
 /** Without a list, those that compose may have found. */

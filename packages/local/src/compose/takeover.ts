@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, posix } from 'node:path'
 import type { ComposeContainer } from '@windlass/contract/container-settings'
 import { CodedError } from '@windlass/errors/coded-error'
 import { fileAt, realDirectory } from '../code/file-facts.ts'
 import { type Home, homeAt } from '../files/home.ts'
-import type { ContainerRuntime } from '../processes/container-runtime.ts'
+import { askRuntime, type ContainerRuntime } from '../processes/container-runtime.ts'
 import { homeLabel } from '../processes/containers.ts'
 import type { HiddenValues } from '../state/hidden-values.ts'
 import { changedSettings } from './changed-settings.ts'
@@ -15,6 +15,7 @@ import {
   isRetired,
   type Predecessor,
   predecessorOf,
+  restartOf,
   runningOneOffs,
 } from './predecessors.ts'
 import { abandonedData, sharedData } from './storage-conflicts.ts'
@@ -60,6 +61,7 @@ export function findTakeover(options: {
     const successor = { ...container, command: container.command.map((word) => values.reveal(word)) }
     const found = copiesOf(container).filter((one) => !isRetired(one))
     for (const one of found) refuseOtherData(one, container)
+    refuseFixedPolicy(runtime, found)
     return found.length === 0 ? [] : [[replica, found.map((one) => predecessorOf(one, successor))] as const]
   })
   const taken = new Set(wanted.flatMap(copiesOf))
@@ -116,6 +118,17 @@ export function refuseOtherFiles(replaced: readonly EngineContainer[], read: rea
   }
 }
 
+/** A container that kept its restart policy would return beside its successor. */
+function refuseFixedPolicy(runtime: ContainerRuntime, containers: readonly EngineContainer[]): void {
+  const found = containers.find((container) => restartOf(container) !== 'no')
+  if (found === undefined || runtime !== 'podman' || askRuntime(runtime, ['update', '--help'])?.includes('--restart'))
+    return
+  throw refusal(
+    `${found.Name} has a restart policy, which ${askRuntime(runtime, ['--version'])} cannot remove.`,
+    'Use Podman 5.1 or newer, or let compose recreate the container without `restart` first.',
+  )
+}
+
 function refuseOtherData(found: EngineContainer, successor: ComposeContainer): void {
   const data = abandonedData(found, successor)
   if (data === undefined) return
@@ -169,7 +182,14 @@ function refusal(message: string, hint: string): CodedError {
 }
 
 /** What a user has to agree to; empty if no container of compose runs. */
-export function takeoverLines({ predecessors, others, surplus, changes }: Takeover): readonly string[] {
+export function takeoverLines({
+  runtime,
+  replaced,
+  predecessors,
+  others,
+  surplus,
+  changes,
+}: Takeover): readonly string[] {
   const all = [...predecessors.values()].flat()
   const running = all.filter(({ isRunning, name }) => isRunning && !surplus.includes(name)).map(({ name }) => name)
   const stopped = all.filter(({ isRunning, isDone }) => !isRunning && !isDone).map(({ name }) => name)
@@ -183,8 +203,29 @@ export function takeoverLines({ predecessors, others, surplus, changes }: Takeov
     ...(others.length > 0 ? [`These stay with compose: ${others.join(', ')}.`] : []),
     ...changes(),
     'Volumes and directories stay in use. Files outside them stay in the old containers, which are kept without a restart policy.',
+    ...replaced.flatMap((found) => filesOutsideVolumes(runtime, found)),
     'After a reboot nothing starts, unless you use `windlass up --boot`.',
-    'Stop them with `windlass down`: `docker compose down` does not, and after `docker stop` their restart policy applies.',
-    'Do not run `docker compose up` or `start` afterwards: it would start a second instance.',
+    'From now on, use `windlass stop`, `start`, `deploy` and `exec --new` instead of the commands of compose.',
+    ...(runtime === 'podman'
+      ? ['With Podman, `compose stop` stops nothing, and `compose up` or `start` starts a second instance.']
+      : []),
   ]
+}
+
+const namedFiles = 5
+
+/** Names the files that a container has written outside its volumes, which its successor does not get. */
+function filesOutsideVolumes(runtime: ContainerRuntime, { Id, Name, Mounts }: EngineContainer): readonly string[] {
+  const lines = askRuntime(runtime, ['diff', Id])?.split('\n') ?? []
+  const parents = new Set(lines.map((line) => posix.dirname(line.slice(2))))
+  const files = lines
+    .flatMap((line) => /^[AC] (.+)/.exec(line)?.[1] ?? [])
+    .filter((path) => !parents.has(path) && !Mounts?.some(({ Destination }) => Destination === path))
+    .filter((path) => !/^\/(tmp|run|dev|var\/(run|log|cache|tmp))(\/|$)|\/docker-init$|\.pyc$/.test(path))
+  const more = files.length > namedFiles ? ` and ${files.length - namedFiles} more` : ''
+  return files.length === 0
+    ? []
+    : [
+        `${Name} has written ${files.slice(0, namedFiles).join(', ')}${more} outside its volumes; its successor starts without that.`,
+      ]
 }

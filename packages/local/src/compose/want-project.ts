@@ -1,7 +1,10 @@
 import { mkdirSync } from 'node:fs'
+import type { ComposeContainer } from '@windlass/contract/container-settings'
+import { CodedError } from '@windlass/errors/coded-error'
 import type { Resource } from '@windlass/target/resource'
 import { type CodeChange, codeChanges, manifestPath, readManifestAt } from '../code/manifest.ts'
 import { ensureHome, type Home } from '../files/home.ts'
+import { askRuntime, type ContainerRuntime } from '../processes/container-runtime.ts'
 import { type DesiredReplica, readDesiredSet, readDesiredSets } from '../state/desired-set.ts'
 import { recordFinished } from '../state/finished-jobs.ts'
 import { processSetOf } from '../state/render-desired.ts'
@@ -22,6 +25,7 @@ export async function wantProject(
   for (const { name, revision, launch } of replicas) {
     const { container: { compose: container } = {}, dataDirectory } = launch
     if (container === undefined) continue
+    if (launch.container) keepImage(launch.container.runtime, container)
     ensureHome(home)
     mkdirSync(dataDirectory, { recursive: true, mode: 0o700 })
     const found = takeover?.predecessors.get(name) ?? []
@@ -32,6 +36,24 @@ export async function wantProject(
     recordVolumes(dataDirectory, container, latest?.volumes ?? {})
     await prepareOverlays(home, { container, version: mountedVersion(name, container.content), dataDirectory })
   }
+}
+
+/**
+ * Gives the image of a release a name, which keeps `image prune` from deleting it once its tag has moved. Throws
+ * `LOCAL_IMAGE_MISSING` if it is gone all the same, before the container that runs is stopped for it.
+ */
+function keepImage(runtime: ContainerRuntime, { project, service, image, imageId }: ComposeContainer): void {
+  if (imageId === undefined) return
+  const name = `windlass/${project}-${service}:${imageId.slice(0, 12)}`.toLowerCase()
+  if ((askRuntime(runtime, ['tag', imageId, name]) ?? askRuntime(runtime, ['image', 'inspect', imageId])) !== undefined)
+    return
+  throw new CodedError(
+    'LOCAL_IMAGE_MISSING',
+    `${runtime} no longer has the image ${imageId.slice(0, 12)} of ${service}.`,
+    {
+      hint: `${service} was left as it is. Pull that version of ${image} again, or name it in the compose file and deploy.`,
+    },
+  )
 }
 
 /** Starts those containers of compose again whose successors are no longer wanted. */

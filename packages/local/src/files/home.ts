@@ -32,6 +32,7 @@ const directories = [
  * | `volumes/<replica>.finished` | supervisor | the revision of a job that has completed |
  * | `volumes/<replica>.paused` | commands | why a replica must not start now |
  * | `volumes/<replica>.stopped` | commands | a user has stopped the replica |
+ * | `volumes/<replica>.held`, `.vote` | supervisor | where it had data, and its highest vote |
  * | `secrets/hidden-values.json` | commands | values that releases know only by a number |
  * | `programs/files/<hash>` | commands | one version of one file of the user's programs |
  * | `programs/manifests/`, `programs/latest.json` | commands | the files of each version of a program, and the latest versions |

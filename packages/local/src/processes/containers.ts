@@ -13,6 +13,8 @@ export const containerSchema = z.strictObject({
 })
 
 export const ownerLabel = 'windlass.owner'
+/** Label of a one-off container: `PROJECT/SERVICE` of the service that must not run beside it. */
+export const excludesLabel = 'windlass.excludes'
 export const homeLabel = 'windlass.home'
 
 export type Container = z.infer<typeof containerSchema>

@@ -10,6 +10,7 @@ import { directoryChanges } from '../files/directory-changes.ts'
 import { ensureHome, type Home } from '../files/home.ts'
 import { supervisorEntry } from '../supervisor-entry.ts'
 import { runningService, updateServiceRecord } from './service-record.ts'
+import { isLingering } from './user-manager.ts'
 
 const isRoot = () => userInfo().uid === 0
 const startMs = 60_000
@@ -85,7 +86,7 @@ export async function installUnit(home: Home, stack: string, signal: AbortSignal
   }
   refuse(hasSystemd() ? undefined : 'this machine does not run systemd.')
   refuse(/[\r\n]/.test(home.root) ? 'the path of the state directory has a line break.' : undefined)
-  if (!isRoot()) refuse(control('loginctl', ['enable-linger']))
+  if (!isRoot() && !isLingering()) refuse(control('loginctl', ['enable-linger']))
   ensureHome(home)
   updateServiceRecord(home, { command: [process.execPath, supervisorEntry] })
   mkdirSync(dirname(path), { recursive: true })

@@ -42,6 +42,7 @@ function appliedSet(
     restart: { policy, budget, windowMs },
     stopGraceMs: care.stopGraceMs,
     schedule: care.schedule,
+    lastVote: care.lastVote,
     backup,
   })
   return { id, component, digest, body }

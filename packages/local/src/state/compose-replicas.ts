@@ -61,6 +61,7 @@ export function composeReplica(options: {
       probing: { ...care.probing, unprobedReadyMs, startingIntervalMs: 500 },
       restart: restartOf(compose, command === undefined && compose.published.length === 0),
       stopGraceMs: compose.stopGraceMs,
+      lastVote: set.lastVote,
     },
   }
 }

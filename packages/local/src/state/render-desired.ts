@@ -61,6 +61,7 @@ export function renderReplicas(options: {
     stopGraceMs,
     maxLogBytes,
     schedule: set.schedule,
+    lastVote: set.lastVote,
     isBackedUp: set.backup && true,
   }
   return set.replicas.map((replica: ProcessReplica) => {

@@ -8,7 +8,7 @@ import { ensureInEngine } from '../processes/container-network.ts'
 import { mountOptions, publishOptions } from '../processes/container-options.ts'
 import { askRuntimeLater, type ContainerRuntime, commandRuntime } from '../processes/container-runtime.ts'
 import { homeLabel, ownerLabel, removeContainer } from '../processes/containers.ts'
-import { revisionOf } from '../state/desired-set.ts'
+import { type Care, revisionOf } from '../state/desired-set.ts'
 import { HiddenValues } from '../state/hidden-values.ts'
 import { type ContainerStart, connectContainer } from './container-command.ts'
 import type { Program } from './program-place.ts'
@@ -21,20 +21,17 @@ const mostLineLength = 60_000
  * Prepares a container of a compose project, and returns the client that runs it in the foreground. As under compose, an
  * unchanged container starts again with the files that it has written outside its volumes.
  */
-export async function composeProgram(start: ContainerStart, compose: ComposeContainer): Promise<Program> {
-  const { home, launch, container, inherited } = start
+export async function composeProgram(
+  start: ContainerStart,
+  compose: ComposeContainer,
+  { lastVote }: Care,
+): Promise<Program> {
+  const { home, container } = start
   const { runtime, name, owner = '', calls } = container
-  const { dataDirectory: directory } = launch
-  const values = new HiddenValues(home)
-  const reveal = (text: string) => values.reveal(text)
-  const image = await referenceOf(runtime, compose)
-  const mounts = await mountsOf({ runtime, directory, container: compose, image }, reveal)
-  for (const { name: network, creation } of compose.networks)
-    await ensureInEngine(runtime, 'network', network, creation)
-  const gateway =
-    calls.length > 0 && compose.networks.length > 0 ? (await connectContainer(container)).gateway : undefined
-
-  const settings = revisionOf({ compose, mounts, gateway })
+  const isCalling = calls.length > 0 && compose.networks.length > 0
+  const prepared = await prepareEngine(start, compose)
+  const gateway = isCalling ? (await connectContainer(container)).gateway : undefined
+  const settings = revisionOf({ compose, mounts: prepared.mounts, gateway })
   const filters = [`label=${ownerLabel}=${owner}`, `label=${settingsLabel}=${settings}`].flatMap((one) => [
     '--filter',
     one,
@@ -42,7 +39,44 @@ export async function composeProgram(start: ContainerStart, compose: ComposeCont
   const attached = { entry: runtime, arguments: ['start', '--attach', name] }
   if (await askRuntimeLater(runtime, ['ps', '--all', '--quiet', ...filters])) return attached
   removeContainer(container, 'for good')
+  const labels: Record<string, string> = { [ownerLabel]: owner, [homeLabel]: home.root, [settingsLabel]: settings }
+  // Compose sees only containers with these labels. Without them, `docker compose stop` would succeed and stop nothing.
+  if (runtime === 'docker')
+    Object.assign(labels, { [composeLabels.hash]: 'windlass', [composeLabels.isOneOff]: 'False' })
+  // `run` would close the input of a container that wants it open. The last vote is read from the created container.
+  const mustCreate = compose.options.includes('--interactive=true') || lastVote !== undefined
+  return (await createOrRun(start, compose, { ...prepared, gateway, labels, mustCreate })) ?? attached
+}
 
+/** Creates the volumes and networks of a container. Returns its image and its mounts as the engine knows them. */
+export async function prepareEngine(
+  { home, launch, container: { runtime } }: ContainerStart,
+  compose: ComposeContainer,
+) {
+  const values = new HiddenValues(home)
+  const reveal = (text: string) => values.reveal(text)
+  const image = await referenceOf(runtime, compose)
+  const mounts = await mountsOf({ runtime, directory: launch.dataDirectory, container: compose, image }, reveal)
+  for (const { name, creation } of compose.networks) await ensureInEngine(runtime, 'network', name, creation)
+  return { image, mounts, reveal }
+}
+
+interface Creation extends Awaited<ReturnType<typeof prepareEngine>> {
+  readonly gateway: string | undefined
+  readonly labels: Readonly<Record<string, string>>
+  readonly mustCreate: boolean
+}
+
+/** Returns the client that creates and runs a container, if one command can do both. Otherwise it creates the container. */
+export async function createOrRun(
+  { launch, container, inherited }: ContainerStart,
+  compose: ComposeContainer,
+  creation: Creation,
+): Promise<Program | undefined> {
+  const { image, mounts, reveal, gateway } = creation
+  const { runtime } = container
+  const { name } = compose
+  const { dataDirectory: directory } = launch
   const variables = Object.entries(compose.variables).map(([key, value]) => [key, reveal(value)] as const)
   const isOneLine = ([, value]: readonly [string, string]) => !/[\r\n]/.test(value) && value.length < mostLineLength
   const others = variables.filter((variable) => !isOneLine(variable))
@@ -59,9 +93,7 @@ export async function composeProgram(start: ContainerStart, compose: ComposeCont
     [composeLabels.project]: compose.project,
     [composeLabels.service]: compose.service,
     [composeLabels.number]: compose.number,
-    [ownerLabel]: owner,
-    [homeLabel]: home.root,
-    [settingsLabel]: settings,
+    ...creation.labels,
   }
   const [first, ...later] = compose.networks
   const joinsLater = later.length > 0 && !(await joinsSeveral(runtime))
@@ -83,13 +115,12 @@ export async function composeProgram(start: ContainerStart, compose: ComposeCont
     ...[image, ...firstWords, ...compose.command.map(reveal)],
   ]
   const environment = Object.fromEntries(others)
-  // `run` would close the input of a container that wants it open.
-  if (!joinsLater && !compose.options.includes('--interactive=true'))
+  if (!joinsLater && !creation.mustCreate)
     return { entry: runtime, arguments: ['run', ...words], variables: environment }
   await commandRuntime(runtime, ['create', ...words], { env: { ...inherited, ...environment } })
   for (const network of joinsLater ? later : [])
     await commandRuntime(runtime, ['network', 'connect', ...endpointOptions(network, '--alias'), network.name, name])
-  return attached
+  return undefined
 }
 
 /** The name of the image while that stands for the one of the release; else its ID. */

@@ -1,9 +1,16 @@
 import { type EngineContainer, hasEnded } from '../compose/engine-containers.ts'
-import { foreignContainers, isCopyOf, isRetired, recordedPredecessors, retire } from '../compose/predecessors.ts'
+import {
+  exclusiveOneOff,
+  foreignContainers,
+  isCopyOf,
+  isRetired,
+  recordedPredecessors,
+  retire,
+} from '../compose/predecessors.ts'
 import type { Home } from '../files/home.ts'
 import { type DesiredReplica, readDesiredSet } from '../state/desired-set.ts'
 import { readSetStatus } from '../state/set-status.ts'
-import type { StartObstacle } from './start-obstacle.ts'
+import type { StartObstacle } from './runner-context.ts'
 
 const turnRetryMs = 500
 const copyRetryMs = 5_000
@@ -20,6 +27,11 @@ export async function endPredecessors(
   const { container, dataDirectory } = wanted.launch
   if (container?.compose === undefined) return undefined
   const { runtime, compose } = container
+  const oneOff = exclusiveOneOff(runtime, compose)
+  if (oneOff !== undefined) {
+    const detail = `its key is in use by the one-off container ${oneOff.Name}; it starts when that is gone`
+    return { finding: { state: 'failed', reason: 'SecondCopy', detail }, retryMs: copyRetryMs }
+  }
   const replicas = readDesiredSet(home, id)?.replicas ?? []
   const count = replicas.filter(({ launch }) => launch.container?.compose?.service === compose.service).length
   const agreed = recordedPredecessors(dataDirectory)

@@ -67,7 +67,7 @@ export function judgeEnd(options: {
 }
 
 /** Failures that may pass by themselves: a taken port, or a system that is out of disk space or processes. */
-const passing: readonly string[] = ['PortTaken', 'StartFailed', 'SecondCopy', 'RunFailed', 'DataLost']
+const passing: readonly string[] = ['PortTaken', 'StartFailed', 'SecondCopy', 'RunFailed', 'DataLost', 'VoteLost']
 
 /** Whether a replica that does not run stays stopped until the next deploy. */
 export function restsForGood(readiness: Pick<Readiness, 'state' | 'reason'>): boolean {

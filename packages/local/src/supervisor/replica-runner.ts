@@ -11,41 +11,28 @@ import { forgetFinished, hasFinished, recordFinished } from '../state/finished-j
 import { clearOutputs } from '../state/job-outputs.ts'
 import { maskSecrets, withSecretVariables } from '../state/secret-files.ts'
 import type { ProcessExit, ReplicaStatus } from '../state/set-status.ts'
+import { isStopped } from '../state/stops.ts'
 import { composeProgram } from './compose-command.ts'
 import { endPredecessors } from './compose-obstacle.ts'
 import { containerChecks } from './container-checks.ts'
 import { connectContainer, containerProgram } from './container-command.ts'
+import { findLostVote, rememberData } from './data-guard.ts'
 import { completed, judgeEnd, restsForGood } from './judge-end.ts'
 import { withLastLines } from './last-lines.ts'
+import { recordOutsideStop } from './outside-stops.ts'
 import { type Program, ProgramPlace } from './program-place.ts'
-import { adoptProcess, drainReplica, type EndOfProcess, type ProcessHandle, startProcess } from './run-process.ts'
-import type { RunnerContext } from './runner-context.ts'
+import {
+  adoptProcess,
+  drainReplica,
+  type EndOfProcess,
+  type ProcessHandle,
+  type Run,
+  startProcess,
+} from './run-process.ts'
+import type { RunnerContext, SetFacts, StartObstacle } from './runner-context.ts'
 import { untilNextRun } from './schedule.ts'
 import { findHold, findStartObstacle } from './start-obstacle.ts'
 import { type HealthFinding, watchHealth } from './watch-health.ts'
-
-/** What the replicas of a set have in common. */
-interface SetFacts {
-  readonly id: string
-  readonly component: string
-  readonly needs: readonly string[]
-  readonly inherited: Readonly<Record<string, string>>
-  /** The component that has to be ready before a process starts. */
-  readonly awaited: string | undefined
-}
-
-/** A running process and the observations about it. */
-interface Run {
-  readonly handle: ProcessHandle
-  readonly revision: string
-  /** Unknown at first for a process that another supervisor started. */
-  launch: Launch | undefined
-  hasEnded: boolean
-  wasReady: boolean
-  /** Why the process must be restarted although it runs. */
-  unwell: string | undefined
-  watch: AbortController
-}
 
 const keptExits = 20
 /** Interval for checking the log size: a process writes its log without notifying the supervisor. */
@@ -206,17 +193,20 @@ export class ReplicaRunner {
         return this.#find(completed, { startedAtMs: Date.now() })
       }
       const obstacle =
-        findHold(home, name) ??
+        (await findHold(home, wanted)) ??
         (await endPredecessors(home, this.#set.id, wanted)) ??
         (await findStartObstacle(home, wanted, this.#context.running))
       if (this.#wanted !== wanted) return
-      if (obstacle !== undefined) {
-        this.#restUntilMs = Date.now() + obstacle.retryMs
-        return this.#find(obstacle.finding)
-      }
+      if (obstacle !== undefined) return this.#holdBack(obstacle)
       const launch = withSecretVariables(home, wanted.launch)
       const program = await this.#programOf({ ...wanted, launch })
+      const lostVote = await findLostVote(home, wanted)
       if (this.#wanted?.revision !== wanted.revision) return this.#place.close()
+      if (lostVote !== undefined) {
+        this.#place.close()
+        if (!launch.container?.compose) stopContainer(home, name)
+        return this.#holdBack(lostVote)
+      }
       forgetFinished(home, name)
       const run = beginRun(home, name, this.#status.run)
       const onStarted = (handle: ProcessHandle) => this.#started(wanted, handle, run)
@@ -226,6 +216,11 @@ export class ReplicaRunner {
       this.#restUntilMs = Date.now() + failedStartRetryMs
       this.#find({ state: 'failed', reason: 'StartFailed', detail: maskSecrets(home, describeError(error).message) })
     }
+  }
+
+  #holdBack({ finding, retryMs }: StartObstacle): void {
+    this.#restUntilMs = Date.now() + retryMs
+    this.#find(finding)
   }
 
   /** Rests until the next time of a schedule, and returns the state until then. */
@@ -239,14 +234,16 @@ export class ReplicaRunner {
     return finding
   }
 
-  async #programOf({ launch, digest }: DesiredReplica): Promise<Program> {
+  async #programOf({ launch, digest, care }: DesiredReplica): Promise<Program> {
     const { container, content, dataDirectory } = launch
     mkdirSync(dataDirectory, { recursive: true, mode: 0o700 })
     clearOutputs(launch)
     if (container) {
       const start = { home: this.#context.home, launch, container, inherited: this.#set.inherited }
       const log = (event: string) => this.#context.log(event, { replica: this.#status.name })
-      return container.compose ? composeProgram(start, container.compose) : containerProgram(start, this.#names, log)
+      return container.compose
+        ? composeProgram(start, container.compose, care)
+        : containerProgram(start, this.#names, log)
     }
     return this.#place.open({ component: this.#set.component, content, digest }, launch)
   }
@@ -284,6 +281,7 @@ export class ReplicaRunner {
   #watch(run: Run, wanted: DesiredReplica): void {
     run.watch.abort()
     run.watch = new AbortController()
+    run.wanted = wanted
     const { signal } = run.watch
     const { care, launch } = wanted
     const onFinding = (finding: HealthFinding) => {
@@ -306,6 +304,7 @@ export class ReplicaRunner {
     if (run.unwell !== undefined) return this.#stop(run, 'live-probe')
     await this.#wakeup.wait(logLookMs)
     rotateBySize(this.#context.home, this.#status.name, this.#status.run, wanted.care.maxLogBytes)
+    await rememberData(this.#context, wanted)
   }
 
   /** Ends all processes of the replica, also those that its program has left behind. */
@@ -320,6 +319,8 @@ export class ReplicaRunner {
         : `is draining; will be killed after ${graceMs} ms`
     this.#find({ state: 'progressing', reason: 'Draining', detail })
     const end = await drainReplica({ ...run, dataDirectory: join(home.data, name), graceMs })
+    if (cause === 'exited') await recordOutsideStop(this.#context, this.#status, run.launch)
+    if (run.wanted) await rememberData(this.#context, run.wanted)
     stopContainer(home, name)
     writes.ended(name)
     this.#place.close()
@@ -345,7 +346,7 @@ export class ReplicaRunner {
     const exits = [...this.#status.exits, exit].slice(-keptExits)
     const changes = { process: null, exits }
     const wanted = this.#wanted
-    if (cause === 'stopped' || wanted?.revision !== revision) {
+    if (cause === 'stopped' || isStopped(this.#context.home, name) || wanted?.revision !== revision) {
       this.#find({ state: 'progressing', reason: 'Stopped', detail: 'was stopped' }, changes)
       return
     }

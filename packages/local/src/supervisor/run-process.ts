@@ -9,7 +9,7 @@ import { withMounts } from '../processes/private-mounts.ts'
 import { drainGroup } from '../processes/process-group.ts'
 import { identifyProcess, isRunning, killGroup, type ProcessIdentity } from '../processes/process-identity.ts'
 import { containerOf } from '../state/container-records.ts'
-import type { Launch } from '../state/desired-set.ts'
+import type { DesiredReplica, Launch } from '../state/desired-set.ts'
 import { isNodeProgram } from '../state/render-desired.ts'
 import type { Program } from './program-place.ts'
 import { explainStartFailure } from './start-failure.ts'
@@ -66,6 +66,21 @@ export interface EndOfProcess {
 export interface ProcessHandle {
   readonly identity: ProcessIdentity
   readonly ended: Promise<EndOfProcess>
+}
+
+/** A running process and the observations about it. */
+export interface Run {
+  readonly handle: ProcessHandle
+  readonly revision: string
+  /** Unknown at first for a process that another supervisor started. */
+  launch: Launch | undefined
+  /** What was last wanted of this process; still known after its replica has been removed or changed. */
+  wanted?: DesiredReplica
+  hasEnded: boolean
+  wasReady: boolean
+  /** Why the process must be restarted although it runs. */
+  unwell: string | undefined
+  watch: AbortController
 }
 
 const containerRetryMs = 200

@@ -1,5 +1,5 @@
 import type { Home } from '../files/home.ts'
-import type { RunningReplicas } from './start-obstacle.ts'
+import type { HealthFinding } from './watch-health.ts'
 import type { WriteWatch } from './write-watch.ts'
 
 /** Writes one event of the supervisor: what happened, to which replica, with which facts. Never contains a secret. */
@@ -11,4 +11,23 @@ export interface RunnerContext {
   readonly log: SupervisorLog
   readonly running: () => RunningReplicas
   readonly writes: WriteWatch
+}
+
+/** What the replicas of a set have in common. */
+export interface SetFacts {
+  readonly id: string
+  readonly component: string
+  readonly needs: readonly string[]
+  readonly inherited: Readonly<Record<string, string>>
+  /** The component that has to be ready before a process starts. */
+  readonly awaited: string | undefined
+}
+
+/** The running replicas, by the process group that each of them leads. */
+export type RunningReplicas = ReadonlyMap<number, { readonly name: string; readonly draining: boolean }>
+
+/** Why a replica cannot be started, and when to try again. */
+export interface StartObstacle {
+  readonly finding: HealthFinding
+  readonly retryMs: number
 }

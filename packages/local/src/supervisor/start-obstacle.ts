@@ -10,41 +10,41 @@ import { madeVolumeOf } from '../state/container-records.ts'
 import type { DesiredReplica, Launch } from '../state/desired-set.ts'
 import { pauseOf } from '../state/pauses.ts'
 import { isStopped } from '../state/stops.ts'
-import type { HealthFinding } from './watch-health.ts'
-
-/** The running replicas, by the process group that each of them leads. */
-export type RunningReplicas = ReadonlyMap<number, { readonly name: string; readonly draining: boolean }>
-
-/** Why a replica cannot be started, and when to try again. */
-export interface StartObstacle {
-  readonly finding: HealthFinding
-  readonly retryMs: number
-}
+import { findMissingData } from './data-guard.ts'
+import { followOutsideStart } from './outside-stops.ts'
+import type { RunningReplicas, StartObstacle } from './runner-context.ts'
 
 /** There is no notification when a port becomes free, so it must be checked again. */
 const takenPortRetryMs = 5_000
 const drainingPortRetryMs = 100
 const pauseRetryMs = 250
+const engineRetryMs = 2_000
 
 /** Says that a command holds a replica back: for work on its data, or because a user has stopped it. */
-export function findHold(home: Home, replica: string): StartObstacle | undefined {
+export async function findHold(home: Home, wanted: DesiredReplica): Promise<StartObstacle | undefined> {
+  const { name: replica, launch } = wanted
   const pause = pauseOf(home, replica)
   if (pause !== undefined)
     return { finding: { state: 'progressing', reason: 'Paused', detail: pause }, retryMs: pauseRetryMs }
-  return isStopped(home, replica) ? { finding: stoppedReadiness(Date.now()), retryMs: pauseRetryMs } : undefined
+  if (isStopped(home, replica)) await followOutsideStart(home, wanted)
+  const retryMs = launch.container?.compose ? engineRetryMs : pauseRetryMs
+  return isStopped(home, replica) ? { finding: stoppedReadiness(Date.now()), retryMs } : undefined
 }
 
 /** Finds the reason why a replica cannot be started now; `undefined` if there is none. */
 export async function findStartObstacle(
   home: Home,
-  { name: replica, launch, care }: DesiredReplica,
+  wanted: DesiredReplica,
   running: () => RunningReplicas,
 ): Promise<StartObstacle | undefined> {
+  const { name: replica, launch, care } = wanted
   const { entry, secretFiles, ports } = launch
   // Its next backup would hide the last good one.
   const loss = care.isBackedUp ? await lostData(replica, launch) : undefined
   if (loss !== undefined)
     return { finding: { state: 'failed', reason: 'DataLost', detail: loss }, retryMs: takenPortRetryMs }
+  const missing = await findMissingData(home, wanted)
+  if (missing !== undefined) return missing
   // Stored code runs without its original.
   if (isAbsolute(entry) && launch.content === undefined && !existsSync(entry))
     return forGood('ProgramMissing', `The program ${entry} does not exist.`)

@@ -33,6 +33,7 @@ import { triedDeployments, withTrials } from './components/trial.ts'
 import { asStandby, monitoredStack, withFailover } from './failover.ts'
 import { programOrder } from './hook-order.ts'
 import { ingressObjects } from './ingress/ingress-objects.ts'
+import { withLastVote } from './last-vote.ts'
 import { namespaceBounds, namespaceObject } from './namespace-objects.ts'
 import { networkPolicies } from './network/network-policies.ts'
 import { priorityClasses } from './pods/priority-classes.ts'
@@ -134,7 +135,10 @@ function renderedComponents(described: Stack): readonly RenderedComponent[] {
         name,
         phase: component.phase,
         needs: component.needs,
-        objects: adjustObjects(name, component, [...policiesOf(name), ...withFailover(described, name, objects)]),
+        objects: adjustObjects(name, component, [
+          ...policiesOf(name),
+          ...withFailover(described, name, withLastVote(described, name, objects)),
+        ]),
         switched,
         workload: workload && {
           ...withDuties(workload, described, name),

@@ -26,6 +26,12 @@ export function customChainWorkload(described: Stack, name: string): Partial<Wor
   return chainWorkload(chain, elsewhere)
 }
 
+/** The file with the last vote of the nodes of a component, relative to their data. */
+export function lastVoteOf(described: Stack, name: string): string | undefined {
+  const chain = described.components[name]
+  return chain?.kind === 'chain' ? chain.lastVote : undefined
+}
+
 function databaseOf(stack: Stack, name: string, chain: ComponentOf<'chain'>): ComponentOf<'database'> {
   const { upgrade, replicas, dataPath = '/data' } = chain
   const isLocal = stack.target === 'local'

@@ -53,7 +53,7 @@ export function composeParts(component: string, compose: Compose, calls: readonl
       needs: groups
         .filter((other) => other.name !== name && other.services.some((service) => needed.has(service)))
         .map((other) => other.name),
-      body: setOf(own, asked, calls),
+      body: { ...setOf(own, asked, calls), lastVote: chain?.lastVote },
       workload: { ...workload, turnoverMs: Math.max(...own.map(turnoverMsOf)) },
     }
   })

@@ -7,7 +7,7 @@ import type { ProcessSet } from '@windlass/target/process-set'
 import { phases, type Rendered, type Workload } from '@windlass/target/resource'
 import { chainWorkload } from '../chain-workload.ts'
 import { isEthereum } from '../ethereum-commands.ts'
-import { customChainWorkload, withCustomChains } from '../object/with-custom-chains.ts'
+import { customChainWorkload, lastVoteOf, withCustomChains } from '../object/with-custom-chains.ts'
 import { withDuties, withValidators } from '../object/with-validators.ts'
 import { withWatcher } from '../object/with-watcher.ts'
 import { unrenderable } from '../unrenderable.ts'
@@ -66,7 +66,11 @@ function partsOf(name: string, component: Component, stack: Stack, described: St
     {
       name,
       needs: [],
-      body: { ...withOwnSettings(body, component, stack.localPods?.[name]), ...watchedWorkOf(described, name) },
+      body: {
+        ...withOwnSettings(body, component, stack.localPods?.[name]),
+        ...watchedWorkOf(described, name),
+        lastVote: lastVoteOf(described, name),
+      },
       workload: { ...withDuties(workload, described, name), ...customChainWorkload(described, name) },
     },
   ]

@@ -57,6 +57,14 @@ export const customChainFields = {
     .describe('Usual time between blocks; that of the preset, or 12'),
   upgrade: upgradeSchema.optional(),
   dataPath: containerPathSchema.optional().describe('Mount path of the volume of a custom chain; /data by default'),
+  lastVote: z
+    .string()
+    .refine(
+      (path) => containerPathSchema.safeParse(`/${path}`).success,
+      'expected a path inside the data of a node, such as data/priv_validator_state.json',
+    )
+    .optional()
+    .describe('File with the last vote, in the data of a node; the node does not start while it is missing or older'),
   metrics: metricsSchema.optional(),
   ...servingProgramFields,
   signs: z.boolean().optional().describe('Whether the nodes vote with a key; by default, they may'),

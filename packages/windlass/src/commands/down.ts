@@ -1,5 +1,4 @@
-import { statSync } from 'node:fs'
-import { CodedError } from '@windlass/errors/coded-error'
+import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { defaultEnvironment } from '@windlass/stack/description'
 import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
 import { agrees } from '../release/agrees.ts'
@@ -12,9 +11,10 @@ export async function down(
   options: RunningFlags & { readonly yes: boolean; readonly volumes: boolean; readonly leave?: boolean },
   context: CommandContext,
 ): Promise<CommandResult> {
-  refuseComponent(options.file)
   if (options.leave) return (await import('../release/adopt/leave.ts')).leave(options, context)
-  await using target = await openRunningTarget({ ...options, deletesData: options.volumes }, context, 'down')
+  await using target = await openRunningTarget({ ...options, deletesData: options.volumes }, context, 'down').catch(
+    (error: unknown) => suggestStop(error, options.file),
+  )
   if (options.volumes && target.place === undefined) await refuseDeletingExternals(target.records, context)
   const question = options.volumes
     ? 'Stop everything and DELETE ALL DATA, including the history?'
@@ -28,15 +28,17 @@ export async function down(
   const stopped = resources.flatMap((resource) => resource.stopped ?? []).map(({ name }) => name)
   const result = await removeStack({ target, command: 'down', environment, volumes, signal, context })
   if (result.exitCode === exitCode.done && options.volumes) await target.forget({ signal })
+  const forgotten = target.forgotten?.() ?? []
+  if (forgotten.length > 0 && resources.length === 0)
+    return { ...result, exitCode: exitCode.failed, lines: target.notes?.(context.directory) ?? forgotten }
   const notes = [...(target.notes?.(context.directory) ?? [])]
   if (stopped.length > 0) notes.push(`The next deploy also starts what \`stop\` had stopped: ${stopped.join(', ')}.`)
   return { ...result, lines: [...result.lines, ...notes.map((note) => `note: ${note}`)] }
 }
 
 /** Compose takes the name of a service where `down` takes a stack file. */
-function refuseComponent(file: string | undefined): void {
-  if (file === undefined || !/^[\w-]+$/.test(file) || statSync(file, { throwIfNoEntry: false })?.isFile()) return
-  throw new CodedError('STACK_UNREADABLE', `Cannot read the stack file ${file}.`, {
-    hint: `\`down\` stops a whole stack. For one component, run \`windlass stop ${file}\`; for an environment, pass --env ${file}.`,
-  })
+function suggestStop(error: unknown, file = ''): never {
+  if (!isCodedError(error, 'STACK_UNREADABLE') || !/^[\w-]+$/.test(file)) throw error
+  const hint = `To stop one component, run \`windlass stop ${file}\`. ${error.hint}`
+  throw new CodedError(error.code, error.message, { hint, cause: error.cause })
 }

@@ -54,6 +54,7 @@ export function addWatchingCommands(program: Command, run: Run): void {
   running(program.command('exec'))
     .argument('<component>', 'a component for any ready replica, or one replica: node, node-0')
     .argument('<command...>', 'the command, after --')
+    .option('--new', 'in a one-off container of a compose service, as `docker compose run --rm`', false)
     // Habits from Docker and kubectl. Input and terminal are always passed on.
     .addOption(new Option('-i, --interactive').hideHelp())
     .addOption(new Option('-t, --tty').hideHelp())

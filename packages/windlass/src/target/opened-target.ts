@@ -20,6 +20,8 @@ export interface OpenedTarget extends Target, AsyncDisposable {
   readonly commandIn: LocalTarget['commandIn']
   /** Only on this machine. */
   readonly remarks?: LocalTarget['remarks']
+  readonly oneOff?: LocalTarget['oneOff']
+  readonly forgotten?: LocalTarget['forgotten']
   readonly keptLogs?: LocalTarget['keptLogs']
   readonly notes?: LocalTarget['notes']
   readonly hide?: LocalTarget['hide']

@@ -1,0 +1,81 @@
+import { readFileSync } from 'node:fs'
+import { join, posix } from 'node:path'
+import { deleteOwn } from '@windlass/contract/own-files'
+import { z } from 'zod'
+import { ifReadable } from '../code/file-facts.ts'
+import { writeFileAtomic } from '../files/atomic-file.ts'
+import type { Home } from '../files/home.ts'
+import { readDocument } from '../files/json-document.ts'
+import { askRuntimeLater } from '../processes/container-runtime.ts'
+import { type DesiredReplica, type Launch, readDesiredSets } from '../state/desired-set.ts'
+
+/* The highest vote of each node with `lastVote`, kept outside its data. In a cluster, guard-last-vote.sh does the same. */
+
+const voteSchema = z.object({ height: z.number(), round: z.number(), step: z.number() })
+
+type Vote = z.infer<typeof voteSchema>
+
+const recordOf = (home: Home, replica: string) => join(home.volumes, `${replica}.vote`)
+
+/** Records the vote in the file of a replica, if it is the highest so far. */
+export async function rememberVote(home: Home, { name, launch, care }: DesiredReplica): Promise<void> {
+  const vote = care.lastVote === undefined ? undefined : await readVote(launch, care.lastVote)
+  if (vote === undefined) return
+  const highest = readDocument(recordOf(home, name), voteSchema)
+  if (highest === undefined || isOlder(highest, vote))
+    writeFileAtomic(recordOf(home, name), JSON.stringify(vote), { durable: true })
+}
+
+/** Says why a replica could vote twice if it started now. Its container, if it has one, must have been created. */
+export async function whyVoteIsLost(home: Home, { name, launch, care }: DesiredReplica): Promise<string | undefined> {
+  if (care.lastVote === undefined) return undefined
+  const highest = readDocument(recordOf(home, name), voteSchema)
+  if (highest === undefined || highest.height === 0) return undefined
+  const vote = await readVote(launch, care.lastVote)
+  if (vote !== undefined && !isOlder(vote, highest)) return undefined
+  return [
+    `It has voted at ${inWords(highest)}, but ${pathOf(launch, care.lastVote)} ${vote ? `is at ${inWords(vote)}` : 'is missing or unreadable'}, so it could vote twice.`,
+    'Put its newest file back. If that is lost, make sure that the key runs nowhere else, wait until the chain has made new blocks,',
+    `and write {"height":"HEIGHT","round":0,"step":0} to the file, with the chain's present height.`,
+    `Only for a new chain or a new key, delete ${recordOf(home, name)}.`,
+  ].join(' ')
+}
+
+/** A wrong path would protect nothing, so the replicas whose file was never seen are named. */
+export function unseenVoteNotes(home: Home): string[] {
+  return readDesiredSets(home)
+    .flatMap(({ replicas }) => replicas)
+    .flatMap(({ name, launch, care: { lastVote } }) =>
+      lastVote === undefined || readDocument(recordOf(home, name), voteSchema)
+        ? []
+        : `No vote of ${name} has been seen in ${pathOf(launch, lastVote)}: check \`lastVote\`.`,
+    )
+}
+
+export function forgetVote(home: Home, replica: string): void {
+  deleteOwn(recordOf(home, replica))
+}
+
+function pathOf({ container, dataDirectory }: Launch, file: string): string {
+  return container ? posix.resolve('/', container.dataPath, file) : join(dataDirectory, file)
+}
+
+async function readVote(launch: Launch, file: string): Promise<Vote | undefined> {
+  const { container } = launch
+  const path = pathOf(launch, file)
+  // `cp` needs no program in the image and no running container. It writes a tar archive, which has the text as it is.
+  const text = container
+    ? await askRuntimeLater(container.runtime, ['cp', `${container.name}:${path}`, '-'])
+    : ifReadable(() => readFileSync(path, 'utf8'))
+  const digitsOf = (field: string) => new RegExp(`"${field}"\\s*:\\s*"?(\\d+)`).exec(text ?? '')?.[1]
+  const [height, round = 0, step = 0] = ['height', 'round', 'step'].map(digitsOf)
+  return height === undefined ? undefined : { height: Number(height), round: Number(round), step: Number(step) }
+}
+
+function isOlder(vote: Vote, other: Vote): boolean {
+  return (vote.height - other.height || vote.round - other.round || vote.step - other.step) < 0
+}
+
+function inWords({ height, round, step }: Vote): string {
+  return `height ${height} (round ${round}, step ${step})`
+}

@@ -1,0 +1,54 @@
+import { describeError } from '@windlass/errors/describe-error'
+import type { Home } from '../files/home.ts'
+import { askRuntimeLater } from '../processes/container-runtime.ts'
+import { drainContainer, ownerLabel } from '../processes/containers.ts'
+import type { DesiredReplica, Launch } from '../state/desired-set.ts'
+import type { ReplicaStatus } from '../state/set-status.ts'
+import { forgetStop, recordStop } from '../state/stops.ts'
+import type { RunnerContext } from './runner-context.ts'
+
+/* Users of compose stop and start services with the engine. That counts as `windlass stop` and `start`. */
+
+/** The engine reports the stop, and the start of a restart, a moment after the container has ended. */
+const reportMs = 2_000
+
+/**
+ * Records a stop if the container of a compose service has ended by `docker stop` or `docker compose stop`. An engine that
+ * shuts down answers no more and forgets its events, so that is no stop.
+ */
+export async function recordOutsideStop(
+  { home, log }: RunnerContext,
+  { name, startedAtMs }: ReplicaStatus,
+  launch: Launch | undefined,
+): Promise<void> {
+  const container = launch?.container
+  if (container?.compose === undefined || container.runtime !== 'docker' || startedAtMs === null) return
+  const lastEvent = async (kinds: readonly string[], untilMs: number) => {
+    const filters = [`label=${ownerLabel}=${container.owner}`, ...kinds.map((kind) => `event=${kind}`)]
+    const span = [`--since=${new Date(startedAtMs).toISOString()}`, `--until=${new Date(untilMs).toISOString()}`]
+    const words = ['events', '--format={{.Action}}', ...span, ...filters.map((filter) => `--filter=${filter}`)]
+    return (await askRuntimeLater(container.runtime, words))?.split('\n').at(-1)
+  }
+  // A crash is not made to wait.
+  if (!(await lastEvent(['kill', 'stop'], Date.now()))) return
+  if ((await lastEvent(['stop', 'start'], Date.now() + reportMs)) !== 'stop') return
+  try {
+    recordStop(home, name)
+  } catch (error) {
+    log('cannot record stop', { replica: name, error: describeError(error) })
+  }
+}
+
+/** Ends the stop of a compose service whose container a user has started. It stops again, to start with all checks. */
+export async function followOutsideStart(
+  home: Home,
+  { name, launch: { container }, care }: DesiredReplica,
+): Promise<void> {
+  if (container?.compose === undefined) return
+  const running = await askRuntimeLater(container.runtime, [
+    'ps',
+    '--quiet',
+    `--filter=label=${ownerLabel}=${container.owner}`,
+  ])
+  if (running && (await drainContainer(container, care.stopGraceMs))) forgetStop(home, name)
+}

@@ -1,0 +1,25 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { scriptText } from '../script-text.ts'
+
+test('the guard starts a node only once its file has the highest vote, and then follows that file', async () => {
+  const cwd = mkdtempSync(join(tmpdir(), 'windlass-vote-'))
+  const vote = (height: number, step: number) =>
+    writeFileSync(join(cwd, 'vote'), JSON.stringify({ height: String(height), round: 1, step }, null, 2))
+  writeFileSync(join(cwd, 'record'), '9 1 3\n')
+  vote(9, 2)
+  const words = ['-c', scriptText('guard-last-vote'), 'guard', 'vote', 'record', 'cat', 'vote']
+  const guard = spawn('sh', words, { cwd, detached: true })
+  onTestFinished(() => {
+    process.kill(-Number(guard.pid), 'SIGKILL')
+    rmSync(cwd, { recursive: true })
+  })
+  expect(String(await once(guard.stderr, 'data'))).toContain('has voted at height 9')
+  vote(10, 1)
+  expect(String(await once(guard.stdout, 'data'))).toContain('"10"')
+  await expect.poll(() => readFileSync(join(cwd, 'record'), 'utf8')).toBe('10 1 1\n')
+})
