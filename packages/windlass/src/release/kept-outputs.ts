@@ -26,7 +26,7 @@ export function jobRunLine({ component, text, atMs }: JobRun): string {
   return `outputs of ${component} at ${new Date(atMs).toISOString()}: ${text.trim().replaceAll(/\s*\n\s*/g, ' ')}`
 }
 
-export function hasOutputs({ gates }: Workload): boolean {
+function hasOutputs({ gates }: Workload): boolean {
   return gates.some(({ kind }) => kind === 'job-outputs')
 }
 
