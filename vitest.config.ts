@@ -54,6 +54,8 @@ const onTwoCores = { maxWorkers: 3, maxConcurrency: 2 }
 
 // Tests, and the many processes that they start, compile each source only once.
 process.env.NODE_COMPILE_CACHE ??= join(import.meta.dirname, 'node_modules/.cache/compile')
+// Commands inherit this. Only the tests of the time of observation wait for it.
+process.env.WINDLASS_OBSERVE_SECONDS = '0'
 
 export default defineConfig({
   test: {

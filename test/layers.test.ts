@@ -53,6 +53,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'watch',
     'actions',
     'deploy',
+    'outcome',
     'findings',
     'releases',
     'run',

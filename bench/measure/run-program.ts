@@ -26,7 +26,7 @@ export async function runProgram(options: {
     const began = performance.now()
     const child = spawn(command, command === process.execPath ? ['--import', usageReporter, ...args] : args, {
       cwd: directory,
-      env: { ...process.env, NO_COLOR: '1', USAGE_REPORT: usageFile },
+      env: { ...process.env, NO_COLOR: '1', WINDLASS_OBSERVE_SECONDS: '0', USAGE_REPORT: usageFile },
       stdio: ['ignore', 'pipe', 'pipe'],
     })
     let stdout = ''

@@ -230,7 +230,8 @@ export interface ReleaseRow {
   readonly by: string
   readonly createdAtMs: number
   readonly tookMs?: number
-  /** Why it failed. */
+  readonly unverified?: readonly { readonly what: string; readonly command: string }[]
+  /** Why it failed, or what it has not verified. */
   readonly paragraph?: string | undefined
 }
 

@@ -74,6 +74,11 @@ export const timeoutsSchema = z
     readySeconds: secondsSchema.describe(
       'How long a component may take until its next replica is ready; 300 on Kubernetes, 90 on this machine',
     ),
+    observeSeconds: z
+      .number()
+      .min(0)
+      .optional()
+      .describe('How long a new replica must stay up before a release counts as verified; 20'),
     applySeconds: secondsSchema.describe(
       'How long applying one object may take; 100 on Kubernetes, 60 on this machine',
     ),

@@ -69,6 +69,8 @@ export interface ObservedReplica {
   readonly lastEnd?: { readonly atMs: number; readonly detail: string } | undefined
   /** The paths and volumes that held its data and have vanished. */
   readonly lostData?: readonly string[] | undefined
+  /** When it was last killed because it had not stopped in time, if the target knows that. */
+  readonly killedAtMs?: number | undefined
   /** Resident memory in bytes, if the target knows it. */
   readonly memoryBytes?: number | undefined
   /** Named ports as reachable from this host: `rpc` → `127.0.0.1:8546`. Empty if none is directly reachable. */

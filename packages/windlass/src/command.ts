@@ -28,6 +28,12 @@ export interface CommandContext {
   readonly format: 'text' | 'json'
   readonly terminal: Terminal
   readonly interruption: Interruption
+  /** The options `--observe` and `--strict`, and a signal that ends the time of observation early. */
+  readonly verification?: {
+    readonly observeSeconds?: number | undefined
+    readonly isStrict?: boolean | undefined
+    readonly cutShort?: AbortSignal | undefined
+  }
 }
 
 /** The result of a command. The caller prints it. */

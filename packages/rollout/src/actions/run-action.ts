@@ -3,7 +3,9 @@ import type { Observation } from '@windlass/target/observation'
 import type { LeaseLock } from '@windlass/target/target'
 import type { ProcedureOptions } from '../deploy/release-context.ts'
 import { collectEvidence } from '../findings/collect-evidence.ts'
+import { runVerified } from '../outcome/run-verified.ts'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
+import { withUnverified } from '../plan/unverified.ts'
 import {
   type Action,
   actionRecordName,
@@ -16,7 +18,6 @@ import { Journal } from '../releases/journal.ts'
 import type { Release } from '../releases/release.ts'
 import { withLock } from '../releases/with-lock.ts'
 import type { Failure, RolloutEvent } from '../run/rollout-event.ts'
-import { runPlan } from '../run/run-plan.ts'
 import { discardFilled } from '../run/volume-operations.ts'
 
 export type ActionContext = Omit<ProcedureOptions, 'environment'>
@@ -102,7 +103,8 @@ export async function runLockedAction(
     context.emit(event)
   }
   const journal = new Journal({ ...stored, clock, record: actionRecordName('journal', started.number) })
-  const ran = await runPlan({ ...context, plan, stage: 'action', lost, emit, journal })
+  const known = { release: expectedRelease(facts.releases), before: facts.observation }
+  const { ran, unverified } = await runVerified({ ...context, ...known, plan, stage: 'action', lost, emit, journal })
   lost.throwIfAborted()
   const state = ran.state === 'completed' ? 'done' : ran.state
   const explained =
@@ -110,7 +112,12 @@ export async function runLockedAction(
   if (failedFills.has(explained.failure?.code)) await discardFilled(plan, target, lost)
   const paragraph = state === 'done' ? await wanted.finding?.() : undefined
   const outcome = paragraph === undefined ? ({ status: state } as const) : ({ status: 'failed', paragraph } as const)
-  const action: Action = { ...explained, ...outcome, finishedAtMs: clock.nowMs() }
+  const action: Action = {
+    ...explained,
+    paragraph: withUnverified(explained.paragraph, unverified),
+    ...outcome,
+    finishedAtMs: clock.nowMs(),
+  }
   await writeAction(stored, action)
   return { state, plan, action }
 }

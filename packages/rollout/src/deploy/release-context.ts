@@ -3,6 +3,7 @@ import type { Rendered } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import type { ObservedChain } from '../findings/chain-findings.ts'
 import type { Evidence } from '../findings/collect-evidence.ts'
+import type { ObserveSettings } from '../outcome/run-verified.ts'
 import type { Clock } from '../plan/clock.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { KeptChain, Release } from '../releases/release.ts'
@@ -20,6 +21,7 @@ export interface ProcedureOptions {
   readonly holder: string
   readonly environment: string
   readonly deadlines?: Partial<Deadlines>
+  readonly observe?: ObserveSettings | undefined
 }
 
 /** {@link ProcedureOptions} while the lock is held. */

@@ -2,9 +2,11 @@ import { describeError } from '@windlass/errors/describe-error'
 import { collectEvidence, type Evidence } from '../findings/collect-evidence.ts'
 import { sentence } from '../findings/finding.ts'
 import { failureParagraph } from '../findings/paragraph.ts'
+import { runVerified } from '../outcome/run-verified.ts'
 import { isRemovedFirst } from '../plan/make-room.ts'
 import type { Operation } from '../plan/plan.ts'
 import { removalPhase } from '../plan/plan-removal.ts'
+import { withUnverified } from '../plan/unverified.ts'
 import { writeRelease } from '../releases/history.ts'
 import { Journal } from '../releases/journal.ts'
 import { type Release, recordName } from '../releases/release.ts'
@@ -37,7 +39,7 @@ export async function runRelease(run: ReleaseRun, timeoutMs: number | undefined)
   const isLast = ({ phase, resource }: Operation) =>
     phase === removalPhase && !isRemovedFirst(plan.intent, observed.get(resource))
   const removals = plan.operations.filter(isLast)
-  const ran = await runPlan({
+  const { ran, unverified } = await runVerified({
     ...part,
     // All that can start again does.
     onFailure: run.fallback?.isContinued ? 'go-on' : 'stop',
@@ -51,16 +53,27 @@ export async function runRelease(run: ReleaseRun, timeoutMs: number | undefined)
   if (result.state === 'failed') return recover({ ...run, emit, events, journal }, result.failure)
 
   const status = plan.ends === 'applied' ? 'applied' : 'deployed'
-  const ended: Release = { ...run.release, status, ...remarksOn(result.left) }
+  const ended: Release = {
+    ...run.release,
+    status,
+    paragraph: withUnverified(remarksOn(result.left).paragraph, unverified),
+  }
   const stored = { records: target.records, signal: lost }
   if (removals.length > 0) await writeRelease({ ...stored, release: { ...ended, finishedAtMs: clock.nowMs() } })
-  const remarks = await removeLast({ ...part, plan: { ...plan, warnings: [], operations: removals } })
+  const remarks = await removeLast({
+    ...part,
+    timedFromMs: clock.nowMs(),
+    plan: { ...plan, warnings: [], operations: removals },
+  })
   lost.throwIfAborted()
-  const release = await finishRelease(run, { ...ended, ...remarks })
+  const release = await finishRelease(run, {
+    ...ended,
+    paragraph: withUnverified(remarks.paragraph ?? ended.paragraph, unverified),
+  })
   // Only now: until its success is recorded, the release must be able to restore what it has adopted.
   const incomplete = status === 'deployed' ? await completeAdoption(target, release, lost) : undefined
   if (incomplete === undefined) return { state: status, plan, release }
-  const paragraph = [release.paragraph ?? [], incomplete].flat().join(' ')
+  const paragraph = [release.paragraph ?? [], incomplete].flat().join('\n')
   return { state: status, plan, release: { ...release, paragraph } }
 }
 

@@ -1,9 +1,11 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { Rendered } from '@windlass/target/resource'
+import { type ObserveSettings, runVerified } from '../outcome/run-verified.ts'
 import type { TargetContext } from '../plan/clock.ts'
 import type { Plan } from '../plan/plan.ts'
 import { planRelease } from '../plan/plan-release.ts'
 import { removalPhase } from '../plan/plan-removal.ts'
+import { type Unverified, withUnverified } from '../plan/unverified.ts'
 import {
   adoptedResources,
   expectedRelease,
@@ -15,7 +17,7 @@ import type { Release } from '../releases/release.ts'
 import { withLock } from '../releases/with-lock.ts'
 import type { Deadlines } from '../run/deadlines.ts'
 import type { Emit } from '../run/rollout-event.ts'
-import { type RunResult, runPlan } from '../run/run-plan.ts'
+import type { RunResult } from '../run/run-plan.ts'
 import { completeAdoption } from './complete-adoption.ts'
 import { removeLast } from './run-release.ts'
 
@@ -27,15 +29,31 @@ import { removeLast } from './run-release.ts'
  */
 export async function verifyRelease(
   options: VerifyOptions,
-): Promise<{ readonly release: Release; readonly result: RunResult }> {
+): Promise<{ readonly release: Release; readonly result: RunResult; readonly unverified: readonly Unverified[] }> {
   const { target, signal } = options
   const release = expectedRelease(await readRecentReleases({ records: target.records, signal }))
   if (!release)
     throw new CodedError('ROLLOUT_NO_RELEASE', 'No release runs here.', { hint: 'Start one with `windlass up`.' })
   const plan = planVerification(release.rendered)
-  const result = await runPlan({ ...options, plan, stage: 'verification' })
-  const isProven = release.status === 'applied' && result.state === 'completed'
-  return { release: isProven ? await settle(options, release) : release, result }
+  const before = await target.observe({ signal })
+  const { ran: result, unverified } = await runVerified({ ...options, plan, release, before, stage: 'verification' })
+  if (result.state !== 'completed') return { release, result, unverified }
+  const judged = { ...release, paragraph: withUnverified(release.paragraph, unverified) }
+  if (release.status === 'applied') return { release: await settle(options, judged), result, unverified }
+  // The verdict holds even if the user may only read, or another command has the lock.
+  if (release.status === 'deployed' && judged.paragraph !== release.paragraph)
+    await recordOutcome(options, judged).catch(() => undefined)
+  return { release, result, unverified }
+}
+
+/** Stores what is still not verified, unless another release runs by now. */
+function recordOutcome(options: VerifyOptions, release: Release): Promise<void> {
+  const task = async (signal: AbortSignal) => {
+    const stored = { records: options.target.records, signal }
+    const running = expectedRelease(await readRecentReleases(stored))
+    if (running?.createdAtMs === release.createdAtMs) await writeRelease({ ...stored, release })
+  }
+  return withLock({ ...options, task })
 }
 
 interface VerifyOptions extends TargetContext {
@@ -43,6 +61,7 @@ interface VerifyOptions extends TargetContext {
   /** Holder of the lock while the history is changed. */
   readonly holder: string
   readonly deadlines?: Partial<Deadlines>
+  readonly observe?: ObserveSettings | undefined
   /** Time limit for all gates together. */
   readonly timeoutMs?: number | undefined
 }
@@ -72,7 +91,7 @@ function settle(options: VerifyOptions, release: Release): Promise<Release> {
     lost.throwIfAborted()
     await completeAdoption(target, verified, lost)
     if (remarks.paragraph === undefined) return verified
-    const remarked = { ...verified, ...remarks }
+    const remarked = { ...verified, paragraph: [remarks.paragraph, verified.paragraph ?? []].flat().join('\n') }
     await writeRelease({ ...stored, release: remarked })
     return remarked
   }

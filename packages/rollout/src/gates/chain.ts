@@ -118,7 +118,8 @@ export function judgeChain(options: ChainJudgement): GateReport {
       return sync === undefined ? [] : [[node.ordinal, sync]]
     }),
   )
-  const facts = chainGateFacts(progress.latest, spec, [...syncs.values()].concat(progress.latest.uncompared ?? []))
+  const remarks = [...syncs.values()].concat(progress.latest.uncompared ?? [])
+  const facts = chainGateFacts(progress.latest, spec, remarks)
   const halt = spec.custom?.halt
   const resumes = halt !== undefined && (progress.bestHeight ?? 0) <= halt.height && progress.watchedMs < halt.resumeMs
   const stall = resumes ? undefined : findStall(progress, spec)
@@ -129,9 +130,13 @@ export function judgeChain(options: ChainJudgement): GateReport {
   if (scope.kind === 'network') return { ...judgeNetwork(progress, spec), facts }
   const worst = judgeNodes(options, stall !== undefined, syncs)
   if (worst.state !== 'pass') return { ...worst, facts }
-  if (syncs.size > 0) return { state: 'pass', reason: [...syncs.values()].join('; '), facts }
+  // An earlier step of a rolling update leaves the verdict to the last one, which judges all nodes.
+  const isLast = options.subjects.length === progress.latest.nodes.length
+  const unseen = isLast ? [...remarks, ...(stall ? [describeStall(stall)] : [])] : []
+  const unverified = unseen.length > 0 ? unseen.map((what) => ({ what, command: 'windlass verify' })) : undefined
+  if (syncs.size > 0) return { state: 'pass', reason: [...syncs.values()].join('; '), facts, unverified }
   const accepted = stall ? `, despite a stall: ${describeStall(stall)}` : ''
-  return { state: 'pass', reason: `one chain at height ${progress.bestHeight ?? 0}${accepted}`, facts }
+  return { state: 'pass', reason: `one chain at height ${progress.bestHeight ?? 0}${accepted}`, facts, unverified }
 }
 
 /** Whether a custom chain may stand still because it needs a node that was just replaced. Then that node is judged. */

@@ -15,8 +15,6 @@ function reportOf(state: GateReport['state'], reason: string): GateReport {
   return { state, reason, facts: { kind: 'duties', summary: reason } }
 }
 
-const unwaited = (why: string) => reportOf('pass', `could not wait for an attestation: ${why}`)
-
 /**
  * Passes once an attestation that was made after the gate began is in a block. If that cannot be waited for, it passes and
  * says so.
@@ -24,6 +22,10 @@ const unwaited = (why: string) => reportOf('pass', `could not wait for an attest
 export const validatorDuties: Gate<DutiesGateSpec> = async function* (context) {
   const { clock, signal, operation } = context
   const { gate: spec, component, stalledNetwork } = operation
+  const unwaited = (why: string): GateReport => ({
+    ...reportOf('pass', `could not wait for an attestation: ${why}`),
+    unverified: [{ what: `no attestation of ${component} was awaited: ${why}`, command: 'windlass health' }],
+  })
   if (stalledNetwork === 'accept') return yield unwaited('this release accepts a network without blocks')
   const startedMs = clock.nowMs()
   let first: { readonly epoch: number; readonly endMs: number } | undefined

@@ -1,4 +1,5 @@
 import type { Readiness } from '@windlass/target/observation'
+import type { Unverified } from '../plan/unverified.ts'
 
 /**
  * Verdict of a gate: `waiting` may still pass, `fail` will not get better by waiting, `unknown` means that the facts
@@ -44,6 +45,8 @@ export interface ChainNodeFact {
 }
 
 export interface GateReport extends Verdict {
+  /** What a verdict of `pass` does not cover. */
+  readonly unverified?: readonly Unverified[] | undefined
   /** Set while a volume or a machine is being created, which takes its own time. */
   readonly isProvisioning?: true
   /** Omitted if there is nothing to count. */

@@ -3,6 +3,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import type { Observation } from '@windlass/target/observation'
 import type { RecordStore } from '@windlass/target/target'
 import { z } from 'zod'
+import { type Unverified, unverifiedIn } from '../plan/unverified.ts'
 import {
   type JournalEntry,
   journalEntrySchema,
@@ -309,6 +310,8 @@ export interface ReleaseSummary {
   readonly by: string
   readonly createdAtMs: number
   readonly tookMs?: number
+  /** Omitted if there is nothing to list. */
+  readonly unverified?: readonly Unverified[]
 }
 
 /** `releases` is the whole history. */
@@ -316,7 +319,8 @@ export function releaseSummary(release: Release, releases: readonly Release[]): 
   const { number, by, createdAtMs, finishedAtMs } = release
   const summary = { number, status: shownStatus(release, releases), what: intentText(release), by, createdAtMs }
   const tookMs = finishedAtMs === undefined ? undefined : finishedAtMs - createdAtMs
-  return omitEmpty<ReleaseSummary>({ ...summary, tookMs })
+  const unverified = unverifiedIn(release.paragraph)
+  return omitEmpty<ReleaseSummary>({ ...summary, tookMs, unverified: unverified.length > 0 ? unverified : undefined })
 }
 
 /** The purpose of a release, in words. */

@@ -6,6 +6,7 @@ import type { AnyOperation, AnyOperationOf, RunnablePlan, VolumeOperation } from
 import { chainGateOf } from '../plan/chain-gate.ts'
 import type { Clock } from '../plan/clock.ts'
 import type { OperationOf } from '../plan/plan.ts'
+import type { Unverified } from '../plan/unverified.ts'
 import { type ReleaseNumbers, runAnyGate } from '../traffic/trial-gates.ts'
 import { drillBackup } from './drill-backup.ts'
 import { type ChangeOperation, changeWaits } from './operation-waits.ts'
@@ -25,6 +26,8 @@ export interface OperationContext {
   readonly abandonSignal: AbortSignal
   /** Receives the current finding, or the condition that is waited for. */
   readonly report: (progress: OperationProgress) => void
+  /** Receives what a gate has passed without seeing it. */
+  readonly onUnverified?: (unverified: Unverified) => void
 }
 
 export type OperationProgress = Verdict & Pick<GateReport, 'facts' | 'isProvisioning'>
@@ -245,7 +248,10 @@ async function passGate(
   const earlier = context.earlierNodes?.get(operation.resource)
   const gate = { target, clock, signal, numbers, earlier, rendered: plan.rendered, operation }
   for await (const report of runAnyGate(gate)) {
-    if (report.state === 'pass') return { state: 'done', report }
+    if (report.state === 'pass') {
+      for (const one of report.unverified ?? []) context.onUnverified?.(one)
+      return { state: 'done', report }
+    }
     context.report(report)
     const { state, reason: detail, excuse, condition } = report
     if (state === 'fail') return { state: 'failed', detail, excuse, condition: condition || undefined }

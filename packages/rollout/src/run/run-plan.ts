@@ -3,6 +3,7 @@ import type { Target } from '@windlass/target/target'
 import type { EarlierNodes } from '../gates/earlier-nodes.ts'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { type Clock, withDeadline } from '../plan/clock.ts'
+import type { Unverified } from '../plan/unverified.ts'
 import type { ReleaseNumbers } from '../traffic/trial-gates.ts'
 import { type Deadlines, deadlineMs, defaultDeadlines } from './deadlines.ts'
 import type { Emit, Failure, Stage } from './rollout-event.ts'
@@ -37,6 +38,9 @@ export interface RunPlanOptions {
   /** Start of that time limit; by default now. */
   readonly timedFromMs?: number
   readonly journal?: OperationJournal
+  /** Delays an operation. Its time limit starts afterwards. */
+  readonly hold?: (operation: AnyOperation, signal: AbortSignal) => Promise<void>
+  readonly onUnverified?: (unverified: Unverified) => void
 }
 
 export type RunResult =
@@ -183,6 +187,7 @@ class PlanRun {
 
   async #doWithinTime(operation: AnyOperation, halted: AbortSignal): Promise<Outcome> {
     const { plan, clock, emit, deadlines, lost = this.#never } = this.#options
+    if (this.#options.hold) await this.#options.hold(operation, halted)
     const covered = this.#coveredLater(operation)
     if (covered) return { state: 'skipped', reason: covered }
 

@@ -1,4 +1,5 @@
 import type { RecordStore } from '@windlass/target/target'
+import { unverifiedIn, withUnverified } from '../plan/unverified.ts'
 import type { Action } from '../releases/action-history.ts'
 import { readUsableReleases } from '../releases/history.ts'
 import { type Release, recordName, recordPrefixes } from '../releases/release.ts'
@@ -117,7 +118,7 @@ function summaryOf(release: Release): Release {
     description: null,
     rendered: { ...rendered, resources },
     operations: [],
-    paragraph: paragraph && firstLine(paragraph),
+    paragraph: paragraph && withUnverified(firstLine(paragraph), unverifiedIn(paragraph)),
     rollback: rollback && { ...rollback, operations: [] },
   }
 }

@@ -3,6 +3,7 @@ import type { CommandWords } from '../findings/advice.ts'
 import { findProblems, unseenParts } from '../findings/find-problems.ts'
 import { briefly } from '../findings/paragraph.ts'
 import type { ReleaseSnapshot } from '../findings/snapshot.ts'
+import { unverifiedIn, unverifiedLine } from '../plan/unverified.ts'
 import type { Action } from '../releases/action-history.ts'
 import { intentText } from '../releases/history.ts'
 import { addFigures, type FigureRows, figuresBetween } from './figures.ts'
@@ -177,12 +178,13 @@ export class Watch {
     if (finishedAtMs < this.state.sinceMs) return
     const isGood = status === 'deployed' || status === 'applied' || status === 'removed'
     const outcome = status === 'rolled-back' ? 'failed and was rolled back' : `is ${status}`
+    const unverified = unverifiedIn(paragraph).map(unverifiedLine)
     const next = isGood ? [] : [`Next: ${this.#options.words.windlass(`history ${number}`)}`]
     const event = {
       type: 'release',
       severity: isGood ? 'info' : 'warning',
-      title: `Release ${number} (${intentText(newest)}) ${outcome}.`,
-      text: [...(paragraph && !isGood ? [briefly(paragraph)] : []), `By ${by}.`, ...next].join('\n'),
+      title: `Release ${number} (${intentText(newest)}) ${outcome}${unverified.length > 0 ? ', but not verified' : ''}.`,
+      text: [...(paragraph && !isGood ? [briefly(paragraph)] : unverified), `By ${by}.`, ...next].join('\n'),
     } as const
     // The release that continues after a power loss is part of the message about that.
     const isBoot =

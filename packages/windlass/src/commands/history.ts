@@ -10,6 +10,7 @@ import {
   shownStatus,
 } from '@windlass/rollout/history'
 import type { Release } from '@windlass/rollout/release'
+import { unverifiedIn } from '@windlass/rollout/unverified'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { onEveryCluster } from '../release/every-cluster.ts'
 import { jointHistoryLines } from '../release/joint-history.ts'
@@ -81,7 +82,7 @@ async function historyOfTarget(
             ['RELEASE', 'STATUS', 'WHEN', 'TOOK', 'WHAT', 'BY'],
             ...rows.map((row) => [
               String(row.number),
-              row.status,
+              row.unverified ? `${row.status}, not verified` : row.status,
               new Date(row.createdAtMs).toISOString(),
               row.tookMs === undefined ? '-' : durationText(row.tookMs),
               row.what,
@@ -97,9 +98,9 @@ async function historyOfTarget(
 
 function actionTable(actions: readonly ActionSummary[], heading = 'ACTION'): readonly string[] {
   if (actions.length === 0) return []
-  const rows = actions.map(({ number, status, createdAtMs, finishedAtMs, what, by }) => [
+  const rows = actions.map(({ number, status, createdAtMs, finishedAtMs, what, by, paragraph }) => [
     String(number),
-    status,
+    unverifiedIn(paragraph).length > 0 ? `${status}, not verified` : status,
     new Date(createdAtMs).toISOString(),
     finishedAtMs === undefined ? '-' : durationText(finishedAtMs - createdAtMs),
     what,

@@ -1,10 +1,12 @@
 import { appliedRendered } from '@windlass/rollout/applied-rendered'
 import { planRestart } from '@windlass/rollout/plan-restart'
 import { runAction } from '@windlass/rollout/run-action'
+import { unverifiedIn } from '@windlass/rollout/unverified'
 import type { ObservedResource } from '@windlass/target/observation'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { undoneResult } from '../release/action-result.ts'
 import { keepingOutputs } from '../release/kept-outputs.ts'
+import { withOutcome } from '../release/outcome.ts'
 import { procedureOf } from '../release/procedure.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 import { chooseReporter } from '../reporters/choose-reporter.ts'
@@ -36,7 +38,10 @@ export async function restart(options: RestartFlags, context: CommandContext): P
     restarted.length === 0
       ? ['Nothing is running.', ...result.plan.warnings].join(' ')
       : `restarted ${restarted.join(', ')}`
-  return undoneResult(result, target) ?? done({ target: target.description, restarted }, [summary])
+  const unverified = 'action' in result ? unverifiedIn(result.action.paragraph) : []
+  return (
+    undoneResult(result, target) ?? withOutcome(done({ target: target.description, restarted }, [summary]), unverified)
+  )
 }
 
 /** The component or replica that `name` means. In a cluster, `node-1` also names the pod `STACK-node-1`. */

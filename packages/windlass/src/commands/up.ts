@@ -1,5 +1,6 @@
 import { resolve } from 'node:path'
 import type { CodedError } from '@windlass/errors/coded-error'
+import { unverifiedIn } from '@windlass/rollout/unverified'
 import type { Stack } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
 import { errorLines } from '../error-report.ts'
@@ -68,10 +69,12 @@ export async function up(flags: UpFlags, context: CommandContext): Promise<Comma
   let outcome = deployResult(result, target)
   if (result.state === 'unchanged') {
     const { exitCode: code, data, lines } = await verifyRunning(target, context)
+    const { outcome: verdict, unverified } = Object(data)
     outcome = {
       exitCode: code,
-      data: code === exitCode.done ? outcome.data : data,
-      lines: [...outcome.lines, ...lines],
+      data: code === exitCode.done ? { ...Object(outcome.data), outcome: verdict, unverified } : data,
+      // The verification replaces what the release had left open.
+      lines: [...outcome.lines.filter((line) => unverifiedIn(line).length === 0), ...lines],
     }
   }
   if (outcome.exitCode === exitCode.done) {
@@ -98,7 +101,9 @@ export async function up(flags: UpFlags, context: CommandContext): Promise<Comma
     if (hasPage) terminal.stdout.write(`${[...outcome.lines, `dashboard: ${(await page()).url}`].join('\n')}\n`)
     while ((await showUntilChanged(target, context, untilChanged)) === 'changed') {
       untilChanged = await watchCode()
-      terminal.stdout.write(`${(await deployChanges({ ...options, file }, target, context)).join('\n')}\n`)
+      using edit = nextEdit(await watchCode())
+      const watched = { ...context, verification: { ...context.verification, cutShort: edit.signal } }
+      terminal.stdout.write(`${(await deployChanges({ ...options, file }, target, watched)).join('\n')}\n`)
     }
     if (!interruption.drain.aborted) return { ...outcome, lines: ['another command has stopped the release'] }
   }
@@ -142,6 +147,19 @@ async function showUntilChanged(
     await watching
   }
   return isChanged && !interruption.drain.aborted ? 'changed' : 'ended'
+}
+
+/** A signal that aborts at the next edit. The files are watched until it is disposed of. */
+function nextEdit(
+  untilChanged: ((signal: AbortSignal) => Promise<void>) | undefined,
+): Disposable & { readonly signal: AbortSignal } {
+  const edited = new AbortController()
+  // If the files cannot be watched, the status that follows the deploy says so.
+  untilChanged?.(edited.signal).then(
+    () => edited.abort(),
+    () => undefined,
+  )
+  return { signal: edited.signal, [Symbol.dispose]: () => edited.abort() }
 }
 
 /** Deploys what has changed on disk. A file that is being edited may be wrong for a moment. */

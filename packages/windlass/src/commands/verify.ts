@@ -2,6 +2,7 @@ import { systemClock } from '@windlass/rollout/clock'
 import { verifyRelease } from '@windlass/rollout/verify-release'
 import { type CommandContext, type CommandResult, done, exitCode } from '../command.ts'
 import { heldPodsOf, passedLine } from '../release/held-pods.ts'
+import { withOutcome } from '../release/outcome.ts'
 import { procedureOf } from '../release/procedure.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 import { chooseReporter } from '../reporters/choose-reporter.ts'
@@ -27,7 +28,10 @@ export async function verifyRunning(
 ): Promise<CommandResult> {
   using reporter = await chooseReporter(context)
   const startedMs = systemClock.nowMs()
-  const { release, result } = await verifyRelease({ ...procedureOf('verify', target, context, reporter), timeoutMs })
+  const { release, result, unverified } = await verifyRelease({
+    ...procedureOf('verify', target, context, reporter),
+    timeoutMs,
+  })
   const { number } = release
   const data = { target: target.description, release: number, ...result }
   const took = durationText(systemClock.nowMs() - startedMs)
@@ -35,7 +39,7 @@ export async function verifyRunning(
     case 'completed': {
       const held = await heldPodsOf(release.rendered, target, context.interruption.drain)
       const line = passedLine(`release ${number} runs on ${target.description}`, took, held)
-      return done({ ...data, heldPods: held.length > 0 ? held : undefined }, [line])
+      return withOutcome(done({ ...data, heldPods: held.length > 0 ? held : undefined }, [line]), unverified)
     }
     case 'interrupted':
       return { exitCode: exitCode.interrupted, data, lines: [`the verification of release ${number} was interrupted`] }
@@ -43,7 +47,7 @@ export async function verifyRunning(
       const { component, detail } = result.failure
       const reason = component === undefined ? detail : `${component}: ${detail}`
       const lines = [`release ${number} does not pass its gates; nothing was changed: ${reason}`]
-      return { exitCode: exitCode.failed, data, lines }
+      return withOutcome({ exitCode: exitCode.failed, data, lines })
     }
   }
 }

@@ -9,6 +9,7 @@ import {
   running,
   seconds,
   trueOrFalse,
+  verifying,
   wholeNumber,
 } from './shared-options.ts'
 
@@ -19,7 +20,7 @@ export function addChangingCommands(program: Command, run: Run): void {
     .description('show what a deploy would change, without changing anything')
     .action(run(async () => onEveryCluster((await import('../commands/deploy.ts')).plan)))
 
-  forcing(choosing(deploying(program.command('deploy'))))
+  verifying(forcing(choosing(deploying(program.command('deploy')))))
     .description('deploy a stack: plan, apply, verify, and roll back on failure')
     .option('--dry-run', 'only show the plan', false)
     .option('--build-only', 'only build and push the images that the registry lacks', false)
@@ -30,7 +31,7 @@ export function addChangingCommands(program: Command, run: Run): void {
     .option('--timeout <seconds>', 'time limit for the deploy', seconds)
     .action(run(async () => (await import('../commands/deploy-clusters.ts')).deployClusters))
 
-  deploying(program.command('up'))
+  verifying(deploying(program.command('up')))
     .description('deploy on this machine and show the status until Ctrl-C stops it')
     .option('--yes', 'take over running containers of compose without asking', false)
     .option('-d, --detach', 'return after the deploy and leave it running', false)
@@ -42,7 +43,7 @@ export function addChangingCommands(program: Command, run: Run): void {
     .option('--timeout <seconds>', 'time limit for the deploy', seconds)
     .action(run(async () => (await import('../commands/up.ts')).up))
 
-  running(program.command('restart'))
+  verifying(running(program.command('restart')))
     .argument('[component]', 'only this component, or one replica of it: node, node-0')
     .option('--dry-run', 'only show the plan', false)
     .option('--accept-quorum-loss', 'stop a node even if too few others serve', false)
@@ -66,7 +67,7 @@ export function addChangingCommands(program: Command, run: Run): void {
 
   const set = program.command('set').description('change one setting of the last release in a new release')
   const setting = (command: Command): Command =>
-    forcing(running(command))
+    verifying(forcing(running(command)))
       .option('--write <file>', 'also write the change to this stack file')
       .option('--dry-run', 'only show the plan', false)
       .option('--no-rollback', 'do not roll back a failed release')
@@ -82,7 +83,7 @@ export function addChangingCommands(program: Command, run: Run): void {
       .description('set the number of replicas of a component')
       .action(run(async () => (await import('../commands/set.ts')).setReplicas))
 
-  forcing(riskingConsensus(running(program.command('rollback'))))
+  verifying(forcing(riskingConsensus(running(program.command('rollback')))))
     .argument('[release]', 'release number to roll back to (default: the last good one)', wholeNumber)
     .option('--dry-run', 'only show the plan', false)
     .option('--restore', 'also restore the backups from before later migrations; newer data is set aside', false)

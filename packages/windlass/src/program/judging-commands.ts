@@ -11,6 +11,7 @@ import {
   type Run,
   running,
   seconds,
+  verifying,
 } from './shared-options.ts'
 
 /** Commands that assess the running release and recommend what to do. */
@@ -21,7 +22,7 @@ export function addJudgingCommands(program: Command, run: Run): void {
     .description('explain what is wrong, the likely cause, and what to do')
     .action(run(async () => onEveryCluster((await import('../commands/diagnose.ts')).diagnose)))
 
-  running(program.command('verify'))
+  verifying(running(program.command('verify')))
     .option('--timeout <seconds>', 'time limit for all gates together', seconds)
     .description('verify the running release: run all of its gates again')
     .action(run(async () => onEveryCluster((await import('../commands/verify.ts')).verify, { apart: exitCode.failed })))

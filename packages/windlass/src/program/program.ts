@@ -5,6 +5,7 @@ import manifest from '../../package.json' with { type: 'json' }
 import { type CommandContext, type CommandResult, type ExitCode, exitCode } from '../command.ts'
 import { errorLines, exitCodeOf } from '../error-report.ts'
 import { listenForInterruption } from '../interruption.ts'
+import { commandWords } from '../release/command-words.ts'
 import { fitLines } from '../reporters/text-layout.ts'
 import { fullDisk } from '../target/full-disk.ts'
 import { findHome, unwritableHome } from '../target/home.ts'
@@ -14,6 +15,7 @@ import { addChangingCommands } from './changing-commands.ts'
 import { showDailyCommands } from './daily-help.ts'
 import { addDescribingCommands } from './describing-commands.ts'
 import { addDetectorCommands } from './detector-commands.ts'
+import { finalResult } from './final-result.ts'
 import { addJudgingCommands } from './judging-commands.ts'
 import { addNodeCommands } from './node-commands.ts'
 import type { Run } from './shared-options.ts'
@@ -67,13 +69,19 @@ export function createProgram(host: NodeJS.Process): { run(): Promise<ExitCode> 
         format: global.json ? 'json' : 'text',
         terminal: processTerminal({ color: global.color, streams: host }),
         interruption,
+        verification: { observeSeconds: options.observe, isStrict: options.strict },
       }
       // An environment is one of a stack file.
       if (options.env !== undefined && command.options.some(({ long }) => long === '--file'))
         options.file ??= (await import('../release/stack-file.ts')).stackFileHere(context)
       // Exit only after the other listeners have stopped the processes that would be left behind.
       interruption.force.addEventListener('abort', () => setImmediate(() => host.exit(exitCode.interrupted)))
-      code = await runCommand(context, async () => (await load())(options, context))
+      code = await runCommand(context, async () => {
+        const result = await (await load())(options, context)
+        return finalResult(result, options.strict === true, (words) =>
+          commandWords(options, undefined, context).windlass(words),
+        )
+      })
     }
 
   addDescribingCommands(program, run)

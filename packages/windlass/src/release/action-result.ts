@@ -3,6 +3,7 @@ import type { RunnablePlan } from '@windlass/rollout/action-operation'
 import type { ActionResult } from '@windlass/rollout/run-action'
 import { type CommandResult, done, exitCode } from '../command.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
+import { withOutcome } from './outcome.ts'
 
 /** The result of a command whose action was only planned, or did not succeed; `undefined` if it is done. */
 export function undoneResult(
@@ -25,11 +26,11 @@ export function undoneResult(
     }
     case 'failed': {
       const { number, what, release, failure, paragraph = '' } = result.action
-      return {
+      return withOutcome({
         exitCode: exitCode.failed,
         data: { ...data, release, action: number, failure, paragraph },
         lines: [`\`${what}\` failed`, '', paragraph, '', `evidence: windlass history --action ${number} --json`],
-      }
+      })
     }
   }
 }

@@ -2,10 +2,12 @@ import { adoptionInWords, describePlan, type PlanDescription } from '@windlass/r
 import { shortenedChange } from '@windlass/rollout/field-difference'
 import type { FieldChange } from '@windlass/rollout/plan'
 import type { DeployResult } from '@windlass/rollout/release-context'
+import { unverifiedIn, withUnverified } from '@windlass/rollout/unverified'
 import { type CommandResult, type ExitCode, exitCode } from '../command.ts'
 import { durationText } from '../reporters/duration-text.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 import { passedLine } from './held-pods.ts'
+import { withOutcome } from './outcome.ts'
 
 const exitCodes: Readonly<Record<DeployResult['state'], ExitCode>> = {
   planned: exitCode.done,
@@ -23,7 +25,7 @@ export function deployResult(
   result: DeployResult,
   target: Pick<OpenedTarget, 'description' | 'apiRequests'>,
 ): CommandResult {
-  return {
+  const shown = {
     exitCode:
       result.state === 'planned' && result.plan.obstacles.length > 0 ? exitCode.failed : exitCodes[result.state],
     data: {
@@ -36,6 +38,10 @@ export function deployResult(
     },
     lines: resultLines(result, target.description),
   }
+  if (result.state === 'planned') return shown
+  if (result.state !== 'applied') return withOutcome(shown, unverifiedIn(result.release.paragraph))
+  // Its lines say this already.
+  return { ...withOutcome(shown, [{ what: 'no gate was awaited', command: 'windlass verify' }]), lines: shown.lines }
 }
 
 function releaseData(result: DeployResult): object {
@@ -54,7 +60,8 @@ function resultLines(result: DeployResult, target: string): readonly string[] {
         ...result.plan.warnings.map((warning) => `warning: ${warning}`),
       ]
     case 'deployed': {
-      const { number, intent, paragraph, createdAtMs, finishedAtMs = createdAtMs } = result.release
+      const { number, intent, createdAtMs, finishedAtMs = createdAtMs } = result.release
+      const paragraph = withUnverified(result.release.paragraph, [])
       const took = durationText(finishedAtMs - createdAtMs)
       const like = intent.kind === 'rollback' ? `, the same as release ${intent.to}` : ''
       const { adoption } = describePlan(result.plan)

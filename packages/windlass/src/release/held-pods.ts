@@ -1,22 +1,15 @@
+import { heldPodsIn } from '@windlass/rollout/unused-changes'
 import type { Rendered } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 
-/**
- * The pods of manifests and charts that run an earlier template, as with the update strategy `OnDelete`. They pass the gates,
- * which thereby say nothing about the template of the release.
- */
+/** Observes the pods that keep an earlier template: see {@link heldPodsIn}. */
 export async function heldPodsOf(
-  { resources, workloads }: Rendered,
+  rendered: Rendered,
   target: Pick<Target, 'observe'>,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const ids = new Set(resources.map(({ id }) => id).filter((id) => id.startsWith('apps/v1/')))
-  for (const { resource } of workloads) ids.delete(resource)
-  if (ids.size === 0) return []
-  const observation = await target.observe({ signal })
-  return observation.resources
-    .filter(({ id }) => ids.has(id))
-    .flatMap(({ digest, replicas }) => replicas.filter((replica) => replica.digest !== digest).map(({ name }) => name))
+  const hasPods = rendered.resources.some(({ id }) => id.startsWith('apps/v1/'))
+  return hasPods ? heldPodsIn(rendered, await target.observe({ signal })) : []
 }
 
 export function heldPodsInWords(pods: readonly string[]): string {

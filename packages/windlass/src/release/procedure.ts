@@ -1,6 +1,6 @@
 import { hostname, userInfo } from 'node:os'
 import { systemClock } from '@windlass/rollout/clock'
-import type { CommandContext } from '../command.ts'
+import { type CommandContext, usageError } from '../command.ts'
 import type { RolloutReporter } from '../reporters/rollout-reporter.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 
@@ -11,9 +11,28 @@ import type { OpenedTarget } from '../target/opened-target.ts'
 export function procedureOf(
   command: string,
   target: OpenedTarget,
-  { interruption }: CommandContext,
+  context: CommandContext,
   { emit }: Pick<RolloutReporter, 'emit'>,
 ) {
   const holder = `windlass ${command} by ${userInfo().username} on ${hostname()} (process ${process.pid})`
-  return { target, clock: systemClock, signal: interruption.drain, emit, holder, deadlines: target.deadlines }
+  const { observeSeconds, isStrict, cutShort } = context.verification ?? {}
+  const observe = {
+    defaultMs: defaultObserveSeconds(context) * 1_000,
+    chosenMs: observeSeconds === undefined ? undefined : observeSeconds * 1_000,
+    isRequired: isStrict || observeSeconds !== undefined,
+    // Nothing serves between the steps of a failover.
+    urgent: command === 'failover' ? 'a failover' : undefined,
+    cutShort,
+  }
+  const signal = context.interruption.drain
+  return { target, clock: systemClock, signal, emit, holder, deadlines: target.deadlines, observe }
+}
+
+function defaultObserveSeconds({ environment }: CommandContext): number {
+  const text = environment.WINDLASS_OBSERVE_SECONDS || '20'
+  if (/^\d+$/.test(text)) return Number(text)
+  throw usageError(
+    `WINDLASS_OBSERVE_SECONDS is \`${text}\`, which is not a whole number.`,
+    'Set it to a number of seconds, or unset it.',
+  )
 }

@@ -73,6 +73,8 @@ function addOperation(phase: PhaseView, event: OperationEvent): void {
   if ('facts' in event && event.facts) component.facts.set(event.facts.kind, event.facts)
   switch (event.type) {
     case 'operation-started':
+      // The time of observation follows after all phases, and opens them again.
+      if (phase.state === 'done') phase.state = 'running'
       component.running.add(event.operation)
       component.state = 'running'
       component.doing = event.reason
@@ -83,6 +85,7 @@ function addOperation(phase: PhaseView, event: OperationEvent): void {
     case 'operation-finished':
       component.running.delete(event.operation)
       if (component.running.size === 0) end(component, 'done')
+      if (phase.state === 'running' && phase.tookMs !== undefined && isIdle(phase)) phase.state = 'done'
       return
     default:
       component.running.delete(event.operation)
@@ -96,4 +99,8 @@ function addOperation(phase: PhaseView, event: OperationEvent): void {
 /** What has failed stays failed, whatever ends afterwards. */
 function end(view: ComponentView | PhaseView, state: ViewState): void {
   if (view.state !== 'failed') view.state = state
+}
+
+function isIdle({ components }: PhaseView): boolean {
+  return components.values().every(({ running }) => running.size === 0)
 }

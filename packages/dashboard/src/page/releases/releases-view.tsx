@@ -73,7 +73,7 @@ const tones: Readonly<Record<string, Tone>> = {
 
 /** One release of the timeline: what, who, when, how long, and the button that goes back to it. */
 function ReleaseItem({ release, isRunning }: { readonly release: ReleaseRow; readonly isRunning: boolean }) {
-  const { number, status, what, by, createdAtMs, tookMs, paragraph } = release
+  const { number, status, what, by, createdAtMs, tookMs, paragraph, unverified } = release
   const canReturn = !isRunning && (status === 'superseded' || status === 'deployed')
   return (
     <li>
@@ -85,7 +85,8 @@ function ReleaseItem({ release, isRunning }: { readonly release: ReleaseRow; rea
           </a>{' '}
           <span class="text">{what}</span>{' '}
           <span class="faint">
-            {status.replace('-', ' ')} · <Ago atMs={createdAtMs} />
+            {status.replace('-', ' ')}
+            {unverified && ', not verified'} · <Ago atMs={createdAtMs} />
             {tookMs !== undefined && ` · took ${durationText(tookMs)}`}
           </span>
         </p>

@@ -1,0 +1,123 @@
+import type { Observation, ObservedReplica } from '@windlass/target/observation'
+import type { Rendered } from '@windlass/target/resource'
+import type { AnyOperation } from '../plan/action-operation.ts'
+import type { OperationOf } from '../plan/plan.ts'
+import type { Failure } from '../run/rollout-event.ts'
+
+/** A replica that has passed its readiness gate, and now has to stay up. */
+export interface NewReplica {
+  readonly gate: OperationOf<'gate'>
+  /** Its state when the gate passed. */
+  readonly first: ObservedReplica
+  /** Start and end of the time in which it was seen to be ready. */
+  fromMs: number
+  toMs: number
+  /** Until then, another step of the plan may be the reason why it is not ready. */
+  excusedUntilMs: number
+}
+
+/** Time in which a replica must be ready again after the plan has replaced one of its peers, or a service that it calls. */
+const recoveryMs = 30_000
+const finishedReasons = /^(Completed|Succeeded)$/
+const crashReasons = /^(BackOff|CrashLoop|OOMKilled|Restarting)$/
+
+/** Whether a replica has been running without interruption since an earlier observation. */
+export function ranAt({ resources }: Observation, { name, readiness }: ObservedReplica): boolean {
+  const earlier = resources.flatMap(({ replicas }) => replicas).find((replica) => replica.name === name)
+  return earlier?.readiness.sinceMs === readiness.sinceMs
+}
+
+/**
+ * Remembers the replicas that a plan has started, and judges them at every observation until the plan has ended.
+ *
+ * A crash is always a failure. So is lost readiness, unless the plan is at work on something that the replica may depend on.
+ * In that case its time starts again.
+ */
+export class NewReplicas {
+  readonly #rendered: Rendered
+  readonly #before: Observation
+  readonly #observeMs: number
+  readonly #byName = new Map<string, NewReplica>()
+
+  constructor(rendered: Rendered, before: Observation, observeMs: number) {
+    this.#rendered = rendered
+    this.#before = before
+    this.#observeMs = observeMs
+  }
+
+  /** The replicas in the order in which they became ready. */
+  get all(): readonly NewReplica[] {
+    return [...this.#byName.values()]
+  }
+
+  /** The time for which a replica still has to be seen ready. */
+  leftMs({ fromMs, toMs }: NewReplica): number {
+    return Math.max(0, fromMs + this.#observeMs - toMs)
+  }
+
+  /** Adds the replicas of a readiness gate that has passed, except for jobs and for those that have run long enough. */
+  add(gate: OperationOf<'gate'>, { resources }: Observation, nowMs: number): void {
+    if (this.#rollingOf(gate) === 'once' || gate.resource.startsWith('batch/')) return
+    for (const first of resources.find(({ id }) => id === gate.resource)?.replicas ?? []) {
+      const { name, ordinal, readiness } = first
+      const isInScope = gate.scope.kind !== 'replicas' || gate.scope.ordinals.includes(ordinal)
+      const isOlder = ranAt(this.#before, first)
+      const hasPassed = readiness.state === 'ready' || (!isOlder && crashReasons.test(readiness.reason))
+      if (!isInScope || !hasPassed || finishedReasons.test(readiness.reason) || this.#byName.has(name)) continue
+      const fromMs = isOlder ? Math.min(nowMs, readiness.sinceMs) : nowMs
+      const replica = { gate, first, fromMs, toMs: nowMs, excusedUntilMs: 0 }
+      if (this.leftMs(replica) > 0) this.#byName.set(name, replica)
+    }
+  }
+
+  /** Forgets the replicas that an operation stops on purpose. */
+  forget(operation: AnyOperation): void {
+    for (const [name, { gate, first }] of this.#byName) {
+      if (operation.kind === 'gate' || operation.resource !== gate.resource) continue
+      if (operation.kind === 'restart-replica' && operation.name !== name) continue
+      if (operation.kind === 'replace-replica' && operation.ordinal !== first.ordinal) continue
+      this.#byName.delete(name)
+    }
+  }
+
+  /** Returns the failure of the first replica that has not stayed up. `running` are the operations in progress. */
+  judge({ resources }: Observation, running: readonly AnyOperation[], nowMs: number): Failure | undefined {
+    for (const [name, known] of this.#byName) {
+      const { gate, first } = known
+      const hasPeers = this.#rollingOf(gate) === 'one-at-a-time' || this.#rollingOf(gate) === 'in-turn'
+      if (running.some(({ resource }) => hasPeers || resource !== gate.resource))
+        known.excusedUntilMs = nowMs + recoveryMs
+      const replica = resources.find(({ id }) => id === gate.resource)?.replicas.find((one) => one.name === name)
+      // An autoscaler or a person may have taken it away. Its time then never passes, so it is reported as not verified.
+      if (!replica || replica.readiness.reason === 'Terminating' || replica.readiness.state === 'unknown') continue
+      const { state } = replica.readiness
+      const isDown = state === 'failed' || (state !== 'ready' && nowMs >= known.excusedUntilMs)
+      if (isDown || replica.restarts > first.restarts) return failureOf(known, replica, nowMs)
+      if (state !== 'ready') known.fromMs = nowMs
+      known.toMs = nowMs
+    }
+    return undefined
+  }
+
+  #rollingOf({ resource }: AnyOperation) {
+    return this.#rendered.workloads.find((workload) => workload.resource === resource)?.rolling.kind
+  }
+}
+
+function failureOf({ gate, first }: NewReplica, replica: ObservedReplica, atMs: number): Failure {
+  const { name, ordinal, restarts, readiness, lastEnd } = replica
+  const what =
+    restarts > first.restarts
+      ? `it ${lastEnd?.detail ?? 'was started again'}`
+      : `it is no longer ready (${readiness.reason}): ${readiness.detail}`
+  return {
+    operation: gate.id,
+    component: gate.component,
+    resource: gate.resource,
+    ordinals: [ordinal],
+    cause: 'gate-failed',
+    detail: `${name} did not stay up: ${what}`,
+    hint: 'It was ready at first, but a new version must stay up for `timeouts.observeSeconds`.',
+    atMs,
+  }
+}

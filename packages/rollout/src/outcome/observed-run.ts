@@ -1,0 +1,205 @@
+import { describeError } from '@windlass/errors/describe-error'
+import type { Observation } from '@windlass/target/observation'
+import type { AnyOperation } from '../plan/action-operation.ts'
+import { chainGateOf } from '../plan/chain-gate.ts'
+import { withDeadline } from '../plan/clock.ts'
+import type { Unverified } from '../plan/unverified.ts'
+import { deadlineMs, defaultDeadlines } from '../run/deadlines.ts'
+import type { Failure, RolloutEvent } from '../run/rollout-event.ts'
+import { runOperation } from '../run/run-operation.ts'
+import { type RunPlanOptions, type RunResult, runPlan } from '../run/run-plan.ts'
+import { type NewReplica, NewReplicas } from './new-replicas.ts'
+
+interface ObservedRunOptions extends RunPlanOptions {
+  readonly before: Observation
+  readonly observeMs: number
+  /** Ends the waiting without a failure. */
+  readonly cutShort: AbortSignal | undefined
+  readonly onUnverified: (unverified: Unverified) => void
+}
+
+const lookMs = 500
+/** A replica whose state stays unreadable for this long is no longer waited for. */
+const unreadableMs = 30_000
+
+/**
+ * Runs a plan while it observes the replicas that the plan has started. Their times overlap with the rest of the plan. The run
+ * only waits before the second node of a chain is replaced, and at its end.
+ */
+export class ObservedRun {
+  readonly #options: ObservedRunOptions
+  readonly #replicas: NewReplicas
+  readonly #running = new Set<AnyOperation>()
+  readonly #ended = new AbortController()
+  readonly #signal: AbortSignal
+  /** Observations are judged one after the other. */
+  #looked: Promise<void> = Promise.resolve()
+  #failure: Failure | undefined
+
+  constructor(options: ObservedRunOptions) {
+    const { plan, before, observeMs, signal, lost = signal } = options
+    this.#options = options
+    this.#replicas = new NewReplicas(plan.rendered, before, observeMs)
+    this.#signal = AbortSignal.any([signal, lost, this.#ended.signal])
+  }
+
+  async run(): Promise<RunResult> {
+    const { plan, timeoutMs, observeMs } = this.#options
+    const chains = plan.rendered.workloads.filter(chainGateOf).length
+    this.#keepLooking().catch(() => undefined)
+    try {
+      const ran = await runPlan({
+        ...this.#options,
+        // The waits for first nodes do not count against the time limit.
+        timeoutMs: timeoutMs && timeoutMs + chains * observeMs,
+        signal: this.#signal,
+        emit: (event) => this.#follow(event),
+        hold: (operation, signal) => this.#hold(operation, signal),
+      })
+      if (ran.state === 'failed') return ran
+      if (ran.state === 'completed') await this.#finish()
+      if (this.#failure === undefined) return ran
+    } catch (error) {
+      if (!this.#signal.aborted) throw error
+    } finally {
+      this.#ended.abort()
+    }
+    return this.#failure ? { state: 'failed', failure: this.#failure } : { state: 'interrupted' }
+  }
+
+  #follow(event: RolloutEvent): void {
+    const { plan, emit } = this.#options
+    emit(event.type === 'operation-stopped' && this.#failure ? { ...event, detail: 'the release has failed' } : event)
+    if (event.type !== 'operation-finished' && event.type !== 'operation-failed') return
+    const operation = plan.operations.find(({ id }) => id === event.operation)
+    if (operation) this.#running.delete(operation)
+    if (event.type === 'operation-finished' && operation?.kind === 'gate' && operation.gate.kind === 'replicas-ready')
+      void this.#look(operation)
+  }
+
+  async #hold(operation: AnyOperation, signal: AbortSignal): Promise<void> {
+    const { kind, resource } = operation
+    if (kind !== 'gate') await this.#looked
+    this.#replicas.forget(operation)
+    const workload = this.#options.plan.rendered.workloads.find((one) => one.resource === resource)
+    const first = this.#replicas.all.find(({ gate }) => gate.resource === resource)
+    if (first && chainGateOf(workload) && (kind === 'replace-replica' || kind === 'restart-replica'))
+      await this.#waitFor([first], operation, signal)
+    signal.throwIfAborted()
+    this.#running.add(operation)
+  }
+
+  async #keepLooking(): Promise<void> {
+    for (;;) {
+      await this.#options.clock.sleep({ ms: lookMs, signal: this.#signal })
+      if (this.#replicas.all.length > 0) await this.#look()
+    }
+  }
+
+  /** Judges the known replicas, and those of a gate that has just `passed`. */
+  #look(passed?: NewReplica['gate']): Promise<void> {
+    const { target, clock, onUnverified } = this.#options
+    this.#looked = this.#looked.then(async () => {
+      try {
+        const observation = await target.observe({ signal: this.#signal })
+        if (passed) this.#replicas.add(passed, observation, clock.nowMs())
+        const failure = this.#replicas.judge(observation, [...this.#running], clock.nowMs())
+        if (failure) this.#fail(failure)
+      } catch (error) {
+        const what = `${passed?.component} could not be observed: ${describeError(error).message}`
+        if (passed) onUnverified({ what, command: 'windlass verify' })
+      }
+    })
+    return this.#looked
+  }
+
+  #fail(failure: Failure): void {
+    if (this.#signal.aborted) return
+    this.#failure = failure
+    const gate = this.#options.plan.operations.find(({ id }) => id === failure.operation)
+    if (gate) this.#options.emit({ type: 'operation-failed', ...this.#event(gate), tookMs: 0, failure })
+    this.#ended.abort()
+  }
+
+  /** Waits until the replicas have had their time, and reports that as the progress of `operation`. */
+  async #waitFor(replicas: readonly NewReplica[], operation: AnyOperation, signal: AbortSignal): Promise<void> {
+    const { clock, emit, cutShort } = this.#options
+    while (!cutShort?.aborted) {
+      const open = replicas.filter((one) => this.#replicas.leftMs(one) > 0 && clock.nowMs() - one.toMs < unreadableMs)
+      if (open.length === 0) return
+      const seconds = Math.ceil(Math.max(...open.map((one) => this.#replicas.leftMs(one))) / 1000)
+      const reason = `${namesOf(open)} must stay up for ${seconds} s more`
+      emit({ type: 'operation-progress', ...this.#event(operation), verdict: { state: 'waiting', reason } })
+      await clock.sleep({ ms: lookMs, signal })
+    }
+  }
+
+  async #finish(): Promise<void> {
+    await this.#looked
+    const byResource = Map.groupBy(this.#replicas.all, ({ gate }) => gate.resource)
+    await Promise.all([...byResource.values()].map((replicas) => this.#finishResource(replicas)))
+    await this.#look()
+  }
+
+  /** Reporters see the wait as a second run of the readiness gate. */
+  async #finishResource(replicas: readonly NewReplica[]): Promise<void> {
+    const { clock, emit, observeMs, cutShort, onUnverified } = this.#options
+    const gate = replicas.at(-1)?.gate
+    if (gate === undefined) return
+    const startedMs = clock.nowMs()
+    emit({ type: 'operation-started', ...this.#event(gate), reason: `${gate.component} must stay up` })
+    await this.#waitFor(replicas, gate, this.#signal)
+    const open = replicas.filter((one) => this.#replicas.leftMs(one) > 0)
+    if (open.length > 0) {
+      const why = cutShort?.aborted ? 'a new edit ended the wait' : 'the state could not be read'
+      const what = `${namesOf(open)} could not be observed for ${observeMs / 1000} s, because ${why}`
+      onUnverified({ what, command: 'windlass verify' })
+    } else await this.#askAgain(gate.resource)
+    this.#signal.throwIfAborted()
+    emit({ type: 'operation-finished', ...this.#event(gate), tookMs: clock.nowMs() - startedMs })
+  }
+
+  /** A replica can stay ready while it hangs, stands still or loses its peers. So the last gate that asked it runs again. */
+  async #askAgain(resource: string): Promise<void> {
+    const { plan, clock, deadlines, emit } = this.#options
+    const gates = plan.operations.filter((one) => one.kind === 'gate').filter((one) => one.resource === resource)
+    const operation =
+      gates.findLast(({ gate }) => gate.kind === 'chain') ??
+      gates.findLast(({ gate }) => gate.kind === 'endpoint-answers')
+    if (operation === undefined) return
+    const { id, component } = operation
+    let detail = 'it does not answer'
+    const result = await withDeadline({
+      clock,
+      ms: deadlineMs(operation, plan.rendered, { ...defaultDeadlines, ...deadlines }),
+      signal: this.#signal,
+      task: (signal) =>
+        runOperation(operation, {
+          ...this.#options,
+          stopSignal: signal,
+          abandonSignal: signal,
+          report: ({ state, reason }) => {
+            detail = reason
+            emit({ type: 'operation-progress', ...this.#event(operation), verdict: { state, reason } })
+          },
+        }),
+    }).catch((error: unknown) => {
+      detail = describeError(error).message
+    })
+    const ended = result?.state === 'done' ? result.value : undefined
+    if (ended && ended.state !== 'failed')
+      return emit({ type: 'operation-finished', ...this.#event(operation), tookMs: 0 })
+    const { excuse, condition } = ended ?? {}
+    const blamed = { operation: id, component, resource, ordinals: [] }
+    this.#fail({ ...blamed, cause: 'gate-failed', detail, excuse, condition, atMs: clock.nowMs() })
+  }
+
+  #event({ id, kind, component, phase }: AnyOperation) {
+    const { stage, clock } = this.#options
+    return { stage, operation: id, kind, component, phase, atMs: clock.nowMs() }
+  }
+}
+
+function namesOf(replicas: readonly NewReplica[]): string {
+  return replicas.map(({ first }) => first.name).join(', ')
+}

@@ -1,0 +1,61 @@
+import type { Observation, ObservedReplica } from '@windlass/target/observation'
+import { type Rendered, storedValuesAnnotation } from '@windlass/target/resource'
+import type { AnyOperation } from '../plan/action-operation.ts'
+import type { Unverified } from '../plan/unverified.ts'
+
+/**
+ * The pods of manifests and charts that run an earlier template, as with the update strategy `OnDelete`. They pass the gates,
+ * which thereby say nothing about the template of the release.
+ */
+export function heldPodsIn({ resources, workloads }: Rendered, observation: Observation): readonly string[] {
+  const ids = new Set(resources.map(({ id }) => id).filter((id) => id.startsWith('apps/v1/')))
+  for (const { resource } of workloads) ids.delete(resource)
+  return observation.resources
+    .filter(({ id }) => ids.has(id))
+    .flatMap(({ digest, replicas }) => replicas.filter((replica) => replica.digest !== digest).map(({ name }) => name))
+}
+
+interface Changes {
+  readonly rendered: Rendered
+  readonly operations: readonly AnyOperation[]
+  /** The state after the operations. */
+  readonly observation: Observation
+  /** Whether a replica has been running since before the operations. */
+  readonly isOlder: (replica: ObservedReplica) => boolean
+}
+
+/** The changes that the target has accepted, but that replicas do not run. No gate can have judged them. */
+export function unusedChanges(changes: Changes): readonly Unverified[] {
+  const held = heldPodsIn(changes.rendered, changes.observation)
+  const what = `${held.join(', ')} must still be replaced to get the new template`
+  return [
+    ...(held.length > 0 ? [{ what, command: 'windlass verify' }] : []),
+    ...changes.operations.flatMap((operation) => unreadSettings(operation, changes)),
+  ]
+}
+
+/** Kubernetes restarts no pod when a ConfigMap or Secret changes under the same name. */
+function unreadSettings(operation: AnyOperation, { rendered, observation, isOlder }: Changes): readonly Unverified[] {
+  const [, kind, name] = /^v1\/(ConfigMap|Secret)\/(.+)$/.exec(operation.resource) ?? []
+  if (operation.kind !== 'apply' || kind === undefined || name === undefined) return []
+  // An adoption adds the annotation without changing the values.
+  const isValue = (path: string) =>
+    /^(data|stringData|binaryData)\b/.test(path) || (!operation.joins && path.includes(storedValuesAnnotation))
+  if (!operation.difference.some(({ path }) => isValue(path))) return []
+  const readers = rendered.resources.filter(({ id, body }) => id.startsWith('apps/v1/') && refersTo(body, kind, name))
+  return readers.flatMap(({ id, component }) => {
+    const pods = observation.resources.find((resource) => resource.id === id)?.replicas.filter(isOlder) ?? []
+    if (pods.length === 0) return []
+    const what = `${kind} ${name} has changed since the start of ${pods.map((pod) => pod.name).join(', ')}`
+    return [{ what, command: `windlass restart ${component}` }]
+  })
+}
+
+/** Whether a part of a pod template takes variables or files from this ConfigMap or Secret. */
+function refersTo(part: unknown, kind: string, name: string): boolean {
+  if (typeof part !== 'object' || part === null) return false
+  const reference = kind === 'Secret' ? /^secret(Ref|KeyRef)?$/ : /^configMap(Ref|KeyRef)?$/
+  return Object.entries(part).some(([field, value]) =>
+    reference.test(field) ? (value?.name ?? value?.secretName) === name : refersTo(value, kind, name),
+  )
+}

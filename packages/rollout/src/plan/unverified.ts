@@ -1,0 +1,32 @@
+/** Something that a release or an action has neither seen to work nor seen to fail. */
+export interface Unverified {
+  /** One clause that says what was not seen, and why. */
+  readonly what: string
+  /** The command that would verify it: `windlass verify`. */
+  readonly command: string
+}
+
+export type Outcome = 'verified' | 'failed' | 'not-verified'
+
+export function unverifiedLine({ what, command }: Unverified): string {
+  return `not verified: ${what.replaceAll(/\s+/g, ' ')}; run \`${command}\``
+}
+
+const linePattern = /^not verified: (.*); run `([^`]+)`$/
+
+/**
+ * Replaces the list of what is not verified in the paragraph of a release or an action. The list is stored there because older
+ * commands and watchers refuse a release with unknown fields.
+ */
+export function withUnverified(paragraph: string | undefined, unverified: readonly Unverified[]): string | undefined {
+  const others = paragraph?.split('\n').filter((line) => !linePattern.test(line)) ?? []
+  return [...others, ...new Set(unverified.map(unverifiedLine))].join('\n').trim() || undefined
+}
+
+/** Reads the list that {@link withUnverified} has stored. */
+export function unverifiedIn(paragraph: string | undefined): readonly Unverified[] {
+  return (paragraph?.split('\n') ?? []).flatMap((line) => {
+    const [, what, command] = linePattern.exec(line) ?? []
+    return what === undefined || command === undefined ? [] : [{ what, command }]
+  })
+}
