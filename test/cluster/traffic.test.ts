@@ -98,9 +98,17 @@ describe('a new version of a service behind Traefik', () => {
 
   test('gets all requests at once in a blue-green release, and none fails', async () => {
     const rollout = { strategy: 'blue-green', requests: 300, keepMinutes: 0 }
-    const { shares, served, failed } = await deployed({ ...version(4), rollout })
+    const { stdout, shares, served, failed } = await deployed({ ...version(4), rollout })
+    expect(stdout).not.toContain('was not seen to reach')
     expect(shares.find(({ percent }) => percent === 100)?.measured).toBe(100)
     expect(served.failures).toEqual([])
     expect(failed).toEqual({})
+  })
+
+  test('harms only its share if it crashes', async () => {
+    const { stdout, failed, served } = await deployed({ env: { ...version(5).env, CRASHES: '40' } }, 3)
+    expect(Object.keys(failed).filter((answer) => answer.includes('404'))).toEqual([])
+    expect(Object.values(failed).reduce((sum, count) => sum + count, 0)).toBeLessThan(0.2 * served.requests)
+    expect(stdout).toContain('must serve 20 % of requests well')
   })
 })

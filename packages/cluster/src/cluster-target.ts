@@ -187,6 +187,7 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
     runTask: (task) => runTask(place, task),
     call: (request) => caller.call(request),
     askPods: (request) => askPods(place, request),
+    probePods: async (request) => (await callPods(place, request)).map(({ status }) => status),
     readOutputs: (request) => readOutputs(place, request),
     logs: (request) => readLogs(place, request),
     evidence: (request) => evidenceOf(context, request),
@@ -212,11 +213,22 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
  * Reads a page of every running pod with these labels, in the order of their names. Throws `CLUSTER_CALL_FAILED` if one
  * does not answer it, and the refusal of the API server.
  */
-async function askPods(
-  { connection, stack }: Place,
-  options: { readonly pods: PodChoice; readonly path: string; readonly signal: AbortSignal },
-): Promise<readonly string[]> {
-  const { pods, path, signal } = options
+async function askPods(place: Place, options: PodsRequest): Promise<readonly string[]> {
+  return (await callPods(place, options)).map(({ pod, status, body }) => {
+    if (status === 200) return body
+    const message = `${pod} answers ${options.path} on port ${options.pods.port} with status ${status}.`
+    throw new CodedError('CLUSTER_CALL_FAILED', message, { hint: 'Check which port it exports its metrics on.' })
+  })
+}
+
+interface PodsRequest {
+  readonly pods: PodChoice
+  readonly host?: string
+  readonly path: string
+  readonly signal: AbortSignal
+}
+
+async function callPods({ connection, stack }: Place, { pods, host, path, signal }: PodsRequest) {
   const labelSelector = Object.entries(pods.labels)
     .map((pair) => pair.join('='))
     .join()
@@ -232,11 +244,15 @@ async function askPods(
   return Promise.all(
     running.map(async ({ metadata: { name, uid, namespace = '' } }) => {
       using caller = new PodCaller({ connection, stack, namespace })
-      const request = { method: 'GET', path } as const
-      const { status, body } = await caller.callPod({ name, uid, port: pods.port, request, signal })
-      if (status === 200) return body
-      const message = `${namespace}/${name} answers ${path} on port ${pods.port} with status ${status}.`
-      throw new CodedError('CLUSTER_CALL_FAILED', message, { hint: 'Check which port it exports its metrics on.' })
+      const headers: Record<string, string> = host === undefined ? {} : { host }
+      const reply = await caller.callPod({
+        name,
+        uid,
+        port: pods.port,
+        request: { method: 'GET', path, headers },
+        signal,
+      })
+      return { pod: `${namespace}/${name}`, ...reply }
     }),
   )
 }

@@ -77,6 +77,8 @@ export interface Trial {
     readonly old: readonly string[]
     readonly next: readonly string[]
   }
+  /** A request that a pod of the controller passes to the new version only once it can serve every step. */
+  readonly probe?: { readonly port: number; readonly host: string; readonly path: string } | undefined
   /** Number of requests to the new version that a judgement takes. */
   readonly requests: number
   /** Time limit of a step. */

@@ -135,6 +135,14 @@ export interface Target {
     readonly signal: AbortSignal
   }): Promise<readonly string[]>
 
+  /** Sends a request for `host` to each of such pods, and returns the statuses of the answers. */
+  probePods?(options: {
+    readonly pods: PodChoice
+    readonly host: string
+    readonly path: string
+    readonly signal: AbortSignal
+  }): Promise<readonly number[]>
+
   /** The file of outputs that a job has written in its last run; `null` if the target no longer has that run. */
   readOutputs?(options: {
     readonly component: string

@@ -5,16 +5,16 @@ import { smallResources } from './stand-in-components.ts'
 
 /**
  * Answers requests and WebSocket messages with its version, and fails the share FAILS of requests. With QUIETLY, only its
- * metrics show that.
+ * metrics show that. With CRASHES, it ends at that request.
  */
 const program = `
-const { VERSION, FAILS, QUIETLY } = process.env
+const { VERSION, FAILS, QUIETLY, CRASHES } = process.env
 const counts = { all: 0, failed: 0 }
 const server = require('node:http').createServer((asked, answer) => {
   if (asked.url === '/metrics')
     return answer.setHeader('content-type', 'text/plain').end('asked_total ' + counts.all + '\\nwrong_total ' + counts.failed + '\\n')
   const fails = Math.random() < Number(FAILS)
-  counts.all++
+  if (++counts.all === Number(CRASHES)) process.exit(1)
   counts.failed += fails
   answer.writeHead(fails && !QUIETLY ? 500 : 200).end(VERSION)
 }).listen(8080)

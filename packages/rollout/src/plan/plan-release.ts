@@ -87,14 +87,14 @@ export function planRelease(options: PlanReleaseOptions): Plan {
   const present = unique([...observed.keys(), ...[...leftovers, ...begunNow].map((resource) => resource.id)])
   const kept = new Set([...wanted].map(withoutVersion))
   // A new version that was being tried never stays, even if a killed command had started it.
-  const stays = (id: string) =>
-    context.keptIds.has(id) && !abandoned.some(({ trial }) => trial.component === observed.get(id)?.component)
+  const isTried = (id: string) => abandoned.some(({ trial }) => trial.component === observed.get(id)?.component)
+  const stays = (id: string) => context.keptIds.has(id) && !isTried(id)
   const removed = present.filter(
     (id) => !wanted.has(id) && !kept.has(withoutVersion(id)) && !stays(id) && !stops.has(id),
   )
   reviewExchange(context, removed)
   reviewRenamed(context, removed)
-  const broken = removed.filter((id) => isRemovedFirst(context.intent, observed.get(id)))
+  const broken = removed.filter((id) => isRemovedFirst(context.intent, observed.get(id)) && !isTried(id))
   const removal = {
     known: [...begunNow, ...leftovers, ...(previous?.resources ?? [])],
     rendered: rendered.resources,

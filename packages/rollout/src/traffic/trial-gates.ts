@@ -8,6 +8,7 @@ import type { OperationOf, TrialGate } from '../plan/plan.ts'
 import { readDecision, writeStep } from './decision.ts'
 import { judgeTraffic } from './judge-traffic.ts'
 import { countedSince, noRequests, type RequestCounts, readCounts, type VersionCounts } from './request-counts.ts'
+import { routeKnown } from './route-known.ts'
 import { sameAnswers } from './same-answers.ts'
 import { readUsual, usualRequestsCounted, writeUsual } from './usual-requests.ts'
 import { harmWatch, takeBaseline } from './watch-chain.ts'
@@ -55,14 +56,34 @@ export function runAnyGate(
 }
 
 async function* trialReady(
-  { target, signal }: TargetContext,
+  context: Context,
   { resource: id, component, gate: { digest, replicas } }: GateOf<'trial-ready'>,
 ): AsyncGenerator<GateReport> {
+  const { target, signal, rendered } = context
+  const trial = rendered.workloads.find((workload) => workload.trial?.resource === id)?.trial
   const resource = { id, component, digest, phase: 'application', needs: [], body: {} } as const
   const ordinals = Array.from({ length: replicas }, (_, ordinal) => ordinal)
   for await (const { resources } of target.watch({ signal })) {
     const observed = resources.find((one) => one.id === id)
-    yield judgeReplicas({ resource, observed, ordinals, wanted: replicas })
+    const report = judgeReplicas({ resource, observed, ordinals, wanted: replicas })
+    if (report.state === 'pass' && trial) return yield* routeKnown(context, trial, report)
+    yield report
+  }
+}
+
+/** Returns a function that says how a replica of the new version has crashed since its first call. */
+function crashWatch({ target, signal }: TargetContext, id: string): () => Promise<string | undefined> {
+  const known = new Map<string, number>()
+  return async () => {
+    const replicas = (await target.observe({ signal })).resources.find((one) => one.id === id)?.replicas ?? []
+    for (const { name, restarts, lastEnd, readiness } of replicas) {
+      if (restarts > (known.get(name) ?? restarts))
+        return `${name} has crashed: it ${lastEnd?.detail ?? 'was started again'}`
+      if (readiness.reason === 'Restarting' || readiness.state === 'failed')
+        return `${name} is down: ${readiness.detail}`
+      known.set(name, restarts)
+    }
+    return undefined
   }
 }
 
@@ -72,17 +93,20 @@ async function* versionUnused(
   { version, trial }: Extract<TrialGate, { kind: 'unused' }>,
 ): AsyncGenerator<GateReport> {
   // A rollback must not depend on counters that cannot be read.
-  const read = () => readCounts(target, trial, signal).catch(() => [])
+  const read = () => readCounts(target, trial, signal).catch(() => undefined)
   let last = await read()
   for (let waitedMs = 0; waitedMs < longestUseMs; waitedMs += standstillMs) {
     await clock.sleep({ ms: standstillMs, signal })
     const now = await read()
     const { requests } = countedSince(version, last, now)
-    if (requests === 0) break
-    yield { state: 'waiting', reason: `it still got ${requests} requests in ${standstillMs / 1000} s` }
+    if (last && now && requests === 0) return yield { state: 'pass', reason: 'it gets no more requests' }
+    const reason =
+      last && now ? `it still got ${requests} requests in ${standstillMs / 1000} s` : 'its requests cannot be counted'
+    yield { state: 'waiting', reason }
     last = now
   }
-  yield { state: 'pass', reason: 'it gets no more requests' }
+  const what = `the ${version === 'old' ? 'old' : 'tried'} version may still have got requests when it was stopped`
+  yield { state: 'pass', reason: what, unverified: [{ what, command: 'windlass health' }] }
 }
 
 async function* baselineTaken(watch: Parameters<typeof takeBaseline>[0]): AsyncGenerator<GateReport> {
@@ -107,6 +131,7 @@ async function* trafficServed(
   const step = { release: numbers.next, gate, component, percent }
   const names = { next: `release ${numbers.next}`, old: `release ${numbers.old}` }
   const lookForHarm = harmWatch({ ...context, ...trial })
+  const lookForCrash = crashWatch(context, trial.resource)
   const startedMs = clock.nowMs()
   const backAtMs = startedMs + trial.keepMs + trial.stepMs
   const kept = { target, component, signal }
@@ -124,7 +149,8 @@ async function* trafficServed(
     if (percent === 100) usual ??= await readUsual(kept).catch(noting('the earlier requests cannot be read'))
     const old = percent === 100 ? (usual ?? noRequests) : countedSince('old', first, now)
     const counts = { old, next: countedSince('next', first, now) }
-    const harm = await lookForHarm().catch(noting('the chain cannot be watched'))
+    const crash = await lookForCrash().catch(noting('the new version cannot be observed'))
+    const harm = crash ?? (await lookForHarm().catch(noting('the chain cannot be watched')))
     const decision = await readDecision(stored, step).catch(noting('decisions cannot be read'))
     const report = judgeTraffic({
       percent,

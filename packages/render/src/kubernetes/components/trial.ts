@@ -9,7 +9,7 @@ import type { IDeployment } from 'kubernetes-models/apps/v1'
 import { labelsOf, namespaceOf, objectNameOf } from '../../object/context.ts'
 import { type KubernetesObject, type Manifest, resourceId } from '../../object/object.ts'
 import { type ServicePort, serviceOf } from '../../object/service-names.ts'
-import { balancer, balancerRef } from '../ingress/gateway-form.ts'
+import { balancer, balancerRef, listenerPorts } from '../ingress/gateway-form.ts'
 
 const nameLabel = 'app.kubernetes.io/name'
 const suffix = '-next'
@@ -72,7 +72,13 @@ function withTrial(tried: Tried, rendered: Rendered): Rendered {
         id === workload.resource || (!trialOf && isConnection(tried, body as KubernetesObject)),
     )
     .map(({ body }) => copyOf(tried, body as KubernetesObject))
-  const added = [...copies, ...dividers(tried, digestOf(copies))].map((body): Resource => {
+  const digest = digestOf(copies)
+  const probe = {
+    port: listenerPorts.traefik.http,
+    host: tried.ingress.host.replace('*', 'probe'),
+    path: `/.windlass-probe/${digest.slice(0, 8)}`,
+  }
+  const added = [...copies, ...dividers(tried, digest), probeRoute(tried, probe.path)].map((body): Resource => {
     const owner = { component, phase: tried.component.phase, needs: [], trialOf: workload.resource }
     return { id: resourceId(body), ...owner, digest: digestOf(body), body }
   })
@@ -83,6 +89,7 @@ function withTrial(tried: Tried, rendered: Rendered): Rendered {
     replicas,
     steps: sharesOf(strategy).map((percent) => ({ percent, route: dividing(tried, route, percent) })),
     counters: countersOf(tried),
+    probe,
     stepMs: strategy.minutes * 60_000,
     keepMs: strategy.strategy === 'blue-green' ? strategy.keepMinutes * 60_000 : 0,
     queries: queries && { old: queriesOf(tried, ''), next: queriesOf(tried, suffix) },
@@ -154,6 +161,9 @@ function queriesOf(tried: Tried, version: string): Readonly<Record<string, strin
 /**
  * The objects that divide the requests to each port, with a cookie that keeps a client on its version. Its name has the
  * digest of the new version: at the end of the last release, every client had the cookie for the new one.
+ *
+ * Traefik drops the whole object if one of its Services has no endpoint, and then answers all clients with 404. So it reaches the
+ * new version through the address of its Service (`nativeLB`), unless sticky balancing needs the addresses of the pods.
  */
 function dividers(tried: Tried, digest: string): readonly KubernetesObject[] {
   const { stack, name, component, strategy, ingress } = tried
@@ -163,7 +173,7 @@ function dividers(tried: Tried, digest: string): readonly KubernetesObject[] {
       // A version without a share is left out, so that no cookie keeps a client on it.
       const services = [
         { name: service, port, weight: 100 - percent },
-        { name: `${service}${suffix}`, port, weight: percent },
+        { name: `${service}${suffix}`, port, weight: percent, nativeLB: ingress.balancing !== 'sticky' },
       ].filter(({ weight }) => weight > 0)
       const sticky = {
         cookie: { name: `${service}-release-${digest.slice(0, 8)}`, httpOnly: true, sameSite: 'lax' as const },
@@ -171,6 +181,36 @@ function dividers(tried: Tried, digest: string): readonly KubernetesObject[] {
       return balancer(ingress, { name: dividerName({ name: service, port }, percent), ...shared }, { sticky, services })
     }),
   )
+}
+
+/** The most backends that a rule of an HTTPRoute may have. */
+const mostBackends = 16
+
+/**
+ * A route for one path that no client uses. It leads to the new version, and names the other dividers without a weight, because
+ * Traefik serves a route only once it has all of its backends.
+ */
+function probeRoute(tried: Tried, path: string): Manifest<IHTTPRoute> {
+  const { stack, name, component, strategy, entry, ingress } = tried
+  const gateway = objectNameOf(stack, entry)
+  const backendRefs = [...new Set([100, ...sharesOf(strategy)])]
+    .flatMap((percent) => frontsOf(tried).map((front) => balancerRef(dividerName(front, percent))))
+    .map((backend, index) => ({ ...backend, weight: index === 0 ? 1 : 0 }))
+    .slice(0, mostBackends)
+  return {
+    apiVersion: 'gateway.networking.k8s.io/v1',
+    kind: 'HTTPRoute',
+    metadata: {
+      name: `${gateway}-${name}${suffix}`,
+      namespace: namespaceOf(stack),
+      labels: labelsOf(stack, `${name}${suffix}`, component.kind),
+    },
+    spec: {
+      parentRefs: [{ name: gateway, sectionName: 'http' }],
+      hostnames: [ingress.host],
+      rules: [{ matches: [{ path: { type: 'Exact', value: path }, method: 'GET' }], backendRefs }],
+    },
+  }
 }
 
 function dividerName({ name, port }: ServicePort, percent: number): string {

@@ -23,7 +23,7 @@ import { stickyCookie } from './sticky-cookie.ts'
 import { trafficMiddlewares } from './traefik-middlewares.ts'
 
 /** Ports of the listeners. For Traefik, these are the ports that its process listens on behind its Service. */
-const listenerPorts = { nginx: { http: 80, https: 443 }, traefik: { http: 8000, https: 8443 } }
+export const listenerPorts = { nginx: { http: 80, https: 443 }, traefik: { http: 8000, https: 8443 } }
 
 /** Maximum number of rules in one HTTPRoute. */
 const maxRules = 16

@@ -1,0 +1,41 @@
+import { describeError } from '@windlass/errors/describe-error'
+import type { Trial } from '@windlass/target/resource'
+import type { GateReport } from '../gates/verdict.ts'
+import type { TargetContext } from '../plan/clock.ts'
+import { countedSince, readCounts } from './request-counts.ts'
+
+const lookMs = 1_000
+/** Some controllers cannot be asked, or redirect all plain HTTP. They get this long to learn the route. */
+const longestWaitMs = 60_000
+
+/**
+ * Passes once every pod of the ingress controller has passed a request on to the new version. Traefik learns of a route and of its
+ * backends separately, and answers with 404 while it has only the route.
+ */
+export async function* routeKnown(context: TargetContext, trial: Trial, ready: GateReport): AsyncGenerator<GateReport> {
+  const { clock, signal } = context
+  const endMs = clock.nowMs() + longestWaitMs
+  for (; ; await clock.sleep({ ms: lookMs, signal })) {
+    const why = await whyUnreached(context, trial).catch((error) => describeError(error).message)
+    if (why === undefined) return yield ready
+    const what = `the ingress controller was not seen to reach ${trial.component}: ${why}`
+    if (clock.nowMs() >= endMs) return yield { ...ready, unverified: [{ what, command: 'windlass health' }] }
+    yield { state: 'waiting', reason: what }
+  }
+}
+
+async function whyUnreached(
+  { target, signal }: TargetContext,
+  { probe, counters }: Trial,
+): Promise<string | undefined> {
+  if (probe === undefined || target.probePods === undefined) return undefined
+  const before = await readCounts(target, { counters }, signal)
+  const statuses = await target.probePods({ ...probe, pods: { ...counters.pods, port: probe.port }, signal })
+  const after = await readCounts(target, { counters }, signal)
+  // The program may answer the unknown path in any way. Only the counters tell its answer from that of the old version.
+  const missed = statuses.filter((status, pod) => {
+    const { requests } = countedSince('next', before.slice(pod, pod + 1), after.slice(pod, pod + 1))
+    return requests === 0 || status === 502 || status === 504
+  })
+  return missed.length === 0 ? undefined : `${missed.length} of its ${statuses.length} pods did not pass a request on`
+}
