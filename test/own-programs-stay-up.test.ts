@@ -39,4 +39,8 @@ test('a program is verified only after it has stayed up', async () => {
   place.write('api.cjs', server('Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)'))
   const hung = await place.run(['deploy', '--json'])
   expect([hung.exitCode, JSON.parse(hung.stdout).outcome]).toEqual([3, 'failed'])
+
+  place.write('api.cjs', server('').replace('process.exit(0)', '{}'))
+  await place.done(['deploy', '--observe', '0'])
+  expect((await place.done(['restart', '--observe', '0'])).stdout).toContain('not verified: api-0 did not stop')
 })

@@ -92,6 +92,7 @@ async function observeReplica(view: ReplicaView): Promise<ObservedReplica> {
   const measured = seen?.process ? measuredProcess(seen.process.pid, wanted?.launch.container) : undefined
   // How the run before the current one ended, unless it was stopped for a change.
   const exit = seen?.exits.findLast(({ cause }) => cause !== 'stopped')
+  const stop = seen?.exits.findLast(({ cause }) => cause === 'stopped')
   const readiness = await readinessOf(view)
   const isDown = readiness.state === 'failed' || readiness.reason === stoppedReason
   const lostData = wanted && isDown ? await lostDataOf(view.home, wanted) : []
@@ -103,6 +104,8 @@ async function observeReplica(view: ReplicaView): Promise<ObservedReplica> {
     readiness: isPaused ? progressing('Frozen', 'its container is paused', readiness.sinceMs) : readiness,
     lostData: lostData.length > 0 ? lostData : undefined,
     restarts: seen?.restarts ?? 0,
+    // A container engine reports SIGKILL as the exit code 137.
+    killedAtMs: stop?.signal === 'SIGKILL' || stop?.code === 137 ? stop.endedAtMs : undefined,
     memoryBytes: measured && residentBytes(measured),
     lastEnd: exit && { atMs: exit.endedAtMs, detail: endInWords(exit) },
     addresses: Object.fromEntries(ports.map(([name, port]) => [name, `127.0.0.1:${port}`])),
