@@ -3,6 +3,7 @@ import type { Rendered } from '@windlass/target/resource'
 import type { AnyOperation } from '../plan/action-operation.ts'
 import type { OperationOf } from '../plan/plan.ts'
 import type { Failure } from '../run/rollout-event.ts'
+import { crashCondition } from './crash-lines.ts'
 
 /** A replica that has passed its readiness gate, and now has to stay up. */
 export interface NewReplica {
@@ -116,6 +117,7 @@ function failureOf({ gate, first }: NewReplica, replica: ObservedReplica, atMs: 
     resource: gate.resource,
     ordinals: [ordinal],
     cause: 'gate-failed',
+    condition: restarts > first.restarts || readiness.reason === 'Exited' ? crashCondition : undefined,
     detail: `${name} did not stay up: ${what}`,
     hint: 'It was ready at first, but a new version must stay up for `timeouts.observeSeconds`.',
     atMs,

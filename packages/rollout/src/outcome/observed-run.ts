@@ -8,6 +8,7 @@ import { deadlineMs, defaultDeadlines } from '../run/deadlines.ts'
 import type { Failure, RolloutEvent } from '../run/rollout-event.ts'
 import { runOperation } from '../run/run-operation.ts'
 import { type RunPlanOptions, type RunResult, runPlan } from '../run/run-plan.ts'
+import { withCrashLines } from './crash-lines.ts'
 import { type NewReplica, NewReplicas } from './new-replicas.ts'
 
 interface ObservedRunOptions extends RunPlanOptions {
@@ -104,7 +105,7 @@ export class ObservedRun {
         const observation = await target.observe({ signal: this.#signal })
         if (passed) this.#replicas.add(passed, observation, clock.nowMs())
         const failure = this.#replicas.judge(observation, [...this.#running], clock.nowMs())
-        if (failure) this.#fail(failure)
+        if (failure) this.#fail(await withCrashLines(failure, observation, { target, clock, signal: this.#signal }))
       } catch (error) {
         const what = `${passed?.component} could not be observed: ${describeError(error).message}`
         if (passed) onUnverified({ what, command: 'windlass verify' })
