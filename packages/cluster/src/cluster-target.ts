@@ -8,6 +8,7 @@ import type { IPod } from 'kubernetes-models/v1'
 import { evidenceOf } from './access/evidence/evidence-of.ts'
 import { type ExistingObjects, existingObjects } from './access/existing-objects.ts'
 import { type ForwardEvent, type ForwardOptions, forwardPort } from './access/forward/forward-port.ts'
+import { inspectData } from './access/inspect-data.ts'
 import { readLogs } from './access/logs/read-logs.ts'
 import { readOutputs } from './access/read-outputs.ts'
 import { surveyPlace } from './access/survey/survey-place.ts'
@@ -159,6 +160,7 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
       const { applied } = await seePlace(context, { isQuick: true, signal: request.signal })
       await completeAdoption(context, applied, request)
     },
+    inspectData: (request) => inspectData(place, request),
     survey: (request) => surveyPlace(context, request),
     watch: ({ signal }) => mirror.watch(signal),
     apply,

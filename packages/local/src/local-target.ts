@@ -18,8 +18,8 @@ import { evidenceOf } from './evidence.ts'
 import { createFileRecords } from './file-records.ts'
 import { readFileIfPresent, writeFileAtomic } from './files/atomic-file.ts'
 import { type Home, homeAt, setNameOf } from './files/home.ts'
-import { findCollisions } from './find-collisions.ts'
 import { inheritedFrom } from './inherited-variables.ts'
+import { inspectData } from './inspect-data.ts'
 import { killHome } from './kill-home.ts'
 import { createLeaseLock } from './lease-lock.ts'
 import { keptLogs, readLogs } from './logs/read-logs.ts'
@@ -31,6 +31,7 @@ import type { CodeOptions } from './prepare-code.ts'
 import { adviceOn, type PreparedRelease, prepareRelease, recordApplied, storeRelease } from './prepared-release.ts'
 import { removeStackNetwork } from './processes/container-network.ts'
 import { findContainerRuntime } from './processes/container-runtime.ts'
+import { findSigners } from './processes/stray-processes.ts'
 import { relocateHome } from './relocate-home.ts'
 import { removeHome } from './remove-home.ts'
 import type { AttachedCommand } from './run-program.ts'
@@ -217,16 +218,19 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
     async observe({ wanted = [], compare = 'all', signal }) {
       const observation = await observeHome(home, signal)
       if (compare !== 'all' || wanted.length === 0) return observation
-      const collisions = findCollisions(home, wanted)
       const { fileChanges, advice: ofCode = [] } = await adviceOn(home, wanted, prepared)
-      const advice = [...(await lostDataWarnings(home, wanted)), ...ofCode, ...(prepared?.projects.remarks ?? [])]
-      return { ...observation, collisions: collisions.length > 0 ? collisions : undefined, fileChanges, advice }
+      const advice = [...(await lostDataWarnings(home, wanted)), ...ofCode]
+      return { ...observation, fileChanges, advice }
     },
 
     async applied({ signal }) {
       signal.throwIfAborted()
       return appliedSets(home)
     },
+
+    inspectData: async ({ claim }) => inspectData(home, claim),
+
+    signers: async () => findSigners(home.root),
 
     survey: (request) => surveyHome(home, cpu, request),
 

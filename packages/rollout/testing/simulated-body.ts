@@ -14,6 +14,8 @@ export interface SimulatedBody {
   readonly startsApartMs?: number
   /** `crash`: fails for good instead of becoming ready; `stuck`: never becomes ready. */
   readonly behaviour: 'good' | 'crash' | 'stuck'
+  /** Time that its replicas take to end when it is removed. */
+  readonly stopsAfterMs?: number
   /** Whether each replica has a volume with snapshots and copies. */
   readonly hasBackups?: boolean
   /** Set if the replicas are nodes of a chain. */

@@ -1,6 +1,8 @@
+import { EventEmitter, once } from 'node:events'
 import type { Observation } from '@windlass/target/observation'
 import type { Survey } from '@windlass/target/survey'
 import type { ObserveOptions, Target, Volumes } from '@windlass/target/target'
+import type { Clock } from '../src/plan/clock.ts'
 import { simulatedVolumes } from './simulated-volumes.ts'
 import type { SimulatedWorld } from './simulated-world.ts'
 
@@ -43,6 +45,12 @@ export class SimulatedTarget implements Target {
   kill(): void {
     this.#dead = true
     this.#die()
+  }
+
+  /** Waits on the clock of the world. A killed command never wakes up. */
+  sleep: Clock['sleep'] = async (options) => {
+    await this.#world.clock.sleep(options)
+    if (this.#dead) await this.#silence()
   }
 
   readonly records: Target['records'] = {
@@ -93,6 +101,9 @@ export class SimulatedTarget implements Target {
 
   applied: Target['applied'] = () => this.#call('applied', () => this.#world.applied())
 
+  inspectData: Target['inspectData'] = ({ claim }) =>
+    this.#call('inspectData', () => (this.#world.storage.claims.has(claim.name) ? 'present' : 'missing'))
+
   survey(): Promise<Survey> {
     return this.#call('survey', () => ({ ...this.#world.survey, atMs: this.#world.clock.nowMs() }))
   }
@@ -120,8 +131,12 @@ export class SimulatedTarget implements Target {
   apply: Target['apply'] = ({ resource, replicas, signal }) =>
     this.#change('apply', signal, () => this.#world.apply(resource, replicas))
 
-  remove: Target['remove'] = async ({ id, signal }) => {
+  remove: Target['remove'] = async ({ id, replicas, signal }) => {
     await this.#change('remove', signal, () => this.#world.drain(id, changeMs))
+    if (replicas === 'give-up-lost') this.#world.giveUp(id)
+    const ms = this.#world.drainsForMs(id)
+    if (ms === Number.POSITIVE_INFINITY) await once(new EventEmitter(), 'never', { signal })
+    if (ms > 0) await this.sleep({ ms, signal })
     const holder = this.#world.finalizers.get(id)
     return holder === undefined ? [] : [`${id} is being deleted, and waits for its finalizer ${holder}`]
   }
@@ -154,8 +169,7 @@ export class SimulatedTarget implements Target {
 
   async #change<Result>(method: string, signal: AbortSignal, effect: () => Result): Promise<Result> {
     const result = await this.#call(method, effect)
-    await this.#world.clock.sleep({ ms: changeMs, signal })
-    if (this.#dead) await this.#silence()
+    await this.sleep({ ms: changeMs, signal })
     return result
   }
 

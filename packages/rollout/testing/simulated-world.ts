@@ -42,6 +42,10 @@ export class SimulatedWorld {
   readonly #stopped = new Map<string, readonly number[]>()
   /** Removed resources that are still draining. */
   readonly #draining = new Map<string, SimulatedSet & { readonly goneAtMs: number }>()
+  /** By resource id: the replicas on a machine that does not answer. They keep running whatever is wanted. */
+  readonly #cutOff = new Map<string, readonly SimulatedReplica[]>()
+  /** Replicas that the target has given up, and that still run on such a machine. */
+  #givenUp: readonly SimulatedReplica[] = []
 
   constructor(clock: SimulatedClock) {
     this.clock = clock
@@ -67,6 +71,7 @@ export class SimulatedWorld {
       atMs: this.clock.nowMs(),
       resources: [...resources, ...this.#observeDraining()],
       warnings: [...this.warnings],
+      lostNodes: this.#cutOff.size > 0 ? ['a machine does not answer'] : undefined,
     }
   }
 
@@ -163,8 +168,37 @@ export class SimulatedWorld {
   /** Removes a resource once its replicas have had time to stop, even if the command is killed meanwhile. */
   drain(id: string, drainMs: number): void {
     const set = this.#sets.get(id)
-    if (set) this.#draining.set(id, { ...set, goneAtMs: this.clock.nowMs() + drainMs })
+    if (set) this.#draining.set(id, { ...set, goneAtMs: this.clock.nowMs() + (set.body.stopsAfterMs ?? drainMs) })
     this.remove(id)
+  }
+
+  /** The time until the replicas of a removed resource have ended. */
+  drainsForMs(id: string): number {
+    if (this.#cutOff.has(id)) return Number.POSITIVE_INFINITY
+    return (this.#draining.get(id)?.goneAtMs ?? 0) - this.clock.nowMs()
+  }
+
+  /** Every process that runs, whether the target knows of it or not. */
+  processes(): readonly SimulatedReplica[] {
+    const draining = [...this.#draining].filter(([id]) => this.drainsForMs(id) > 0)
+    return [...[...this.#sets, ...draining].flatMap(([, { replicas }]) => replicas), ...this.#givenUp]
+  }
+
+  cutOff(id: string): void {
+    const replicas = this.#sets.get(id)?.replicas ?? []
+    if (replicas.length > 0) this.#cutOff.set(id, replicas)
+  }
+
+  giveUp(id: string): void {
+    this.#givenUp = [...this.#givenUp, ...(this.#cutOff.get(id) ?? [])]
+    if (this.#cutOff.delete(id)) this.#draining.delete(id)
+  }
+
+  /** Lets all machines answer again, which end what is no longer wanted. */
+  reconnect(): void {
+    this.#cutOff.clear()
+    this.#givenUp = []
+    for (const [id, set] of this.#sets) this.#set(id, set)
   }
 
   call({ component, replica: ordinal, request }: Pick<CallOptions, 'component' | 'replica' | 'request'>): CallReply {
@@ -188,13 +222,15 @@ export class SimulatedWorld {
   #set(id: string, set: SimulatedSet): void {
     this.#draining.delete(id)
     const replicas = set.replicas.filter(({ ordinal }) => !this.#stopped.get(id)?.includes(ordinal))
-    this.#sets.set(id, { ...set, replicas })
+    this.#sets.set(id, { ...set, replicas: this.#cutOff.get(id) ?? replicas })
     this.changes.emit('change')
   }
 
   #observeReplica(replica: SimulatedReplica): ObservedReplica {
     const { ordinal, name, digest, body, startedAtMs } = replica
-    return { ordinal, name, digest, readiness: this.#readiness(body, startedAtMs), restarts: 0, addresses: {} }
+    const isLost = [...this.#cutOff.values()].flat().includes(replica)
+    const readiness = isLost ? lostReadiness : this.#readiness(body, startedAtMs)
+    return { ordinal, name, digest, readiness, restarts: 0, addresses: {} }
   }
 
   #observeStopped(id: string, { component, digest, body }: SimulatedSet): ObservedReplica[] | undefined {
@@ -206,9 +242,7 @@ export class SimulatedWorld {
   }
 
   #observeDraining(): ObservedResource[] {
-    const draining = [...this.#draining].filter(
-      ([id, { goneAtMs }]) => this.clock.nowMs() < goneAtMs || this.finalizers.has(id),
-    )
+    const draining = [...this.#draining].filter(([id]) => this.drainsForMs(id) > 0 || this.finalizers.has(id))
     return draining.map(([id, { component, appliedAtMs, replicas }]) => {
       const readiness = { state: 'progressing', reason: 'Draining', detail: 'drains', sinceMs: appliedAtMs } as const
       const ending = replicas.map((replica) => ({ ...this.#observeReplica(replica), readiness }))
@@ -232,6 +266,8 @@ export class SimulatedWorld {
     return { state: 'ready', reason: 'Ready', detail: '', sinceMs: settledAtMs }
   }
 }
+
+const lostReadiness: Readiness = { state: 'unknown', reason: 'MachineLost', detail: 'does not answer', sinceMs: 0 }
 
 function worst(replicas: readonly ObservedReplica[]): Readiness {
   const states = ['failed', 'unknown', 'progressing'] as const

@@ -14,8 +14,6 @@ export interface Observation {
   readonly hidden?: readonly string[] | undefined
   /** The requested resources that applying would change; omitted if the target cannot tell. */
   readonly differences?: readonly ResourceDifference[]
-  /** Existing resources that a requested one can only replace, because both use the same port of this machine. */
-  readonly collisions?: readonly Collision[] | undefined
   /** Id of a requested quota that has no room for new replicas while the present ones still run. */
   readonly tightQuota?: string | undefined
   /** By the id of a requested resource: the files of its program that applying it would change. */
@@ -29,14 +27,6 @@ export interface FileChange {
   readonly path: string
   readonly from?: string | undefined
   readonly to?: string | undefined
-}
-
-/** Two resources of which only one can run at a time. */
-export interface Collision {
-  readonly wanted: string
-  readonly present: string
-  /** `port 8080` */
-  readonly over: string
 }
 
 /** Parts of a release that health reports separately. */

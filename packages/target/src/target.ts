@@ -1,5 +1,6 @@
+import type { Claim, DataState } from './claims/claim.ts'
 import type { FieldOwner } from './difference.ts'
-import type { NodeTask } from './ethereum-operations.ts'
+import type { NodeTask, Signer } from './ethereum-operations.ts'
 import type { CommandSecret, ReferenceAddress } from './gate-spec.ts'
 import type { Observation } from './observation.ts'
 import type { AppliedResource, PodChoice, Resource } from './resource.ts'
@@ -43,6 +44,12 @@ export interface Target {
    * Resource usage of the release. Parts that cannot be read are reported as gaps. Throws only the reason of `signal`.
    */
   survey(options: { readonly parts: readonly SurveyPart[]; readonly signal: AbortSignal }): Promise<Survey>
+
+  /** Says what a place for data holds, also if no resource uses it any more. */
+  inspectData(options: { readonly claim: Claim; readonly signal: AbortSignal }): Promise<DataState>
+
+  /** The validators of Ethereum that can be seen from here, those of other stacks included. */
+  signers?(signal: AbortSignal): Promise<readonly Signer[]>
 
   /** Yields the current observation, then each change; ends when `signal` aborts. */
   watch(options: { readonly signal: AbortSignal }): AsyncIterable<Observation>

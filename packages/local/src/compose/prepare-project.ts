@@ -13,8 +13,7 @@ import { readDesiredSets } from '../state/desired-set.ts'
 import type { HiddenValues } from '../state/hidden-values.ts'
 import { processSetOf } from '../state/render-desired.ts'
 import { readMounted, refuseLostWrites } from './mounted-files.ts'
-import { refuseRenamed, refuseRenamedProject } from './renamed-services.ts'
-import { exchangedData } from './storage-conflicts.ts'
+import { refuseRenamedProject } from './renamed-project.ts'
 import { findTakeover, refuseOtherFiles, type Takeover } from './takeover.ts'
 
 /** The containers of compose projects with their images and mounted files, by the names of their replicas. */
@@ -22,8 +21,6 @@ export interface PreparedProjects {
   readonly containers: ReadonlyMap<string, ComposeContainer>
   readonly mounted: readonly { readonly version: CodeVersion; readonly manifest: Manifest }[]
   readonly takeover: Takeover | undefined
-  /** Which services no longer find their data. */
-  readonly remarks: readonly string[]
 }
 
 interface PrepareOptions {
@@ -47,7 +44,7 @@ export async function prepareProjects(options: PrepareOptions): Promise<Prepared
     processSetOf(resource).replicas.flatMap(({ name, compose }) => (compose ? [[name, compose] as const] : [])),
   )
   const [first] = described
-  if (first === undefined) return { containers: new Map(), mounted: [], takeover: undefined, remarks: [] }
+  if (first === undefined) return { containers: new Map(), mounted: [], takeover: undefined }
   const runtime = findContainerRuntime(`${first[1].service} is a container`)
   const running = new Map(
     readDesiredSets(home).flatMap(({ applied }) => applied.map(({ name, launch }) => [name, launch])),
@@ -57,10 +54,6 @@ export async function prepareProjects(options: PrepareOptions): Promise<Prepared
   const read = described.filter(([name, container]) => !keptOf(name, container)).map(([, container]) => container)
   // A refusal must not wait for a download.
   const { replaced } = findTakeover({ home, runtime, containers: new Map(described), values })
-  refuseRenamed(
-    [...running.values()].flatMap(({ container }) => container?.compose ?? []),
-    described.map(([, container]) => container),
-  )
   if (files.length > 0) refuseOtherFiles(replaced, files)
   if (!options.dropsWrites) {
     const changing = described.filter(([name, container]) => !keptOf(name, container))
@@ -85,11 +78,7 @@ export async function prepareProjects(options: PrepareOptions): Promise<Prepared
   }
   const complete = withFollowed(containers)
   const takeover = findTakeover({ home, runtime, containers: complete, values })
-  const remarks = described.flatMap(([name, container]) => {
-    const before = running.get(name)?.container?.compose
-    return before ? exchangedData(before, container) : []
-  })
-  return { containers: complete, mounted, takeover, remarks }
+  return { containers: complete, mounted, takeover }
 }
 
 export function mountedVersion(replica: string, content: string | undefined): CodeVersion {

@@ -45,27 +45,3 @@ export function sharedData(found: EngineContainer, wanted: ComposeContainer): st
     ) ?? []
   return has && nameOf(has)
 }
-
-/** Says where a changed service no longer finds its data, since the files now mount something else there. */
-export function exchangedData(before: ComposeContainer, next: ComposeContainer): readonly string[] {
-  const places = next.mounts.map(placeOf)
-  return before.mounts.flatMap((mount) => {
-    const had = placeOf(mount)
-    const gets = places[next.mounts.findIndex(({ target }) => target === mount.target)]
-    if (had === undefined || gets === undefined || places.includes(had)) return []
-    return [`${next.service} gets ${gets} at ${mount.target}. Its data is not copied, and stays in ${had}.`]
-  })
-}
-
-/** A named volume or a path to which two services write; in words. */
-export function commonData(one: ComposeContainer, other: ComposeContainer): string | undefined {
-  const named = one.mounts.filter((mount) => mount.kind !== 'volume' || mount.name !== undefined)
-  return named.flatMap((mount) => placeOf(mount) ?? []).find((place) => other.mounts.map(placeOf).includes(place))
-}
-
-/** Where a mount stores what is written to it; in words. */
-function placeOf(mount: Mount): string | undefined {
-  if (mount.kind === 'text' || mount.options.includes('ro')) return undefined
-  if (mount.kind === 'path') return mount.source
-  return mount.name === undefined ? `the anonymous volume of ${mount.target}` : `the volume ${mount.name}`
-}

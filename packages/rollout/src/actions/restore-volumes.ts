@@ -19,6 +19,8 @@ import { type ActionContext, type ActionFacts, type ActionResult, runAction, typ
 /** The release whose volumes a command works on. */
 export interface BackedUpRelease {
   readonly rendered: Rendered
+  /** The stack that it was rendered from. */
+  readonly description?: unknown
   /** `false` if no release runs: `rendered` is then what a deploy would apply. */
   readonly isApplied: boolean
   /** Its number, if the command has read it before it took the lock. */
@@ -65,7 +67,7 @@ export async function restoreVolumes(
   }
   const what = ['restore', name, mode !== 'restore' && `--${mode}`].filter(Boolean).join(' ')
   const wanted = { what, plan, isDryRun, release: release.number, agrees: agrees && (() => agrees(restores)) }
-  const result = await runAction(context, wanted)
+  const result = await runAction(context, { ...wanted, description: release.description })
   if (result.state !== 'done' || mode === 'undo') return { result, restores }
   const recorded = restores.map(async ({ backedUp, restore }) => {
     const record = { records: target.records, purpose: mode, component: backedUp.component, signal }

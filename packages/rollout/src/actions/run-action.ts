@@ -6,6 +6,7 @@ import { collectEvidence } from '../findings/collect-evidence.ts'
 import { runVerified } from '../outcome/run-verified.ts'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { withUnverified } from '../plan/unverified.ts'
+import { refuseObstacles } from '../plan/plan.ts'
 import {
   type Action,
   actionRecordName,
@@ -13,12 +14,14 @@ import {
   readActions,
   writeAction,
 } from '../releases/action-history.ts'
-import { expectedRelease, readUsableReleases } from '../releases/history.ts'
+import { expectedRelease, latestRelease, readUsableReleases } from '../releases/history.ts'
 import { Journal } from '../releases/journal.ts'
 import type { Release } from '../releases/release.ts'
 import { withLock } from '../releases/with-lock.ts'
 import type { Failure, RolloutEvent } from '../run/rollout-event.ts'
 import { discardFilled } from '../run/volume-operations.ts'
+import { checkPlan } from '../safety/check-plan.ts'
+import { readSituation } from '../safety/read-situation.ts'
 
 export type ActionContext = Omit<ProcedureOptions, 'environment'>
 
@@ -43,6 +46,9 @@ export interface WantedAction {
   readonly release?: number | undefined
   /** A lock to hold instead of that of the release, for an action that leaves what runs alone. */
   readonly lock?: LeaseLock | undefined
+  /** The stack of the plan, if that is not the one of the last release. */
+  readonly description?: unknown
+  readonly acceptDoubleSigning?: boolean | undefined
   /** Only plans, without the lock. */
   readonly isDryRun?: boolean | undefined
 }
@@ -56,7 +62,7 @@ export type ActionResult =
  * a failure. Throws `ROLLOUT_LOCKED` and the errors of the planner, with nothing changed.
  */
 export async function runAction(context: ActionContext, wanted: WantedAction): Promise<ActionResult> {
-  if (wanted.isDryRun) return { state: 'planned', plan: await wanted.plan(await readFacts(context)) }
+  if (wanted.isDryRun) return { state: 'planned', plan: await checkedPlan(context, wanted, await readFacts(context)) }
   return withLock({ ...context, lock: wanted.lock, task: (lost) => runLockedAction(context, wanted, lost) })
 }
 
@@ -73,7 +79,7 @@ export async function runLockedAction(
     throw new CodedError('ROLLOUT_LOCKED', `Another command has replaced release ${wanted.release} meanwhile.`, {
       hint: 'Nothing was changed. Run the command again.',
     })
-  const plan = await wanted.plan(facts)
+  const plan = await checkedPlan(context, wanted, facts)
   if (plan.operations.length === 0) return { state: 'unchanged', plan }
   if (wanted.agrees && !(await wanted.agrees(plan))) return { state: 'declined', plan }
 
@@ -134,6 +140,18 @@ function withoutVersion(operation: AnyOperation): AnyOperation {
   if (operation.kind !== 'apply') return operation
   const { version: _, ...rest } = operation
   return rest
+}
+
+/** Makes the plan of an action, and throws what the safety rules refuse. */
+async function checkedPlan(context: ActionContext, action: WantedAction, facts: ActionFacts): Promise<RunnablePlan> {
+  const plan = await action.plan(facts)
+  if (plan.operations.length === 0) return plan
+  const { description = latestRelease(facts.releases)?.description } = action
+  const wanted = { rendered: plan.rendered, description }
+  const situation = await readSituation({ ...context, signal: facts.signal }, { ...facts, wanted })
+  const checked = checkPlan(plan, situation, action.acceptDoubleSigning)
+  refuseObstacles(checked)
+  return checked
 }
 
 async function readFacts({ target, signal }: ActionContext): Promise<ActionFacts> {

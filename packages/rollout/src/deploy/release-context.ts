@@ -9,6 +9,7 @@ import type { Plan } from '../plan/plan.ts'
 import type { KeptChain, Release } from '../releases/release.ts'
 import type { Deadlines } from '../run/deadlines.ts'
 import type { Emit } from '../run/rollout-event.ts'
+import type { Checked } from '../safety/check-plan.ts'
 
 /** Options of every procedure that changes a release. */
 export interface ProcedureOptions {
@@ -35,7 +36,9 @@ export interface ReleaseRun extends LockedContext {
   /** Absolute path of the stack file that is deployed. */
   readonly file: string | undefined
   readonly release: Release
-  readonly plan: Plan
+  readonly plan: Plan & Checked
+  /** The recent history before this release, oldest first. */
+  readonly releases: readonly Release[]
   /**
    * The release to roll back to on failure; if undefined, nothing was there before, and everything that was created is
    * removed.

@@ -17,6 +17,8 @@ import type { Release } from '../releases/release.ts'
 import { withLock } from '../releases/with-lock.ts'
 import type { Failure } from '../run/rollout-event.ts'
 import { runPlan } from '../run/run-plan.ts'
+import { checkPlan } from '../safety/check-plan.ts'
+import { readSituation } from '../safety/read-situation.ts'
 import { confirm } from './confirm.ts'
 import { finishRelease, startRelease } from './record-release.ts'
 import type { LockedContext, Precondition, ProcedureOptions } from './release-context.ts'
@@ -68,6 +70,7 @@ async function removeLocked(context: LockedContext & RemoveOptions): Promise<Rem
   if (isRemoved(prepared)) return { state: 'unchanged', plan }
   for (const precondition of context.preconditions ?? [])
     await precondition({ plan, rendered: plan.rendered, observation, releases, chains: async () => [] })
+  const checked = checkPlan(plan, await readSituation({ target, clock, signal: lost }, { releases, observation }))
   const release = await startRelease(context, {
     releases,
     number: history.nextNumber,
@@ -81,7 +84,7 @@ async function removeLocked(context: LockedContext & RemoveOptions): Promise<Rem
   const ids = new Set(context.leaves ? lastDeployed(releases)?.rendered.resources.map(({ id }) => id) : [])
   if (ids.size > 0) await target.completeAdoption?.({ ids, signal: lost })
   const journal = new Journal({ records: target.records, clock, signal: lost, release: release.number })
-  const ran = await runPlan({ ...context, plan, stage: 'removal', journal })
+  const ran = await runPlan({ ...context, plan: checked, stage: 'removal', journal })
   lost.throwIfAborted()
   const result = await confirm(context, { ...plan, ran, left: prepared.left })
   const end = (changes: Partial<Release>) => finishRelease(context, { ...release, ...changes })

@@ -1,6 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
-import type { Observation } from '@windlass/target/observation'
 import { observeChains } from '../findings/chain-findings.ts'
 import type { Aftermath } from '../findings/paragraph.ts'
 import { type Plan, refuseObstacles } from '../plan/plan.ts'
@@ -13,6 +12,10 @@ import type { Journal } from '../releases/journal.ts'
 import { keptReason, type Release } from '../releases/release.ts'
 import type { RolloutEvent } from '../run/rollout-event.ts'
 import { runPlan } from '../run/run-plan.ts'
+import { checkPlan, refusalsInWords, withoutObstructed } from '../safety/check-plan.ts'
+import { findHandovers } from '../safety/handovers.ts'
+import { readSituation } from '../safety/read-situation.ts'
+import type { Situation } from '../safety/situation.ts'
 import { confirm } from './confirm.ts'
 import type { ReleaseRun } from './release-context.ts'
 import { type RestorableRelease, restorableRelease } from './restorable-release.ts'
@@ -72,12 +75,16 @@ async function tryRollBack(run: FailedRun): Promise<FailureEnd & { readonly isEr
       emit({ type: 'chain-kept', component: chain.component, reason: keptReason(chain), atMs: clock.nowMs() })
 
     const observation = await target.observe({ wanted: restorable?.release.rendered.resources ?? [], signal: lost })
-    const plan = planRollBack(run, restorable, observation)
+    const known = { wanted: restorable?.release, releases: [...run.releases, release], observation }
+    const situation = await readSituation({ target, clock, signal: lost }, known)
+    // The consent for a release does not cover the way back: the successor may have voted since.
+    const plan = checkPlan(planRollBack(run, restorable, situation), situation)
     planned = { ...release, rollback: { to, operations: [...plan.operations] } }
     // A record that cannot be written, for example because of a quota, must not keep what served from being restored.
     await writeRelease({ records: target.records, signal: lost, release: planned }).catch(() => lost.throwIfAborted())
     const ran = await runPlan({ ...run, plan: withoutObstructed(plan), stage: 'rollback', onFailure: 'go-on' })
     lost.throwIfAborted()
+    if (plan.refusals.length > 0) return failed(refusalsInWords(plan), false)
     refuseObstacles(plan)
     const result = await confirm(run, { ...plan, ran, left: existedBefore(run), owned: 'yield' })
     if (result.state === 'interrupted')
@@ -144,21 +151,8 @@ function existedBefore({ before, release, unfinished }: FailedRun): ReadonlySet<
   return new Set(existed.map(({ id }) => id).filter((id) => !adopted.has(id)))
 }
 
-/** The plan without the resources that cannot be restored, so that they do not keep the others from it. */
-function withoutObstructed(plan: Plan): Plan {
-  const obstructed = new Set(plan.obstacles.map(({ resource }) => resource))
-  /** By id of a dropped operation: the operations that its dependents wait for instead. */
-  const instead = new Map<string, readonly string[]>()
-  const operations = plan.operations.flatMap((operation) => {
-    const after = [...new Set(operation.after.flatMap((id) => instead.get(id) ?? [id]))]
-    if (!obstructed.has(operation.resource)) return [{ ...operation, after }]
-    instead.set(operation.id, after)
-    return []
-  })
-  return { ...plan, operations }
-}
-
-function planRollBack(run: FailedRun, restorable: RestorableRelease | undefined, observation: Observation): Plan {
+function planRollBack(run: FailedRun, restorable: RestorableRelease | undefined, situation: Situation): Plan {
+  const { observation } = situation
   const keptIds = existedBefore(run)
   const { release, unfinished } = run
   const begun = [release, ...unfinished]
@@ -172,6 +166,7 @@ function planRollBack(run: FailedRun, restorable: RestorableRelease | undefined,
   return planRelease({
     rendered: restorable.release.rendered,
     observation,
+    collisions: findHandovers(situation),
     intent: kept.length > 0 || run.fallback?.isMixed ? { ...intent, kept } : intent,
     earlier: {
       previous: release.rendered,

@@ -3,7 +3,7 @@ import type { Rendered } from '@windlass/target/resource'
 import type { RecordStore } from '@windlass/target/target'
 import { observeChains } from '../findings/chain-findings.ts'
 import { fieldDifference } from '../plan/field-difference.ts'
-import { type Intent, type Plan, refuseObstacles } from '../plan/plan.ts'
+import { type Intent, type Operation, type Plan, refuseObstacles } from '../plan/plan.ts'
 import type { AcceptedRisks } from '../plan/plan-context.ts'
 import { planRelease } from '../plan/plan-release.ts'
 import { removalPhase } from '../plan/plan-removal.ts'
@@ -23,6 +23,9 @@ import {
 } from '../releases/history.ts'
 import type { Release } from '../releases/release.ts'
 import { withLock } from '../releases/with-lock.ts'
+import { type Checked, checkPlan, withoutObstructed } from '../safety/check-plan.ts'
+import { findHandovers } from '../safety/handovers.ts'
+import { readSituation, rememberSigners } from '../safety/read-situation.ts'
 import { returnWarnings } from './abandoned-trial.ts'
 import { completeAdoption } from './complete-adoption.ts'
 import { fallbackRelease, recoverRelease, runsWhole, stoppedFallback } from './fallback-release.ts'
@@ -109,7 +112,7 @@ async function rollOutLocked(
   const prepared = await prepare({ ...context, signal: AbortSignal.any([signal, lost]) }, wanted, options)
   const { plan, history, observation, recovered } = prepared
   const { releases, nextNumber } = history
-  refuseObstacles(plan)
+  refuseObstacles({ obstacles: plan.obstacles.filter((obstacle) => !plan.refusals.includes(obstacle)) })
   const running = recovered ? undefined : expectedRelease(releases)
   const unfinished = unfinishedReleases(releases)
   const same = running && JSON.stringify(running.description) === JSON.stringify(description)
@@ -126,10 +129,25 @@ async function rollOutLocked(
   const fallback = stoppedFallback(known, options.continues) ?? fallbackRelease(known)
   const isPastHalt = fallback !== undefined && haltAfter(fallback.release.number, [...releases, release]) !== undefined
   const rollbackOnFailure = (options.rollbackOnFailure ?? true) && !isPastHalt
-  return runRelease(
-    { ...context, file, release, plan, fallback, before: observation, unfinished, rollbackOnFailure, keepRules },
+  const result = await runRelease(
+    {
+      ...context,
+      file,
+      release,
+      releases,
+      plan,
+      fallback,
+      before: observation,
+      unfinished,
+      rollbackOnFailure,
+      keepRules,
+    },
     timeoutMs,
   )
+  // The next command learns the same from the nodes, so a failure here does not fail the release.
+  if (result.state === 'deployed')
+    await rememberSigners({ ...context, signal: lost }, result.release, plan.clearance).catch(() => undefined)
+  return result
 }
 
 /** What a rollback leaves to its owners: it was adopted after the release to which it returns, and ran without Windlass then. */
@@ -145,7 +163,7 @@ async function adoptedSince(
 }
 
 interface Prepared {
-  readonly plan: Plan
+  readonly plan: Plan & Checked
   readonly history: UsableHistory
   readonly observation: Observation
   /** The running state as a release, if the history does not describe it. */
@@ -165,8 +183,10 @@ async function prepare(context: ProcedureOptions, wanted: WantedRelease, options
   const recovered = found?.release
   const current = expectedRelease(releases)
   const unfinished = unfinishedReleases(releases)
+  const situation = await readSituation(context, { wanted, releases, observation })
   const planned = planRelease({
     rendered,
+    collisions: findHandovers(situation),
     observation,
     intent,
     earlier: {
@@ -185,13 +205,14 @@ async function prepare(context: ProcedureOptions, wanted: WantedRelease, options
       owned: accept.conflicts ? 'take' : 'refuse',
     },
   })
-  const kept = keepUnverified(planned, recovered ?? current, observation)
+  const checked = checkPlan(keepUnverified(planned, recovered ?? current, observation), situation, accept.doubleSigning)
+  const kept = withoutRefused(checked)
   const isReplaced = current !== undefined && intent.kind === 'deploy'
   const takenBack = isReplaced
     ? await takenBackWarnings({ records, signal, running: current, description, intent })
     : []
   const returned = await returnWarnings({ records, signal }, releases)
-  const plan: Plan = {
+  const plan = {
     ...kept,
     warnings: [...(found ? [found.warning] : []), ...warnings, ...takenBack, ...returned, ...kept.warnings],
   }
@@ -202,6 +223,19 @@ async function prepare(context: ProcedureOptions, wanted: WantedRelease, options
   for (const precondition of [...guards, ...(options.preconditions ?? [])])
     await precondition({ plan, rendered, observation, releases, chains, current: restorable?.release })
   return { plan, history, observation, recovered }
+}
+
+/** Throws the refusals of the safety rules, unless the plan is a rollback that can still restore other workloads. */
+function withoutRefused(plan: Plan & Checked): Plan & Checked {
+  if (plan.refusals.length === 0) return plan
+  const rest = withoutObstructed(plan)
+  const refused = new Set(plan.refusals.map(({ resource }) => resource))
+  const components = plan.rendered.resources.filter(({ id }) => refused.has(id)).map(({ component }) => component)
+  const restoresOther = ({ kind, component, resource }: Operation) =>
+    kind === 'apply' && (!components.includes(component) || resource.startsWith('apps/'))
+  if (plan.intent.kind !== 'rollback' || !rest.operations.some(restoresOther))
+    refuseObstacles({ obstacles: plan.refusals })
+  return rest
 }
 
 function once<T>(task: () => Promise<T>): () => Promise<T> {

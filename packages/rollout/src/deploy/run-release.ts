@@ -12,6 +12,7 @@ import { Journal } from '../releases/journal.ts'
 import { type Release, recordName } from '../releases/release.ts'
 import type { Failure, RolloutEvent } from '../run/rollout-event.ts'
 import { type RunPlanOptions, runPlan } from '../run/run-plan.ts'
+import { refusalsInWords } from '../safety/check-plan.ts'
 import { completeAdoption } from './complete-adoption.ts'
 import { confirm } from './confirm.ts'
 import { finishRelease } from './record-release.ts'
@@ -47,6 +48,7 @@ export async function runRelease(run: ReleaseRun, timeoutMs: number | undefined)
     plan: { ...plan, operations: plan.operations.filter((operation) => !isLast(operation)) },
   })
   lost.throwIfAborted()
+  if (ran.state === 'completed' && plan.refusals.length > 0) return partlyRefused(run)
   const left = new Set(removals.map(({ resource }) => resource))
   const result = plan.ends === 'verified' ? await confirm(timed, { ...plan, ran, left }) : ran
   if (result.state === 'interrupted') return interrupted(run)
@@ -97,6 +99,14 @@ type Remarks = Pick<Release, 'paragraph'>
 /** Names the deleted objects that still exist, if there are any. */
 export function remarksOn(left: ReadonlyMap<string, readonly string[]> | undefined): Remarks {
   return left ? { paragraph: `${[...left.values()].flat().join('. ')}.` } : {}
+}
+
+/** Ends a rollback that has restored everything except the workloads that the safety rules have refused. */
+async function partlyRefused(run: ReleaseRun): Promise<DeployResult> {
+  const { plan } = run
+  const paragraph = `The other components were rolled back, but ${refusalsInWords(plan)}`
+  const release = await finishRelease(run, { ...run.release, status: 'failed', paragraph })
+  return { state: 'failed', plan, release }
 }
 
 async function interrupted(run: ReleaseRun): Promise<DeployResult> {

@@ -18,6 +18,8 @@ import { withLock } from '../releases/with-lock.ts'
 import type { Deadlines } from '../run/deadlines.ts'
 import type { Emit } from '../run/rollout-event.ts'
 import type { RunResult } from '../run/run-plan.ts'
+import { checkPlan } from '../safety/check-plan.ts'
+import { readSituation } from '../safety/read-situation.ts'
 import { completeAdoption } from './complete-adoption.ts'
 import { removeLast } from './run-release.ts'
 
@@ -87,7 +89,9 @@ function settle(options: VerifyOptions, release: Release): Promise<Release> {
       earlier: { previous: lastDeployed(releases)?.rendered, adopted: adoptedResources(releases, observation) },
     })
     const operations = plan.operations.filter(({ phase }) => phase === removalPhase)
-    const remarks = await removeLast({ ...options, lost, plan: { ...plan, operations }, stage: 'release' })
+    const situation = await readSituation({ ...options, signal: lost }, { wanted: release, releases, observation })
+    const checked = checkPlan({ ...plan, operations }, situation)
+    const remarks = await removeLast({ ...options, lost, plan: checked, stage: 'release' })
     lost.throwIfAborted()
     await completeAdoption(target, verified, lost)
     if (remarks.paragraph === undefined) return verified

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import type { Clearance } from './clearance.ts'
 import { type Operation, operationFields, operationSchema, type Plan } from './plan.ts'
 import { purposeSchema, restoreSchema } from './restore-record.ts'
 
@@ -68,4 +69,6 @@ export type AnyOperationOf<Kind extends AnyOperation['kind']> = Extract<AnyOpera
 /** What `runPlan` runs: the plan of a release, or of an action. */
 export interface RunnablePlan extends Pick<Plan, 'rendered' | 'warnings'>, Partial<Pick<Plan, 'intent'>> {
   readonly operations: readonly AnyOperation[]
+  /** Without it, the plan may only have gates. */
+  readonly clearance?: Clearance
 }

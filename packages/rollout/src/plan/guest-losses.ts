@@ -47,37 +47,6 @@ export function reviewExchange(context: PlanContext, removed: readonly string[])
   })
 }
 
-/** Refuses a new workload of a guest that has the claim of one that is dropped: that one stops last, so both would write to it. */
-export function reviewRenamed(context: PlanContext, removed: readonly string[]): void {
-  if (context.owned !== 'refuse') return
-  const dropped = context.previous?.resources.filter(({ id }) => removed.includes(id)) ?? []
-  for (const added of context.rendered.resources.filter(({ id }) => !context.observed.has(id)))
-    for (const former of dropped) {
-      const claim = writtenClaims(former).find((name) => writtenClaims(added).includes(name))
-      if (claim === undefined) continue
-      context.obstacles.push({
-        resource: added.id,
-        code: 'ROLLOUT_NAME_TAKEN',
-        why: `${objectName(added.id)} would start while ${objectName(former.id)} still writes to the claim ${claim}`,
-        hint: 'Deploy without either first. If both may run at once, pass `--force-conflicts`.',
-      })
-    }
-}
-
-interface Mounting {
-  readonly spec?: { readonly template?: { readonly spec?: { readonly volumes?: readonly PodVolume[] } } }
-}
-
-interface PodVolume {
-  readonly persistentVolumeClaim?: { readonly claimName: string; readonly readOnly?: boolean }
-}
-
-function writtenClaims({ id, isGuest, body }: Resource): readonly string[] {
-  if (!isGuest || !id.startsWith('apps/v1/')) return []
-  const volumes = (body as Mounting).spec?.template?.spec?.volumes ?? []
-  return volumes.flatMap(({ persistentVolumeClaim: claim }) => (claim && !claim.readOnly ? claim.claimName : []))
-}
-
 /** Warns of the Jobs that an adoption starts: one that has set up the data may have been deleted since. */
 export function reviewNewJobs({ rendered, observed, differences, warnings }: PlanContext): void {
   for (const { id, isGuest } of rendered.resources) {

@@ -1,8 +1,9 @@
-import type { Collision, Observation } from '@windlass/target/observation'
+import type { Observation } from '@windlass/target/observation'
 import type { Phase, Rendered } from '@windlass/target/resource'
 import { describe, expect, it } from 'vitest'
 import { goodBody, simulatedResource } from '../../testing/simulated-body.ts'
 import { workload } from '../../testing/simulated-release.ts'
+import type { Collision } from './plan-context.ts'
 import { planRelease } from './plan-release.ts'
 
 function release(components: Readonly<Record<string, { readonly version: number; readonly phase?: Phase }>>): Rendered {
@@ -13,23 +14,23 @@ function release(components: Readonly<Record<string, { readonly version: number;
 }
 
 /** `release`, with all replicas ready. */
-function running({ resources }: Rendered, collisions: readonly Collision[]): Observation {
+function running({ resources }: Rendered): Observation {
   const readiness = { state: 'ready', reason: 'Ready', detail: '', sinceMs: 0 } as const
   const seen = resources.map(({ id, component, digest }) => {
     const replica = { ordinal: 0, name: `${component}-0`, digest, readiness, restarts: 0, addresses: {} }
     return { id, component, digest, readiness, replicas: [replica] }
   })
-  return { atMs: 0, resources: seen, warnings: [], collisions }
+  return { atMs: 0, resources: seen, warnings: [] }
 }
 
 function collision(wanted: string, present: string): Collision {
-  return { wanted: `sim/${wanted}`, present: `sim/${present}`, over: 'port 8080' }
+  return { wanted: `sim/${wanted}`, present: `sim/${present}`, because: `${wanted} gets its port 8080`, mustEnd: false }
 }
 
 /** The changes of a plan, each with those that it waits for directly. */
 function changes(before: Rendered, rendered: Rendered, collisions: readonly Collision[]) {
   const { operations } = planRelease({
-    ...{ rendered, previous: before, observation: running(before, collisions), intent: { kind: 'deploy' } },
+    ...{ rendered, previous: before, collisions, observation: running(before), intent: { kind: 'deploy' } },
   })
   return operations.filter(({ kind }) => kind !== 'gate').map(({ id, after }) => [id, after] as const)
 }
@@ -84,7 +85,7 @@ describe('a quota without room for old and new replicas together', () => {
   })
   const before = withQuota(1, release({ api: { version: 1 }, old: { version: 1 } }))
   const order = (rendered: Rendered) => {
-    const observation = { ...running(before, []), tightQuota: 'sim/quota' }
+    const observation = { ...running(before), tightQuota: 'sim/quota' }
     const { operations } = planRelease({
       rendered,
       observation,
@@ -106,7 +107,7 @@ describe('a quota without room for old and new replicas together', () => {
   it('is neither created nor adopted after it was lifted', () => {
     const { operations } = planRelease({
       rendered: withQuota(2, release({ api: { version: 2 } })),
-      observation: { ...running(before, []), tightQuota: 'sim/quota' },
+      observation: { ...running(before), tightQuota: 'sim/quota' },
       intent: { kind: 'deploy' },
       earlier: { previous: before },
     })

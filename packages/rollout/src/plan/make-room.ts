@@ -1,4 +1,4 @@
-import type { Collision, ObservedResource } from '@windlass/target/observation'
+import type { ObservedResource } from '@windlass/target/observation'
 import type { Rendered, Workload } from '@windlass/target/resource'
 import type { Intent, Operation } from './plan.ts'
 import { type PlanContext, type ResourceStep, subjectOf } from './plan-context.ts'
@@ -6,7 +6,7 @@ import { planRemovals } from './plan-removal.ts'
 import { planResource } from './plan-resource.ts'
 
 /**
- * Plans the removal of existing resources that use what `resource` is to get, such as a port of this machine, and
+ * Plans the removal of existing resources that use what `resource` is to get, such as a key or a port, and
  * returns it with the operations that the resource then waits for.
  *
  * One that is still wanted is created again in its turn. If it was planned before, it has moved already, and if it must
@@ -20,8 +20,10 @@ export function makeRoom(
 ): { readonly removals: readonly Operation[]; readonly after: readonly string[] } {
   const { context, resource, after, exits } = options
   const { observation, observed, rendered, previous, leftovers } = context
-  const collisions = observation.collisions?.filter(
-    ({ wanted, present }) => wanted === resource.id && observed.has(present),
+  // A resource that passes a key on and is planned first ends in its own turn.
+  const collisions = context.collisions?.filter(
+    ({ wanted, present, mustEnd }) =>
+      (wanted === resource.id || (mustEnd && present === resource.id)) && observed.has(present),
   )
   if (collisions === undefined || collisions.length === 0) return { removals: [], after }
   const moved = collisions.flatMap(({ present }) => exits.get(present) ?? [])
@@ -30,7 +32,7 @@ export function makeRoom(
       .filter(({ present }) => !exits.has(present) && mayStop(present, context))
       .map((one) => [one.present, one]),
   )
-  const removals = [...inTheWay.values()].flatMap(({ present, over }: Collision) =>
+  const removals = [...inTheWay.values()].flatMap(({ present, because }) =>
     planRemovals({
       ids: [present],
       known: [...leftovers, ...(previous?.resources ?? [])],
@@ -38,16 +40,18 @@ export function makeRoom(
       observation,
       after,
       volumes: 'keep',
-      reason: `is stopped first, because ${resource.component} gets its ${over}`,
+      replicas: context.recreate ? 'give-up-lost' : undefined,
+      reason: `is stopped first, because ${because}`,
     }).map((removal) => ({ ...removal, phase: resource.phase })),
   )
   return { removals, after: [...new Set([...after, ...removals.map(({ id }) => id), ...moved])] }
 }
 
-function mayStop(id: string, { rendered, keptIds, accept }: PlanContext): boolean {
+function mayStop(id: string, { rendered, keptIds, adopted, accept }: PlanContext): boolean {
+  if (adopted.has(id)) return false
   if (!rendered.resources.some((resource) => resource.id === id)) return !keptIds.has(id)
   const workload = rendered.workloads.find(({ resource }) => resource === id)
-  return accept.quorumLoss || workload?.rolling.kind !== 'one-at-a-time'
+  return accept.quorumLoss || workload?.rolling.kind !== 'one-at-a-time' || workload.replicas === 1
 }
 
 /**

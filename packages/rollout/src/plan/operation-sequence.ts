@@ -53,8 +53,8 @@ export function operationSequence(options: ChangeStep) {
 
   /** An old program may be unable to read data that a new one wrote, so a change of program needs a snapshot. */
   function programSafety(): Safety {
-    const keepsData = workload?.rolling.kind === 'one-at-a-time'
-    return keepsData && changesProgram(difference()) ? 'needs-snapshot' : 'reversible'
+    const isChain = workload?.rolling.kind === 'one-at-a-time'
+    return isChain && changesProgram(difference()) ? 'needs-snapshot' : 'reversible'
   }
 
   return {

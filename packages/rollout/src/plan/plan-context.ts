@@ -14,12 +14,25 @@ export interface AcceptedRisks {
   readonly stalledNetwork?: boolean | undefined
   /** Taking over fields that others manage, and adopting existing objects. */
   readonly conflicts?: boolean | undefined
+  /** Starting a key that may run elsewhere, or without its last vote. No other consent covers that. */
+  readonly doubleSigning?: boolean | undefined
+}
+
+/** Two resources of which only one can run at a time. */
+export interface Collision {
+  readonly wanted: string
+  readonly present: string
+  /** `web gets its port 8080` */
+  readonly because: string
+  /** Whether the present one must be seen to end. Otherwise it may also move out of the way. */
+  readonly mustEnd: boolean
 }
 
 export interface PlanReleaseOptions {
   readonly rendered: Rendered
   readonly observation: Observation
   readonly intent: Intent
+  readonly collisions?: readonly Collision[]
   readonly earlier?: EarlierReleases
   readonly policy?: PlanPolicy
 }

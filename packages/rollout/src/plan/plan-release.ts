@@ -1,6 +1,6 @@
 import { restartedPods } from './adoption.ts'
 import { withChainsInTurn } from './chains-in-turn.ts'
-import { reviewExchange, reviewNewJobs, reviewRenamed } from './guest-losses.ts'
+import { reviewExchange, reviewNewJobs } from './guest-losses.ts'
 import { isRemovedFirst, makeRoom, roomFirst, shrinks, withQuotaLast } from './make-room.ts'
 import type { Operation, Plan } from './plan.ts'
 import { type PlanReleaseOptions, planContext } from './plan-context.ts'
@@ -17,7 +17,7 @@ import { returningSecretWarnings } from './secrets.ts'
  * Phases are barriers, `needs` are edges, everything else runs in parallel. A resource that is unchanged and healthy
  * has no operation; one that is unchanged but does not run as wanted is repaired. A `one-at-a-time` workload is updated
  * in the order of `planRollingUpdate`, with its gates after every step. Resources that are no longer wanted are removed
- * last, in reverse order, except for those whose port another one gets; volumes are kept. A rollback frees capacity
+ * last, in reverse order, except for those in `collisions`; volumes are kept. A rollback frees capacity
  * first: it starts with workloads that shrink, and with failed resources that are no longer wanted.
  *
  * A new version that has to prove itself first runs beside the old one, after everything else: see {@link planTrial}.
@@ -93,7 +93,6 @@ export function planRelease(options: PlanReleaseOptions): Plan {
     (id) => !wanted.has(id) && !kept.has(withoutVersion(id)) && !stays(id) && !stops.has(id),
   )
   reviewExchange(context, removed)
-  reviewRenamed(context, removed)
   const broken = removed.filter((id) => isRemovedFirst(context.intent, observed.get(id)) && !isTried(id))
   const removal = {
     known: [...begunNow, ...leftovers, ...(previous?.resources ?? [])],

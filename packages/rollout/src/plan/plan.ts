@@ -167,6 +167,8 @@ export interface Plan {
   readonly obstacles: readonly Obstacle[]
   /** Resources that had failed before. They do not fail the release unless the plan changes them. */
   readonly failedBefore: FailedBefore
+  /** Those of the warnings that name data which stays behind. The result repeats them. */
+  readonly leftBehind?: readonly string[]
   /** If it adopts objects: the number of pods that it restarts. */
   readonly restartedPods?: number | undefined
   /** Once it has run: the pods that their controllers keep at an earlier template, so that no gate has seen the wanted one. */
@@ -182,15 +184,19 @@ export interface Obstacle {
     | 'ROLLOUT_NAME_TAKEN'
     | 'ROLLOUT_OBJECT_INVALID'
     | 'ROLLOUT_PODS_HELD'
+    | 'LOCAL_TAKEOVER_REFUSED'
+    | 'WINDLASS_HISTORY_STAYS'
+    | 'WINDLASS_KEY_SIGNS'
+    | 'WINDLASS_NODE_SIGNS'
   readonly why: string
   readonly hint: string
 }
 
 /** Throws the first {@link Obstacle} of a plan, with all of them in its message. */
-export function refuseObstacles({ obstacles }: Plan): void {
+export function refuseObstacles({ obstacles }: Pick<Plan, 'obstacles'>): void {
   const [first] = obstacles
   if (first === undefined) return
-  const message = obstacles.map(({ why }) => why).join('. ')
+  const message = [...new Set(obstacles.map(({ why }) => why))].join('. ')
   throw new CodedError(first.code, `Nothing was changed: ${message}.`, {
     hint: [...new Set(obstacles.map(({ hint }) => hint))].join(' '),
     details: { obstacles },

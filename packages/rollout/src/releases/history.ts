@@ -4,6 +4,7 @@ import type { Observation } from '@windlass/target/observation'
 import type { RecordStore } from '@windlass/target/target'
 import { z } from 'zod'
 import { type Unverified, unverifiedIn } from '../plan/unverified.ts'
+import { isDamage } from '../plan/record-damage.ts'
 import {
   type JournalEntry,
   journalEntrySchema,
@@ -102,13 +103,6 @@ function numberAfter(names: readonly string[]): number {
   return releaseNumber(names.at(-1) ?? '0') + 1
 }
 
-/** Error codes of record stores which mean that the record itself is damaged. */
-const damageCodes: ReadonlySet<string> = new Set([
-  'ROLLOUT_RECORD_INVALID',
-  'CLUSTER_RECORD_DAMAGED',
-  'LOCAL_STATE_UNREADABLE',
-])
-
 interface ReadRecord {
   readonly release?: Release | undefined
   readonly damaged?: DamagedRecord
@@ -118,7 +112,7 @@ async function readRecord({ records, signal }: HistoryOptions, name: string): Pr
   try {
     return { release: parseRecord(name, releaseSchema, await records.read({ name, signal })) }
   } catch (error) {
-    if (error instanceof CodedError && damageCodes.has(error.code))
+    if (isDamage(error))
       return { damaged: { number: releaseNumber(name), record: name, error: damagedRecord(name, error) } }
     throw error
   }

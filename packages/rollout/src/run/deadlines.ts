@@ -64,6 +64,12 @@ export function deadlineMs(operation: AnyOperation, rendered: Rendered, deadline
   }
 }
 
+/** An operation that stops replicas outlasts the time that their own revision gives them to drain. */
+export function stopDeadlineMs({ kind }: AnyOperation, drainMs: number, { removeMs }: Deadlines): number {
+  const stops = ['remove', 'replace-replica', 'restart-replica', 'stop-replicas'].includes(kind)
+  return stops && drainMs > 0 ? drainMs + removeMs / 2 : 0
+}
+
 function chainTimeMs(gate: OperationOf<'gate'>['gate']): number {
   if (gate.kind !== 'chain') return 0
   // Blocks until the chain has passed an upgrade, at half of its target speed.

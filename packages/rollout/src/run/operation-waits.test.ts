@@ -1,5 +1,6 @@
 import type { Resource } from '@windlass/target/resource'
 import { describe, expect, it } from 'vitest'
+import { checked } from '../../testing/checked.ts'
 import { quorumRelease } from '../../testing/simulated-release.ts'
 import { SimulatedTarget } from '../../testing/simulated-target.ts'
 import { type Simulation, simulate } from '../../testing/simulation.ts'
@@ -49,7 +50,9 @@ async function waitsIn(simulation: Simulation, plan: ReturnType<typeof planRelea
       said[event.operation] = [...(said[event.operation] ?? []), event.verdict.reason]
     else ends.get(event.operation)?.abort()
   }
-  expect(await runPlan({ plan, stage: 'release', target, clock, signal, emit })).toMatchObject({ state: 'completed' })
+  expect(await runPlan({ plan: checked(plan), stage: 'release', target, clock, signal, emit })).toMatchObject({
+    state: 'completed',
+  })
   return { said, seen }
 }
 

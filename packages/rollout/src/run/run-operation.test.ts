@@ -1,5 +1,6 @@
 import type { Rendered } from '@windlass/target/resource'
 import { describe, expect, it } from 'vitest'
+import { checked } from '../../testing/checked.ts'
 import { watchServing } from '../../testing/serving-watch.ts'
 import { goodBody } from '../../testing/simulated-body.ts'
 import { chainRelease, quorumRelease } from '../../testing/simulated-release.ts'
@@ -14,7 +15,7 @@ const { signal } = new AbortController()
 async function updateAfterReturn(away: readonly number[]) {
   const { clock, world, target, digests } = simulate()
   const run = (plan: ReturnType<typeof planRelease>) =>
-    runPlan({ plan, stage: 'release', target, clock, signal, emit: () => {} })
+    runPlan({ plan: checked(plan), stage: 'release', target, clock, signal, emit: () => {} })
   const planned = (rendered: Rendered) =>
     planRelease({ rendered, observation: world.observe(), intent: { kind: 'deploy' } })
   await run(planned(quorumRelease({ version: 1 })))

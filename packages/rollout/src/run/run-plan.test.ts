@@ -1,5 +1,6 @@
 import type { Rendered, Resource } from '@windlass/target/resource'
 import { describe, expect, it } from 'vitest'
+import { checked } from '../../testing/checked.ts'
 import { goodBody, type SimulatedBody, simulatedResource } from '../../testing/simulated-body.ts'
 import { quorumRelease, workload } from '../../testing/simulated-release.ts'
 import { SimulatedTarget } from '../../testing/simulated-target.ts'
@@ -27,12 +28,12 @@ async function run(simulation: Simulation, rendered: Rendered, more: Partial<Run
   const events: RolloutEvent[] = []
   const plan = planRelease({ rendered, observation: world.observe(), intent })
   const result = await runPlan({
-    plan,
     stage: 'release',
     target,
     clock,
     signal: new AbortController().signal,
     ...more,
+    plan: checked(more.plan ?? plan),
     emit: (event) => {
       events.push(event)
       more.emit?.(event)

@@ -5,7 +5,9 @@ import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { type Clock, withDeadline } from '../plan/clock.ts'
 import type { Unverified } from '../plan/unverified.ts'
 import type { ReleaseNumbers } from '../traffic/trial-gates.ts'
-import { type Deadlines, deadlineMs, defaultDeadlines } from './deadlines.ts'
+import { ClearedRun } from './cleared-run.ts'
+import { type Deadlines, deadlineMs, defaultDeadlines, stopDeadlineMs } from './deadlines.ts'
+import { PhaseTracker } from './phase-tracker.ts'
 import type { Emit, Failure, Stage } from './rollout-event.ts'
 import { type OperationProgress, type OperationResult, runOperation } from './run-operation.ts'
 
@@ -53,7 +55,7 @@ export type RunResult =
   | { readonly state: 'interrupted' }
 
 /**
- * Runs a plan, each operation as soon as those before it have finished.
+ * Runs a plan that `checkPlan` has passed, each operation as soon as those before it have finished.
  *
  * Stops at the first failure: nothing new starts, gates end, changes in progress are awaited. With `go-on` only
  * the rest of the same resource is dropped. Never throws because an operation failed.
@@ -72,6 +74,7 @@ type Outcome = Exclude<OperationResult, { state: 'failed' }> | (Found & { readon
 class PlanRun {
   readonly #options: RunPlanOptions
   readonly #phases: PhaseTracker
+  readonly #cleared: ClearedRun
   readonly #finished = new Set<string>()
   /** Operations that have not started, in order. */
   readonly #pending: Set<AnyOperation>
@@ -100,6 +103,7 @@ class PlanRun {
   constructor(options: RunPlanOptions) {
     this.#options = options
     this.#pending = new Set(options.plan.operations)
+    this.#cleared = new ClearedRun(options.plan)
     this.#phases = new PhaseTracker(options)
     // A rollback may have to undo a change of keys or blocks.
     if (options.stage === 'release' && options.plan.intent?.kind !== 'rollback') this.#earlierNodes = new Map()
@@ -127,7 +131,9 @@ class PlanRun {
   }
 
   #ready(): AnyOperation[] {
-    return [...this.#pending].filter(({ after }) => after.every((before) => this.#finished.has(before)))
+    return [...this.#pending].filter((operation) =>
+      this.#cleared.predecessorsOf(operation).every((before) => this.#finished.has(before)),
+    )
   }
 
   #begin(operation: AnyOperation, halted: AbortSignal): void {
@@ -191,7 +197,12 @@ class PlanRun {
     const covered = this.#coveredLater(operation)
     if (covered) return { state: 'skipped', reason: covered }
 
-    const ms = deadlineMs(operation, plan.rendered, { ...defaultDeadlines, ...deadlines })
+    const held = this.#cleared.whyHeld(operation)
+    if (held) return { state: 'failed', cause: 'gate-failed', detail: held }
+
+    const limits = { ...defaultDeadlines, ...deadlines }
+    const { drainMs } = this.#cleared.conditionsOf(operation)
+    const ms = Math.max(deadlineMs(operation, plan.rendered, limits), stopDeadlineMs(operation, drainMs, limits))
     let last = ''
     let reported = ''
     let mostReady = 0
@@ -215,6 +226,7 @@ class PlanRun {
       emit({ type: 'operation-progress', ...this.#event(operation), verdict, facts })
     }
     await this.#record(operation, 'started')
+    await this.#cleared.recordSigners(operation, this.#options.target.records, lost)
     const result = await withDeadline({
       clock,
       ms,
@@ -226,7 +238,7 @@ class PlanRun {
         return runOperation(operation, { ...context, report: (now) => report(now, renew) })
       },
     })
-    if (result.state === 'expired' && this.#mayGoLater(operation)) {
+    if (result.state === 'expired' && this.#mayGoLater(operation) && !this.#cleared.isRequired(operation)) {
       const left = [`${operation.resource} is still being deleted after ${Math.round(ms / 1000)} s`]
       this.#left.set(operation.resource, left)
       return { state: 'done', left }
@@ -238,6 +250,7 @@ class PlanRun {
     if (result.value.state === 'failed') return { cause: 'gate-failed', ...result.value }
     if (result.value.state === 'skipped' && operation.kind === 'replace-replica')
       this.#untouched.add(`${operation.resource}:${operation.ordinal}`)
+    if (operation.kind === 'remove') this.#cleared.markEnded(operation)
     await this.#record(operation, 'finished')
     if (result.value.state === 'done' && result.value.left) this.#left.set(operation.resource, result.value.left)
     return result.value
@@ -349,35 +362,5 @@ function subjectOf(operation: AnyOperation): Pick<Failure, 'operation' | 'compon
     component,
     resource,
     ordinals: 'ordinal' in operation ? [operation.ordinal] : moved,
-  }
-}
-
-/** Reports when the first operation of a phase starts and when the last one has finished. */
-export class PhaseTracker {
-  readonly #options: Pick<RunPlanOptions, 'plan' | 'stage' | 'clock' | 'emit'>
-  readonly #left: Map<string, number>
-  readonly #startedAtMs = new Map<string, number>()
-
-  constructor(options: Pick<RunPlanOptions, 'plan' | 'stage' | 'clock' | 'emit'>) {
-    this.#options = options
-    const byPhase = Map.groupBy(options.plan.operations, (operation) => operation.phase)
-    this.#left = new Map([...byPhase].map(([phase, operations]) => [phase, operations.length]))
-  }
-
-  started({ phase }: AnyOperation): void {
-    if (this.#startedAtMs.has(phase)) return
-    const { clock, emit, stage } = this.#options
-    const atMs = clock.nowMs()
-    this.#startedAtMs.set(phase, atMs)
-    emit({ type: 'phase-started', stage, phase, atMs })
-  }
-
-  finished({ phase }: AnyOperation): void {
-    const left = (this.#left.get(phase) ?? 0) - 1
-    this.#left.set(phase, left)
-    if (left > 0) return
-    const { clock, emit, stage } = this.#options
-    const atMs = clock.nowMs()
-    emit({ type: 'phase-finished', stage, phase, atMs, tookMs: atMs - (this.#startedAtMs.get(phase) ?? atMs) })
   }
 }

@@ -10,6 +10,7 @@ const nouns = {
   'anonymous-volume': 'the anonymous volume of ',
   'volume-claim': 'the volume claim ',
   secret: 'the secret ',
+  key: 'the key ',
   port: 'port ',
   replica: 'the replica name ',
   container: 'the container name ',
@@ -25,7 +26,9 @@ export const claimSchema = z.object({
 
 /** A workload with everything that it claims. Each service of a compose project is a holder of its own. */
 export const holderSchema = z.object({
-  /** Its name in messages, which is unique in a release: `node`, `StatefulSet validator`. */
+  /** Stays the same from one release to the next, also through a rename with `formerName`. */
+  id: z.string(),
+  /** Its name in messages: `node`, `StatefulSet validator`. */
   name: z.string(),
   resource: z.string(),
   component: z.string(),
@@ -35,6 +38,8 @@ export const holderSchema = z.object({
   keys: z.array(z.string()),
   /** The secrets and mounts that it gets, read-only ones too. They stand for a key that is not known. */
   inputs: z.array(claimSchema),
+  /** The versions of its Secrets whose values the target keeps for a rollback. */
+  storedSecrets: z.array(z.string()),
   /** The places that it writes to. */
   data: z.array(claimSchema),
   /** Every program on one machine gets a data directory. If this is false, that counts only once it has files. */
@@ -89,6 +94,11 @@ export function claimsInWords(claims: readonly Claim[]): string {
   return [...new Set(claims.map(({ kind, name }) => `${nouns[kind]}${name}`))].join(', ')
 }
 
+/** The resource ids of the Secrets that a holder gets in a cluster. */
+export function secretIdsOf({ inputs }: Pick<Holder, 'inputs'>): readonly string[] {
+  return inputs.flatMap(({ kind, name, id }) => (kind === 'secret' && !id ? `v1/Secret/${name.split('/')[0]}` : []))
+}
+
 /** Many unrelated programs mount these paths, and none keeps keys or data there. */
 const systemPath =
   /^\/((proc|sys|dev|var\/log|etc\/ssl\/certs)(\/|$)|(etc(\/(localtime|timezone|machine-id|hostname|hosts))?|(var\/)?run|tmp)?$)|\.sock$/
@@ -101,5 +111,5 @@ export function pathClaims(path: string): Claim[] {
 /** The part of a holder that the body of a resource shows. `part` is its name under `signs` and `chains`. */
 export type BodyClaims = Pick<
   Holder,
-  'name' | 'inputs' | 'data' | 'addresses' | 'drainMs' | 'isJob' | 'overlapsOn' | 'outlivesRelease'
+  'id' | 'name' | 'inputs' | 'data' | 'addresses' | 'drainMs' | 'isJob' | 'overlapsOn' | 'outlivesRelease'
 > & { readonly part?: string | undefined }

@@ -3,8 +3,8 @@ import { type DataFields, keepsData } from '@windlass/contract/keeps-data'
 import { maySign, type SigningFields, signingOf } from '@windlass/contract/signing'
 import { digestOf } from '../canonical-json.ts'
 import { processSetSchema } from '../process-set.ts'
-import type { Rendered, Resource } from '../resource.ts'
-import { type BodyClaims, type Claim, type Holder, pathClaims } from './claim.ts'
+import { type Rendered, type Resource, storedValuesAnnotation } from '../resource.ts'
+import { type BodyClaims, type Claim, type Holder, pathClaims, secretIdsOf } from './claim.ts'
 import { objectClaims } from './object-claims.ts'
 import { processClaims } from './process-claims.ts'
 
@@ -53,6 +53,7 @@ export function holdersOf({ rendered, description }: DescribedRelease): readonly
         signs,
         keys: [...publicKeys],
         inputs: [...describedSecrets(component), ...claims.inputs],
+        storedSecrets: storedSecrets(rendered, claims),
         declaresData: keepsData(component) || maySign(signs),
         mayHavePower: tellsPower,
         keepsVotes: kind !== 'chain' || facts !== undefined,
@@ -72,7 +73,7 @@ function bodyClaims(resource: Resource, components: StoredComponents): readonly 
   }
   // The target reports an invalid body when it is applied.
   const set = processSetSchema.safeParse(body).data
-  return set ? processClaims(component, set) : []
+  return set ? processClaims(resource, set) : []
 }
 
 /** Compose services and adopted chains have component names of their own, which the description lacks. */
@@ -91,6 +92,17 @@ function describedSecrets({ kind, secrets = {}, signers, keys }: StoredComponent
     if (source.path !== undefined) return pathClaims(source.path)
     return [{ kind: 'secret', name: source.variable ?? name, id: digestOf(source) }]
   })
+}
+
+/** An own Secret is named after its values. An adopted one keeps its name, and an annotation names its values. */
+function storedSecrets({ resources }: Rendered, claims: BodyClaims): string[] {
+  const ids = new Set(secretIdsOf(claims))
+  return resources
+    .filter(({ id }) => ids.has(id))
+    .map(({ id, body }) => {
+      const { metadata, data = null, stringData = null } = Object(body)
+      return metadata?.annotations?.[storedValuesAnnotation] ?? digestOf([id, data, stringData])
+    })
 }
 
 function slashingHistoryOf({ client = '', remoteSigner, slashingHistory }: StoredComponent): Holder['slashingHistory'] {

@@ -39,7 +39,7 @@ type PodOwner = Fields<{ kind: string; metadata: Metadata; spec: ControllerSpec 
 export const lastingKinds = ['StatefulSet', 'Deployment', 'DaemonSet', 'ReplicaSet', 'Pod']
 
 /** The claims of the pods of a Kubernetes object; none if it has no lasting pods. Pull secrets are no claims. */
-export function objectClaims({ body, component }: Resource, isAdopted: boolean): readonly BodyClaims[] {
+export function objectClaims({ id, body, component }: Resource, isAdopted: boolean): readonly BodyClaims[] {
   const { kind, metadata, spec } = body as PodOwner
   const name = metadata?.name
   if (!kind || !lastingKinds.includes(kind) || !name || !spec) return []
@@ -48,6 +48,7 @@ export function objectClaims({ body, component }: Resource, isAdopted: boolean):
   const mounts = containers.flatMap(({ volumeMounts }) => volumeMounts ?? []).flatMap((mount) => mounted(mount, pod))
   return [
     {
+      id,
       name: isAdopted ? `${kind} ${name}` : component,
       part: name,
       inputs: [...containers.flatMap(secretsInVariables), ...mounts.flatMap(({ claims }) => claims)],

@@ -1,10 +1,11 @@
 import { type ComposeContainer, hiddenValues, type Mount } from '@windlass/contract/container-settings'
 import { looksSecret } from '@windlass/contract/secret-names'
 import type { ProcessReplica, ProcessSet } from '../process-set.ts'
+import type { Resource } from '../resource.ts'
 import { type BodyClaims, type Claim, pathClaims } from './claim.ts'
 
 /** The claims of processes on one machine: those of an own program, or those of each compose service in the set. */
-export function processClaims(component: string, set: ProcessSet): readonly BodyClaims[] {
+export function processClaims({ id, component }: Resource, set: ProcessSet): readonly BodyClaims[] {
   const services = Map.groupBy(set.replicas, ({ compose }) => compose?.service)
   return [...services].map(([service, replicas]) => {
     const compose = replicas[0]?.compose
@@ -12,6 +13,8 @@ export function processClaims(component: string, set: ProcessSet): readonly Body
     const mounts = compose?.mounts ?? set.container?.mounts ?? []
     const written = mounts.filter(isWritten).flatMap((mount) => mountClaims(name, mount))
     return {
+      // A service changes its resource when it becomes a node of a chain.
+      id: service === undefined ? id : `compose/${service}`,
       name,
       part: service,
       inputs: [...mounts.flatMap((mount) => mountClaims(name, mount)), ...(compose ? secretVariables(compose) : [])],

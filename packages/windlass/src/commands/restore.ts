@@ -8,7 +8,6 @@ import { type CommandContext, type CommandResult, done, usageError } from '../co
 import { throwFailure, undoneResult } from '../release/action-result.ts'
 import { agrees } from '../release/agrees.ts'
 import { commandWords } from '../release/command-words.ts'
-import { refuseOlderVotes } from '../release/custom-chains.ts'
 import { type BackupFlags, type OpenedBackups, openBackups } from '../release/open-backups.ts'
 import { procedureOf } from '../release/procedure.ts'
 import { durationText } from '../reporters/duration-text.ts'
@@ -46,12 +45,6 @@ export async function restore(options: RestoreFlags, context: CommandContext): P
     )
   await using opened = await openBackups(options, context, 'restore')
   const { target, volumes } = opened
-  const signal = context.interruption.drain
-  const chosen = options.beside ? [] : chooseBackedUp(volumes.backedUp(opened.release.rendered), name)
-  await refuseOlderVotes(
-    { ...opened, ...opened.release, signal },
-    chosen.map(({ component }) => component),
-  )
   using reporter = stepReporter(context)
   const mode = options.undo ? 'undo' : options.beside ? 'beside' : 'restore'
   const { result, restores } = await restoreVolumes(procedureOf('restore', target, context, reporter), {

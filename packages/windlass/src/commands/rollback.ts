@@ -26,6 +26,7 @@ export async function rollBackTarget(
     /** Also returns to the data from before the releases that may have migrated it. */
     readonly restore?: boolean
     readonly acceptConsensusRisk: boolean
+    readonly acceptDoubleSigning?: boolean
     readonly forceConflicts: boolean
   },
   context: CommandContext,
@@ -51,7 +52,11 @@ export async function rollBackTarget(
     environment: destination.environment,
     intent: { kind: 'rollback', to: destination.number },
     recreate: emergency,
-    accept: { consensusRisk: acceptConsensusRisk, conflicts: options.forceConflicts },
+    accept: {
+      consensusRisk: acceptConsensusRisk,
+      conflicts: options.forceConflicts,
+      doubleSigning: options.acceptDoubleSigning,
+    },
     preconditions:
       acceptConsensusRisk || destination.description === null
         ? []

@@ -32,13 +32,11 @@ export function deploying(command: Command): Command {
     .option('--accept-stalled-network', 'allow changes to nodes while the chain produces no blocks', false)
 }
 
-/** Adds the option to risk that nodes judge blocks by other rules than the network. */
+/** Adds the options to risk that nodes judge blocks by other rules than the network, or vote twice. */
 export function riskingConsensus(command: Command): Command {
-  return command.option(
-    '--accept-consensus-risk',
-    'allow a change of consensus rules that may not reach every node in time',
-    false,
-  )
+  return command
+    .option('--accept-consensus-risk', 'allow a change of consensus rules that may not reach every node in time', false)
+    .option('--accept-double-signing', 'start a key that may run elsewhere, or without its last vote', false)
 }
 
 /** Adds the options of commands about a running release, on any target. */

@@ -1,12 +1,9 @@
 import { isDeepStrictEqual } from 'node:util'
 import { CodedError } from '@windlass/errors/coded-error'
 import { whyUnusable } from '@windlass/local/start-failure'
-import { collectChainFacts } from '@windlass/rollout/chain-facts'
-import { systemClock } from '@windlass/rollout/clock'
 import type { Precondition } from '@windlass/rollout/release-context'
 import type { ComponentOf } from '@windlass/stack/component'
 import { parseStack, type Stack } from '@windlass/stack/stack'
-import type { Rendered } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 
 /** Refuses a release whose gates could not log in to its nodes. */
@@ -56,44 +53,5 @@ export function upgradedProgramPrecondition(next: Stack): Precondition {
         })
       }
     }
-  }
-}
-
-interface RunningChains {
-  readonly stack: Stack
-  readonly rendered: Rendered
-  readonly target: Target
-  readonly signal: AbortSignal
-}
-
-/**
- * Why a component counts as a validator, whose data holds its last vote; undefined if it does not. A node that cannot say
- * its voting power may have some.
- */
-async function whySigning(options: RunningChains, component: string): Promise<string | undefined> {
-  const { stack, rendered, target, signal } = options
-  const chain = stack.components[component]
-  const spec = rendered.workloads.find((one) => one.component === component)?.gates.find((one) => one.kind === 'chain')
-  if (chain?.kind !== 'chain' || chain.signs === false) return undefined
-  if (chain.signs) return 'it has `signs: true`'
-  if (spec?.custom?.requests.power === undefined) return undefined
-  const replicas = Array.from({ length: chain.replicas }, (_, ordinal) => ({
-    ordinal,
-    name: `${component}-${ordinal}`,
-  }))
-  const { nodes } = await collectChainFacts({ target, clock: systemClock, signal, component, spec, replicas })
-  const node = nodes.find((one) => one.state === 'silent' || one.status.custom?.power !== 0)
-  return node && `${node.name} ${node.state === 'silent' ? 'does not answer, and may have' : 'has'} voting power`
-}
-
-/** Refuses to replace the data of validators by older data. Throws `WINDLASS_NODE_SIGNS`. */
-export async function refuseOlderVotes(options: RunningChains, components: readonly string[]): Promise<void> {
-  for (const component of components) {
-    const why = await whySigning(options, component)
-    if (why === undefined) continue
-    const message = `${component} signs: ${why}. With an older last vote, a validator can sign twice.`
-    throw new CodedError('WINDLASS_NODE_SIGNS', message, {
-      hint: 'Nothing was changed. Restore with --beside, and copy all but the last vote. If no node has a key, or a remote signer keeps the vote, set `signs: false`.',
-    })
   }
 }

@@ -67,6 +67,7 @@ function resultLines(result: DeployResult, target: string): readonly string[] {
       const { adoption } = describePlan(result.plan)
       return [
         passedLine(`release ${number} runs on ${target}${like}`, took, result.plan.heldPods),
+        ...(result.plan.leftBehind ?? []).map((warning) => `warning: ${warning}`),
         ...(adoption === undefined ? [] : [`it ${adoptionInWords(adoption)}`]),
         ...(paragraph === undefined ? [] : [`warning: ${paragraph}`]),
       ]

@@ -34,7 +34,6 @@ import { backupFirst, backupsFor, restoreOffer } from './release-backups.ts'
 import { renamePrecondition } from './renames.ts'
 import { dependsOnRunning, renderStack } from './render-stack.ts'
 import { stackFileHere } from './stack-file.ts'
-import { keysPrecondition } from './validator-keys.ts'
 
 /** Flags of `plan`, `deploy`, `up` and `set`; a flag that is not given is undefined. */
 export interface DeployFlags {
@@ -54,6 +53,7 @@ export interface DeployFlags {
   /** Seconds. */
   readonly timeout?: number
   readonly acceptConsensusRisk?: boolean
+  readonly acceptDoubleSigning?: boolean
   readonly acceptQuorumLoss?: boolean
   readonly acceptStalledNetwork?: boolean
   readonly forceConflicts?: boolean
@@ -128,6 +128,7 @@ export async function deployStack(options: DeployOptions): Promise<DeployResult>
     backup: flags.backup === false ? undefined : { stack, say: reporter.say },
     accept: {
       consensusRisk: acceptConsensusRisk,
+      doubleSigning: flags.acceptDoubleSigning,
       quorumLoss: flags.acceptQuorumLoss,
       stalledNetwork: flags.acceptStalledNetwork,
       conflicts: flags.forceConflicts,
@@ -188,7 +189,6 @@ export async function deployRendered(
         // A plan knows the roles from all clusters, but records nothing in this one.
         ...(report ? [] : [rolePrecondition(options.description, target, signal)]),
         ...(options.imposing ? [rulesPrecondition({ stack: options.imposing, target, report, signal })] : []),
-        keysPrecondition(options.description, target, context),
         kindPrecondition(target, signal, report),
         permissionPrecondition(target, signal, report),
         loginPrecondition(target),

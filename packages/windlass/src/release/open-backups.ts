@@ -66,7 +66,7 @@ export async function openBackups(
   return {
     target,
     volumes,
-    release: { rendered, isApplied: running !== undefined, number: running?.number },
+    release: { rendered, description: stack, isApplied: running !== undefined, number: running?.number },
     stack,
     elsewhere: isStandby(stack) && isMoving ? done({ target: target.description, isStandby: true }, lines) : undefined,
     [Symbol.asyncDispose]: () => opened.disposeAsync(),

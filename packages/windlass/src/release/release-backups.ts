@@ -1,5 +1,6 @@
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import type { Plan } from '@windlass/rollout/plan'
+import { hasData } from '@windlass/rollout/read-situation'
 import type { Precondition } from '@windlass/rollout/release-context'
 import type { Stack } from '@windlass/stack/stack'
 import type { RecordStore, Target } from '@windlass/target/target'
@@ -46,7 +47,7 @@ export function changedData({ components }: Stack, { operations }: Plan): Readon
  */
 export function backupFirst(options: {
   readonly stack: Stack
-  readonly target: Pick<Target, 'volumes' | 'records'>
+  readonly target: Pick<Target, 'volumes' | 'records' | 'inspectData'>
   readonly isPlanned: boolean
   readonly say: (line: string) => void
   readonly signal: AbortSignal
@@ -59,10 +60,7 @@ export function backupFirst(options: {
     const all = volumes.backedUp(rendered)
     for (const [component, why] of changedData(stack, plan)) {
       const backedUp = all.find((found) => found.component === component)
-      const hasData = current.rendered.workloads.some(
-        (w) => w.component === component && /StatefulSet/.test(w.resource),
-      )
-      if (backedUp || hasData)
+      if (backedUp || (await hasData({ target, signal }, current, component)))
         say(`${component} ${backedUp ? 'is backed up first' : 'has no `backup` to return to'}: ${why}.`)
       if (backedUp === undefined || isPlanned) continue
       const request = { rendered, component, report: say, signal }

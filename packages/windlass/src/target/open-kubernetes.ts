@@ -56,6 +56,10 @@ export async function openKubernetes(
       ],
       env: environment,
     }),
+    async signers(signal) {
+      const { findSigners } = await import('@windlass/local/stray-processes')
+      return [...findSigners(undefined), ...(await target.signers(signal))]
+    },
     callReference: referenceCaller(context.environment),
     readSecret: secretReader(context.environment),
     capabilities: questions.capabilities,

@@ -44,7 +44,6 @@ export interface OpenedTarget extends Target, AsyncDisposable {
   readonly existing?: ClusterTarget['existing']
   readonly storedValues?: ClusterTarget['storedValues']
   /** The validators in a cluster. */
-  readonly signers?: ClusterTarget['signers']
   /** The namespace that the release runs in, and the checks of its cluster; only for clusters. */
   readonly place?: ClusterQuestions
   /** Number of requests so far; only for targets with an API server. */

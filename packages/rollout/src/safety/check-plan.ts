@@ -1,0 +1,151 @@
+import { maySign } from '@windlass/contract/signing'
+import { claimsExcept, type Holder, secretIdsOf } from '@windlass/target/claim'
+import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
+import type { Clearance, ClearedOperation } from '../plan/clearance.ts'
+import type { Obstacle } from '../plan/plan.ts'
+import type { PastSigner } from '../plan/signer-record.ts'
+import { asPastSigner } from './past-signers.ts'
+import { PlanEffects, startsReplicas } from './plan-effects.ts'
+import { type Risk, riskInWords } from './risk.ts'
+import { rules } from './rules.ts'
+import { mayHaveVoted, replicasOf, type Situation } from './situation.ts'
+
+export interface Checked {
+  readonly clearance: Clearance
+  /** The obstacles of the planner, and the refusals of the rules. */
+  readonly obstacles: readonly Obstacle[]
+  readonly refusals: readonly Obstacle[]
+  /** The warnings about data that stays behind, which the result repeats. */
+  readonly leftBehind: readonly string[]
+}
+
+/**
+ * Applies the safety rules to a plan. Pure.
+ *
+ * The operations on a refused workload get no clearance, so no caller can run them. `acceptsDoubleSigning` is the only consent
+ * that turns a refusal into a warning.
+ */
+export function checkPlan<Plan extends RunnablePlan & Partial<Pick<Checked, 'obstacles'>>>(
+  plan: Plan,
+  situation: Situation,
+  acceptsDoubleSigning = false,
+): Plan & Checked {
+  const effects = new PlanEffects(plan, situation)
+  const risks = situation.wanted.flatMap((holder) =>
+    Object.values(rules).flatMap((rule) => [...rule(holder, effects, situation)]),
+  )
+  // There is always a way to stop a holder first, so no consent replaces that.
+  const isAccepted = (risk: Risk) => risk.isAccepted || (acceptsDoubleSigning && risk.kind !== 'still-running')
+  const refused = risks.filter((risk) => !risk.isWarning && !isAccepted(risk))
+  const warned = risks.filter((risk) => !refused.some(({ holder }) => holder === risk.holder))
+  const sentencesOf = (chosen: readonly Risk[]) => [...new Set(chosen.map((risk) => warningOf(risk, situation)))]
+
+  const isWithheld = withheldBy(refused, effects, situation)
+  const operations = plan.operations.map((one) => (acceptsDoubleSigning ? one : awaitingSigners(one, situation)))
+  const cleared = operations
+    .filter((operation) => !isWithheld(operation))
+    .map((operation) => [operation.id, clear(operation, { effects, situation, risks })] as const)
+  const refusals = refused
+    .filter((risk) => risk === refused.find(({ holder }) => holder === risk.holder))
+    .map((risk) => ({ resource: risk.holder.resource, ...riskInWords(risk, situation) }))
+  return {
+    ...plan,
+    operations,
+    warnings: [...plan.warnings, ...situation.warnings, ...sentencesOf(warned), ...deletedVotes(plan, situation)],
+    obstacles: [...refusals, ...(plan.obstacles ?? [])],
+    refusals,
+    leftBehind: sentencesOf(warned.filter(({ kind }) => kind === 'data-left')),
+    clearance: { operations: new Map(cleared), signers: situation.signers },
+  }
+}
+
+function warningOf(risk: Risk, situation: Situation): string {
+  const { why, hint } = riskInWords(risk, situation)
+  return risk.isWarning ? `${why.replace(/^the/, 'The')}. ${hint}`.trim() : `You have accepted that ${why}.`
+}
+
+function deletedVotes({ operations }: RunnablePlan, { signers }: Situation): readonly string[] {
+  const deleted = operations.flatMap((one) => (one.kind === 'remove' && one.volumes === 'delete' ? one.resource : []))
+  const names = signers.filter((one) => mayHaveVoted(one) && deleted.includes(one.resource)).map(({ name }) => name)
+  return [...new Set(names)].map(
+    (name) => `This deletes the last vote of ${name}. If its key starts again on the same chain, it can sign twice.`,
+  )
+}
+
+/** A refused holder stays as it is, with its secrets. So do those that it would have replaced, with the objects that they need. */
+function withheldBy(refused: readonly Risk[], effects: PlanEffects, { wanted }: Situation) {
+  const holders = refused.flatMap((risk) => [
+    risk.holder,
+    ...('other' in risk ? [risk.other] : []),
+    ...effects.handoversTo(risk.holder).map(({ from }) => from),
+  ])
+  const resources = new Set(holders.flatMap((holder) => [holder.resource, ...secretIdsOf(holder)]))
+  // A holder that waits for the end of one that stays cannot start either.
+  for (const resource of resources)
+    for (const holder of wanted)
+      if (effects.handoversTo(holder).some(({ present }) => present === resource)) resources.add(holder.resource)
+  const workloads = new Set(wanted.map(({ resource }) => resource))
+  const components = new Set(holders.map(({ component }) => component))
+  return ({ kind, resource, component }: AnyOperation): boolean =>
+    resources.has(resource) || (kind === 'remove' && components.has(component) && !workloads.has(resource))
+}
+
+/** A signer on a machine that does not answer may still run, so its removal waits for it. */
+function awaitingSigners<Operation extends AnyOperation>(operation: Operation, { present }: Situation): Operation {
+  if (operation.kind !== 'remove' || operation.replicas !== 'give-up-lost') return operation
+  const stopsSigner = present.some(({ resource, signs }) => resource === operation.resource && maySign(signs))
+  return stopsSigner ? { ...operation, replicas: undefined } : operation
+}
+
+interface Review {
+  readonly effects: PlanEffects
+  readonly situation: Situation
+  readonly risks: readonly Risk[]
+}
+
+function clear({ kind, resource }: AnyOperation, review: Review): ClearedOperation {
+  const { effects, situation } = review
+  const present = situation.present.filter((holder) => holder.resource === resource)
+  const started = startsReplicas[kind] ? situation.wanted.filter((holder) => holder.resource === resource) : []
+  const signers = started.filter(({ signs }) => maySign(signs))
+  const stops = startsReplicas[kind] || kind === 'remove' || kind === 'stop-replicas'
+  const running = present.filter((one) => stops && replicasOf(situation, one).length > 0)
+  const stopped = running.filter(({ signs }) => maySign(signs)).map((holder) => asPastSigner(situation, holder))
+  const handovers = started.flatMap((holder) => effects.handoversTo(holder))
+  return {
+    requires: handovers.flatMap((handover) => effects.removalFor(handover) ?? []),
+    drainMs: Math.max(0, ...present.map(({ drainMs }) => drainMs)),
+    signers: [...stopped, ...signers.map((holder) => startedSigner(holder, review))],
+  }
+}
+
+/** A signer that starts without its votes begins a new history, and the data that it leaves behind is older from then on. */
+function startedSigner(holder: Holder, { situation, risks }: Review): PastSigner {
+  const signer = asPastSigner(situation, holder)
+  const own = risks.filter((risk) => risk.holder === holder && !risk.isWarning)
+  const lost = own.flatMap((risk) => (risk.kind === 'lost-votes' ? risk.claims : []))
+  const left = own.flatMap((risk) => (risk.kind === 'votes-elsewhere' || risk.kind === 'data-left' ? risk.other : []))
+  const older = left.flatMap((other) => [...other.data, ...asPastSigner(situation, other).supersedes])
+  const supersedes = [...signer.supersedes, ...claimsExcept(older, signer.supersedes)]
+  return { ...signer, filled: claimsExcept(signer.filled, lost), supersedes }
+}
+
+/** The part of a plan that has no obstacle. In a rollback, a resource that cannot be restored must not block the others. */
+export function withoutObstructed<Plan extends RunnablePlan & Checked>(plan: Plan): Plan {
+  const obstructed = new Set(plan.obstacles.map(({ resource }) => resource))
+  /** By id of a dropped operation: the operations that its dependents wait for instead. */
+  const instead = new Map<string, readonly string[]>()
+  const operations = plan.operations.flatMap((operation) => {
+    const after = [...new Set(operation.after.flatMap((id) => instead.get(id) ?? [id]))]
+    const mayRun = plan.clearance.operations.has(operation.id) && !obstructed.has(operation.resource)
+    if (mayRun) return [{ ...operation, after }]
+    instead.set(operation.id, after)
+    return []
+  })
+  return { ...plan, operations }
+}
+
+/** Says why a rollback has left some workloads as they are, and how to go on. */
+export function refusalsInWords({ refusals }: Checked): string {
+  return [...new Set(refusals.map(({ why, hint }) => `${why}. ${hint}`))].join(' ')
+}

@@ -1,0 +1,80 @@
+import { type Holder, secretIdsOf } from '@windlass/target/claim'
+import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
+import { findHandovers, type Handover } from './handovers.ts'
+import type { Situation } from './situation.ts'
+
+/** Whether an operation can start a replica that reaches the network. Every new kind of operation must say so here. */
+export const startsReplicas: Readonly<Record<AnyOperation['kind'], boolean>> = {
+  apply: true,
+  'replace-replica': true,
+  'restart-replica': true,
+  'start-replicas': true,
+  'exchange-volumes': true,
+  'stop-replicas': false,
+  remove: false,
+  gate: false,
+  'grow-volumes': false,
+  'back-up': false,
+  'fill-volumes': false,
+  'discard-volumes': false,
+  'mark-copies': false,
+  drill: false,
+}
+
+/** What a plan does to the holders of claims. */
+export class PlanEffects {
+  readonly isRollback: boolean
+  readonly #operations: readonly AnyOperation[]
+  readonly #situation: Situation
+  readonly #handovers: readonly Handover[]
+
+  constructor({ operations, intent }: RunnablePlan, situation: Situation) {
+    this.isRollback = intent?.kind === 'rollback'
+    this.#operations = operations
+    this.#situation = situation
+    this.#handovers = findHandovers(situation)
+  }
+
+  starts(holder: Holder): boolean {
+    return this.#on(holder).some(({ kind }) => startsReplicas[kind])
+  }
+
+  restores(holder: Holder): boolean {
+    return this.#on(holder).some(({ kind }) => kind === 'exchange-volumes')
+  }
+
+  givesUpLost(holder: Holder): boolean {
+    return this.#on(holder).some((operation) => operation.kind === 'remove' && operation.replicas === 'give-up-lost')
+  }
+
+  /** Whether running replicas are replaced, by an update of their resource or one by one. */
+  replaces(holder: Holder, change: 'update' | 'restart'): boolean {
+    const kinds = this.#on(holder).map(({ kind }) => kind)
+    if (change === 'restart') return kinds.includes('restart-replica')
+    const difference = this.#situation.observation.differences?.find(({ id }) => id === holder.resource)
+    return kinds.includes('apply') && !kinds.includes('remove') && difference?.replicas !== 'stay'
+  }
+
+  /** Whether the holder starts, or a Secret changes that it has mounted. */
+  changesSecretsOf(holder: Holder): boolean {
+    const secrets = secretIdsOf(holder)
+    const isApplied = ({ kind, resource }: AnyOperation) => kind === 'apply' && secrets.includes(resource)
+    return this.starts(holder) || this.#operations.some(isApplied)
+  }
+
+  handoversTo({ id }: Holder): readonly Handover[] {
+    return this.#handovers.filter(({ to }) => to.id === id)
+  }
+
+  /** The id of the operation that ends the former holder before the next one starts, if the plan has one. */
+  removalFor({ from, to }: Handover): string | undefined {
+    if (from.outlivesRelease) return undefined
+    const start = this.#operations.findIndex(({ kind, resource }) => resource === to.resource && startsReplicas[kind])
+    const ends = (one: AnyOperation) => one.kind === 'remove' && one.replicas !== 'keep' && !one.givesBack
+    return this.#operations.slice(0, start).find((one) => one.resource === from.resource && ends(one))?.id
+  }
+
+  #on(holder: Holder): readonly AnyOperation[] {
+    return this.#operations.filter(({ resource }) => resource === holder.resource)
+  }
+}

@@ -1,0 +1,127 @@
+import { maySign } from '@windlass/contract/signing'
+import { type Claim, claimsInWords, type Holder } from '@windlass/target/claim'
+import type { Obstacle } from '../plan/plan.ts'
+import type { PastSigner } from '../plan/signer-record.ts'
+import { replicasOf, type Situation } from './situation.ts'
+
+/** What a rule has found. It refuses the plan unless it is a warning, or the user has accepted it. */
+export type Risk = {
+  readonly holder: Holder
+  readonly isWarning?: boolean
+  /** Whether the description accepts it, as `newHistoryUntil` does. */
+  readonly isAccepted?: boolean
+} & (
+  | { readonly kind: 'lost-machine' | 'overlap' | 'older-votes' | 'removed-key' }
+  | { readonly kind: 'still-running'; readonly other: Holder; readonly because: string }
+  | { readonly kind: 'shared-key' | 'data-left'; readonly other: Holder; readonly claims: readonly Claim[] }
+  | { readonly kind: 'foreign-signer'; readonly stranger: string; readonly key: string }
+  | { readonly kind: 'lost-votes'; readonly claims: readonly Claim[] }
+  | { readonly kind: 'votes-elsewhere'; readonly other: PastSigner }
+)
+
+type Words = Omit<Obstacle, 'resource'>
+
+const consent = 'pass --accept-double-signing to `deploy` or `rollback`'
+const keepVotes = `Keep its volumes and its name; a component of the stack file is renamed with \`formerName\`. If it holds no key, set \`signs: false\`. If it has another key, or you have stopped the signer and copied its last vote, ${consent}.`
+const moveKeys =
+  'Stop that validator with `signing: false` in a release of its own, then pass its exported history as `slashingHistory`.'
+
+/** The code, the reason and the remedy of a risk. The codes are those that earlier releases gave for the same cause. */
+export function riskInWords(risk: Risk, situation: Situation): Words {
+  const { name, slashingHistory } = risk.holder
+  switch (risk.kind) {
+    case 'still-running':
+      return stillRunning(risk.holder, risk.other, risk.because)
+    case 'shared-key':
+      return {
+        code: 'WINDLASS_KEY_SIGNS',
+        why: `${[name, risk.other.name].toSorted().join(' and ')} both get ${claimsInWords(risk.claims.slice(0, 1))}, so one key may sign twice`,
+        hint: `Give each its own, or set \`signs: false\` on the one that does not sign.${risk.isWarning ? '' : ` If their keys differ, ${consent}.`}`,
+      }
+    case 'foreign-signer':
+      return {
+        code: 'WINDLASS_KEY_SIGNS',
+        why: `${risk.stranger} signs with ${risk.key}, a key of ${name}`,
+        hint: moveKeys,
+      }
+    case 'lost-machine':
+      return {
+        code: 'WINDLASS_KEY_SIGNS',
+        why: `${name} may still sign on a machine that does not answer`,
+        hint: `Make sure that the machine is off, then ${consent}.`,
+      }
+    case 'overlap':
+      return {
+        code: 'WINDLASS_KEY_SIGNS',
+        why: `${name} signs, but Kubernetes starts the next pod of a Deployment before a deleted one has ended`,
+        hint: 'Run it as a StatefulSet, which a service with `storage` is. Until then, an update needs `strategy: {type: Recreate}`, and a restart `windlass stop` and `start`.',
+      }
+    case 'older-votes':
+      return {
+        code: 'WINDLASS_NODE_SIGNS',
+        why: `${name} signs or may have voting power. With an older last vote, a validator can sign twice`,
+        hint: 'Restore with --beside, and copy all but the last vote. If no node has a key, or a remote signer keeps the vote, set `signs: false`.',
+      }
+    case 'lost-votes':
+      return {
+        code: 'WINDLASS_NODE_SIGNS',
+        why: `${name} would start without its last vote, because nothing is left in ${claimsInWords(risk.claims)}`,
+        hint: `Mount the disk or bring the volume back. If the data is lost, wait until the chain has passed the last vote, then ${slashingHistory ? 'set `newHistoryUntil`' : consent}.`,
+      }
+    case 'votes-elsewhere':
+      if (slashingHistory && risk.other.slashingHistory) return historyStays(risk.holder, risk.other, situation)
+      return {
+        code: 'WINDLASS_HISTORY_STAYS',
+        why: `${name} may get the key of ${risk.other.name}, but not its last vote, which is in ${claimsInWords(risk.other.data)}`,
+        hint: keepVotes,
+      }
+    case 'data-left': {
+      const left = `the data of ${risk.other.name} is not copied, and stays in ${claimsInWords(risk.claims)}`
+      const why = risk.isWarning ? left : `${name} could sign again without the last vote: ${left}`
+      return { code: 'WINDLASS_HISTORY_STAYS', why, hint: risk.isWarning ? '' : keepVotes }
+    }
+    case 'removed-key':
+      return {
+        code: 'WINDLASS_KEY_SIGNS',
+        why: `${name} would get back a secret that you have changed or removed, and its key may sign elsewhere by now`,
+        hint: `Deploy the earlier version with the secrets that you want. If the key signs nowhere else, ${consent}.`,
+      }
+  }
+}
+
+function stillRunning(holder: Holder, other: Holder, because: string): Words {
+  const ofData = holder.id.startsWith('compose/') ? 'LOCAL_TAKEOVER_REFUSED' : 'ROLLOUT_NAME_TAKEN'
+  return {
+    code: maySign(other.signs) && ofData === 'ROLLOUT_NAME_TAKEN' ? 'WINDLASS_KEY_SIGNS' : ofData,
+    why: `${holder.name} would start while ${other.name} still runs, which must end first because ${because}`,
+    hint: other.outlivesRelease
+      ? `Deploy ${other.name} without \`helm.sh/resource-policy: keep\` first.`
+      : `Deploy without either first, then add ${holder.name}. To stop all nodes of a chain at once, pass --accept-quorum-loss.`,
+  }
+}
+
+/** Each client of Ethereum keeps the slashing history in a database of its own, on the volume of its component. */
+function historyStays(next: Holder, last: PastSigner, situation: Situation): Words {
+  const key = next.keys.find((own) => last.keys.includes(own)) ?? ''
+  const [running] = last.id === next.id || last.isRetired ? [] : replicasOf(situation, last)
+  if (running)
+    return {
+      code: 'WINDLASS_KEY_SIGNS',
+      why: `${running.name} signs with ${key}, a key of ${next.name}`,
+      hint: moveKeys,
+    }
+  const placeOf = ({ name, slashingHistory: history }: Holder) =>
+    history?.isRemote ? 'a remote signer' : `${history?.client} in ${name}`
+  const exporting =
+    last.isRetired || last.slashingHistory?.isRemote
+      ? 'Export it there, if you have not.'
+      : `Deploy ${last.name} with client: ${last.slashingHistory?.client} and \`signing: false\` first, which exports the history.`
+  const importing = next.slashingHistory?.isRemote
+    ? 'Then import it into the signer.'
+    : 'Then copy the exported file to a new name, and set it as `slashingHistory`.'
+  return {
+    code: 'WINDLASS_HISTORY_STAYS',
+    why: `the slashing history of ${key.slice(0, 10)}… is with ${placeOf(last)}, and ${placeOf(next)} would sign without it`,
+    hint: `${exporting} ${importing}`,
+  }
+}

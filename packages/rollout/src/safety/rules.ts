@@ -1,0 +1,112 @@
+import { maySign } from '@windlass/contract/signing'
+import { type Holder, sharedClaims } from '@windlass/target/claim'
+import { cannotHaveVoted, signersWithLaterVotes, vanishedData } from './past-signers.ts'
+import type { PlanEffects } from './plan-effects.ts'
+import type { Risk } from './risk.ts'
+import {
+  dataExcept,
+  dataOf,
+  haveOtherKeys,
+  isFilled,
+  mayHaveVoted,
+  replicasOf,
+  type Situation,
+  sharedKeys,
+  stateOf,
+  wasMoved,
+} from './situation.ts'
+
+/** A rule names the risks that a plan has for one wanted holder. `risk.ts` has the words for each. */
+export type Rule = (holder: Holder, plan: PlanEffects, situation: Situation) => Iterable<Risk>
+
+/** Every plan passes these rules before it runs: deploys, rollbacks, removals, actions and repairs. */
+export const rules: Record<string, Rule> = {
+  /** A claim is taken only after its holder has ended. `handovers.ts` says what must end first. */
+  *holderEndsFirst(holder, plan) {
+    if (!plan.starts(holder)) return
+    for (const handover of plan.handoversTo(holder))
+      if (handover.mustEnd && plan.removalFor(handover) === undefined)
+        yield { kind: 'still-running', holder, other: handover.from, because: handover.because }
+  },
+
+  /** No two workloads get the same key, in this stack or in another one. */
+  *keyRunsOnce(holder, plan, situation) {
+    for (const other of situation.wanted) {
+      const claims = other.id === holder.id || other.isJob || holder.isJob ? [] : sharedKeys(holder, other)
+      if (claims.length === 0) continue
+      const isNew = plan.starts(holder) && !sharedBefore(situation, holder, other)
+      const signs = [holder.signs, other.signs]
+      const isLikely = signs.includes('yes') && signs.every(maySign)
+      if (isNew || isLikely) yield { kind: 'shared-key', holder, other, claims, isWarning: !(isNew && isLikely) }
+    }
+    for (const { name, keys } of plan.starts(holder) && holder.signs === 'yes' ? situation.strangers : []) {
+      const key = holder.keys.find((own) => keys.includes(own))
+      if (key !== undefined) yield { kind: 'foreign-signer', holder, stranger: name, key }
+    }
+  },
+
+  /** The replica of a signer is replaced only after it has ended, which a lost machine or a Deployment does not ensure. */
+  *replicaEndsFirst(holder, plan, situation) {
+    const replicas = maySign(holder.signs) ? replicasOf(situation, holder) : []
+    if (replicas.length === 0) return
+    const mayBeLost = situation.observation.lostNodes?.length && replicas.some((one) => one.readiness.state !== 'ready')
+    if (mayBeLost && plan.givesUpLost(holder)) yield { kind: 'lost-machine', holder }
+    if (holder.overlapsOn.length > 0)
+      yield { kind: 'overlap', holder, isWarning: !holder.overlapsOn.some((change) => plan.replaces(holder, change)) }
+  },
+
+  /** A key that has voted never starts on empty or older data, unless its history comes along. */
+  *votesComeAlong(holder, plan, situation) {
+    if (!plan.starts(holder) || !maySign(holder.signs) || !holder.keepsVotes) return
+    if (mayHaveVoted(holder) && plan.restores(holder)) yield { kind: 'older-votes', holder }
+    const isAccepted = situation.observation.atMs < (holder.newHistoryUntilMs ?? 0)
+    const claims = mayHaveVoted(holder) && !holder.slashingHistory?.isRemote ? vanishedData(situation, holder) : []
+    if (claims.length > 0) yield { kind: 'lost-votes', holder, claims, isAccepted }
+    for (const other of signersWithLaterVotes(situation, holder)) yield { kind: 'votes-elsewhere', holder, other }
+  },
+
+  /** A release that exchanges data for other data is refused if a signer takes part, and otherwise names what stays behind. */
+  *noDataLeftBehind(holder, plan, situation) {
+    if (!plan.starts(holder)) return
+    const former = [...situation.present, ...situation.absent]
+    const placesOf = (holders: readonly Holder[]) => holders.flatMap(({ data, inputs }) => [...data, ...inputs])
+    const gained = dataExcept(holder.data, placesOf(former))
+    for (const other of gained.length > 0 ? former : []) {
+      const dropped = dataExcept(dataOf(situation, other), placesOf(situation.wanted))
+      const claims = dropped.filter((claim) => maySign(other.signs) || stateOf(situation, claim) !== 'missing')
+      if (claims.length === 0 || wasMoved(situation, claims, gained) || cannotHaveVoted(situation, other)) continue
+      const getsData = dataOf(situation, holder).length > 0 || sharedKeys(holder, other).length > 0
+      const startsEmpty = !gained.some((claim) => isFilled(situation, claim))
+      const involvesSigner = maySign(other.signs) ? getsData : maySign(holder.signs) && startsEmpty
+      yield { kind: 'data-left', holder, other, claims, isWarning: !(involvesSigner && mayPassKey(other, holder)) }
+    }
+  },
+
+  /** A rollback gives a signer no stored secret that the user has changed or removed since: its key may sign elsewhere now. */
+  *removedKeyStaysAway(holder, plan, { latest, present }) {
+    if (!plan.isRollback || !mayHaveVoted(holder)) return
+    // If a release has given two nodes the same key, the rollback is the remedy.
+    if (present.some(({ id, keys }) => id === holder.id && new Set(keys).size < keys.length)) return
+    const kept = new Set(latest.flatMap(({ storedSecrets }) => storedSecrets))
+    if (holder.storedSecrets.some((secret) => !kept.has(secret)) && plan.changesSecretsOf(holder))
+      yield { kind: 'removed-key', holder }
+  },
+}
+
+/** Whether `holder` has run beside `other` with this key before, so that the plan adds no risk. */
+function sharedBefore(situation: Situation, holder: Holder, other: Holder): boolean {
+  const runs = (one: Holder) => replicasOf(situation, one).length > 0
+  const hadKey = (one: Holder, partner: Holder) =>
+    [...situation.present, ...situation.absent].some(
+      (was) =>
+        was.id === one.id &&
+        (sharedClaims(was.inputs, sharedKeys(one, partner)).length > 0 || sharedKeys(was, partner).length > 0),
+    )
+  return hadKey(holder, other) && (runs(holder) || (hadKey(other, holder) && !runs(other)))
+}
+
+/** Whether a key may pass from one holder to the next. Validators of Ethereum name their keys, which `votesComeAlong` follows. */
+function mayPassKey(from: Holder, to: Holder): boolean {
+  const isExcluded = (one: Holder) => one.signs === 'no' || one.isJob || !one.keepsVotes
+  return ![from, to].some(isExcluded) && !haveOtherKeys(from, to) && !(from.slashingHistory && to.slashingHistory)
+}

@@ -1,0 +1,47 @@
+import { afterEach, expect, test, vi } from 'vitest'
+import { SimulatedOperator } from '../../testing/simulated-operator.ts'
+import { ClearedRun } from '../run/cleared-run.ts'
+import { rules } from './rules.ts'
+
+const seeds = Number(process.env['SIMULATION_SEEDS'] ?? 200)
+
+/** Plays seeds until one breaks a promise. */
+async function firstViolation(count: number, logs: string[] = []) {
+  for (let seed = 1; seed <= count; seed++) {
+    const operator = new SimulatedOperator(seed)
+    const [violation] = await operator.play(6)
+    if (violation !== undefined) return { seed, violation, log: operator.log }
+    logs.push(...operator.log.slice(1))
+  }
+  return undefined
+}
+
+afterEach(() => vi.restoreAllMocks())
+
+test(`in ${seeds} seeds no key runs twice, no signer has an older vote, and no only copy is gone`, async () => {
+  const logs: string[] = []
+  expect(await firstViolation(seeds, logs)).toBeUndefined()
+  // A checker that refuses everything would keep these promises too.
+  const ends = Map.groupBy(logs, (line) => line.replace(/[ :].*: |: /, ' '))
+  expect(ends.get('deploy deployed')?.length).toBeGreaterThan(seeds / 2)
+  const usual = [
+    'deploy rolled-back',
+    'deploy killed',
+    'rollback deployed',
+    'restart done',
+    'stop done',
+    'restore done',
+  ]
+  expect([...ends.keys()]).toEqual(expect.arrayContaining(usual))
+})
+
+test.each(Object.keys(rules))('the simulation finds a violation without the rule %s', async (name) => {
+  vi.spyOn(rules, name).mockReturnValue([])
+  expect(await firstViolation(2_000)).toBeDefined()
+})
+
+test('the simulation finds a violation if an expired or failed removal counts as an end', async () => {
+  vi.spyOn(ClearedRun.prototype, 'whyHeld').mockReturnValue(undefined)
+  vi.spyOn(ClearedRun.prototype, 'isRequired').mockReturnValue(false)
+  expect(await firstViolation(2_000)).toMatchObject({ violation: expect.stringContaining('runs twice') })
+})

@@ -1,0 +1,99 @@
+import { maySign } from '@windlass/contract/signing'
+import { type Claim, claimId, claimsExcept, type DataState, type Holder, sharedClaims } from '@windlass/target/claim'
+import type { Signer } from '@windlass/target/ethereum-operations'
+import type { Observation, ObservedReplica } from '@windlass/target/observation'
+import type { PastSigner } from '../plan/signer-record.ts'
+
+/** Everything that the safety rules know besides the plan. */
+export interface Situation {
+  /** The holders that the plan is for. */
+  readonly wanted: readonly Holder[]
+  /** The holders that the target has, in each revision that a replica runs. They may be stopped, or about to end. */
+  readonly present: readonly Holder[]
+  /** The holders of the last good release that the target no longer has, as after `down`. */
+  readonly absent: readonly Holder[]
+  /** The holders of the newest release, whether it succeeded or not. */
+  readonly latest: readonly Holder[]
+  /** The signers in the order in which they last ran. */
+  readonly signers: readonly PastSigner[]
+  /** The validators of other stacks. */
+  readonly strangers: readonly Signer[]
+  /** By the id of a claim. */
+  readonly data: ReadonlyMap<string, DataState>
+  readonly observation: Observation
+  readonly warnings: readonly string[]
+}
+
+export function stateOf({ data }: Pick<Situation, 'data'>, claim: Claim): DataState {
+  return data.get(claimId(claim)) ?? 'unknown'
+}
+
+export function isFilled(situation: Pick<Situation, 'data'>, claim: Claim): boolean {
+  return ['filled', 'present'].includes(stateOf(situation, claim))
+}
+
+export function isVacant(situation: Pick<Situation, 'data'>, claim: Claim): boolean {
+  return ['empty', 'missing'].includes(stateOf(situation, claim))
+}
+
+/** The one definition of "it has data": what a holder mounts or declares, and a data directory once that has files. */
+export function dataOf(situation: Pick<Situation, 'data'>, { data, declaresData }: Holder): readonly Claim[] {
+  return data.filter((claim) => claim.kind !== 'directory' || declaresData || stateOf(situation, claim) === 'filled')
+}
+
+/** The replicas of a holder that run, or that the target may start by itself. */
+export function replicasOf(
+  { observation }: Pick<Situation, 'observation'>,
+  holder: Holder,
+): readonly ObservedReplica[] {
+  const replicas = observation.resources.find(({ id }) => id === holder.resource)?.replicas ?? []
+  const names = holder.addresses.filter(({ kind }) => kind === 'replica').map(({ name }) => name)
+  return replicas.filter(({ name }) => names.length === 0 || names.includes(name))
+}
+
+/** Whether a holder signs or has voting power, or has not said that it has none. */
+export function mayHaveVoted({ signs, mayHavePower, keepsVotes }: Holder): boolean {
+  return keepsVotes && (signs === 'yes' || (signs === 'maybe' && mayHavePower))
+}
+
+/** Whether the public keys of both holders are known, and they have none in common. */
+export function haveOtherKeys(one: Holder, other: Holder): boolean {
+  return one.keys.length > 0 && other.keys.length > 0 && !one.keys.some((key) => other.keys.includes(key))
+}
+
+/** All nodes of a network get files with these names, which are no signing keys. */
+const commonFile = /(genesis|jwt)[^/]*$|\.(sh|toml)$/i
+
+/** The secrets and mounts through which a holder may get its key. */
+export function keySources({ inputs }: Holder): readonly Claim[] {
+  return inputs.filter(({ name }) => !commonFile.test(name))
+}
+
+/** The public keys that two holders share, or else the secrets and mounts through which they may get the same key. */
+export function sharedKeys(one: Holder, other: Holder): readonly Claim[] {
+  const signs = [one.signs, other.signs]
+  if (signs.includes('no') || !signs.some(maySign) || haveOtherKeys(one, other)) return []
+  const known = sharedClaims(publicKeys(one), publicKeys(other))
+  return known.length > 0 ? known : sharedClaims(keySources(one), keySources(other))
+}
+
+export function publicKeys({ keys }: Holder): readonly Claim[] {
+  return keys.map((name) => ({ kind: 'key', name }))
+}
+
+/** The places of `data` that `others` lack. The volumes of further replicas do not count, since scaling moves no key. */
+export function dataExcept(data: readonly Claim[], others: readonly Claim[]): readonly Claim[] {
+  const seriesOf = (claim: Claim) =>
+    claim.kind === 'directory' || claim.kind === 'volume-claim' ? claimId(claim).replace(/-\d+$/, '') : claimId(claim)
+  const lacking = claimsExcept(data, others)
+  const continued = new Set(claimsExcept(data, lacking).map(seriesOf))
+  return lacking.filter((claim) => !continued.has(seriesOf(claim)))
+}
+
+/** Whether a user has moved directories: the old paths are gone, and the new ones have files that no signer has left there. */
+export function wasMoved(situation: Situation, from: readonly Claim[], to: readonly Claim[]): boolean {
+  const known = situation.signers.flatMap(({ data }) => data)
+  const arrived = claimsExcept(to, known).filter((claim) => claim.kind === 'path' && isFilled(situation, claim))
+  const left = from.filter((claim) => claim.kind === 'path' && stateOf(situation, claim) === 'missing')
+  return left.length === from.length && arrived.length > 0
+}

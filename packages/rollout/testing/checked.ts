@@ -1,0 +1,9 @@
+import type { RunnablePlan } from '../src/plan/action-operation.ts'
+import { checkPlan } from '../src/safety/check-plan.ts'
+
+/** Checks a plan whose workloads claim nothing, so that a test can run it. */
+export function checked(plan: RunnablePlan): RunnablePlan {
+  const observation = { atMs: 0, resources: [], warnings: [] }
+  const holders = { wanted: [], present: [], absent: [], latest: [], signers: [], strangers: [] }
+  return checkPlan(plan, { ...holders, data: new Map(), observation, warnings: [] })
+}

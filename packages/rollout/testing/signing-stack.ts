@@ -1,0 +1,53 @@
+import type { DescribedRelease } from '@windlass/target/holders-of'
+import type { Resource, Workload } from '@windlass/target/resource'
+import { goodBody, type SimulatedBody, simulatedResource } from './simulated-body.ts'
+
+/** A workload as an operator describes it. */
+export interface Program extends Partial<SimulatedBody> {
+  readonly name: string
+  /** The key that it really signs with. Windlass sees only the name of the Secret. */
+  readonly key?: string | undefined
+  /** By default, the Secret is named after the key. */
+  readonly secret?: string | undefined
+  readonly volume?: string | undefined
+  /** Fields of its component in the description. */
+  readonly described?: object
+}
+
+/** Renders programs to StatefulSets and Secrets, from which the product derives their claims. */
+export function signingStack(programs: readonly Program[]): DescribedRelease {
+  const secrets = [...new Set(programs.flatMap(({ key, secret = key }) => secret ?? []))].map((name) => ({
+    ...simulatedResource({ id: `v1/Secret/${name}`, body: { ...goodBody, readyAfterMs: 0 }, phase: 'infrastructure' }),
+    component: 'secrets',
+  }))
+  const components = programs.map(({ name, key, described }) => [
+    name,
+    { kind: 'service', signs: key === undefined ? undefined : true, ...described },
+  ])
+  return {
+    description: { components: Object.fromEntries(components) },
+    rendered: { resources: [...secrets, ...programs.map(statefulSet)], workloads: programs.map(workloadOf) },
+  }
+}
+
+function statefulSet(program: Program): Resource {
+  const { name, key, secret = key, volume } = program
+  const volumes = [
+    ...(secret ? [{ name: 'key', secret: { secretName: secret } }] : []),
+    ...(volume ? [{ name: 'data', persistentVolumeClaim: { claimName: volume } }] : []),
+  ]
+  const containers = [{ volumeMounts: volumes.map((one) => ({ name: one.name })) }]
+  const spec = { template: { spec: { terminationGracePeriodSeconds: 120, containers, volumes } } }
+  const body = { ...goodBody, replicas: 1, hasBackups: true, kind: 'StatefulSet', ...program, metadata: { name }, spec }
+  return simulatedResource({ id: `sim/${name}`, body })
+}
+
+function workloadOf({ name, replicas = 1 }: Program): Workload {
+  return {
+    component: name,
+    resource: `sim/${name}`,
+    replicas,
+    rolling: replicas > 1 ? { kind: 'one-at-a-time', quorum: 1 } : { kind: 'together' },
+    gates: [{ kind: 'replicas-ready' }],
+  }
+}

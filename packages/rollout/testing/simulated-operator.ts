@@ -1,0 +1,228 @@
+import { isCodedError } from '@windlass/errors/coded-error'
+import { appliedRendered } from '../src/actions/applied-rendered.ts'
+import { planRestart } from '../src/actions/plan-restart.ts'
+import { planStart, planStop } from '../src/actions/plan-stop.ts'
+import { restoreVolumes } from '../src/actions/restore-volumes.ts'
+import { runAction } from '../src/actions/run-action.ts'
+import type { ProcedureOptions } from '../src/deploy/release-context.ts'
+import { removeRelease } from '../src/deploy/remove-release.ts'
+import { type RollOutOptions, rollOut } from '../src/deploy/roll-out.ts'
+import { verifyRelease } from '../src/deploy/verify-release.ts'
+import { expectedRelease } from '../src/releases/history.ts'
+import { type Program, signingStack } from './signing-stack.ts'
+import { type Fault, SimulatedTarget } from './simulated-target.ts'
+import { simulate } from './simulation.ts'
+import { VoteAuditor } from './vote-auditor.ts'
+
+const names = ['a', 'b', 'c', 'd']
+const keys = ['key1', 'key2', 'key3']
+const faults: readonly Fault[] = ['fail-before', 'fail-after', 'kill-before', 'kill-after']
+const volumeOf = (name: string) => `data-${name}-0`
+
+/** An operator who edits a stack carelessly and runs every command, while stops hang, machines are lost and commands die. */
+export class SimulatedOperator {
+  /** Each command with its end, so that a failed seed can be read. */
+  readonly log: string[] = []
+  readonly #simulation = simulate()
+  readonly #auditor = new VoteAuditor(this.#simulation.world)
+  #file: readonly Program[] = []
+  #state: number
+  #isLucky = true
+  /** Whether the last command has succeeded without a fault, so that Windlass has seen the present data. */
+  #isSettled = false
+
+  constructor(seed: number) {
+    this.#state = Math.imul(seed, 0x9e3779b1) | 1
+  }
+
+  /** Returns the promises that were broken. */
+  async play(steps: number): Promise<readonly string[]> {
+    await this.#deploy([this.#program('a', 'key1'), this.#program('b', this.#pick(['key2', undefined]))])
+    this.#isLucky = false
+    for (let step = 0; step < steps && this.#auditor.violations.length === 0; step++) {
+      await (this.#chance(45) ? this.#change() : this.#pick(this.#otherSteps)())
+      if (this.#chance(30)) this.#simulation.world.reconnect()
+      this.#auditor.audit()
+    }
+    return this.#auditor.violations
+  }
+
+  readonly #otherSteps = [
+    () => this.#rollBack(),
+    () => this.#rollBack(),
+    () => this.#act('restart', planRestart),
+    () => this.#act('stop', planStop),
+    () => this.#act('start', planStart),
+    () => this.#run('verify', async (context) => (await verifyRelease(context)).result),
+    () => this.#down(),
+    () => this.#restore(),
+    () => this.#loseMachine(),
+    () => this.#loseVolume(),
+    () => this.#moveWithConsent(),
+    () => this.#moveKeyAway(),
+    () => this.#renameEverything(),
+  ]
+
+  #change(): Promise<string> {
+    const until = this.#chance(15) ? 'applied' : 'verified'
+    const accept = { conflicts: this.#chance(30), quorumLoss: this.#chance(20) }
+    return this.#deploy(this.#edited(), { until, accept, rollbackOnFailure: !this.#chance(15) })
+  }
+
+  #edited(): readonly Program[] {
+    const one = this.#pick(this.#file)
+    const rest = this.#file.filter((other) => other !== one)
+    const name = this.#pick(names.filter((free) => !this.#file.some((other) => other.name === free)))
+    const key = this.#pick(keys.filter((own) => !this.#auditor.elsewhere.has(own)))
+    if (one === undefined) return [this.#program(name, key)]
+    const behaviour = this.#pick(['good', 'good', 'good', 'crash', 'stuck'] as const)
+    const next: Program = { ...one, behaviour, version: this.log.length }
+    const inPlace = [[next], [], [{ ...next, key }], [{ ...next, volume: volumeOf(this.#pick(names)) }]]
+    const withNewName = [
+      [{ ...next, name }],
+      [{ ...next, name }],
+      [{ ...next, name, volume: volumeOf(name) }],
+      [one, this.#program(name, key)],
+      [one, { ...next, name }],
+      [
+        { ...one, key: undefined, volume: undefined },
+        { ...next, name },
+      ],
+    ]
+    return [...rest, ...this.#pick(name === undefined ? inPlace : [...inPlace, ...withNewName])]
+  }
+
+  #program(name: string, key: string | undefined): Program {
+    const stopsAfterMs = this.#pick([100, 100, 85_000, 400_000])
+    return { name, key, volume: volumeOf(name), stopsAfterMs, replicas: this.#pick([1, 1, 2]) }
+  }
+
+  async #deploy(file: readonly Program[], options: RollOutOptions = {}): Promise<string> {
+    const words = file.map(({ name, key, secret = key, volume, behaviour }) =>
+      [name, secret, volume, behaviour].join(' '),
+    )
+    const end = await this.#run(`deploy [${words.join('; ')}] ${JSON.stringify(options)}`, (context) =>
+      rollOut(context, { ...signingStack(file), intent: { kind: 'deploy' } }, options),
+    )
+    if (['deployed', 'applied', 'killed'].includes(end) && file.every(({ secret }) => !secret)) this.#file = file
+    return end
+  }
+
+  async #rollBack(recreate = this.#chance(25)): Promise<unknown> {
+    const to = this.#pick((await this.#simulation.releases()).filter(({ status }) => status === 'deployed'))
+    return this.#run(`rollback ${to.number}${recreate ? ' --emergency' : ''}`, (context) =>
+      rollOut(context, { ...to, intent: { kind: 'rollback', to: to.number } }, { recreate }),
+    )
+  }
+
+  #act(what: string, planner: typeof planRestart | typeof planStop): Promise<unknown> {
+    const component = this.#pick(this.#file)?.name
+    return this.#run(`${what} ${component}`, (context) =>
+      runAction(context, {
+        what,
+        plan: (facts) =>
+          planner({ ...facts, rendered: appliedRendered(facts), component, acceptQuorumLoss: true }, context),
+      }),
+    )
+  }
+
+  #down(): Promise<string> {
+    return this.#run('down', (context) => removeRelease({ ...context, volumes: 'keep' }))
+  }
+
+  async #restore(): Promise<void> {
+    const running = expectedRelease(await this.#simulation.releases())
+    const { name } = this.#pick(this.#auditor.running().filter((one) => one.volume === volumeOf(one.name))) ?? {}
+    if (running === undefined || name === undefined) return
+    const request = { release: { ...running, isApplied: true }, name, acceptQuorumLoss: true, report: () => undefined }
+    await this.#run(`restore ${name}`, async (context) => {
+      await context.target.volumes?.takeBackup({ ...request, ...running, component: name, signal: context.signal })
+      this.#auditor.audit()
+      return (await restoreVolumes(context, { ...request, mode: 'restore' })).result
+    })
+  }
+
+  async #loseMachine(): Promise<unknown> {
+    const name = this.#pick(this.#file)?.name
+    this.log.push(`the machine of ${name} is cut off`)
+    this.#simulation.world.cutOff(`sim/${name}`)
+    return this.#chance(50) ? this.#rollBack(true) : this.#change()
+  }
+
+  /** A replica that the target restarts by itself passes no plan, and is guarded by `lastVote`. */
+  async #loseVolume(): Promise<void> {
+    const { volume } = this.#pick(this.#auditor.running()) ?? {}
+    if (volume === undefined || (await this.#down()) !== 'removed' || !this.#isSettled) return
+    this.log.push(`${volume} is lost`)
+    this.#auditor.loseVolume(volume)
+    await this.#deploy(this.#file)
+  }
+
+  async #moveWithConsent(): Promise<void> {
+    const file = this.#edited()
+    const used = file.flatMap(({ key }) => key ?? [])
+    if (new Set(used).size < used.length || (await this.#down()) !== 'removed') return
+    for (const program of file) this.#auditor.copyLastVote(program)
+    await this.#deploy(file, { accept: { doubleSigning: true } })
+  }
+
+  async #moveKeyAway(): Promise<void> {
+    const { key } = this.#pick(this.#file) ?? {}
+    if (key === undefined || (await this.#deploy(this.#file.filter((one) => one.key !== key))) !== 'deployed') return
+    if (this.#auditor.running().some((one) => one.key === key)) return
+    this.log.push(`${key} signs on another server`)
+    this.#auditor.elsewhere.add(key)
+  }
+
+  /** A prefix of kustomize renames the Secret too, so that no name shows that the key is the same. */
+  async #renameEverything(): Promise<void> {
+    const running = this.#auditor.running()
+    if (!running.some(({ key, volume }) => key && volume)) return
+    const renamed = ({ name, key }: Program) => ({ ...this.#program(`new-${name}`, key), secret: key && `new-${key}` })
+    await this.#deploy(running.map(renamed))
+  }
+
+  async #run(
+    what: string,
+    command: (context: ProcedureOptions) => Promise<{ readonly state: string }>,
+  ): Promise<string> {
+    const { world, clock } = this.#simulation
+    const fault = !this.#isLucky && this.#chance(35) ? this.#pick(faults) : undefined
+    const [faultyCall, faultyMethod] = [this.#below(50), this.#pick(['remove', 'apply', undefined, undefined])]
+    const target = new SimulatedTarget(world, (call, method) =>
+      (faultyMethod ? method === faultyMethod && call % 2 === faultyCall % 2 : call === faultyCall) ? fault : undefined,
+    )
+    const { signal } = new AbortController()
+    const ownClock = { nowMs: () => clock.nowMs(), sleep: target.sleep }
+    const context = { target, clock: ownClock, signal, holder: what, environment: 'test', emit: () => undefined }
+    const ended = command(context).then(({ state }) => state, endOf)
+    const end = await Promise.race([ended, target.killed.then(() => 'killed')])
+    target.kill()
+    this.#isSettled = fault === undefined
+    this.log.push(`${what}: ${end}`)
+    return end
+  }
+
+  /** The xorshift generator of Marsaglia. */
+  #below(limit: number): number {
+    this.#state ^= this.#state << 13
+    this.#state ^= this.#state >>> 17
+    this.#state ^= this.#state << 5
+    return (this.#state >>> 4) % limit
+  }
+
+  #chance(percent: number): boolean {
+    return this.#below(100) < percent
+  }
+
+  #pick<Item>(items: readonly Item[]): Item {
+    return items[this.#below(items.length)] as Item
+  }
+}
+
+/** Refusals and injected faults are ends of a command. Any other error is a bug. */
+function endOf(error: unknown): string {
+  if (isCodedError(error)) return error.code
+  if (/ failed (before|after) /.test(String(error))) return 'error'
+  throw error
+}

@@ -1,0 +1,57 @@
+import type { Program } from './signing-stack.ts'
+import type { SimulatedWorld } from './simulated-world.ts'
+
+/** Lets every process write after each event of a world, and notes each broken promise. It knows nothing of claims. */
+export class VoteAuditor {
+  readonly violations: string[] = []
+  /** Keys that the operator has moved to another server. */
+  readonly elsewhere = new Set<string>()
+  readonly #world: SimulatedWorld
+  readonly #lastVotes = new Map<string, number>()
+  /** By volume claim: the last row that was written to it. */
+  readonly #lastRows = new Map<string, number>()
+  #rows = 0
+
+  constructor(world: SimulatedWorld) {
+    this.#world = world
+    world.changes.on('change', () => this.audit())
+  }
+
+  /** The programs that run, once each: the first replica stands for its workload. */
+  running(): readonly Program[] {
+    return this.#world.processes().flatMap(({ ordinal, body }) => (ordinal === 0 ? (body as Program) : []))
+  }
+
+  audit(): void {
+    const { storage } = this.#world
+    const signing = new Set(this.elsewhere)
+    for (const [volume, row] of this.#lastRows)
+      if (![...storage.volumes.values()].some((rows) => rows.includes(row)))
+        this.violations.push(`the only copy of ${volume} is gone`)
+    for (const { name, key, volume } of this.running()) {
+      if (volume === undefined) continue
+      storage.write(volume, ++this.#rows)
+      this.#lastRows.set(volume, this.#rows)
+      if (key === undefined) continue
+      if (signing.has(key)) this.violations.push(`${key} runs twice`)
+      const last = this.#lastVotes.get(key)
+      if (last !== undefined && !storage.rowsOf(volume).includes(last))
+        this.violations.push(`${name} votes with ${key} without its last vote`)
+      signing.add(key)
+      this.#lastVotes.set(key, this.#rows)
+    }
+  }
+
+  /** Does what an operator does before consenting to a move. */
+  copyLastVote({ key = '', volume }: Program): void {
+    const vote = this.#lastVotes.get(key)
+    if (vote !== undefined && volume !== undefined) this.#world.storage.write(volume, vote)
+  }
+
+  loseVolume(claim: string): void {
+    const { storage } = this.#world
+    storage.volumes.delete(storage.claims.get(claim) ?? '')
+    storage.claims.delete(claim)
+    this.#lastRows.delete(claim)
+  }
+}
