@@ -37,12 +37,14 @@ test('renamed components keep their data, outputs and backups, also through a se
     const components = {
       [`${name}-setup`]: { ...job, formerName: formerName && `${formerName}-setup` },
       [name]: { ...serviceOf(place, `${name}-setup`), backup, formerName },
+      migrate: { kind: 'job', run: [process.execPath, 'migrate.cjs'], needs: [name] },
       watcher,
     }
     place.write('windlass.yaml', JSON.stringify({ name: 'shop', components }))
   }
   place.write('job.cjs', drawing)
   place.write('server.cjs', server(1))
+  place.write('migrate.cjs', '// first')
   describe('db')
   await place.done(['up', '--detach'])
   await place.done(['backup', 'db'])
@@ -61,11 +63,13 @@ test('renamed components keep their data, outputs and backups, also through a se
   describe('vault', 'store')
   expect((await place.run(['deploy'])).stderr).toContain('Set `formerName: db-setup` for vault-setup')
   describe('vault', 'db')
+  place.write('migrate.cjs', '// second')
   place.write('server.cjs', server(2))
   await place.done(['deploy'])
   expect(await answerOf(place)).toEqual({ ...restarted, version: 2 })
 
-  await place.done(['rollback', '2'])
+  const rollback = await place.done(['rollback', '2'])
+  expect(rollback.stdout + rollback.stderr).toContain('vault is backed up first')
   expect(await answerOf(place)).toEqual(restarted)
 })
 

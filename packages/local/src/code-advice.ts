@@ -140,7 +140,8 @@ export function codeNotes(home: Home, from: string): readonly string[] {
     const uncovered = Object.keys(state.mounted).filter(isUncovered).map(shown)
     if (uncovered.length > 0)
       return `${replica} runs stored code, but can read ${listed(uncovered)} as you have replaced it since. Deploy, or \`windlass restart ${replica}\`.`
-    return `${replica} runs with the stored code of its release instead of your ${listed(state.replaced)}${place}. What it writes to these files is kept apart; its other data goes to your directory.`
+    const late = place === '' ? '' : ' A database that it creates arrives there only when the program ends.'
+    return `${replica} runs with the stored code of its release instead of your ${listed(state.replaced)}${place}. What it writes to these files is kept apart; its other data goes to your directory.${late}`
   })
   return [
     ...running,

@@ -3,7 +3,7 @@ import { deleteOwn } from '@windlass/contract/own-files'
 import { deleteComposeVolumes } from './compose/compose-volumes.ts'
 import { recordedPredecessors } from './compose/predecessors.ts'
 import type { Home } from './files/home.ts'
-import { askRuntime } from './processes/container-runtime.ts'
+import { askRuntime, deleteVolume } from './processes/container-runtime.ts'
 import { removeContainer } from './processes/containers.ts'
 import { volumeOf } from './state/container-records.ts'
 import { forgetFinished } from './state/finished-jobs.ts'
@@ -38,7 +38,7 @@ function deleteInEngine(directory: string): boolean {
     askRuntime(runtime, ['ps', '--all', '--quiet', '--filter', `volume=${name}`])
   )
     return false
-  if (owner === undefined) askRuntime(runtime, ['volume', 'rm', '--force', name])
+  if (owner === undefined) deleteVolume(runtime, name, ['--force'])
   else {
     removeContainer(container, 'for good')
     for (const { id } of recordedPredecessors(directory)) askRuntime(runtime, ['rm', id])

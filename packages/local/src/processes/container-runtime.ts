@@ -76,3 +76,22 @@ export function commandRuntime(
     })
   })
 }
+
+/** Deletes a volume if it exists. Throws `LOCAL_PROGRAM_FAILED` unless the engine then confirms that it is gone. */
+export function deleteVolume(runtime: ContainerRuntime, name: string, options: readonly string[] = []): void {
+  const { status, stderr, error } = spawnSync(runtime, ['volume', 'rm', ...options, name], {
+    encoding: 'utf8',
+    timeout: commandMs,
+  })
+  if (status === 0) return
+  const remaining = askRuntime(runtime, ['volume', 'ls', '--quiet'])?.split('\n')
+  if (remaining !== undefined && !remaining.includes(name)) return
+  throw new CodedError(
+    'LOCAL_PROGRAM_FAILED',
+    `${runtime} did not delete the volume ${name}: ${error?.message ?? stderr.trim()}`,
+    {
+      hint: 'Its data is still there. Start the engine, or remove the container that uses the volume, and run the command again.',
+      cause: error,
+    },
+  )
+}

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { existsSync, mkdirSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
+import { jsonIn } from '@windlass/contract/json-text'
 import { z } from 'zod'
 import { listFiles, readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
@@ -62,7 +63,11 @@ const volumeRecord = 'volume.json'
 
 /** The volume with the data of a directory. It has the name of the container, unless a restore has exchanged it. */
 export function volumeOf(directory: string): z.infer<typeof containerSchema> | undefined {
-  return readDocument(join(directory, volumeRecord), containerSchema) ?? containerOf(directory)
+  const path = join(directory, volumeRecord)
+  if (existsSync(join(directory, containerRecord))) return readDocument(path, containerSchema) ?? containerOf(directory)
+  // A program of this machine may have a file of that name among its data.
+  const restored = containerSchema.safeParse(jsonIn(readFileIfPresent(path) ?? '')).data
+  return restored?.name.startsWith('windlass-') ? restored : undefined
 }
 
 /** Names the volume of a directory once that exists. The engine makes a deleted one again, empty and without a word. */

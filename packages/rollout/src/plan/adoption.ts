@@ -2,7 +2,7 @@ import type { Holder, ResourceDifference } from '@windlass/target/difference'
 import type { Resource, Workload } from '@windlass/target/resource'
 import { fieldDifference } from './field-difference.ts'
 import type { FieldChange, Obstacle } from './plan.ts'
-import type { PlanContext } from './plan-context.ts'
+import { changesSinceApplied, type PlanContext, subjectOf } from './plan-context.ts'
 
 type Refusal = Pick<Obstacle, 'why' | 'hint'>
 
@@ -116,6 +116,22 @@ export function adoptionChanges({ from, to }: ResourceDifference): FieldChange[]
   }
   const changes = fieldDifference({ from: labelled(from), to: labelled(to) })
   return changes.filter(({ path }) => !/^metadata\.(labels|annotations)\.windlass\.dev\//.test(path))
+}
+
+/** Warns of fields that an adopted object loses with this change although no release has described them. */
+export function reviewInheritedFields(context: PlanContext, resource: Resource, difference: ResourceDifference): void {
+  if (!resource.isGuest || difference.holder.kind !== 'this-release' || difference.changedBy.length > 0) return
+  const described = changesSinceApplied(context, resource).map(({ path }) => path)
+  const isDescribed = (path: string) => described.some((other) => path.startsWith(other) || other.startsWith(path))
+  const lost = fieldDifference(difference)
+    .filter(
+      ({ path, from }) => from !== undefined && /^spec\.(?!updateStrategy|replicas)/.test(path) && !isDescribed(path),
+    )
+    .map(({ path }) => path)
+  if (described.length === 0 || lost.length === 0) return
+  context.warnings.push(
+    `${subjectOf(context, resource)} loses settings that its files never had (${firstOf(lost)}), and no rollback brings them back. To keep them, add them to the files.`,
+  )
 }
 
 /** Number of pods that a plan with these differences restarts. */

@@ -1,7 +1,7 @@
 import type { FieldOwner, ResourceDifference } from '@windlass/target/difference'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered, Resource, Workload } from '@windlass/target/resource'
-import { adoptionRefusal } from './adoption.ts'
+import { adoptionRefusal, reviewInheritedFields } from './adoption.ts'
 import { reviewScaledVolumes } from './guest-losses.ts'
 import { reviewHeldPods } from './held-pods.ts'
 import type { Obstacle } from './plan.ts'
@@ -36,6 +36,7 @@ export function resourceChange(
 
   if (workload === undefined) reviewHeldPods(context, resource, difference)
   reviewScaledVolumes(context, resource, difference)
+  reviewInheritedFields(context, resource, difference)
   const review = { context, subject, obstruct }
   const takes = [...changedBy, ...owners]
   if (holder.kind === 'others' || holder.kind === 'another-release') {

@@ -5,6 +5,8 @@ import { copiesOf } from '@windlass/stack/failover'
 import type { FoundBackup } from '@windlass/target/volumes'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { errorLines } from '../error-report.ts'
+import { backupWarnings } from '../release/backup-warnings.ts'
+import { sayWarningLines } from '../release/loss-warnings.ts'
 import { type BackupFlags, type OpenedBackups, openBackups } from '../release/open-backups.ts'
 import { procedureOf } from '../release/procedure.ts'
 import { durationText } from '../reporters/duration-text.ts'
@@ -17,6 +19,7 @@ export async function backup(options: BackupFlags, context: CommandContext): Pro
   const { target, volumes, elsewhere } = opened
   const { rendered } = opened.release
   if (elsewhere) return elsewhere
+  sayWarningLines(backupWarnings(opened.stack), context)
   using reporter = stepReporter(context)
   const signal = context.interruption.drain
   const chosen = chooseBackedUp(volumes.backedUp(rendered), options.component)

@@ -1,8 +1,13 @@
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
+import { expectedRelease, readHistory } from '@windlass/rollout/history'
 import { defaultEnvironment } from '@windlass/stack/description'
+import { stackSchema } from '@windlass/stack/stack'
+import type { RecordStore } from '@windlass/target/target'
 import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
 import { agrees } from '../release/agrees.ts'
 import { refuseDeletingExternals } from '../release/compose-externals.ts'
+import { sayWarningLines } from '../release/loss-warnings.ts'
+import { operatorVolumes, unmarkedSecrets } from '../release/object-warnings.ts'
 import { removeStack } from '../release/remove-stack.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 
@@ -16,6 +21,7 @@ export async function down(
     (error: unknown) => suggestStop(error, options.file),
   )
   if (options.volumes && target.place === undefined) await refuseDeletingExternals(target.records, context)
+  if (!options.volumes && target.place !== undefined) await warnOfLosses(target.records, context)
   const question = options.volumes
     ? 'Stop everything and DELETE ALL DATA, including the history?'
     : 'Stop everything? Data is kept.'
@@ -41,4 +47,13 @@ function suggestStop(error: unknown, file = ''): never {
   if (!isCodedError(error, 'STACK_UNREADABLE') || !/^[\w-]+$/.test(file)) throw error
   const hint = `To stop one component, run \`windlass stop ${file}\`. ${error.hint}`
   throw new CodedError(error.code, error.message, { hint, cause: error.cause })
+}
+
+/** Names what a cluster may lose although the data is to be kept. */
+async function warnOfLosses(records: RecordStore, context: CommandContext): Promise<void> {
+  const { releases } = await readHistory({ records, signal: context.interruption.drain })
+  const release = expectedRelease(releases)
+  const stack = stackSchema.safeParse(release?.description).data
+  const resources = release?.rendered.resources ?? []
+  sayWarningLines([...operatorVolumes(resources), ...(stack ? unmarkedSecrets(stack, resources) : [])], context)
 }

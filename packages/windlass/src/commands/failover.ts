@@ -9,6 +9,8 @@ import { deployResult } from '../release/deploy-result.ts'
 import { deployStack } from '../release/deploy-stack.ts'
 import { decideFailover, type Failover, type FailoverChoice, move } from '../release/failover-move.ts'
 import { failoverPlanLines, planFailover } from '../release/failover-plans.ts'
+import { doubleSigningRefusal, failoverWarnings, signingRisk } from '../release/failover-risks.ts'
+import { sayWarningLines } from '../release/loss-warnings.ts'
 import { checkReplication } from '../release/replication.ts'
 import type { RunningFlags } from '../release/running-release.ts'
 import { activeForm, checkCopies, checkPlace } from '../release/standby.ts'
@@ -22,6 +24,7 @@ import { mirrorOf } from './preflight.ts'
 interface FailoverFlags extends RunningFlags, FailoverChoice {
   readonly mirror?: readonly string[]
   readonly yes: boolean
+  readonly acceptDoubleSigning?: boolean
 }
 
 /** What the steps of the command share. */
@@ -44,6 +47,7 @@ export async function failover(options: FailoverFlags, context: CommandContext):
   const next = await activeForm(destinationOf(clusters, options), signal)
   sayTarget(next.target, context, 'failover', `to ${next.name}`)
   const decided = await decideFailover({ clusters, next, choice: options }, { say: reporter.step, signal })
+  if (decided.isMoved || decided.lost.length > 0) reviewRisks(decided, run)
   if (options.dryRun) {
     const plans = await planFailover(decided, signal)
     return done({ state: 'planned', from: decided.roles.active, to: next.name, plans }, failoverPlanLines(plans))
@@ -57,6 +61,16 @@ export async function failover(options: FailoverFlags, context: CommandContext):
   const releases = new Map([[next.name, started], ...(await makeStandbys(decided, run))])
   const chains = await compareChains(clusters.answering, signal)
   return resultOf(decided, { releases, restored, chains, tookMs })
+}
+
+/** Warns of what the failover cannot prevent. A risk to a key needs its own consent, also when a failover is continued. */
+function reviewRisks({ next, roles, lost, atMs }: Failover, { options, context, reporter }: Run): void {
+  const unseen = roles.moving?.isLost ? [...new Set([roles.active, ...lost])] : lost
+  const move = { from: roles.active, lost: unseen, atMs }
+  const risk = signingRisk(next.stack, move)
+  if (risk !== undefined && !options.acceptDoubleSigning && !options.dryRun) throw doubleSigningRefusal(risk)
+  reporter.rest()
+  sayWarningLines([...(risk === undefined ? [] : [risk]), ...failoverWarnings(next.stack, move)], context)
 }
 
 /** The result of a failover that must not begin; `undefined` if the standby is ready and the user agrees. */

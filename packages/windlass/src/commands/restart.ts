@@ -7,8 +7,10 @@ import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { undoneResult } from '../release/action-result.ts'
 import { keepingOutputs } from '../release/kept-outputs.ts'
 import { withOutcome } from '../release/outcome.ts'
+import { forgottenAlerts, sayWarningLines } from '../release/loss-warnings.ts'
 import { procedureOf } from '../release/procedure.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
+import { runningStack } from '../release/wanted-stack.ts'
 import { chooseReporter } from '../reporters/choose-reporter.ts'
 import { type Selection, selection } from './logs.ts'
 
@@ -23,6 +25,8 @@ export async function restart(options: RestartFlags, context: CommandContext): P
   const { component: name, dryRun: isDryRun, acceptQuorumLoss } = options
   const words = name ? ['restart', name] : ['restart']
   await using target = await openRunningTarget(options, context, ...words)
+  const stack = target.place && (await runningStack(target.records, context.interruption.drain))
+  if (stack) sayWarningLines(forgottenAlerts(stack, name ? [name] : Object.keys(stack.components)), context)
   using reporter = await chooseReporter(context)
   const result = await runAction(procedureOf('restart', keepingOutputs(target), context, reporter), {
     what: words.join(' '),

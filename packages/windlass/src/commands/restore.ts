@@ -1,5 +1,6 @@
 import { join } from 'node:path'
 import { chooseBackedUp } from '@windlass/rollout/choose-backups'
+import { readHistory } from '@windlass/rollout/history'
 import { type ComponentRestore, replicasOf } from '@windlass/rollout/plan-restore'
 import { type Restore, replacedName, restoredName } from '@windlass/rollout/restore-record'
 import { type BackedUpRelease, restoreVolumes } from '@windlass/rollout/restore-volumes'
@@ -7,7 +8,9 @@ import type { Rendered } from '@windlass/target/resource'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
 import { throwFailure, undoneResult } from '../release/action-result.ts'
 import { agrees } from '../release/agrees.ts'
+import { restoreWarnings } from '../release/backup-warnings.ts'
 import { commandWords } from '../release/command-words.ts'
+import { sayWarningLines } from '../release/loss-warnings.ts'
 import { type BackupFlags, type OpenedBackups, openBackups } from '../release/open-backups.ts'
 import { procedureOf } from '../release/procedure.ts'
 import { durationText } from '../reporters/duration-text.ts'
@@ -45,6 +48,10 @@ export async function restore(options: RestoreFlags, context: CommandContext): P
     )
   await using opened = await openBackups(options, context, 'restore')
   const { target, volumes } = opened
+  const signal = context.interruption.drain
+  const chosen = options.beside ? [] : chooseBackedUp(volumes.backedUp(opened.release.rendered), name)
+  const { releases } = await readHistory({ records: target.records, signal })
+  if (!options.undo) sayWarningLines(restoreWarnings(opened, chosen, releases), context)
   using reporter = stepReporter(context)
   const mode = options.undo ? 'undo' : options.beside ? 'beside' : 'restore'
   const { result, restores } = await restoreVolumes(procedureOf('restore', target, context, reporter), {
@@ -78,9 +85,10 @@ export async function restore(options: RestoreFlags, context: CommandContext): P
 function startedAs({ release, volumes }: OpenedBackups, { startAs, component }: RestoreFlags): BackedUpRelease {
   const { rendered } = release
   const chosen = chooseBackedUp(volumes.backedUp(rendered), component).map(({ resource }) => resource)
-  const resources = rendered.resources.map(
-    (resource) => startAs?.resources.find(({ id }) => id === resource.id && chosen.includes(id)) ?? resource,
-  )
+  const resources = rendered.resources.map((resource) => {
+    const started = startAs?.resources.find(({ id }) => id === resource.id && chosen.includes(id))
+    return started ? { ...started, component: resource.component } : resource
+  })
   return { ...release, rendered: { ...rendered, resources } }
 }
 

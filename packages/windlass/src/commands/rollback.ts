@@ -1,5 +1,6 @@
 import { lastDeployed, readHistory, rollbackDestination } from '@windlass/rollout/history'
 import { refuseObstacles } from '@windlass/rollout/plan'
+import { nameIn } from '@windlass/stack/former-name'
 import { parseStack } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, usageError } from '../command.ts'
 import { commandWords } from '../release/command-words.ts'
@@ -10,6 +11,7 @@ import { onEveryCluster } from '../release/every-cluster.ts'
 import { rollbackClusters } from '../release/joint-history.ts'
 import { backupsFor, restoreOffer } from '../release/release-backups.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
+import { runningStack } from '../release/wanted-stack.ts'
 import { chooseReporter } from '../reporters/choose-reporter.ts'
 import { sayTarget } from '../target/open-target.ts'
 import { restore } from './restore.ts'
@@ -25,6 +27,8 @@ export async function rollBackTarget(
     readonly emergency: boolean
     /** Also returns to the data from before the releases that may have migrated it. */
     readonly restore?: boolean
+    /** Whether to back up data that the rollback may migrate. */
+    readonly backup?: boolean
     readonly acceptConsensusRisk: boolean
     readonly acceptDoubleSigning?: boolean
     readonly forceConflicts: boolean
@@ -67,15 +71,20 @@ export async function rollBackTarget(
   if (options.restore) {
     // The data is only replaced if the rollback is not going to be refused.
     refuseObstacles((await deployRendered(rendered, { ...wanted, emit: () => undefined, until: 'planned' })).plan)
-    for (const { component, sinceMs, atMs: at } of backups) {
+    const running = await runningStack(target.records, signal)
+    for (const { component: firstName, sinceMs, atMs: at } of backups) {
+      const component = (running && nameIn(running, { components: {} }, firstName)) ?? firstName
       const flags = { ...options, component, sinceMs, at, startAs: rendered, beside: false, undo: false, yes: true }
       restored.push(...(await restore(flags, context)).lines)
     }
   }
   using reporter = await chooseReporter(context)
+  // A restore has just set the present data aside, and an emergency cannot wait for replicas that may be lost.
+  const isBackedUp = options.backup !== false && !options.restore && !emergency && destination.description !== null
+  const backup = isBackedUp ? { stack: parseStack(destination.description), say: reporter.say } : undefined
   const until = options.dryRun ? 'planned' : 'verified'
   const { lines, ...result } = deployResult(
-    await deployRendered(rendered, { ...wanted, emit: reporter.emit, until }),
+    await deployRendered(rendered, { ...wanted, emit: reporter.emit, until, backup }),
     target,
   )
   return { ...result, data: { ...(result.data as object), backups }, lines: [...lines, ...restored, ...offer] }

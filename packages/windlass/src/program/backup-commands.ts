@@ -57,6 +57,7 @@ export function addBackupCommands(program: Command, run: Run): void {
   running(program.command('failover'))
     .requiredOption('--to <cluster>', 'cluster that becomes the active one')
     .option('--lost <cluster>', 'confirm that this cluster is off; may be repeated', collect)
+    .option('--accept-double-signing', 'go on although a key may still sign elsewhere, or lose its last vote', false)
     .option('--at <time>', 'restore the latest copies that are not later than this', timeMs)
     .addOption(mirror)
     .option('--dry-run', 'only show the plan', false)

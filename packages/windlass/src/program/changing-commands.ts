@@ -87,6 +87,7 @@ export function addChangingCommands(program: Command, run: Run): void {
     .argument('[release]', 'release number to roll back to (default: the last good one)', wholeNumber)
     .option('--dry-run', 'only show the plan', false)
     .option('--restore', 'also restore the backups from before later migrations; newer data is set aside', false)
+    .option('--no-backup', 'do not back up data that the rollback may migrate')
     .option('--emergency', 'delete and recreate all workloads; nothing serves meanwhile', false)
     // Scripts pass it to every command that changes something. A rollback asks nothing.
     .addOption(new Option('--yes').hideHelp())

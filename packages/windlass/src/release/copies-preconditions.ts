@@ -57,6 +57,8 @@ export function accessPrecondition(options: {
   const { volumes } = options.target
   return async ({ plan, rendered, current }) => {
     if (volumes === undefined || current === undefined || plan.obstacles.length > 0) return
+    // A rollback must work while the destination is down.
+    if (plan.intent.kind === 'rollback') return
     for (const component of volumes.changedAccess(current.rendered, rendered)) {
       say(`The secrets of the copies of ${component} change: they are tried first.`)
       if (isPlanned) continue

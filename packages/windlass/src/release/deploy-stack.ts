@@ -28,7 +28,7 @@ import { loginPrecondition, newProgramPrecondition, upgradedProgramPrecondition 
 import { fundingBeforeJobs } from './fund-before-jobs.ts'
 import { heldPodsInWords, heldPodsOf } from './held-pods.ts'
 import { keepingOutputs } from './kept-outputs.ts'
-import { lossWarnings } from './loss-warnings.ts'
+import { lossWarnings, sayWarningLines } from './loss-warnings.ts'
 import { procedureOf } from './procedure.ts'
 import { backupFirst, backupsFor, restoreOffer } from './release-backups.ts'
 import { renamePrecondition } from './renames.ts'
@@ -175,7 +175,7 @@ export async function deployRendered(
   const permitted = await target.leaveForeignBounds?.(rendered, signal)
   const missing: string[] = []
   const report = options.until === 'planned' ? (text: string) => void missing.push(text) : undefined
-  const warn = report ?? ((text: string) => sayLines([`warning: ${text}`], context))
+  const warn = report ?? ((text: string) => sayWarningLines([text], context))
   const stack = stackSchema.safeParse(options.description).data
   const first = backup && { ...backup, target, signal, isPlanned: !!report, say: report ?? backup.say }
   const result = await rollOut(

@@ -2,14 +2,15 @@ import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import type { Plan } from '@windlass/rollout/plan'
 import { hasData } from '@windlass/rollout/read-situation'
 import type { Precondition } from '@windlass/rollout/release-context'
-import type { Stack } from '@windlass/stack/stack'
+import { nameIn, originalNameOf } from '@windlass/stack/former-name'
+import { type Stack, stackSchema } from '@windlass/stack/stack'
 import type { RecordStore, Target } from '@windlass/target/target'
 import { z } from 'zod'
 
 const name = 'backups-before-releases'
 const keptBackups = 50
 
-/** `release` ran while it was taken, from the first replica at `sinceMs` to the last one at `atMs`. */
+/** `component` is its first name. `release` ran while it was taken, from the first replica at `sinceMs` to the last one at `atMs`. */
 const backupSchema = z.object({ component: z.string(), release: z.int(), sinceMs: z.number(), atMs: z.number() })
 const recordSchema = z.object({ version: z.literal(1), backups: z.array(backupSchema) })
 
@@ -26,12 +27,14 @@ export async function backupsFor(release: number, records: RecordStore, signal: 
 
 /** The components whose data a plan may change in a way that the running programs cannot read, each with the reason. */
 export function changedData({ components }: Stack, { operations }: Plan): ReadonlyMap<string, string> {
-  const reasons = operations.flatMap(({ kind, component: by, resource, safety }): [string, string][] => {
+  const running = operations.filter((operation) => operation.kind !== 'apply' || !operation.hasRun)
+  const reasons = running.flatMap(({ kind, component: by, resource, safety }): [string, string][] => {
     const component = components[by]
     if (component?.kind === 'chain' && component.client !== 'windlass' && safety === 'needs-snapshot')
       return [[by, 'its new client may convert the database']]
     if (component?.kind !== 'job' || kind !== 'apply' || component.schedule !== undefined) return []
-    if (!resource.startsWith('batch/v1/Job/') && resource !== `processes/${by}`) return []
+    if (!resource.startsWith('batch/v1/Job/') && resource !== `processes/${originalNameOf({ components }, by)}`)
+      return []
     const isTest = component.after.some((tested) => components[tested]?.kind !== 'database')
     if (isTest && component.before.length === 0) return []
     return [...component.needs, ...component.talksTo, ...component.after]
@@ -58,7 +61,9 @@ export function backupFirst(options: {
     if (volumes === undefined || current === undefined || plan.obstacles.length > 0) return
     const { rendered } = current
     const all = volumes.backedUp(rendered)
-    for (const [component, why] of changedData(stack, plan)) {
+    const running = stackSchema.safeParse(current.description).data ?? stack
+    for (const [wanted, why] of changedData(stack, plan)) {
+      const component = nameIn(running, stack, wanted) ?? wanted
       const backedUp = all.find((found) => found.component === component)
       if (backedUp || (await hasData({ target, signal }, current, component)))
         say(`${component} ${backedUp ? 'is backed up first' : 'has no `backup` to return to'}: ${why}.`)
@@ -75,12 +80,20 @@ export function backupFirst(options: {
           },
         )
       })
+      say(`\`keep\` deletes this backup of ${component} like any other, and \`rollback --restore\` needs it.`)
+      // A failed release may have migrated this data. Its backup must not replace the one from before that.
+      if (plan.intent.kind === 'rollback' && plan.intent.to === current.number) continue
       const found = await volumes.listBackups({ ...request, from: backedUp.places[0] ?? 'snapshot', isApplied: true })
       const times = found
         .filter(({ problem }) => problem === undefined)
         .slice(0, backedUp.replicas.length)
         .map(({ atMs }) => atMs)
-      const taken = { component, release: current.number, sinceMs: Math.min(...times), atMs: Math.max(...times) }
+      const taken = {
+        component: originalNameOf(running, component),
+        release: current.number,
+        sinceMs: Math.min(...times),
+        atMs: Math.max(...times),
+      }
       const backups = [...(await readBackups(records, signal)), taken].slice(-keptBackups)
       await records.write({ name, value: { version: 1, backups }, signal })
     }

@@ -1,0 +1,67 @@
+import { isDeepStrictEqual } from 'node:util'
+import type { Plan } from '@windlass/rollout/plan'
+import { recordAt, valueAt } from '@windlass/stack/path'
+import type { Stack } from '@windlass/stack/stack'
+import { generatedAnnotation, type Resource, storedValuesAnnotation } from '@windlass/target/resource'
+
+/* Warnings of losses that follow from Kubernetes objects, and that the steps of a plan do not show. */
+
+const isSecret = ({ id }: Resource) => id.startsWith('v1/Secret/')
+const nameOf = ({ id }: Resource) => id.split('/').slice(-2).join(' ')
+const annotationsOf = ({ body }: Resource) => recordAt(body, ['metadata', 'annotations'])
+const isKept = (resource: Resource) => annotationsOf(resource)['helm.sh/resource-policy'] === 'keep'
+
+/** A plan hides the values of Secrets, so it has to say when those of a chart or of manifests are overwritten. */
+export function replacedSecrets(
+  { components }: Stack,
+  { rendered, operations }: Pick<Plan, 'rendered' | 'operations'>,
+  running: readonly Resource[],
+): readonly string[] {
+  const valuesOf = (one: Resource) => [valueAt(one.body, ['data']), annotationsOf(one)[storedValuesAnnotation]]
+  return rendered.resources.filter(isSecret).flatMap((secret) => {
+    const kind = components[secret.component]?.kind
+    const before = running.find(({ id }) => id === secret.id)
+    const isApplied = operations.some((one) => one.kind === 'apply' && one.resource === secret.id)
+    if (before === undefined || !isApplied || (kind !== 'chart' && kind !== 'manifests')) return []
+    // The API server reports no conflict for these keys.
+    const written = Object.keys(recordAt(secret.body, ['stringData']))
+    if (written.length > 0)
+      return `${nameOf(secret)} gets ${written.join(', ')} from its \`stringData\`, which overwrites a value that was set by hand.`
+    if (kind !== 'chart' || isDeepStrictEqual(valuesOf(before), valuesOf(secret))) return []
+    return `The values of ${nameOf(secret)} change. If you have not changed them, the chart makes one from the time: set it in the values.`
+  })
+}
+
+/** Warns of custom resources that ask for storage. Their operator owns the volumes, so Windlass cannot keep them. */
+export function operatorVolumes(removed: readonly Resource[]): readonly string[] {
+  return removed.flatMap((resource) => {
+    const [group = ''] = resource.id.split('/')
+    const spec = JSON.stringify(recordAt(resource.body, ['spec']))
+    const isCustom = group.includes('.') && !group.endsWith('.k8s.io')
+    const hasStorage = /"(\w*storage\w*|\w*volumeClaim\w*|persistence|volume)":/i.test(spec)
+    if (!isCustom || !hasStorage || isKept(resource) || spec.includes('"deleteClaim":false')) return []
+    return `Removing ${nameOf(resource)} may make its operator delete its volumes. The annotation helm.sh/resource-policy: keep leaves such an object in place.`
+  })
+}
+
+/** Earlier versions of Windlass did not mark the Secrets that a chart generates, so `down` cannot keep them with the data. */
+export function unmarkedSecrets({ components }: Stack, removed: readonly Resource[]): readonly string[] {
+  if (!removed.some(({ id }) => /\/(StatefulSet|PersistentVolumeClaim)\//.test(id))) return []
+  const secrets = removed.filter((one) => isSecret(one) && !isKept(one) && components[one.component]?.kind === 'chart')
+  return [...Map.groupBy(secrets, ({ component }) => component).values()]
+    .filter((ofChart) => ofChart.every((one) => annotationsOf(one)[generatedAnnotation] === undefined))
+    .map(
+      (ofChart) =>
+        `A password that a chart has generated in ${ofChart.map(nameOf).join(', ')} may be left only in the history, from which the next deploy restores it.`,
+    )
+}
+
+/** Pods keep the script that they were started with. The first guard could not tell a refused key from a missing repository. */
+export function outdatedGuards(resources: readonly Resource[]): readonly string[] {
+  return resources.flatMap(({ component, body }) => {
+    const guard = recordAt(body, ['spec', 'template', 'spec', 'initContainers', 0])
+    const script = String(guard['command'])
+    if (guard['name'] !== 'guard' || !script.includes('restic') || script.includes('no_repository')) return []
+    return `${component} has the failover guard of an earlier Windlass, which lets it start if the key of its copies is revoked. Change one of its variables to renew the guard.`
+  })
+}
