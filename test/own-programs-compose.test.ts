@@ -302,7 +302,7 @@ test('a paused container, exchanged data, a copied home and a volume in use are 
 
   write('db:/data')
   expect((await place.done(['plan'])).stdout).toContain(
-    `gets the volume ${project}_db at /data. Its data is not copied`,
+    'The data of app is not copied, and stays in the anonymous volume of app at /data',
   )
 
   execFileSync('cp', ['-a', place.home, copy.directory])
@@ -355,11 +355,25 @@ test('a takeover names variables that change, and a renamed service never runs b
   expect(docker('inspect', '--format', '{{json .Config.StopTimeout}}', `${project}-signer-1`)).toBe('120')
 
   write('validator')
-  expect((await place.run(['deploy'])).stderr).toContain('validator would start while signer still runs')
-  await place.done(['down', '--yes'])
-  await place.done(['up', '--detach'])
+  expect((await place.done(['deploy'])).stderr).toMatch(/signer is stopped first.*validator is created/s)
   expect(docker('ps', '--filter', `name=${project}`, '--format', '{{.Names}}')).toBe(`${project}-validator-1`)
   expect((await place.done(['rollback', '1'])).stderr).toMatch(/validator is stopped first.*signer is created/s)
+  await place.done(['down', '--volumes', '--yes'])
+})
+
+test('a rollback brings back settings, but no key that was removed', async (context) => {
+  requireCompose(context)
+  const service = sleeper(runnableImage(context, [node]))
+  await using place = await Place.make()
+  const { project, docker } = engineOf(place)
+  const mounts = '["./keystore.json:/keystore.json:ro", "./app.toml:/app.toml:ro"]'
+  place.write('compose.yaml', `services:\n  app: { ${service}, volumes: ${mounts} }`)
+  for (const file of ['keystore.json', 'app.toml']) place.write(file, 'first ')
+  await place.done(['up', '--detach'])
+  for (const file of ['keystore.json', 'app.toml']) place.write(file, 'second ')
+  await place.done(['deploy'])
+  await place.done(['rollback'])
+  expect(docker('exec', `${project}-app-1`, 'cat', '/keystore.json', '/app.toml')).toBe('second first')
   await place.done(['down', '--volumes', '--yes'])
 })
 

@@ -293,17 +293,25 @@ test('settings and objects from before an adoption outlive later changes and rol
   expect(await team.password()).toBe('precious')
 })
 
-test('a renamed Deployment is refused while the former one has its claim', { tags: 'rare' }, async () => {
+test('a renamed Deployment starts after the former one with its claim has ended', { tags: 'rare' }, async () => {
   const team = await teamWith((path) => ({ kind: 'manifests', path }))
   const writer = (name: string) => {
     const set = statefulSet(name, {})
     const { selector, template } = set.spec
-    const pod = { ...template.spec, volumes: [{ name: 'keys', persistentVolumeClaim: { claimName: 'keys' } }] }
+    const containers = template.spec.containers.map((one) => ({
+      ...one,
+      volumeMounts: [{ name: 'keys', mountPath: '/keys' }],
+    }))
+    const pod = {
+      ...template.spec,
+      containers,
+      volumes: [{ name: 'keys', persistentVolumeClaim: { claimName: 'keys' } }],
+    }
     return { ...set, kind: 'Deployment', spec: { replicas: 0, selector, template: { ...template, spec: pod } } }
   }
   team.write(writer('app'), writer('other'))
   await team.place.ends(0, 'deploy')
   team.write(writer('signer'), writer('other'))
-  const { stderr } = await team.place.ends(1, 'deploy')
-  expect(stderr).toContain('Deployment signer would start while Deployment app still writes to the claim keys')
+  const { stderr } = await team.place.ends(0, 'deploy')
+  expect(stderr).toContain('Deployment app is stopped first, because Deployment signer gets the volume claim keys')
 })

@@ -89,7 +89,7 @@ export async function returnAdvice(
   const from = before && readManifestAt(manifestPath(home, before))
   const written = await presentWrites(home, [from ?? manifest])
   const present = await readCode({ home, rule: manifest.rule, known: manifest, written })
-  const doubtful = (await changesToUndo(manifest, present))
+  const doubtful = (await changesToUndo(home, manifest, present))
     .filter(({ path, from, to }) => from && to && !isSource(path))
     .map(({ path }) => path)
   const warnings = [

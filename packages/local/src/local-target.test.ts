@@ -1,11 +1,13 @@
 import { existsSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describeTargetConformance } from '@windlass/target/conformance'
+import { describeClaimsConformance } from '@windlass/target/conformance-claims'
 import { expect, test } from 'vitest'
 import { fixtureResource } from '../testing/fixture-resource.ts'
 import { localSuite, makeLocalPlace, processesOf, untilTrue } from '../testing/local-place.ts'
 
 describeTargetConformance(localSuite)
+describeClaimsConformance(localSuite)
 
 test('a kill ends every process at once, even one that ignores signals, and keeps data and records', async () => {
   await using place = await makeLocalPlace()

@@ -30,7 +30,7 @@ export function signingStack(programs: readonly Program[]): DescribedRelease {
   }
 }
 
-function statefulSet(program: Program): Resource {
+export function statefulSet(program: Program): Resource {
   const { name, key, secret = key, volume } = program
   const volumes = [
     ...(secret ? [{ name: 'key', secret: { secretName: secret } }] : []),

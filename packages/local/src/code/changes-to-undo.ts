@@ -1,6 +1,9 @@
 import { basename, dirname, extname, resolve } from 'node:path'
+import type { Home } from '../files/home.ts'
+import { storedFile } from './code-store.ts'
 import { fileAt, hashFile } from './file-facts.ts'
 import { isDocument, isSource } from './file-kinds.ts'
+import { mayBeKey } from './key-files.ts'
 import { declaredFiles } from './list-code.ts'
 import type { CodeChange, Manifest } from './manifest.ts'
 import type { PresentCode } from './read-code.ts'
@@ -10,9 +13,13 @@ const tables = /^\.(csv|tsv|jsonl|ndjson|parquet|xlsx?|pkl|pickle|dat)$/
 /**
  * The differences that a program must not see when it runs the code of `manifest`. Not among them are new files other than
  * source code, and what looks like data although no program of the stack wrote it: a table, a text that has only grown, or a
- * deleted file, which a program may have consumed.
+ * deleted file, which a program may have consumed. A key never returns.
  */
-export async function changesToUndo(manifest: Manifest, present: PresentCode): Promise<readonly CodeChange[]> {
+export async function changesToUndo(
+  home: Home,
+  manifest: Manifest,
+  present: PresentCode,
+): Promise<readonly CodeChange[]> {
   const declared = declaredFiles(manifest.rule)
   const undone: CodeChange[] = []
   const directories = new Set(Object.keys(manifest.files).map(dirname))
@@ -25,6 +32,7 @@ export async function changesToUndo(manifest: Manifest, present: PresentCode): P
     const path = resolve(manifest.rule.directory, name)
     const stored = manifest.files[name]
     if (from === undefined && !isAmongCode(name)) continue
+    if (stored && !stored.isExecutable && mayBeKey(name, storedFile(home, stored.hash))) continue
     if (isSource(name, (stored ?? present.manifest.files[name])?.isExecutable)) undone.push(change)
     else if (from === undefined) continue
     else if (stored === undefined || declared.has(path)) undone.push(change)

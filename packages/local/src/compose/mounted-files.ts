@@ -6,6 +6,7 @@ import { z } from 'zod'
 import { programChanged, storedFile } from '../code/code-store.ts'
 import { entriesOf, fileAt, hashFile, ifReadable, isExecutable, isInside } from '../code/file-facts.ts'
 import { isDataByName, isSkippedDirectory, isSkippedName, isSource } from '../code/file-kinds.ts'
+import { mayBeKey } from '../code/key-files.ts'
 import { type CodeFile, type CodeVersion, type Manifest, manifestPath, readManifestAt } from '../code/manifest.ts'
 import { writeFileAtomic } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
@@ -142,6 +143,7 @@ export async function prepareOverlays(
       // The engine would create a missing file in the user's directory, to mount it.
       if (!isPresent && original !== mount.source) continue
       if (isPresent && file?.hash === (await hashFile(original).catch(() => file?.hash))) continue
+      if (file && mayBeKey(relative(directory, original), storedFile(home, file.hash))) continue
       const source = join(copies, `${file?.hash ?? 'empty'}-${basename(original)}`)
       if (file && !existsSync(storedFile(home, file.hash))) throw programChanged(original)
       if (!existsSync(source)) file ? copyFileSync(storedFile(home, file.hash), source) : writeFileSync(source, '')

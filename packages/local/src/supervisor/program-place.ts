@@ -61,7 +61,7 @@ export class ProgramPlace {
     flushRecentFiles(manifest)
     const { written } = writes
     const present = await readCode({ home, rule: manifest.rule, known: manifest, written })
-    const changes = await changesToUndo(manifest, present)
+    const changes = await changesToUndo(home, manifest, present)
     // Its directory may be a link that leads to another version now.
     const inPlace = { ...launch, directory: launch.directory && ownDirectory(launch.directory, manifest) }
     if (changes.length === 0) return inPlace

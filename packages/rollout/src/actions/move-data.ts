@@ -32,6 +32,7 @@ export interface Move {
   readonly last: (ActiveRelease & { readonly site: Site }) | undefined
   /** Clusters that a person knows to be off. */
   readonly lost: readonly string[]
+  readonly acceptDoubleSigning?: boolean | undefined
   /** Restores the latest copies that are not later than this. */
   readonly atMs?: number | undefined
   /** The time of the data of each database with its own replication, once none is older than `wantedMs`. */
@@ -143,13 +144,17 @@ async function restoreCopies(move: LockedMove, startedAtMs: number): Promise<rea
 }
 
 async function runStep(
-  { next, roles, held }: LockedMove,
+  { next, roles, held, acceptDoubleSigning }: LockedMove,
   site: Site,
   step: 'prove' | 'stop' | 'mark' | 'restore',
   plan: WantedAction['plan'],
 ): Promise<void> {
   const to = next.site.name
-  const result = await runLockedAction(site.context, { what: `failover to ${to}: ${step}`, plan }, held)
+  const result = await runLockedAction(
+    site.context,
+    { what: `failover to ${to}: ${step}`, plan, acceptDoubleSigning },
+    held,
+  )
   site.context.signal.throwIfAborted()
   if (result.state !== 'failed') return
   const { failure, operations } = result.action

@@ -5,8 +5,8 @@ import type { ProcedureOptions } from '../deploy/release-context.ts'
 import { collectEvidence } from '../findings/collect-evidence.ts'
 import { runVerified } from '../outcome/run-verified.ts'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
-import { withUnverified } from '../plan/unverified.ts'
 import { refuseObstacles } from '../plan/plan.ts'
+import { withUnverified } from '../plan/unverified.ts'
 import {
   type Action,
   actionRecordName,

@@ -3,8 +3,8 @@ import { CodedError } from '@windlass/errors/coded-error'
 import type { Observation } from '@windlass/target/observation'
 import type { RecordStore } from '@windlass/target/target'
 import { z } from 'zod'
-import { type Unverified, unverifiedIn } from '../plan/unverified.ts'
 import { isDamage } from '../plan/record-damage.ts'
+import { type Unverified, unverifiedIn } from '../plan/unverified.ts'
 import {
   type JournalEntry,
   journalEntrySchema,

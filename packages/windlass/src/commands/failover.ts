@@ -24,7 +24,6 @@ import { mirrorOf } from './preflight.ts'
 interface FailoverFlags extends RunningFlags, FailoverChoice {
   readonly mirror?: readonly string[]
   readonly yes: boolean
-  readonly acceptDoubleSigning?: boolean
 }
 
 /** What the steps of the command share. */
@@ -64,9 +63,9 @@ export async function failover(options: FailoverFlags, context: CommandContext):
 }
 
 /** Warns of what the failover cannot prevent. A risk to a key needs its own consent, also when a failover is continued. */
-function reviewRisks({ next, roles, lost, atMs }: Failover, { options, context, reporter }: Run): void {
+function reviewRisks({ next, roles, lost }: Failover, { options, context, reporter }: Run): void {
   const unseen = roles.moving?.isLost ? [...new Set([roles.active, ...lost])] : lost
-  const move = { from: roles.active, lost: unseen, atMs }
+  const move = { from: roles.active, lost: unseen }
   const risk = signingRisk(next.stack, move)
   if (risk !== undefined && !options.acceptDoubleSigning && !options.dryRun) throw doubleSigningRefusal(risk)
   reporter.rest()

@@ -17,6 +17,7 @@ export interface FailoverChoice {
   readonly lost?: readonly string[]
   /** Milliseconds since the epoch. */
   readonly at?: number | undefined
+  readonly acceptDoubleSigning?: boolean
   readonly dryRun?: boolean
 }
 
@@ -33,6 +34,7 @@ export interface Failover {
   readonly isNew: boolean
   readonly lost: readonly string[]
   readonly atMs: number | undefined
+  readonly acceptDoubleSigning: boolean | undefined
 }
 
 /** Finds out which cluster has the newest data. A dry run starts no pod, and so goes by the records alone. */
@@ -45,7 +47,7 @@ export async function decideFailover(
   { say, signal }: Steps,
 ): Promise<Failover> {
   const { clusters, next, choice } = options
-  const { lost = [], at: atMs, dryRun } = choice
+  const { lost = [], at: atMs, dryRun, acceptDoubleSigning } = choice
   const { name: to, volumes, rendered, copied } = next
   const component = copied[0]?.component
   const isAsked = component !== undefined && !dryRun && isBelievedActive(clusters.roles, to)
@@ -55,7 +57,17 @@ export async function decideFailover(
   const isMoved = moving !== undefined && active !== to
   const former = isMoved && !moving.isLost ? clusters.answering.find(({ name }) => name === active) : undefined
   const last = former && (await formOfActive(former, signal))
-  return { clusters, next, last, roles, isMoved, isNew: isMoved && clusters.roles.moving?.to !== to, lost, atMs }
+  return {
+    clusters,
+    next,
+    last,
+    roles,
+    isMoved,
+    isNew: isMoved && clusters.roles.moving?.to !== to,
+    lost,
+    atMs,
+    acceptDoubleSigning,
+  }
 }
 
 export function runsOnlyIfActive({ stack }: Cluster): (resource: ObservedResource) => boolean {

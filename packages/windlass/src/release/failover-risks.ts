@@ -8,17 +8,15 @@ interface Move {
   readonly from: string
   /** The clusters that a person has declared off. Windlass has not seen them stop. */
   readonly lost: readonly string[]
-  readonly atMs: number | undefined
 }
 
-/** Why a failover may make a key sign twice; `undefined` if every signer is seen to stop and takes its last vote along. */
-export function signingRisk(stack: Stack, { lost, atMs }: Move): string | undefined {
+/** Why a failover may make a key sign twice; `undefined` if every signer stays in a cluster that answers. */
+export function signingRisk(stack: Stack, { lost }: Move): string | undefined {
   const signers = Object.entries(stack.components).flatMap(([name, one]) => (maySign(signingOf(one)) ? name : []))
   if (lost.length > 0 && signers.length > 0)
     return `${signers.join(', ')} may sign, and Windlass cannot see that ${lost.join(', ')} has stopped.`
-  const rewound = signers.filter(
-    (name) => moves(stack, name) && (atMs !== undefined || !copiesOf(stack.components[name])),
-  )
+  // Even the last backup is taken while the signer still votes.
+  const rewound = signers.filter((name) => moves(stack, name))
   return rewound.length > 0 ? `${rewound.join(', ')} may sign, and would start without the last vote.` : undefined
 }
 

@@ -24,11 +24,10 @@ const saying = (...parts: string[]) => parts.map((part) => expect.stringContaini
 const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'login' } }
 
 test('a failover risks a key if a cluster is not seen to stop, or a signer moves without its last vote', () => {
-  const planned = { from: 'eu', lost: [], atMs: undefined }
+  const planned = { from: 'eu', lost: [] }
   const signing = stackOf({ db: { ...db, signs: true } }, inTwoClusters)
-  expect(signingRisk(signing, planned)).toBeUndefined()
   expect(signingRisk(signing, { ...planned, lost: ['eu'] })).toContain('cannot see that eu has stopped')
-  expect(signingRisk(signing, { ...planned, atMs: 1 })).toContain('without the last vote')
+  expect(signingRisk(signing, planned)).toContain('without the last vote')
   expect(signingRisk(stackOf({ api: { ...api, signs: true } }, inTwoClusters), planned)).toContain('api may sign')
   expect(signingRisk(stackOf({ db }, inTwoClusters), { ...planned, lost: ['eu'] })).toBeUndefined()
 })
@@ -36,7 +35,7 @@ test('a failover risks a key if a cluster is not seen to stop, or a signer moves
 test('a failover warns of a second primary, and after a loss of what no guard keeps from returning', () => {
   const replicated = { orders: { addresses: ['10.20.0.0/16'], lag: ['true'] } }
   const stack = stackOf({ db, api, orders: db }, { cluster: 'us', failover: { active: 'us', replicated } })
-  const warningsAfter = (lost: string[]) => failoverWarnings(stack, { from: 'eu', lost, atMs: undefined })
+  const warningsAfter = (lost: string[]) => failoverWarnings(stack, { from: 'eu', lost })
   expect(warningsAfter([])).toEqual(saying('orders stays a primary in eu'))
   expect(warningsAfter(['eu'])).toEqual(saying('orders stays', 'both clusters write', 'it runs api again'))
 })

@@ -1,0 +1,99 @@
+import { describe, expect, test } from 'vitest'
+import { type Program, signingStack } from '../../testing/signing-stack.ts'
+import { simulate } from '../../testing/simulation.ts'
+import { VoteAuditor } from '../../testing/vote-auditor.ts'
+
+const signer = { name: 'node', key: 'key1', volume: 'votes' }
+const rollback = { intent: { kind: 'rollback', to: 1 } } as const
+
+async function running(...programs: Program[]) {
+  const simulation = simulate()
+  const auditor = new VoteAuditor(simulation.world)
+  const deploy = (next: Program[], more = {}) => {
+    const { rendered, description } = signingStack(next)
+    return simulation.deploy(rendered, { description, ...more })
+  }
+  await deploy(programs)
+  return { ...simulation, auditor, deploy }
+}
+
+test('a renamed signer with the same volume waits for the whole drain time of its predecessor', async () => {
+  const { deploy, auditor } = await running({ ...signer, stopsAfterMs: 85_000 })
+  expect(await deploy([{ ...signer, name: 'val' }])).toMatchObject({ state: 'deployed' })
+  expect(auditor.violations).toEqual([])
+})
+
+test('a signer of an earlier Windlass gets no empty volume, also with --force-conflicts or in two releases', async () => {
+  const { deploy, world } = await running(signer)
+  world.records.delete('signers')
+  const renamed = [{ ...signer, name: 'val', volume: 'empty' }]
+  await expect(deploy(renamed, { accept: { conflicts: true } })).rejects.toThrow('in the volume claim votes')
+  await deploy([])
+  await expect(deploy(renamed)).rejects.toMatchObject({ code: 'WINDLASS_HISTORY_STAYS' })
+  const { plan } = await deploy(renamed.map((one) => ({ ...one, described: { signs: false } })))
+  expect(plan.warnings.join()).not.toContain('sign')
+})
+
+test('other data that stays behind is named, and a stateless service is renamed without an outage', async () => {
+  const { deploy } = await running({ name: 'db', volume: 'rows' }, { name: 'api', secret: 'token' })
+  const { plan } = await deploy([
+    { name: 'store', volume: 'empty' },
+    { name: 'web', secret: 'token' },
+  ])
+  expect(plan.leftBehind).toEqual(['The data of db is not copied, and stays in the volume claim rows.'])
+  expect(plan.operations.find(({ id }) => id === 'remove:sim/api')?.phase).toBe('removal')
+})
+
+test('a rollback that must not return to a former signer restores the others, and keeps the successor', async () => {
+  const first = [signer, { name: 'api', version: 1 }]
+  const { deploy, auditor } = await running(...first)
+  await deploy(
+    [
+      { ...signer, name: 'val', volume: 'copy' },
+      { name: 'api', version: 2 },
+    ],
+    { accept: { doubleSigning: true } },
+  )
+  const paragraph = expect.stringContaining('node may get the key of val')
+  expect(await deploy(first, rollback)).toMatchObject({ state: 'failed', release: { paragraph } })
+  expect(auditor.running()).toMatchObject([{ name: 'api', version: 1 }, { name: 'val' }])
+})
+
+test('two signers that already share a secret are warned of, and can still be updated', async () => {
+  const both = [signer, { ...signer, name: 'second', volume: 'more' }]
+  const { deploy } = await running(...both.map((one) => ({ ...one, described: { signs: undefined } })))
+  const { state, plan } = await deploy(both.map((one) => ({ ...one, version: 2 })))
+  expect([state, plan.warnings]).toEqual(['deployed', [expect.stringContaining('node and second both get the secret')]])
+})
+
+describe('a validator of Ethereum', () => {
+  const file = (path: string) => ({ from: 'file', path })
+  const validator = (more: object) => ({
+    name: 'validators',
+    volume: 'history',
+    described: { kind: 'validator', client: 'lodestar', publicKeys: [`0x${'ab'.repeat(48)}`], ...more },
+  })
+  const stopped = { signing: false }
+  const moved = { client: 'lighthouse', slashingHistory: file('/history.json') }
+
+  async function release(...changes: object[]) {
+    const { deploy } = await running(validator({}))
+    let state = ''
+    for (const change of changes) state = (await deploy([validator(change)])).state
+    return state
+  }
+
+  test('changes its client only with the history that the last one has exported', async () => {
+    await expect(release({ client: 'lighthouse' })).rejects.toThrow('is with lodestar in validators')
+    await expect(release(moved)).rejects.toThrow('is with lodestar')
+    await expect(release(stopped, { client: 'lighthouse' })).rejects.toThrow('is with lodestar')
+    expect(await release(stopped, moved, { client: 'lighthouse' })).toBe('deployed')
+  })
+
+  test('never goes back to an older history', async () => {
+    await expect(release(stopped, moved, {})).rejects.toThrow('is with lighthouse in validators')
+    const exported = [stopped, moved, { ...moved, ...stopped }]
+    await expect(release(...exported, { slashingHistory: moved.slashingHistory })).rejects.toThrow('is with lighthouse')
+    expect(await release(...exported, { slashingHistory: file('/later.json') })).toBe('deployed')
+  })
+})
