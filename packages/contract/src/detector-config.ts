@@ -105,6 +105,11 @@ export const webhookUrlSchema = z.url({ protocol: /^https?$/ }).describe('Addres
 
 export const minSeveritySchema = severitySchema.optional().describe('Lowest severity that is sent; all if left out')
 
+export const withdrawalsSchema = z
+  .boolean()
+  .optional()
+  .describe('Whether the receiver is told when a reorganisation undoes an alert')
+
 export const detectorSettingsSchema = z.strictObject({
   forest: z
     .strictObject({
@@ -215,6 +220,7 @@ export const detectorConfigSchema = z
           url: webhookUrlSchema,
           secretFile: z.string().describe('File that contains the secret for signing them'),
           minSeverity: minSeveritySchema,
+          withdrawals: withdrawalsSchema,
         }),
       )
       .optional()

@@ -18,7 +18,7 @@ export interface Watched {
   readonly hash: string
   readonly inputs: readonly Parameter[]
   readonly outputs: readonly Parameter[]
-  /** With the names of the parameters, so that the ABI is no longer needed. */
+  /** With the names of the parameters, so that the ABI is no longer needed. It is JSON if no signature can say the same. */
   readonly signature: string
 }
 
@@ -64,8 +64,9 @@ function mistake(path: readonly string[], message: string, hint: string): Resolv
   return { problem: { path, message, hint } }
 }
 
-/** Reads a signature as Solidity has it, also with its final semicolon. Throws if it is none. */
+/** Reads a signature as Solidity has it, also with its final semicolon, or an ABI item in JSON. Throws if it is none. */
 function parseSignature(kind: Watched['kind'], signature: string): AbiItem.AbiItem {
+  if (signature.startsWith('{')) return abiItemsOf([JSON.parse(signature)])[0] as AbiItem.AbiItem
   return AbiItem.from(`${kind === 'event' ? kind : 'function'} ${signature.replace(/\s*;\s*$/, '')}` as string)
 }
 
@@ -80,7 +81,7 @@ function canonical(kind: Watched['kind'], signature: string): string {
 
 function fromSignature(kind: Watched['kind'], signature: string): Resolved {
   try {
-    return { watched: watchedOf(kind, parseSignature(kind, signature)) }
+    return fromItem(kind, parseSignature(kind, signature))
   } catch {
     const example = {
       event: 'Paid(address indexed to, uint256 amount)',
@@ -121,9 +122,45 @@ function fromAbi(kind: Watched['kind'], wanted: string, abiText: string): Resolv
       `the ABI has no ${kind} \`${wanted}\``,
       `It has: ${signatures.join(', ') || 'none'}. For a proxy, name the artifact of its implementation.`,
     )
-  if (other === undefined) return { watched: watchedOf(kind, item) }
+  if (other === undefined) return fromItem(kind, item)
   const choices = matching.map((one) => AbiItem.getSignature(one)).join(', ')
   return mistake([kind], `the ABI has several named \`${wanted}\``, `Write one of: ${choices}.`)
+}
+
+function fromItem(kind: Watched['kind'], item: AbiItem.AbiItem): Resolved {
+  const watched = watchedOf(kind, item)
+  if ('anonymous' in item && item.anonymous)
+    return mistake(
+      [kind],
+      `${watched.name} is anonymous, so its logs do not name it`,
+      'Watch the function that logs it, or a view.',
+    )
+  const unreadable = typesIn([...watched.inputs, ...(kind === 'view' ? watched.outputs : [])]).find(
+    (type) => !readableType.test(type),
+  )
+  if (unreadable === undefined) return { watched }
+  return mistake(
+    [kind],
+    `${watched.name} has a parameter of the type ${unreadable}, which cannot be decoded`,
+    'Watch another event, function or view.',
+  )
+}
+
+const readableType = /^(address|bool|string|tuple|bytes\d*|u?int\d*)(\[\d*\])*$/
+
+function typesIn(parameters: readonly Parameter[]): string[] {
+  return parameters.flatMap(({ type, components = [] }) => [type, ...typesIn(components)])
+}
+
+/** Old contracts have names that Solidity has reserved since, such as `error`. No signature may contain these. */
+function storedForm(kind: Watched['kind'], item: AbiItem.AbiItem): string {
+  const signature = AbiItem.format(item).replace(/^(event|function) /, '')
+  try {
+    const isSame = AbiItem.getSignature(parseSignature(kind, signature)) === AbiItem.getSignature(item)
+    return isSame ? signature : JSON.stringify(item)
+  } catch {
+    return JSON.stringify(item)
+  }
 }
 
 function watchedOf(kind: Watched['kind'], item: AbiItem.AbiItem): Watched {
@@ -133,7 +170,7 @@ function watchedOf(kind: Watched['kind'], item: AbiItem.AbiItem): Watched {
     hash: AbiItem.getSignatureHash(item),
     inputs: 'inputs' in item ? (item.inputs ?? []) : [],
     outputs: 'outputs' in item ? (item.outputs ?? []) : [],
-    signature: AbiItem.format(item).replace(/^(event|function) /, ''),
+    signature: storedForm(kind, item),
   }
 }
 

@@ -15,6 +15,9 @@ const forecastSchema = z.object({
   unusualSinceMs: z.int().optional(),
 })
 
+/** Consecutive blocks that were given up before they were read completely, with the latest reason and its time. */
+export const unreadBlocksSchema = z.object({ from: z.int(), to: z.int(), reason: z.string(), atMs: z.number() })
+
 export const sourceStatusSchema = z.object({
   kind: z.enum(['blocks', 'node', 'kafka']),
   name: z.string(),
@@ -31,6 +34,10 @@ export const sourceStatusSchema = z.object({
   lagMessages: z.int().min(0).optional(),
   /** Of each series that is known well enough, which takes some hours. */
   forecasts: z.array(forecastSchema).optional(),
+  /** Present while the monitors do not see the chain. `fromHeight` is the first block that they have not seen. */
+  blind: z.object({ sinceMs: z.number(), reason: z.string(), fromHeight: z.int().optional() }).optional(),
+  /** The latest hundred ranges, oldest first. They are kept across restarts. */
+  unreadBlocks: z.array(unreadBlocksSchema).optional(),
   /** Kept after the source has recovered. */
   lastError: z.object({ code: z.string(), message: z.string(), atMs: z.int() }).optional(),
 })
@@ -53,8 +60,17 @@ export const streamStatusSchema = z.object({
   anomalies: z.int().min(0).nullable(),
   /** What is wrong although the detector is ready, each in one sentence: a refused write, a source that stopped. */
   problems: z.array(z.string()).optional(),
+  /** What is no fault but affects the alerts, such as a chain without prices of its own. */
+  notes: z.array(z.string()).optional(),
 })
 
 export type Forecast = z.output<typeof forecastSchema>
 export type SourceStatus = z.output<typeof sourceStatusSchema>
 export type StreamStatus = z.output<typeof streamStatusSchema>
+export type UnreadBlocks = z.output<typeof unreadBlocksSchema>
+
+/** Describes a source whose monitors are blind, as `problems` and `health` do. */
+export function blindText({ name, blind }: Pick<SourceStatus, 'name' | 'blind'>): string | undefined {
+  const from = blind?.fromHeight === undefined ? '' : ` from block ${blind.fromHeight} on`
+  return blind && `source ${name}: the monitors are blind${from}: ${blind.reason}`
+}

@@ -3,6 +3,7 @@ import type { DetectorSource } from '@windlass/contract/detector-config'
 import { CodedError } from '@windlass/errors/coded-error'
 import { readSecret } from './read/files/read-secret.ts'
 import { BlockFiles } from './read/sources/block-files.ts'
+import type { StateReader } from './read/sources/block-reader.ts'
 import { etherscanTransport } from './read/sources/etherscan.ts'
 import { NodeFollower } from './read/sources/node-follower.ts'
 import type { Source, SourceEvents } from './read/sources/source.ts'
@@ -13,6 +14,8 @@ export interface CreateSourcesOptions {
   readonly clientName: string
   /** Whether nodes are asked for call traces. */
   readonly callTraces?: boolean | undefined
+  /** Creates what reads the state of one node for the monitors; absent without monitors. */
+  readonly createMonitors?: (() => StateReader) | undefined
   /** Directory for the files that store the last scored block of each node. */
   readonly directory: string
   readonly now: () => number
@@ -62,7 +65,8 @@ async function createSource(name: string, source: DetectorSource, options: Creat
     })
   }
   const { pollIntervalMs } = source
-  const common = { name, now, events, pollIntervalMs, cursorPath: join(directory, `${name}.json`) }
+  const monitors = options.createMonitors?.()
+  const common = { monitors, name, now, events, pollIntervalMs, cursorPath: join(directory, `${name}.json`) }
   if (source.kind === 'etherscan') {
     const { url, chainId, callsPerSecond, apiKeyFile } = source
     const apiKey = await readSecret(apiKeyFile)

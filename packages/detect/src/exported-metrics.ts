@@ -18,6 +18,10 @@ export function exportState({ metric, onScrape }: DetectorMetrics, detector: Det
       for (const { series, value: latest, expected } of detector.forecastsOf(source))
         for (const [value, number] of Object.entries({ latest, ...expected }))
           setters[series]({ source: source.name, value }, number)
+    for (const source of detector.sources.filter(({ kind }) => kind === 'node')) {
+      metric.blind.set({ source: source.name }, Number(detector.blindnessOf(source) !== undefined))
+      metric.unreadBlocks.inc({ source: source.name }, 0)
+    }
     const size = await sizeOf(detector.scorer.anomalies)
     if (size !== null) metric.anomalyBufferSize.set(size)
   })
@@ -60,6 +64,10 @@ export function reportSources(
     },
     onRecovery: (source) => logger.info({ source }, 'the source is available again'),
     onGap: (source, gap) => logger.warn({ source, gap }, 'some transactions of the source were not read'),
+    onUnread(source, height, reason) {
+      metric.unreadBlocks.inc({ source })
+      logger.warn({ source, height, reason }, 'gave up a block that was not read completely')
+    },
     onDeadLetters(topic, problems) {
       metric.deadLetters.inc({ topic }, problems.length)
       const facts = { topic, messages: problems.length, first: problems[0] }

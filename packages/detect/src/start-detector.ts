@@ -10,7 +10,7 @@ import { createMetrics } from '@windlass/service/metrics'
 import { BatchScorer } from './analyse/batch-scorer.ts'
 import { ChainAnalysis } from './analyse/chain-analysis.ts'
 import { Detector } from './analyse/detector.ts'
-import { Assets } from './analyse/history/assets.ts'
+import { assetsByChain } from './analyse/history/assets.ts'
 import { ChainReadings } from './analyse/monitors/chain-readings.ts'
 import { loadWatches } from './analyse/monitors/watches.ts'
 import { createSources } from './create-sources.ts'
@@ -24,7 +24,6 @@ import { findScoredIn } from './publish/anomaly-routes.ts'
 import { PredictionCache } from './publish/prediction-cache.ts'
 import { readSecret } from './read/files/read-secret.ts'
 import { BlockFiles } from './read/sources/block-files.ts'
-import { NodeFollower } from './read/sources/node-follower.ts'
 import type { Source } from './read/sources/source.ts'
 import { Webhooks } from './store/webhooks.ts'
 
@@ -84,7 +83,8 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
     // Alone, the sample shows what alerts look like.
     isForTraining: (source) => source instanceof BlockFiles && source.isSample && config.sources.length > 1,
     addsFeatures: config.role === 'all',
-    async publish({ scored, alerts }) {
+    async publish({ scored, alerts, isUndone }) {
+      await webhooks?.withdraw(isUndone)
       await webhooks?.add(alerts)
       await scoreLog?.add(scored)
     },
@@ -95,7 +95,14 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
   })
   const { name: clientName, callTraces } = config
   const cursors = join(config.dataDir, 'cursors')
+  const readings: ChainReadings[] = []
+  const createMonitors = () => {
+    const reader = new ChainReadings(watches, assetsByChain(config.assets))
+    readings.push(reader)
+    return reader
+  }
   const sources = await createSources({
+    createMonitors: watches.length === 0 ? undefined : createMonitors,
     sources: config.sources,
     clientName,
     callTraces,
@@ -109,14 +116,6 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
     const pipeline = { alertsPerDay, accounts, ownAddresses, tokens, watches, labels: () => stores.labels.list() }
     return new ChainAnalysis({ source: name, kind, pipeline, logger, snapshots: stores.snapshots[kind] })
   }
-  const nodes = watches.length === 0 ? [] : sources.filter((source) => source instanceof NodeFollower)
-  const assets = new Assets(config.assets)
-  const readings = new Map(
-    nodes.map((node) => [
-      node,
-      new ChainReadings({ watches, assets, ask: (calls, signal) => node.read(calls, signal) }),
-    ]),
-  )
   const detector = new Detector({
     readings,
     sources,

@@ -4,6 +4,7 @@ import type { SourceEvents } from '../src/read/sources/source.ts'
 export const noEvents: SourceEvents = {
   onFailure: () => {},
   onRecovery: () => {},
+  onUnread: () => {},
   onGap: () => {},
   onSkippedFiles: () => {},
   onLag: () => {},

@@ -25,6 +25,8 @@ interface Sent {
   readonly input?: string
   readonly gas?: bigint
   readonly gasPrice?: bigint
+  readonly chainId?: number
+  readonly type?: number
   readonly nonce?: bigint
   readonly logs?: readonly TransactionLog[] | undefined
   readonly isFailed?: boolean
@@ -53,6 +55,8 @@ export function alertsOf(sent: readonly Sent[], options: Partial<PipelineOptions
         gasPrice = 10n ** 9n,
         nonce = 1n,
         after = 0,
+        chainId,
+        type,
         logs,
         isFailed,
         internalTransfers,
@@ -74,6 +78,8 @@ export function alertsOf(sent: readonly Sent[], options: Partial<PipelineOptions
           timestampSeconds,
           input,
           nonce,
+          chainId,
+          type,
           logs,
           isFailed,
           internalTransfers,

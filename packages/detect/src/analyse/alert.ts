@@ -22,5 +22,7 @@ export interface Withheld {
 export interface Outcome {
   /** `undefined` for most transactions. */
   readonly alert: Alert | undefined
+  /** The address that the alert takes for new, and the least damage, from 0 to 3, if a node confirms that. */
+  readonly assumedNew?: { readonly address: string; readonly harm: number } | undefined
   readonly withheld?: Withheld | undefined
 }

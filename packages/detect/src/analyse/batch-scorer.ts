@@ -7,10 +7,16 @@ import { encodeRows, knownFeatures } from '../read/features/encode-rows.ts'
 import type { Source, SourcedBatch } from '../read/sources/source.ts'
 import { type OnFailure, oneByOne, retryUntilDone } from '../read/waiting/wait.ts'
 import type { AnomalyStore } from '../store/anomaly-store.ts'
-import { type Anomaly, isAnomaly, type ScoredTransaction } from '../store/scored-transaction.ts'
+import {
+  type Anomaly,
+  isAnomaly,
+  type ScoredTransaction,
+  type ScoredTransactionJson,
+} from '../store/scored-transaction.ts'
 import { severityOf } from '../store/severity.ts'
 import type { Withheld } from './alert.ts'
 import type { ChainAnalysis } from './chain-analysis.ts'
+import { withSentCount } from './new-address.ts'
 
 export type DetectorMetrics = Metrics<typeof detectorMetrics>
 
@@ -29,6 +35,8 @@ export interface BatchScorerOptions {
   readonly publish: (results: {
     readonly scored: readonly ScoredTransaction[]
     readonly alerts: readonly Anomaly[]
+    /** Returns whether the block of an earlier alert has left the chain with this batch. */
+    readonly isUndone: (alert: ScoredTransactionJson) => boolean
   }) => Promise<void>
   readonly metrics: DetectorMetrics
   readonly now: () => number
@@ -85,13 +93,17 @@ export class BatchScorer {
     const startedMs = performance.now()
     const dropped = new Set(batch.dropped)
     for (const hash of dropped) this.droppedBlocks.set(hash, true)
-    const results = this.#score(options)
+    const results = await this.#score(options)
     const found = results.filter(isAnomaly)
     metrics.metric.streamProcessingDuration.observe((performance.now() - startedMs) / 1000)
     if (dropped.size + found.length > 0) this.#unstored.push({ dropped, found })
     // An alert is delivered even while the list of anomalies is not available.
     const alerts = found.filter(({ detector }) => detector !== undefined)
-    await retryUntilDone({ action: () => publish({ scored: results, alerts }), onFailure, signal })
+    // After a crash, a node source does not remember its last blocks, but it delivers others at their heights.
+    const { height, hash } = (source.kind === 'node' && batch.block) || {}
+    const isUndone = ({ source: name, blockHash, blockNumber }: ScoredTransactionJson) =>
+      name === source.name && (dropped.has(blockHash ?? '') || (Number(blockNumber) === height && blockHash !== hash))
+    await retryUntilDone({ action: () => publish({ scored: results, alerts, isUndone }), onFailure, signal })
     this.#count(source, batch, results.length, found)
   }
 
@@ -111,7 +123,7 @@ export class BatchScorer {
     })
   }
 
-  #score({ analysis, models, source, batch }: ScoreOptions): ScoredTransaction[] {
+  async #score({ analysis, models, source, batch, signal }: ScoreOptions): Promise<ScoredTransaction[]> {
     const [model] = models
     if (model === undefined) throw new TypeError('cannot score transactions without a model')
     const { anomalyThreshold = Number.POSITIVE_INFINITY, addsFeatures, now } = this.#options
@@ -121,9 +133,11 @@ export class BatchScorer {
     const results: ScoredTransaction[] = []
     const raisesAlerts = this.#options.isForTraining?.(source) !== true
     for (const [row, subject] of subjects.entries()) {
-      const analysed = analyses[row]
+      let analysed = analyses[row]
       // The transaction was delivered twice.
       if (analysed === undefined) continue
+      if (analysed.assumedNew !== undefined && source.kind === 'node' && block !== undefined)
+        analysed = withSentCount(analysed, await source.sentBy?.(analysed.assumedNew.address, block.height, signal))
       const { score: rank, modelScore, beneficiary, withheld } = analysed
       const alert = raisesAlerts ? analysed.alert : undefined
       if (raisesAlerts && withheld !== undefined) this.#countWithheld(source, withheld)

@@ -1,8 +1,10 @@
 import type { Forecast } from '@windlass/contract/stream-status'
+import { describeError } from '@windlass/errors/describe-error'
 import type { Logger } from '@windlass/service/logger'
 import type { ActiveModel } from '../models/active-model.ts'
 import type { Trainer } from '../models/trainer.ts'
 import { batchesOf, type Source, type SourcedBatch } from '../read/sources/source.ts'
+import { publicChains } from '../read/transactions/public-chains.ts'
 import { type OnFailure, retryDelayMs, retryUntilDone } from '../read/waiting/wait.ts'
 import type { BatchScorer, DetectorMetrics } from './batch-scorer.ts'
 import type { ChainAnalysis } from './chain-analysis.ts'
@@ -18,7 +20,7 @@ export interface DetectorOptions {
   /** Creates the analysis of a source, with an empty history. */
   readonly createAnalysis: (source: Source) => ChainAnalysis
   /** Reads the balances and views of monitors, for each source that is a node. */
-  readonly readings?: ReadonlyMap<Source, ChainReadings>
+  readonly readings?: readonly ChainReadings[]
   /** Called before a commit, to store all scores: committed transactions are not delivered again. */
   readonly beforeCommit: () => Promise<void>
   readonly metrics: DetectorMetrics
@@ -42,6 +44,7 @@ export class Detector {
   readonly #failures = new Map<string, SourceFailure>()
   readonly #finished = new Set<Source>()
   readonly #analyses = new Map<string, ChainAnalysis>()
+  readonly #chainIds = new Map<string, number | undefined>()
 
   constructor(options: DetectorOptions) {
     this.#options = options
@@ -61,9 +64,25 @@ export class Detector {
     return phase === 'done' && !this.#finished.has(source) ? 'reading' : phase
   }
 
+  /** Returns why the monitors do not see the chain of a node, if so. */
+  blindnessOf(source: Source): Source['state']['blind'] {
+    const failure = this.failureOf(source)
+    if (failure === undefined || source.kind !== 'node' || !this.#options.readings?.length) return source.state.blind
+    return { sinceMs: failure.atMs, reason: describeError(failure.error).message, fromHeight: source.state.height }
+  }
+
   /** What monitors could not read from a node, each in one sentence. */
   get monitorProblems(): readonly string[] {
-    return [...(this.#options.readings?.values() ?? [])].flatMap(({ problems }) => problems)
+    return (this.#options.readings ?? []).flatMap(({ problems }) => problems)
+  }
+
+  /** Names the sources whose chain has no prices of its own, each in one sentence. */
+  get priceNotes(): string[] {
+    const unknown = [...this.#chainIds].filter(([, id = 0]) => !publicChains.has(id))
+    return unknown.map(([source, id]) => {
+      const chain = id === undefined ? 'names no chain ID' : `has the unknown chain ID ${id}`
+      return `source ${source} ${chain}, so the prices of Ethereum and of \`assets\` are used`
+    })
   }
 
   /** Returns the latest forecasts and values for the chain of a source; empty during the first hours. */
@@ -119,9 +138,9 @@ export class Detector {
     try {
       for await (const batch of batches) {
         const { subjects, block, dropped } = batch
-        const read = block && (await this.#options.readings?.get(source)?.add(subjects, block.height, signal))
-        const scored = read === undefined ? batch : { ...batch, subjects: read }
-        await this.scorer.score({ source, analysis, batch: scored, signal, models: this.model.all })
+        const chainId = subjects.find(({ transaction }) => transaction.chainId !== undefined)?.transaction.chainId
+        if (subjects.length > 0) this.#chainIds.set(source.name, chainId ?? this.#chainIds.get(source.name))
+        await this.scorer.score({ source, analysis, batch, signal, models: this.model.all })
         trainer.observe(subjects)
         const facts = { source: source.name, height: block?.height, transactions: subjects.length }
         logger.debug(facts, 'batch scored')

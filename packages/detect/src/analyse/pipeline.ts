@@ -3,6 +3,7 @@ import { contributionWords, explain } from '../models/explain.ts'
 import { type Model, type Scored, scoreTransactions } from '../models/model.ts'
 import type { FeatureSubject } from '../read/features/feature-subject.ts'
 import { typedShare } from '../read/features/typed-payment.ts'
+import { isBookkeeping, isSystemType } from '../read/transactions/system-transactions.ts'
 import type { Label } from '../store/label.ts'
 import { severities } from '../store/severity.ts'
 import { State } from '../store/state.ts'
@@ -14,8 +15,8 @@ import { type Evidence, isLarge, type Surroundings, weightOf } from './detectors
 import { detectors } from './detectors/detectors.ts'
 import { amountText } from './detectors/words.ts'
 import { isService } from './history/account.ts'
-import { type Address, isSameAddress, parseAddress } from './history/address.ts'
-import { Assets, type Token } from './history/assets.ts'
+import { type Address, fullAddress, isSameAddress, parseAddress } from './history/address.ts'
+import { type Assets, type AssetsOfChain, assetsByChain, type Token } from './history/assets.ts'
 import { type ChainEvent, chainEventOf } from './history/chain-event.ts'
 import { History } from './history/history.ts'
 import { Holdings } from './history/holdings.ts'
@@ -23,6 +24,7 @@ import { Incidents } from './history/incidents.ts'
 import { Repetitions } from './history/repetitions.ts'
 import { type Report, Reports } from './history/reports.ts'
 import { SeenTransactions } from './history/seen-transactions.ts'
+import { type Theft, Thefts } from './history/thefts.ts'
 import { beneficiaryOf, Lessons } from './lessons.ts'
 import { withMatches } from './monitors/monitor-alert.ts'
 import { Monitors } from './monitors/monitors.ts'
@@ -113,12 +115,15 @@ export class Pipeline {
   readonly #ranks: readonly RankSketch[]
   readonly #incidents: Incidents
   readonly #reports: Reports
-  readonly #surroundings: readonly Surroundings[]
+  readonly #thefts: Thefts
+  #surroundings: readonly Surroundings[]
   readonly #seen: SeenTransactions
   readonly #scoreRanks: RankSketch
   readonly #labels: PipelineOptions['labels']
   readonly #ownAddresses: ReadonlyMap<number, readonly (Address & { readonly name: string })[]>
-  readonly #assets: Assets
+  readonly #assetsOf: AssetsOfChain
+  /** Those of the chain of the current transaction. */
+  #assets: Assets
   readonly #monitors: Monitors | undefined
   #lessons = Lessons.from([])
   #models: readonly Model[] = []
@@ -133,7 +138,8 @@ export class Pipeline {
     this.#labels = labels
     const own = ownAddresses.map(({ address, name }) => ({ ...parseAddress(address), name }))
     this.#ownAddresses = Map.groupBy(own, ({ tail }) => tail)
-    this.#assets = new Assets(options.tokens)
+    this.#assetsOf = assetsByChain(options.tokens)
+    this.#assets = this.#assetsOf(undefined)
     // Relations, holdings and counts take most of the memory. Beyond the default they grow with the square root.
     const active = Math.min(accounts, Math.ceil(Math.sqrt(accounts * defaultAccounts)))
     this.#history = new History(state, accounts, 2 * active)
@@ -147,9 +153,11 @@ export class Pipeline {
     this.#holdings = new Holdings({ state, records: active })
     this.#scoreRanks = new RankSketch(state, 'score-ranks', maxScoredSuspicion)
     this.#monitors = options.watches?.length ? new Monitors(state, options.watches) : undefined
+    this.#thefts = new Thefts(state)
     this.#surroundings = detectors.map((_, topic) => ({
       history: this.#history,
       holdings: this.#holdings,
+      thefts: this.#thefts,
       assets: this.#assets,
       observedSeconds: () => this.#budget.observedSeconds,
       repeat: (address, kind = 0) => repetitions.add({ address, topic, kind, atSeconds: this.#atSeconds }),
@@ -176,13 +184,14 @@ export class Pipeline {
       ...scoreTransactions(model, subjects),
     }))
     return subjects.map((subject, row) => {
+      this.#useAssets(this.#assetsOf(subject.transaction.chainId))
       const event = chainEventOf(subject, this.#assets)
       this.#state.enter(event.block)
       this.#atSeconds = event.atSeconds
       if (!this.#seen.add(subject.transaction)) return undefined
       const unusual = this.#forecast.add(event)
       const deviation = unusual && { ...unusual, attackKind: forecastKind + unusual.kind }
-      const attack = this.#findAttack(event)
+      const attack = isBookkeeping(subject.transaction) ? undefined : this.#findAttack(event)
       const typed = this.#isFirstPayment(event) ? typedShare(subject.transaction) : 0
       const modelScore = scored[0]?.scores[row] as number
       const finding = attack ?? deviation ?? this.#findAnomaly(event, scored, row)
@@ -190,11 +199,18 @@ export class Pipeline {
       this.#history.add(event)
       this.#holdings.add(event)
       const outcome = this.#decide(finding, event)
-      const { alert, withheld } = matches.length === 0 ? outcome : withMatches(outcome, matches, this.#assets)
+      const { alert, withheld, assumedNew } =
+        matches.length === 0 ? outcome : withMatches(outcome, matches, this.#assets)
       const rank = 1 - this.#scoreRanks.add(Math.max(finding.suspicion, suspicionOfTypedPayment * typed))
       const score = alert === undefined ? rank : Math.max(rank, 1 - outcome.tail)
-      return { score, alert, modelScore, withheld, beneficiary: beneficiaryOf(event) }
+      return { score, alert, modelScore, withheld, assumedNew, beneficiary: beneficiaryOf(event) }
     })
+  }
+
+  #useAssets(assets: Assets): void {
+    if (assets === this.#assets) return
+    this.#assets = assets
+    this.#surroundings = this.#surroundings.map((surroundings) => ({ ...surroundings, assets }))
   }
 
   /** Returns whether this is the first payment of the sender to this address, which is not a service. */
@@ -247,7 +263,9 @@ export class Pipeline {
       actor: sender,
       suspicion: -Math.log10(lowestTail),
       attackKind: isLearned ? modelKind : undefined,
-      isHabit: !isLearned && isCall && this.#history.relationOf(sender, target) !== undefined,
+      isHabit:
+        isSystemType(subject.transaction.type) ||
+        (!isLearned && isCall && this.#history.relationOf(sender, target) !== undefined),
       roles: { [selector === '0x' ? 'payer' : 'caller']: sender, recipient: target },
       explain() {
         const reason = contributionWords(explain({ model, rows, row }))
@@ -266,7 +284,9 @@ export class Pipeline {
     const harm = Math.min(severities.length - 1, (finding.harm ?? 0) + Number(own.length > 0))
     const report = { actor, kind: attackKind ?? modelKind, harm, atSeconds }
     const severity = severities[harm] ?? 'low'
-    const isLargeLoss = isLarge(finding)
+    const theft = theftOf(finding, atSeconds)
+    const isFurther = theft !== undefined && this.#thefts.isFurther(theft)
+    const isLargeLoss = isLarge(finding) || isFurther
     const incident = isLargeLoss ? largeLossOf(report, finding) : report
     // Large losses do not compete, so they take no rank from others.
     const ranked =
@@ -279,7 +299,7 @@ export class Pipeline {
       isRoutine,
       harm: isUrgent ? Math.max(harm, 2) : harm,
       isLargeLoss,
-      isReported: () => isMuted || finding.isHabit === true || this.#reports.includes(incident),
+      isReported: () => isMuted || finding.isHabit === true || (!isFurther && this.#reports.includes(incident)),
       atSeconds,
     })
     if (!isAlert) {
@@ -291,6 +311,7 @@ export class Pipeline {
     // Who pays a known attacker is a victim, whose other money may be stolen next.
     if (detector === 'known-attacker') this.#reports.ignore(report)
     else this.#reports.add(report)
+    if (theft !== undefined) this.#thefts.add(theft)
     if (isLargeLoss) this.#reports.add(incident)
     else if (attackKind !== undefined) this.#incidents.addAlert(attackKind, harm)
     const facts = [explain((amount) => amountText(amount, this.#assets)).replace(/\.$/, '')]
@@ -304,7 +325,8 @@ export class Pipeline {
       own: own.length > 0 ? own : undefined,
       ...detailsOf(finding, this.#assets),
     }
-    return { tail, alert }
+    const { address, harm: harmIfNew = 0 } = finding.assumedNew ?? {}
+    return { tail, alert, assumedNew: address && { address: fullAddress(address), harm: harmIfNew } }
   }
 
   /** Returns the names of the user's addresses that have a role, or whose money moves: roles name one victim only. */
@@ -350,4 +372,11 @@ export class Pipeline {
 function largeLossOf(report: Report, { roles, lossUsd = 0 }: Evidence): Report {
   const actor = { head: report.actor.head, tail: roles?.['victim']?.tail ?? report.actor.tail }
   return { ...report, actor, harm: Math.max(report.harm, Math.min(9, Math.floor(Math.log10(lossUsd)) - 2)) }
+}
+
+/** Returns who lost what to whom, if a finding is a theft from a contract. */
+function theftOf({ roles, harm = 0 }: Evidence, atSeconds: number): Theft | undefined {
+  if (harm < 2) return undefined
+  const { victim, recipient, token } = roles ?? {}
+  return victim && recipient && { victim, recipient, token, atSeconds }
 }

@@ -11,6 +11,7 @@ const toleratedOutageMs = 10_000
 const minJudgedMessages = 20
 /** How long a gap is reported. */
 const reportedGapMs = 60 * 60 * 1000
+const maxNamedRanges = 10
 
 /**
  * A check that passes although something is wrong is degraded: every other replica has the same problem, and this one
@@ -79,10 +80,23 @@ function sourceCheck(source: Source, { detector, nowMs }: ReadyChecksOptions): D
   }
   const invalid = invalidMessages(source)
   if (invalid !== undefined) return problem(invalid)
+  const unread = unreadText(source, nowMs)
+  if (unread !== undefined) return problem(unread)
   if (lastGap !== undefined && nowMs - lastGap.atMs < reportedGapMs) return problem(`${phase}${at}; ${lastGap.message}`)
   const blocks = lagBlocks === 0 ? '' : `, ${lagBlocks} blocks behind the head`
   const messages = lagMessages ? `, ${lagMessages} messages behind` : ''
   return { name, state: 'pass', reason: `${phase}${at}${blocks}${messages}` }
+}
+
+/** Names the blocks that were recently given up. */
+function unreadText({ state: { unreadBlocks = [] } }: Source, nowMs: number): string | undefined {
+  const recent = unreadBlocks.filter(({ atMs }) => nowMs - atMs < reportedGapMs)
+  if (recent.length === 0) return undefined
+  const ranges = recent
+    .slice(-maxNamedRanges)
+    .map(({ from, to }) => (from === to ? `block ${from}` : `blocks ${from} to ${to}`))
+  const more = recent.length > maxNamedRanges ? ' and earlier ones' : ''
+  return `${ranges.join(', ')}${more} could not be read completely: ${recent.at(-1)?.reason}`
 }
 
 /** Returns the problem if at least half of the recent messages of a topic are invalid. */

@@ -1,4 +1,4 @@
-import type { SourceStatus, StreamStatus } from '@windlass/contract/stream-status'
+import { blindText, type SourceStatus, type StreamStatus } from '@windlass/contract/stream-status'
 import { describeError } from '@windlass/errors/describe-error'
 import type { Detector } from '../analyse/detector.ts'
 import type { Source } from '../read/sources/source.ts'
@@ -7,7 +7,7 @@ import type { DegradableCheck } from './health-checks.ts'
 
 /** Returns the state of the sources and of the active model, and what is wrong although the detector is ready. */
 export async function streamStatus(detector: Detector, checks: readonly DegradableCheck[]): Promise<StreamStatus> {
-  const { model, scorer } = detector
+  const { model, scorer, priceNotes } = detector
   const { current } = model
   const sources = detector.sources.map((source) => sourceStatus(detector, source))
   return {
@@ -20,13 +20,15 @@ export async function streamStatus(detector: Detector, checks: readonly Degradab
     anomalies: await sizeOf(scorer.anomalies),
     problems: [
       ...checks.filter(({ isDegraded }) => isDegraded).map(({ name, reason }) => `${name}: ${reason}`),
+      ...sources.flatMap((source) => blindText(source) ?? []),
       ...detector.monitorProblems,
     ],
+    notes: priceNotes.length > 0 ? priceNotes : undefined,
   }
 }
 
 function sourceStatus(detector: Detector, source: Source): SourceStatus {
-  const { height, lagBlocks, lagMessages, lastError } = source.state
+  const { height, lagBlocks, lagMessages, lastError, unreadBlocks } = source.state
   const failure = detector.failureOf(source)
   const shown = failure ?? lastError
   const forecasts = detector.forecastsOf(source)
@@ -40,6 +42,8 @@ function sourceStatus(detector: Detector, source: Source): SourceStatus {
     height,
     lagBlocks,
     lagMessages,
+    blind: detector.blindnessOf(source),
+    unreadBlocks,
     forecasts: forecasts.length > 0 ? [...forecasts] : undefined,
     lastError: shown && described && { code: described.code, message: described.message, atMs: shown.atMs },
   }

@@ -104,3 +104,35 @@ test('retries even if the failure of a request cannot be stored', async () => {
   stop.abort()
   await running
 })
+
+test('a changed or returning alert has a new ID, and only a receiver that asks gets withdrawals', async () => {
+  await using directory = await temporaryDirectory()
+  await using receiver = createHttpServer({ logger, port: 0, lingerMs: 0 })
+  const received: { url: string; id: unknown; withdraws: unknown }[] = []
+  receiver.app.post('/*', async ({ url, headers, body }) =>
+    received.push({ url, id: headers['webhook-id'], withdraws: (body as { withdraws?: string }).withdraws }),
+  )
+  const { url } = await receiver.listen({ signal: new AbortController().signal })
+  const targets = [
+    { url: `${url}/plain`, secret },
+    { url: `${url}/asking`, secret, withdrawals: true },
+  ]
+  const deliver = async (total: number, queue: (webhooks: Webhooks) => Promise<void>) => {
+    const webhooks = await Webhooks.open({ webhooks: targets, directory: directory.path, logger, now: Date.now })
+    await queue(webhooks)
+    const stop = new AbortController()
+    const running = webhooks.run({ signal: stop.signal })
+    await expect.poll(() => received).toHaveLength(total)
+    stop.abort()
+    await running
+  }
+  const alert = { ...anomaly(1, 0), blockHash: '0x1', severity: 'high' as const }
+  await deliver(2, (webhooks) => webhooks.add([alert]))
+  await deliver(3, (webhooks) => webhooks.withdraw(({ blockHash }) => blockHash === '0x1'))
+  await deliver(5, (webhooks) => webhooks.add([alert]))
+  await deliver(7, (webhooks) => webhooks.add([{ ...alert, severity: 'critical' }]))
+  const { '/plain': plain = [], '/asking': asking = [] } = Object.groupBy(received, (one) => one.url)
+  expect(plain.map(({ id }) => id === plain[0]?.id)).toEqual([true, true, false])
+  expect(asking.map(({ withdraws }) => withdraws)).toEqual([undefined, asking[0]?.id, undefined, undefined])
+  expect(new Set(asking.map(({ id }) => id)).size).toBe(4)
+})

@@ -9,6 +9,7 @@ import type { Logger } from '@windlass/service/logger'
 import { writeAtomically } from '@windlass/service/write-atomically'
 import { z } from 'zod'
 import { type Anomaly, jsonOf, scoredTransactionSchema } from './scored-transaction.ts'
+import { SentAlerts } from './sent-alerts.ts'
 import { type Severity, severities } from './severity.ts'
 
 const firstDelayMs = 1_000
@@ -24,6 +25,8 @@ interface Webhook {
   readonly secret: string
   /** Alerts of a lower severity are not sent. */
   readonly minSeverity?: Severity | undefined
+  /** Whether it is told when a reorganisation undoes an alert. */
+  readonly withdrawals?: boolean | undefined
 }
 
 export const deliverySchema = z.object({
@@ -33,6 +36,8 @@ export const deliverySchema = z.object({
   target: z.string(),
   host: z.string(),
   alert: scoredTransactionSchema,
+  /** For a withdrawal, the ID with which its alert was sent. */
+  withdraws: z.string().optional(),
   attempts: z.int(),
   dueAtMs: z.number(),
   lastError: z.string().optional(),
@@ -56,17 +61,20 @@ export interface WebhooksOptions {
 export class Webhooks {
   readonly #options: WebhooksOptions
   readonly #deliveries = new Map<string, Delivery>()
+  readonly #sent: SentAlerts
   #wakeUp = Promise.withResolvers<void>()
 
   private constructor(options: WebhooksOptions) {
     this.#options = options
+    this.#sent = new SentAlerts(join(options.directory, 'sent-alerts'))
   }
 
   static async open(options: WebhooksOptions): Promise<Webhooks> {
     const webhooks = new Webhooks(options)
     await mkdir(options.directory, { recursive: true })
+    await webhooks.#sent.load()
     for (const name of await readdir(options.directory)) {
-      if (!name.endsWith('.json')) continue
+      if (!/\.(json|withdrawal)$/.test(name)) continue
       const delivery = deliverySchema.parse(JSON.parse(await readFile(join(options.directory, name), 'utf8')))
       webhooks.#deliveries.set(delivery.id, delivery)
     }
@@ -82,15 +90,45 @@ export class Webhooks {
   async add(alerts: readonly Anomaly[]): Promise<void> {
     const { webhooks, now } = this.#options
     for (const alert of alerts)
-      for (const { url, minSeverity = 'low' } of webhooks) {
+      for (const { url, minSeverity = 'low', withdrawals } of webhooks) {
         if (severities.indexOf(alert.severity) < severities.indexOf(minSeverity)) continue
         const target = digestOf(url)
-        const id = digestOf(`${target} ${alert.transaction.hash}`)
-        if (this.#deliveries.has(id)) continue
-        const { host } = new URL(url)
-        await this.#store({ id, target, host, alert: jsonOf(alert), attempts: 0, dueAtMs: now() })
+        const queued = { id: this.#idOf(target, alert), target, host: new URL(url).host, alert: jsonOf(alert) }
+        if (withdrawals && alert.blockHash !== null) await this.#sent.set({ ...queued, isWithdrawn: false })
+        if (!this.#deliveries.has(queued.id)) await this.#store({ ...queued, attempts: 0, dueAtMs: now() })
       }
     this.#wakeUp.resolve()
+  }
+
+  /** Queues a withdrawal of each alert that a reorganisation has undone, for the webhooks that want them. */
+  async withdraw(isUndone: (alert: Delivery['alert']) => boolean): Promise<void> {
+    const { webhooks, now } = this.#options
+    for (const sent of this.#sent.all) {
+      const { isWithdrawn, id, target, host, alert } = sent
+      if (isWithdrawn || !isUndone(alert)) continue
+      if (!webhooks.some(({ url, withdrawals }) => withdrawals && digestOf(url) === target)) continue
+      // The alert must not arrive after its withdrawal. An attempt that seemed to fail may still have reached the receiver.
+      this.#remove({ id })
+      await this.#store({
+        id: digestOf(`withdraw ${id}`),
+        withdraws: id,
+        target,
+        host,
+        alert,
+        attempts: 0,
+        dueAtMs: now(),
+      })
+      await this.#sent.set({ ...sent, isWithdrawn: true })
+      this.#wakeUp.resolve()
+    }
+  }
+
+  /** An alert keeps its ID when its transaction is scored again, unless it says something else or was withdrawn. */
+  #idOf(target: string, { transaction: { hash }, severity, detector, monitors, amounts, addresses }: Anomaly): string {
+    const withdrawn = this.#sent.all.findLast(
+      (one) => one.isWithdrawn && one.target === target && one.alert.hash === hash,
+    )
+    return digestOf(JSON.stringify([target, hash, severity, detector, monitors, amounts, addresses, withdrawn?.id]))
   }
 
   /**
@@ -128,14 +166,15 @@ export class Webhooks {
   }
 
   async #deliver(delivery: Delivery): Promise<void> {
-    const { webhooks, directory, logger, now } = this.#options
+    const { webhooks, logger, now } = this.#options
     const webhook = webhooks.find(({ url }) => digestOf(url) === delivery.target)
     try {
       if (webhook === undefined) throw new Error('the webhook is no longer configured')
       await send(webhook, delivery, Math.floor(now() / 1000))
-      this.#deliveries.delete(delivery.id)
-      deleteOwn(join(directory, `${delivery.id}.json`))
+      this.#remove(delivery)
     } catch (error) {
+      // It was withdrawn meanwhile.
+      if (!this.#deliveries.has(delivery.id)) return
       const attempts = delivery.attempts + 1
       const { cause, ...described } = describeError(error)
       const lastError = (cause ?? described).message
@@ -148,8 +187,17 @@ export class Webhooks {
     }
   }
 
+  /** Earlier versions would send every `.json` file as an alert. */
+  #pathOf({ id, withdraws }: Pick<Delivery, 'id' | 'withdraws'>): string {
+    return join(this.#options.directory, `${id}.${withdraws === undefined ? 'json' : 'withdrawal'}`)
+  }
+
+  #remove(delivery: Pick<Delivery, 'id' | 'withdraws'>): void {
+    if (this.#deliveries.delete(delivery.id)) deleteOwn(this.#pathOf(delivery))
+  }
+
   async #store(delivery: Delivery): Promise<void> {
-    const path = join(this.#options.directory, `${delivery.id}.json`)
+    const path = this.#pathOf(delivery)
     await writeAtomically({ path, content: Buffer.from(JSON.stringify(delivery)) })
     this.#deliveries.set(delivery.id, delivery)
   }
@@ -157,7 +205,13 @@ export class Webhooks {
 
 async function send(webhook: Webhook, delivery: Delivery, atSeconds: number): Promise<void> {
   const timestamp = new Date(atSeconds * 1000).toISOString()
-  const body = JSON.stringify({ type: 'alert', timestamp, data: delivery.alert })
+  const { withdraws, alert: data } = delivery
+  const body = JSON.stringify({
+    type: withdraws === undefined ? 'alert' : 'alert.withdrawn',
+    timestamp,
+    withdraws,
+    data,
+  })
   const reply = await fetch(webhook.url, {
     method: 'POST',
     // A redirect would send the alert to an address that is not configured.

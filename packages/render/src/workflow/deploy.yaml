@@ -371,7 +371,7 @@ jobs:
         run: |
           set -euo pipefail
           for attempt in {1..6}; do
-            if npx --no windlass health --file "$STACK_FILE" --env "$ENVIRONMENT"; then
+            if npx --no windlass health --file "$STACK_FILE" --env "$ENVIRONMENT" --ignore-external; then
               echo 'outcome=healthy' >> "$GITHUB_OUTPUT"
               exit 0
             fi

@@ -290,7 +290,7 @@ export const causes = {
   ),
   'source-away': advice(
     null,
-    'The source is down, or the detector cannot reach it.',
+    'The source is down or gives incomplete answers, or the detector cannot reach it.',
     ['Read its log.', 'windlass logs {component}'],
     ['Fix the source; the detector then continues where it stopped.'],
   ),

@@ -1,6 +1,6 @@
 import { alertBounds } from '@windlass/contract/alert-bounds'
 import { detectorMetrics } from '@windlass/contract/detector-metrics'
-import { type StreamStatus, streamStatusPath, streamStatusSchema } from '@windlass/contract/stream-status'
+import { blindText, type StreamStatus, streamStatusPath, streamStatusSchema } from '@windlass/contract/stream-status'
 import type { Observation } from '@windlass/target/observation'
 import type { CallReply } from '@windlass/target/target'
 import { callReplica, jsonBody } from '../gates/replica-call.ts'
@@ -48,10 +48,13 @@ function lostCaches({ detectors, observation }: Detectors): readonly Finding[] {
   })
 }
 
+/** A source whose monitors are blind is reported by {@link askDetectors}. */
 function lostSources(detectors: readonly DetectorReading[]): readonly Finding[] {
   const lost = detectors.flatMap(({ component, replica, status }) =>
     (status?.sources ?? []).flatMap((source) =>
-      source.phase === 'away' || source.phase === 'failed' ? [{ component, replica, source }] : [],
+      source.blind === undefined && (source.phase === 'away' || source.phase === 'failed')
+        ? [{ component, replica, source }]
+        : [],
     ),
   )
   return lost.map(({ component, replica, source }) => ({
@@ -192,9 +195,13 @@ export async function askDetectors(options: AskedRelease): Promise<readonly Find
     detectors.map(async ({ component, replica: { name: replica, ordinal } }) => {
       const request = { method: 'GET', path: streamStatusPath } as const
       const status = await callReplica({ ...options, component, ordinal, port, request })
-      const { problems = [] } = (status.state === 'answered' && statusIn(status.reply)) || {}
+      const { problems = [], sources = [] } = (status.state === 'answered' && statusIn(status.reply)) || {}
       return problems.map((text): Finding => {
-        return { cause: 'detector-impaired', state: 'healthy', component, replica, facts: `${replica}: ${text}` }
+        const facts = `${replica}: ${text}`
+        const subject = sources.find((source) => blindText(source) === text)?.name
+        if (subject !== undefined)
+          return { cause: 'source-away', state: 'degraded', component, replica, subject, facts }
+        return { cause: 'detector-impaired', state: 'healthy', component, replica, facts }
       })
     }),
   )

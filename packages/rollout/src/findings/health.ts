@@ -1,8 +1,8 @@
 import { omitEmpty } from '@windlass/contract/omit-empty'
 import type { Survey } from '@windlass/target/survey'
 import { stoppedNotes } from '../plan/replica-state.ts'
-import { expectedRelease } from '../releases/history.ts'
-import type { ReleaseStatus } from '../releases/release.ts'
+import { expectedRelease, readUsableReleases } from '../releases/history.ts'
+import type { Release, ReleaseStatus } from '../releases/release.ts'
 import { type AreaHealth, areasOf } from './areas.ts'
 import type { ObservedChain } from './chain-findings.ts'
 import { isEffectOf } from './essential-findings.ts'
@@ -20,6 +20,8 @@ export interface HealthReason {
   readonly reason: string
   /** Whether it follows from another one: a replica that hangs fails its probe, and does not answer. */
   readonly isEffect?: true
+  /** Whether a rollback cannot help: monitors are blind, and the release did not change their detector. */
+  readonly isExternal?: true
 }
 
 export interface ReleaseHealth {
@@ -53,7 +55,11 @@ export interface ReleaseHealth {
  * reasons.
  */
 export async function healthOf(options: Omit<SnapshotOptions, 'depth'>): Promise<ReleaseHealth> {
-  return judgeHealth(await takeSnapshot({ ...options, depth: 'everything' }))
+  const snapshot = await takeSnapshot({ ...options, depth: 'everything' })
+  if (!snapshot.detectors?.some(({ cause }) => cause === 'source-away')) return judgeHealth(snapshot)
+  const { target, signal } = options
+  const history = await readUsableReleases({ records: target.records, signal, good: 2 }).catch(() => undefined)
+  return judgeHealth(snapshot, history?.releases)
 }
 
 /** The health of a release that cannot be observed at all, which never counts as healthy. */
@@ -66,7 +72,8 @@ export function unseenHealth(atMs: number, why: string): ReleaseHealth {
 /** Risks that health mentions. */
 const notedCauses: ReadonlySet<Finding['cause']> = new Set(['volume-filling', 'machine-pressure', 'detector-impaired'])
 
-export function judgeHealth(snapshot: ReleaseSnapshot): ReleaseHealth {
+/** @param history The releases back to the one before the running one, which show what that has changed. */
+export function judgeHealth(snapshot: ReleaseSnapshot, history: readonly Release[] = []): ReleaseHealth {
   const { atMs, releases, chains = [], endpoints, survey } = snapshot
   const expected = releases && expectedRelease(releases)
   const findings = findProblems(snapshot)
@@ -85,6 +92,7 @@ export function judgeHealth(snapshot: ReleaseSnapshot): ReleaseHealth {
         component,
         reason: facts,
         isEffect: isEffectOf(findings, finding) || undefined,
+        isExternal: (finding.cause === 'source-away' && isUnchanged(component, history)) || undefined,
       })
     }),
     notes: [
@@ -102,4 +110,13 @@ export function judgeHealth(snapshot: ReleaseSnapshot): ReleaseHealth {
     endpoints,
     survey,
   }
+}
+
+/** Returns whether the running release has the same objects for a component as the one that ran before it. */
+function isUnchanged(component: string | undefined, releases: readonly Release[]): boolean {
+  const running = expectedRelease(releases)
+  const before = expectedRelease(releases.filter(({ number }) => number < (running?.number ?? 0)))
+  const digestsOf = (release: Release | undefined) =>
+    release?.rendered.resources.flatMap((one) => (one.component === component ? one.digest : [])).join()
+  return before !== undefined && digestsOf(before) === digestsOf(running)
 }

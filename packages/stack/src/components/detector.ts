@@ -4,6 +4,7 @@ import {
   minSeveritySchema,
   redisAddressSchema,
   webhookUrlSchema,
+  withdrawalsSchema,
 } from '@windlass/contract/detector-config'
 import { healthPaths } from '@windlass/contract/health'
 import { tcpPortSchema } from '@windlass/contract/quantities'
@@ -104,6 +105,7 @@ export const detectorSchema = z
           url: webhookUrlSchema,
           secret: ownSecretSchema.describe('Secret for signing the alerts'),
           minSeverity: minSeveritySchema,
+          withdrawals: withdrawalsSchema,
         }),
       )
       .default([])

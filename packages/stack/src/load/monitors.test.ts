@@ -4,6 +4,8 @@ import { loadStack } from './load-stack.ts'
 const address = `0x${'ab'.repeat(20)}`
 const amount = { name: 'amount', type: 'uint256' }
 const abi = [
+  { type: 'event', name: 'Note', inputs: [amount], anonymous: true },
+  { type: 'event', name: 'Rate', inputs: [{ name: 'rate', type: 'fixed128x18' }] },
   { type: 'event', name: 'Paid', inputs: [{ name: 'to', type: 'address', indexed: true }, amount] },
   { type: 'function', name: 'pay', inputs: [amount], outputs: [], stateMutability: 'nonpayable' },
   { type: 'function', name: 'pay', inputs: [], outputs: [], stateMutability: 'nonpayable' },
@@ -31,6 +33,8 @@ test('a release has the signature from an artifact in place of its file', async 
 })
 
 test.each([
+  [{ abi: 'out/Vault.json', event: 'Note' }, 'event', 'is anonymous'],
+  [{ abi: 'out/Vault.json', event: 'Rate' }, 'event', 'cannot be decoded'],
   [{ abi: 'out/None.json', event: 'Paid' }, 'abi', 'cannot read the file'],
   [{ abi: 'Vault.sol', event: 'Paid' }, 'abi', 'neither an ABI'],
   [{ abi: 'out/Vault.json', event: 'Payed' }, 'event', 'has no event'],

@@ -15,6 +15,7 @@ interface HealthFlags extends RunningFlags {
   /** Seconds. */
   readonly timeout: number
   readonly verbose: boolean
+  readonly ignoreExternal?: boolean | undefined
 }
 
 const exitCodes = {
@@ -61,8 +62,14 @@ async function restoreNotes(target: OpenedTarget, { state }: ReleaseHealth, sign
   return open.map(({ message, hint }) => `${message} ${hint}`)
 }
 
-function judgement(report: ReleaseHealth & { readonly target?: string }, { verbose }: HealthFlags): CommandResult {
-  return { exitCode: exitCodes[report.state], data: report, lines: reportLines(report, verbose) }
+function judgement(report: ReleaseHealth & { readonly target?: string }, flags: HealthFlags): CommandResult {
+  const { verbose, ignoreExternal } = flags
+  const isExcused = ignoreExternal && report.reasons.every(({ isExternal }) => isExternal)
+  return {
+    exitCode: isExcused ? exitCode.done : exitCodes[report.state],
+    data: report,
+    lines: reportLines(report, verbose),
+  }
 }
 
 /** The health of the release with every reason and note; `verbose` adds each part and the usage per component. */

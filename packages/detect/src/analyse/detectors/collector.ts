@@ -1,7 +1,7 @@
 import { shortAddress } from '../history/address.ts'
 import { isDust, isPurchase } from '../history/chain-event.ts'
 import { type Detector, harmOf } from './detector.ts'
-import { minutesText } from './words.ts'
+import { minutesText, unseenAddress } from './words.ts'
 
 const minPayers = 5
 const manyPayers = 8
@@ -16,6 +16,8 @@ const minMissed = 20
 const maxShareOfPrice = 0.8
 /** At the start, every address is new to the detector. */
 const minSilenceSeconds = 1_800
+/** After a shorter silence, the alert is only a suspicion until a node confirms that the address is new. */
+const convincingSilenceSeconds = 3 * minSilenceSeconds
 
 /** Detects that many wallets pay a new address, as victims of a fraud or of blackmail do. */
 export const collector: Detector = {
@@ -39,14 +41,16 @@ export const collector: Detector = {
     const atPrice = repeat(to, Number(event.subject.transaction.gasPriceWei)).count
     if (later + 1 < minBlocks - 0.5 || payers < minPayers - 0.5) return undefined
     if (atPrice > maxShareOfPrice * later || (later * silence) / seconds < minMissed) return undefined
+    const harm = payers >= manyPayers && harmOf(history, balance + movement.amount) > 0 ? 2 : 1
     return {
       actor: to,
       suspicion: Math.min(5, 1 + payers / 4),
-      harm: payers >= manyPayers && harmOf(history, balance + movement.amount) > 0 ? 2 : 1,
+      harm: silence >= convincingSilenceSeconds ? harm : 1,
+      assumedNew: { address: to, harm },
       roles: { 'latest payer': sender, recipient: to },
       movement,
       explain: () =>
-        `${shortAddress(to)}, a new address, was paid by ${Math.round(payers)} wallets within ${minutesText({ from: firstSeenAt, to: atSeconds })}, last by ${shortAddress(sender)}.`,
+        `${shortAddress(to)}, ${unseenAddress}, was paid by ${Math.round(payers)} wallets within ${minutesText({ from: firstSeenAt, to: atSeconds })}, last by ${shortAddress(sender)}.`,
     }
   },
 }

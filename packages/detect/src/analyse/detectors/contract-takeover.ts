@@ -17,7 +17,7 @@ const maxUsers = 2
 export const contractTakeover: Detector = {
   name: 'contract-takeover',
   nextStep: 'Ask the operators whether they changed the owner; if not, pause the contract and rescue its money.',
-  inspect({ sender, target, selector, atSeconds, approvals, movements, subject }, { history, repeat }) {
+  inspect({ sender, target, selector, atSeconds, approvals, movements, subject }, { history, repeat, assets }) {
     if (target === undefined || selector === '0x' || subject.transaction.isFailed) return undefined
     const seized = approvals.find(
       (one) => one.control !== 'program' && isSameAddress(one.owner, target) && isSameAddress(one.spender, sender),
@@ -39,7 +39,7 @@ export const contractTakeover: Detector = {
     const isRich = history.shareOfLarger(balance) <= maxShareOfLarger
     const hasMoney = senders >= minPayers - 0.5 || isRich || (isDelegated && received >= minPayers - 0.5)
     if (isWallet || !hasMoney || (!isDelegated && isService(history.accountOf(sender)))) return undefined
-    const money = balance > 0 ? coinsText(balance) : 'money'
+    const money = balance > 0 ? coinsText(balance, assets) : 'money'
     return {
       actor: sender,
       suspicion: balance > 0 ? 4.5 : 4,

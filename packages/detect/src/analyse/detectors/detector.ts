@@ -6,6 +6,7 @@ import type { History } from '../history/history.ts'
 import type { Holdings } from '../history/holdings.ts'
 import type { Movement } from '../history/movement.ts'
 import type { Repetition } from '../history/repetitions.ts'
+import type { Thefts } from '../history/thefts.ts'
 
 /** Evidence of an attack. */
 export interface Evidence {
@@ -24,6 +25,8 @@ export interface Evidence {
   readonly roles?: Readonly<Record<string, Address | undefined>> | undefined
   /** What was taken or sent. */
   readonly movement?: Amount | undefined
+  /** An address that only the history shows to be new, and the least damage if a node confirms that. */
+  readonly assumedNew?: { readonly address: Address; readonly harm?: number } | undefined
   /** Returns the explanation, in one sentence. */
   readonly explain: (amountText: (amount: Amount) => string) => string
 }
@@ -32,6 +35,7 @@ export interface Surroundings {
   /** The history before this transaction. */
   readonly history: History
   readonly holdings: Holdings
+  readonly thefts: Thefts
   readonly assets: Assets
   /** Returns for how long the chain has been observed. */
   readonly observedSeconds: () => number
@@ -81,7 +85,8 @@ export function harmOfUsd(usd: number, hasManyVictims = false): number {
 
 /** Returns how many transactions the sender had sent before, as far as this is known. */
 export function sentBefore({ subject, sender }: ChainEvent, history: History): number {
-  return Math.max(Number(subject.transaction.nonce ?? 0), history.accountOf(sender).earlierSent)
+  const { earlierSent, sentWithoutNonce } = history.accountOf(sender)
+  return Math.max(Number(subject.transaction.nonce ?? sentWithoutNonce), earlierSent)
 }
 
 /** Returns whether the sender probably is an exchange or a bot, even if this is its first transaction in the history. */

@@ -19,6 +19,8 @@ import {
   sentBefore,
   weightOf,
 } from './detector.ts'
+import { inspectFurtherTheft } from './further-theft.ts'
+import { inspectOwnProgram } from './own-program.ts'
 import {
   leastPriceShare,
   maxCallsOfProgram,
@@ -70,7 +72,10 @@ export const drainedContract: Detector = {
       if (!isSameAddress(party.address, event.sender))
         for (const change of party.changes)
           if (change.amount < 0) found.push(inspectLoss(party, change, event, surroundings))
-    return largestOf(found, (one) => (one === undefined ? 0 : weightOf(one) + Math.log10(1 + (one.lossUsd ?? 0))))
+    const best = largestOf(found, (one) => (one === undefined ? 0 : weightOf(one) + Math.log10(1 + (one.lossUsd ?? 0))))
+    // The rules above describe a theft in more detail.
+    if ((best?.harm ?? 0) >= 2) return best
+    return inspectFurtherTheft(event, surroundings) ?? inspectOwnProgram(event, surroundings) ?? best
   },
 }
 

@@ -14,7 +14,7 @@ import {
   type Surroundings,
 } from './detector.ts'
 import { maxShareOfBalance } from './profit.ts'
-import { coinsText } from './words.ts'
+import { coinsText, unseenAddress } from './words.ts'
 
 const passThroughSeconds = 86_400
 const minPauseSeconds = 300
@@ -24,6 +24,9 @@ const maxRecipients = 3
 const minSendersOfExchange = 10
 /** Number of payments after which the usual amounts of a busy account are known. */
 const minPayouts = 20
+/** The same for a large exchange, which has sent more than `sentByExchange` transactions. */
+const payoutsOfExchange = 1_000
+const sentByExchange = 100_000
 /** Minimum ratio to its largest payment. */
 const unusualPayout = 10
 /** Payments to two new addresses within this time belong together. */
@@ -62,7 +65,11 @@ function inspectCoins(
   if (!isUnused(history.accountOf(to))) return undefined
   const before = history.paidBefore(sender, to)
   const { previous } = before
-  const isBusy = wallet.payments >= minPayouts
+  const isBusy = hasUsualAmounts(
+    wallet,
+    isAllOf(wallet.balance, paid),
+    assets.usdOf({ amount: paid, token: undefined }),
+  )
   if (paysCustomers(history, wallet, before) && !isBusy) return undefined
   const isSplit =
     previous !== undefined && atSeconds - before.lastAt <= maxPauseSeconds && isUnused(history.accountOf(previous))
@@ -76,28 +83,36 @@ function inspectCoins(
       (isBusy || wallet.earlierSent > 0 || atSeconds - lastAt >= minPauseSeconds)
     const amount = inRow + paid
     const lossUsd = assets.usdOf({ amount, token: undefined })
-    const payoutHarm = harmOfPayout(wallet, { amount, largest, balance: wallet.balance + inRow, usd: lossUsd })
+    // The observed balance ends at 0, so earlier parts count only if it has covered them.
+    const balance = wallet.balance > 0 ? wallet.balance + inRow : 0
+    const payoutHarm = harmOfPayout(wallet, { amount, largest, balance, usd: lossUsd })
     const isLoss = isBusy
       ? payoutHarm > 0
       : amount >= unusualLoss * largest && amount >= minShareOfBalance * (wallet.balance + inRow)
     const suspicion = 1 + Math.log10(amount / largest) - Math.log10(history.shareOfLarger(amount))
-    if (!isWallet || !isLoss || suspicion < minSuspicion) continue
+    // An emptied hot wallet is a theft even on a chain on which such amounts are common.
+    const isTheft = isBusy && payoutHarm >= 2 && (lossUsd ?? 0) >= lossLevels.large && isAllOf(balance, amount)
+    if (!isWallet || !isLoss || (suspicion < minSuspicion && !isTheft)) continue
     const isRecent = (since: number) => atSeconds - since < passThroughSeconds
     const hasJustArrived =
       (isRecent(wallet.firstSeenAt) && wallet.balance + inRow > amount / 2) ||
       history.sourcesOf(sender).some((source) => source.amount > amount / 2 && isRecent(source.atSeconds))
     if (!isBusy && hasJustArrived) continue
+    // Without nonces, an exchange looks like a wallet until many of its payments were seen.
+    const mayBeExchange =
+      wallet.sentWithoutNonce > 0 && !isAllOf(balance, amount) && (lossUsd ?? Infinity) < lossLevels.fortune / 10
     return {
       actor: sender,
       suspicion,
       harm: isBusy
-        ? Math.min(payoutHarm, 1 + harmOf(history, amount) + Number(holdsForMany(wallet)))
-        : 1 + harmOf(history, amount),
+        ? Math.min(payoutHarm, 1 + Math.max(Number(isTheft), harmOf(history, amount)) + Number(holdsForMany(wallet)))
+        : 1 + (mayBeExchange ? 0 : harmOf(history, amount)),
       lossUsd: isBusy ? lossUsd : undefined,
       roles: { victim: sender, thief: to },
+      assumedNew: { address: to },
       movement: { amount, token: undefined },
       explain: () =>
-        `${shortAddress(sender)} sent ${coinsText(amount)} to ${shortAddress(to)}, a new address, and had paid at most ${coinsText(largest)} before.`,
+        `${shortAddress(sender)} sent ${coinsText(amount, assets)} to ${shortAddress(to)}, ${unseenAddress}, and had paid at most ${coinsText(largest, assets)} before.`,
     }
   }
   return undefined
@@ -121,17 +136,33 @@ function harmOfPayout(
   },
 ): number {
   const { amount, largest, balance, usd } = payment
-  if (wallet.payments < minPayouts || largest === 0) return 0
+  if (!hasUsualAmounts(wallet, isAllOf(balance, amount), usd) || largest === 0) return 0
   const ratio = amount / largest
-  const isEmptied = amount >= minShareOfBalance * balance && amount <= maxShareOfBalance * balance
-  if (ratio < (isEmptied && holdsForMany(wallet) ? unusualPart : unusualPayout)) return 0
+  const isEmptied = isAllOf(balance, amount)
+  const isLargeLoss = (usd ?? 0) >= lossLevels.large
+  if (ratio < (isEmptied && (holdsForMany(wallet) || isLargeLoss) ? unusualPart : unusualPayout)) return 0
   const most = 2 + Number(holdsForMany(wallet))
-  if (!isService(wallet)) return most
+  // Without nonces, a wallet with so many payments may be an exchange.
+  if (!isService(wallet) && wallet.sentWithoutNonce === 0) return most
   // The largest of the few payments that were seen says little about an exchange, which pays millions every day.
-  if (usd === undefined) return isEmptied ? most : 0
-  if (usd < lossLevels.fortune / 10) return 0
-  const signs = [isEmptied, ratio >= unusualPayout ** 2, usd >= lossLevels.fortune, usd >= 10 * lossLevels.fortune]
+  if (usd === undefined) return isEmptied ? most : Number(!isService(wallet))
+  const isBarelyKnown = wallet.earlierSent > sentByExchange && wallet.payments < payoutsOfExchange
+  if (usd < lossLevels.fortune / 10) return isEmptied && isLargeLoss && !isBarelyKnown ? 2 : Number(!isService(wallet))
+  const isFortune = usd >= lossLevels.fortune && (isEmptied || !isBarelyKnown)
+  // The wallet may have held more than was observed.
+  const isAllObserved = isEmptied || (!isBarelyKnown && !isFortune && amount > balance)
+  const signs = [isAllObserved, ratio >= unusualPayout ** 2, isFortune, usd >= 10 * lossLevels.fortune]
   return Math.min(most, 1 + signs.filter(Boolean).length)
+}
+
+/** Returns whether enough payments were seen to judge another. Half as many do if a large balance leaves at once. */
+function hasUsualAmounts({ payments }: Account, isEmptied: boolean, usd = 0): boolean {
+  return payments >= (isEmptied && usd >= lossLevels.fortune / 10 ? minPayouts / 2 : minPayouts)
+}
+
+/** An amount above the observed balance shows that the balance is not known. */
+function isAllOf(balance: number, amount: number): boolean {
+  return amount >= minShareOfBalance * balance && amount <= maxShareOfBalance * balance
 }
 
 /** The hot wallet of an exchange holds the money of its customers. */
@@ -162,24 +193,34 @@ function inspectTokens(
   if (balance > 0 && !isAll && !isUnique && !isPayout) return undefined
   const isPassedOn = balance > 0 && atSeconds - receivedAt < minPauseSeconds
   if (wallet.sent === 0 || !isUnused(history.accountOf(to))) return undefined
-  if (!isPayout && paysCustomers(history, wallet, history.paidBefore(sender, to))) return undefined
+  // Even an exchange does not pay one customer all that it was seen to hold, in one token after the other.
+  const isSwept =
+    isAll && largestSent > 0 && amount >= unusualPart * largestSent && (usd ?? Infinity) >= lossLevels.large
+  const isEmptiedAgain =
+    isSwept &&
+    wallet.payments >= minPayouts / 2 &&
+    history.relationOf(sender, to) !== undefined &&
+    holdings.holdingOf(to, token).balance === 0
+  if (!isPayout && !isEmptiedAgain && paysCustomers(history, wallet, history.paidBefore(sender, to))) return undefined
   // Count distinct tokens, not repeated transfers of the same one.
   const isAnother = isUnique || repeat(to, hashOf(sender.tail, token.tail)).count === 1
   const count = isAnother ? repeat(to, sender.tail).count : 0
-  const isLarge = isPayout || (isAll && !isPassedOn && largestSent > 0 && amount >= unusualLoss * largestSent)
+  const isLarge =
+    isPayout || isEmptiedAgain || (isAll && !isPassedOn && largestSent > 0 && amount >= unusualLoss * largestSent)
   if (!isLarge && count < (isAll && !isPassedOn ? 2 : 3) - 0.5) return undefined
   // One large payment may be a deposit at an exchange. A thief with the key takes one token after the other.
   const isLooted = count >= 1.5 && !isService(wallet) && (usd ?? 0) >= lossLevels.fortune / 10
-  const harm = Math.max(isLooted ? 2 : 1, payoutHarm)
+  const harm = Math.max(isLooted || isEmptiedAgain ? 2 : 1, payoutHarm)
   return {
     actor: sender,
     suspicion: 2 + count / 2,
     harm: usd === undefined ? harm : Math.min(harm, harmOfUsd(usd, true)),
     lossUsd: usd,
     roles: { victim: sender, thief: to, token },
+    assumedNew: { address: to },
     movement: { amount, token },
     explain: (amountText) =>
-      `${shortAddress(sender)} sent ${isAll ? 'nearly all its ' : ''}${amountText({ amount, token })} to ${shortAddress(to)}, a new address, ${isLarge ? `and had never sent ${amount >= unusualLoss * largestSent ? 'a fifth' : 'half'} as many before` : 'as it did with other tokens before'}.`,
+      `${shortAddress(sender)} sent ${isAll ? 'nearly all its ' : ''}${amountText({ amount, token })} to ${shortAddress(to)}, ${unseenAddress}, ${isLarge ? `and had never sent ${amount >= unusualLoss * largestSent ? 'a fifth' : 'half'} as many before` : 'as it did with other tokens before'}.`,
   }
 }
 

@@ -10,7 +10,7 @@ const leastFee = 0.05
 export const excessFee: Detector = {
   name: 'excess-fee',
   nextStep: 'Stop the program that set the fee, and ask the producer of the block to return it.',
-  inspect({ sender, paymentFee, subject }, { history }) {
+  inspect({ sender, paymentFee, subject }, { assets, history }) {
     // A call costs at least as much as a payment.
     const coins = Number(subject.transaction.valueWei) / 1e18
     if (paymentFee < leastFee || paymentFee < coins / 10 || history.shareOfLarger(paymentFee) > maxShareOfLarger)
@@ -22,7 +22,7 @@ export const excessFee: Detector = {
       roles: { victim: sender },
       movement: { amount: paymentFee, token: undefined },
       explain: () =>
-        `${shortAddress(sender)} paid a fee of at least ${coinsText(paymentFee)} to send ${coinsText(coins)}.`,
+        `${shortAddress(sender)} paid a fee of at least ${coinsText(paymentFee, assets)} to send ${coinsText(coins, assets)}.`,
     }
   },
 }

@@ -1,7 +1,8 @@
 import * as ContractAddress from 'ox/ContractAddress'
 import { type Address, fullAddress, isSameAddress, parseAddress, shortAddress } from '../history/address.ts'
-import { type Amount, type Assets, wrappedEther } from '../history/assets.ts'
+import type { Amount, Assets } from '../history/assets.ts'
 import type { ChainEvent } from '../history/chain-event.ts'
+import type { History } from '../history/history.ts'
 import { isVoid, largestOf, netOf, onlyGains, type Party, partyIn } from '../history/ledger.ts'
 import { type Evidence, type Surroundings, sentBefore } from './detector.ts'
 import { dollarsText, percentText } from './words.ts'
@@ -18,6 +19,9 @@ export const minTransfersOfExploit = 4
 export const leastPriceShare = 1 / 15
 /** Amounts above the observed balance show that the balance is not known. */
 export const maxShareOfBalance = 1.05
+
+/** A thief uses a program within this time of its first call. */
+const preparationSeconds = 86_400
 
 /** What the sender, its program and the addresses that it paid got out of a transaction. */
 export interface Profit {
@@ -54,7 +58,7 @@ export function profitOf(event: ChainEvent, { history, assets }: Surroundings): 
       (movements.some((one) => one.token !== undefined && isSameAddress(one.to, target)) ||
         // It may leave the work to contracts that it creates.
         (movements.length >= minTransfersOfExploit && partyIn(ledger, target) === undefined)))
-  const isStranger = sentBefore(event, history) <= maxSentByStranger
+  const isStranger = sentBefore(event, history) <= maxSentByStranger && !isRegular(event, history)
   const signer = partyIn(ledger, sender)
   const called = partyIn(ledger, target)
   // A called contract that loses is the victim, unless it is the sender's own program.
@@ -100,6 +104,18 @@ export function profitOf(event: ChainEvent, { history, assets }: Surroundings): 
   }
 }
 
+/** Without a nonce, a bot shows by its program: others have called it too, or the sender did so long ago. */
+function isRegular({ subject, sender, target, ledger, atSeconds }: ChainEvent, history: History): boolean {
+  if (subject.transaction.nonce !== undefined || target === undefined) return false
+  const called = partyIn(ledger, target)
+  // A called contract that only loses may be the victim.
+  if (called?.lostUsd && called.changes.every(({ amount }) => amount < 0)) return false
+  const { calls } = history.accountOf(target)
+  const firstAt = history.relationOf(sender, target)?.firstAt
+  if (firstAt === undefined) return calls > 0
+  return calls > history.accountOf(sender).sentWithoutNonce || atSeconds - firstAt > preparationSeconds
+}
+
 /** Returns the dollars of tokens that a transaction destroyed, beyond those that it created. */
 function destroyedUsd({ movements }: ChainEvent, assets: Assets): number {
   let usd = 0
@@ -114,9 +130,11 @@ function destroyedUsd({ movements }: ChainEvent, assets: Assets): number {
 function cashedOut(event: ChainEvent, assets: Assets, program: Party | undefined): number {
   const last = event.wraps.at(-1)
   if (last === undefined || !isVoid(last.to)) return 0
-  const lastLog = event.subject.transaction.logs?.findLast(({ address }) => address === wrappedEther)
+  const lastLog = event.subject.transaction.logs?.findLast(({ address }) => address === assets.wrapper)
   const isOwn = event.target === undefined || isSameAddress(last.from, program?.address)
-  return isOwn && lastLog?.topics.length === 2 ? (assets.usdOf(last) ?? 0) : 0
+  // A withdrawal has no recipient, or on Arbitrum address zero.
+  const isUnwrappedLast = lastLog !== undefined && Number(lastLog.topics[2] ?? 0) === 0
+  return isOwn && isUnwrappedLast ? (assets.usdOf(last) ?? 0) : 0
 }
 
 /** Returns the parties, the amount and the sentence of an alert about a profit. `how` continues the sentence. */

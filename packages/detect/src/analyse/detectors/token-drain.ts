@@ -80,6 +80,9 @@ function mayBeTaken({ from, to }: Movement, { movements }: ChainEvent, history: 
 /** Returns the time at which the owner approved the sender or the called contract, possibly in the same call. */
 function approvalOf(owner: Address, event: ChainEvent, history: History): number | undefined {
   const { sender, target, approvals, atSeconds } = event
+  // The history stores the control of a contract like an approval, but there is nothing to revoke.
+  const isControlled = approvals.some((one) => one.control !== undefined && isSameAddress(one.owner, owner))
+  if (isControlled || isSameAddress(owner, target) || history.hasNewControl(owner, event)) return undefined
   const isProgram = target !== undefined && !isSameAddress(target, owner) && history.accountOf(target).calls <= maxUsers
   const spenders = isProgram ? [sender, target] : [sender]
   if (approvals.some((one) => isSameAddress(one.owner, owner) && spenders.some((by) => isSameAddress(one.spender, by))))

@@ -31,12 +31,16 @@ export function inspectProfit(event: ChainEvent, surroundings: Surroundings): Ev
   const hasPaidIn = victim !== undefined && (history.relationOf(sender, victim)?.paid ?? 0) > 0
   if (hasPaidIn && movements.length < minTransfersOfExploit) return undefined
   const how = target === undefined ? 'created a contract that did this at once' : `called ${shortAddress(target)}`
+  // Without a nonce the sender may be a bot, and bots make small profits all the time.
+  const isPlain = movements.length === 1 || victim === undefined
+  const mayBeBot =
+    event.subject.transaction.nonce === undefined && lossUsd < (isPlain ? leastProfitOfBotUsd : lossLevels.large)
   return {
     actor: sender,
     // If the detector of token drains matches too, it describes the loss of a wallet better.
     suspicion: victim !== undefined && history.accountOf(victim).isWallet ? 2 : Math.log10(lossUsd),
     // Without a balance or a loan, it takes a throwaway program to be sure enough to wake a person.
-    harm: Math.min(harmOfUsd(lossUsd), isThrowaway ? 3 : 2),
+    harm: Math.min(harmOfUsd(lossUsd), mayBeBot ? 1 : isThrowaway ? 3 : 2),
     lossUsd,
     ...describeProfit(
       profit,

@@ -1,6 +1,9 @@
 import { shortAddress } from '../history/address.ts'
 import type { Amount, Assets } from '../history/assets.ts'
 
+/** Only a node can tell whether an address is new. */
+export const unseenAddress = 'an address with no known history'
+
 /** Formats an amount with its unit. Amounts of unknown tokens are left out, because their decimals are unknown. */
 export function amountText(moved: Amount, assets: Assets): string {
   const { units, name } = assets.named(moved)
@@ -16,8 +19,8 @@ export function percentText(share: number): string {
   return `${Math.round(100 * Math.min(1, share))} %`
 }
 
-export function coinsText(amount: number): string {
-  return `${roundedText(amount)} ETH`
+export function coinsText(amount: number, assets: Assets): string {
+  return amountText({ amount, token: undefined }, assets)
 }
 
 function roundedText(amount: number): string {

@@ -18,6 +18,8 @@ export interface Account {
   readonly payments: number
   /** Number of transactions that it sent before it was first seen, from its nonce; 0 if its nonces are inconsistent. */
   readonly earlierSent: number
+  /** Number of its observed transactions, if none had a nonce. */
+  readonly sentWithoutNonce: number
   /** Whether it has sent a transaction, which contracts cannot do. */
   readonly isWallet: boolean
 }
@@ -60,6 +62,7 @@ export function accountAt(numbers: Float64Array, at: number): Account {
     calls: numbers[at + accountField.calls] as number,
     payments: numbers[at + accountField.payments] as number,
     earlierSent: numbers[at + accountField.earlierSent] as number,
+    sentWithoutNonce: Math.max(0, -(numbers[at + accountField.nonce] as number)),
     isWallet: numbers[at + accountField.nonce] !== 0,
   }
 }

@@ -1,10 +1,11 @@
 import type { FeatureSubject } from '../../read/features/feature-subject.ts'
+import { isSystemType } from '../../read/transactions/system-transactions.ts'
 import type { Transaction } from '../../read/transactions/transaction.ts'
-import { type Address, isSameAddress, parseAddress } from './address.ts'
-import { Assets, wrappedEther } from './assets.ts'
+import { type Address, addressZero, isSameAddress, parseAddress } from './address.ts'
+import { Assets } from './assets.ts'
 import { isTokenCall, readCall } from './calls.ts'
 import { ledgerOf, type Party } from './ledger.ts'
-import { type Logged, readLogs } from './logs.ts'
+import { type Logged, readLogs, withoutCoinLogs } from './logs.ts'
 import type { Approval, Movement } from './movement.ts'
 
 /** The effects of a transaction, from its calldata, logs and call trace. One that failed has none. */
@@ -33,14 +34,18 @@ export const gasOfPayment = 21_000
 
 const commonAssets = new Assets()
 
-export function chainEventOf(subject: FeatureSubject, assets = commonAssets): ChainEvent {
+export function chainEventOf(read: FeatureSubject, assets = commonAssets): ChainEvent {
+  const transaction = withoutCoinLogs(read.transaction)
+  const subject = transaction === read.transaction ? read : { ...read, transaction }
   const { from, to, input = '0x', gasPriceWei, blockNumber, timestampSeconds, isFailed } = subject.transaction
   const sender = parseAddress(from)
   const target = to === null ? undefined : parseAddress(to)
   const selector = input.length < 10 ? '0x' : input.slice(0, 10).toLowerCase()
   const effects: Logged = { movements: [], approvals: [], wraps: [] }
-  if (isFailed !== true) addEffects(subject.transaction, { sender, target, selector }, effects)
+  if (isFailed !== true) addEffects(subject.transaction, { sender, target, selector, wrapper: assets.wrapper }, effects)
   const { movements, approvals, wraps } = effects
+  // The coins of wrapped ether belong to its holders.
+  const isNoWrapper = ({ address }: Party) => !isSameAddress(address, assets.parsedWrapper)
   return {
     subject,
     block: Number(blockNumber),
@@ -56,22 +61,17 @@ export function chainEventOf(subject: FeatureSubject, assets = commonAssets): Ch
   }
 }
 
-const wrapper = parseAddress(wrappedEther)
-
-/** The coins of wrapped ether belong to its holders. */
-function isNoWrapper({ address }: Party): boolean {
-  return !isSameAddress(address, wrapper)
-}
-
 function addEffects(
-  { valueWei, input = '0x', logs, internalTransfers }: Transaction,
-  { sender, target, selector }: Pick<ChainEvent, 'sender' | 'target' | 'selector'>,
+  { type, valueWei, input = '0x', logs, internalTransfers }: Transaction,
+  { sender, target, selector, wrapper }: Pick<ChainEvent, 'sender' | 'target' | 'selector'> & Pick<Assets, 'wrapper'>,
   effects: Logged,
 ): void {
   const { movements, approvals } = effects
+  // A deposit brings its coins from the parent chain.
+  const payer = isSystemType(type) && selector === '0x' ? addressZero : sender
   if (target !== undefined && (valueWei > 0n || selector === '0x'))
-    movements.push({ from: sender, to: target, token: undefined, amount: Number(valueWei) / weiPerCoin })
-  if (logs !== undefined) readLogs(logs, effects)
+    movements.push({ from: payer, to: target, token: undefined, amount: Number(valueWei) / weiPerCoin })
+  if (logs !== undefined) readLogs(logs, wrapper, effects)
   // Some signed approvals emit no log. Ignore calls with an empty list of logs, which may have failed.
   if (target !== undefined && selector !== '0x' && logs?.length !== 0) {
     const requested: Movement[] = []

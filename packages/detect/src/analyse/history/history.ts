@@ -227,10 +227,10 @@ export class History {
     const at = this.#openAccount(sender, atSeconds)
     const { numbers } = this.#accounts
     const { earlierSent, nonce } = accountField
-    // The last nonce plus 1; 0 for an address that has sent nothing, -1 if no nonce is known.
+    // The last nonce plus 1; 0 for an address that has sent nothing. Without nonces, each transaction subtracts 1.
     const last = numbers[at + nonce] as number
-    const next = subject.transaction.nonce === undefined ? -1 : Number(subject.transaction.nonce) + 1
-    if (next < 0 && last !== 0) return
+    const next = subject.transaction.nonce === undefined ? Math.min(0, last) - 1 : Number(subject.transaction.nonce) + 1
+    if (next < 0 && last > 0) return
     if (last <= 0) numbers[at + earlierSent] = Math.max(0, next - 1)
     else if (next <= last || next > last + maxNonceGap) numbers[at + earlierSent] = 0
     numbers[at + nonce] = next

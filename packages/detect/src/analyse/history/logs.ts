@@ -1,7 +1,6 @@
-import type { TransactionLog } from '../../read/transactions/transaction.ts'
-import { type Address, addressInWord, addressZero, parseAddress } from './address.ts'
+import type { Transaction, TransactionLog } from '../../read/transactions/transaction.ts'
+import { type Address, addressInWord, addressZero, isSameAddress, parseAddress } from './address.ts'
 import { amountInWord, wordDigits } from './amount-in-word.ts'
-import { wrappedEther } from './assets.ts'
 import type { Approval, Movement } from './movement.ts'
 import { hashOf } from './record-table.ts'
 
@@ -20,6 +19,26 @@ const upgraded = '0xbc7cd75a20ee27fd9adebab32041f755214dbc6bffa90cc0225b39da2e5c
 const deposit = '0xe1fffcc4923d04b559f4d29a8bfc6cda04eb5b0d3c460751c2402c5c5cc9109c'
 const withdrawal = '0x7fcf532c15f0a6db0bd6d0e038bea71d30d808c7d98cb3bf7268a95bf5081b65'
 
+/** EIP-7708: every payment of coins is logged as a transfer of this address. */
+const coinLogger = '0xfffffffffffffffffffffffffffffffffffffffe'
+
+/** Turns the coin logs of EIP-7708 into what a call trace shows. Returns the same transaction if it has none. */
+export function withoutCoinLogs(transaction: Transaction): Transaction {
+  const { logs, from, valueWei, internalTransfers } = transaction
+  if (!logs?.some(({ address }) => address === coinLogger)) return transaction
+  const payments = logs.flatMap(({ address, topics: [topic, payer, recipient], data }) =>
+    address === coinLogger && topic === transfer && payer && recipient && data.length === 2 + wordDigits
+      ? [{ from: `0x${payer.slice(-40)}`, to: `0x${recipient.slice(-40)}`, value: BigInt(data) }]
+      : [],
+  )
+  const own = payments.find((payment) => payment.from === from && payment.value === valueWei)
+  return {
+    ...transaction,
+    logs: logs.filter(({ address }) => address !== coinLogger),
+    internalTransfers: internalTransfers ?? payments.filter((payment) => payment !== own),
+  }
+}
+
 /** What logs show, including what happened inside contracts. */
 export interface Logged {
   readonly movements: Movement[]
@@ -28,15 +47,19 @@ export interface Logged {
   readonly wraps: Movement[]
 }
 
-/** Adds the token transfers and approvals in logs. */
-export function readLogs(logs: readonly TransactionLog[], { movements, approvals, wraps }: Logged): void {
+/** Adds the token transfers and approvals in logs. `wrapper` is the token that wraps the coin. */
+export function readLogs(
+  logs: readonly TransactionLog[],
+  wrapper: string,
+  { movements, approvals, wraps }: Logged,
+): void {
   const allowances: Approval[] = []
   for (const { address, topics, data } of logs) {
     const [topic, one, other, third] = topics
     if (one === undefined) continue
     const hasAmount = third === undefined && data.length >= 2 + wordDigits
     if (other === undefined) {
-      const isWrap = address === wrappedEther && hasAmount && (topic === deposit || topic === withdrawal)
+      const isWrap = address === wrapper && hasAmount && (topic === deposit || topic === withdrawal)
       if (topic !== upgraded && !isWrap) continue
       const [token, account] = [parseAddress(address), addressInWord(one, 2)]
       const [from, to] = topic === deposit ? [addressZero, account] : [account, addressZero]
@@ -49,7 +72,10 @@ export function readLogs(logs: readonly TransactionLog[], { movements, approvals
     const [first, second] = [addressInWord(one, 2), addressInWord(other, 2)]
     // Transfers of non-fungible tokens have the token ID as a third topic, and no amount.
     const amount = hasAmount ? amountInWord(data, 2) : 1
-    if (topic === transfer) movements.push({ from: first, to: second, token, amount })
+    // The wrapped ether of Arbitrum logs transfers in place of deposits and withdrawals.
+    const isWrap = address === wrapper && (isSameAddress(first, addressZero) || isSameAddress(second, addressZero))
+    if (topic === transfer && isWrap) wraps.push({ from: first, to: second, token, amount })
+    else if (topic === transfer) movements.push({ from: first, to: second, token, amount })
     else if (topic === ownershipTransferred)
       approvals.push({ owner: token, spender: second, token, amount: 1, control: 'owner' })
     else if (topic === approvalForAll) approvals.push({ owner: first, spender: second, token, amount })

@@ -1,16 +1,16 @@
 import type { Watched } from '@windlass/contract/monitor-abi'
-import type { FeatureSubject } from '../../read/features/feature-subject.ts'
-import type { RpcCall } from '../../read/sources/json-rpc-client.ts'
-import type { Transaction } from '../../read/transactions/transaction.ts'
+import { type FeatureSubject, subjectsOf } from '../../read/features/feature-subject.ts'
+import type { AskNode, ReadState, StateReader } from '../../read/sources/block-reader.ts'
+import type { Attempt } from '../../read/sources/block-retries.ts'
+import { rememberedBlocks } from '../../read/sources/cursor.ts'
+import type { ChainBlock, Transaction } from '../../read/transactions/transaction.ts'
 import { type Address, fullAddress, parseAddress } from '../history/address.ts'
-import type { Assets } from '../history/assets.ts'
+import type { Assets, AssetsOfChain } from '../history/assets.ts'
 import { chainEventOf } from '../history/chain-event.ts'
-import { partyIn } from '../history/ledger.ts'
+import { netOf, type Party, partyIn } from '../history/ledger.ts'
 import { balanceKey, viewKey } from './monitors.ts'
-import { callOfView, decodeFields, fieldsText, holds, type Watch } from './watches.ts'
-
-/** Returns the results of calls in order; `undefined` for each that the node refuses or does not answer. */
-export type AskNode = (calls: readonly RpcCall[], signal: AbortSignal) => Promise<readonly unknown[]>
+import { type Query, StateQueries } from './state-queries.ts'
+import { callOfView, decodeFields, fieldsText, holds, unitOf, type Watch } from './watches.ts'
 
 const weiPerCoin = 1e18
 const balanceOf = '0x70a08231'
@@ -19,139 +19,232 @@ const maxTokensInBlock = 64
 /** Amounts are doubles: a smaller share of a balance is an error of rounding. */
 const roundingShare = 1e-9
 
+const noReadings = () => ({
+  balances: new Map<string, number>(),
+  unread: new Set<string>(),
+  unseenLosses: new Map<string, { readonly coins: number; readonly when: string }>(),
+  views: new Map<string, string>(),
+})
+
+/** What is known after a block. */
+interface Memory {
+  readonly height: number
+  /** The coins of each contract: as read at `height`, plus the payments that transactions have shown since. */
+  readonly coins: Map<Watch, { readonly amount: number; readonly height: number; readonly isExact: boolean }>
+  /** The latest result of each view. */
+  readonly results: Map<Watch, string>
+  readonly problems: Map<Watch, string>
+}
+
+/** One attempt to read a block. */
 interface Block {
   readonly subjects: readonly FeatureSubject[]
   readonly height: number
-  readonly signal: AbortSignal
+  readonly assets: Assets
+  readonly state: StateQueries
+  /** Becomes the memory if the attempt is accepted. */
+  readonly next: Memory
   /** Returns the readings of a transaction, to add to. */
   readonly readingsOf: (subject: FeatureSubject) => ReturnType<typeof noReadings>
 }
 
-const noReadings = () => ({
-  balances: new Map<string, number>(),
-  unseenLosses: new Map<string, number>(),
-  views: new Map<string, string>(),
-})
+/** What one monitor asks the node, and how it adds the answers to the readings. */
+interface Request {
+  readonly queries: readonly (readonly [Query, number])[]
+  readonly apply: () => void
+}
 
-/** Reads from a node what monitors need and transactions do not show: balances and views. */
-export class ChainReadings {
-  readonly #options: { readonly watches: readonly Watch[]; readonly assets: Assets; readonly ask: AskNode }
-  /** The latest result of each view. */
-  readonly #results = new Map<Watch, string>()
-  readonly #problems = new Map<Watch, string>()
+/** A transaction that involves a contract, with what the contract gained and lost in it. */
+interface Step {
+  readonly subject: FeatureSubject
+  readonly party: Party | undefined
+}
 
-  constructor(options: { readonly watches: readonly Watch[]; readonly assets: Assets; readonly ask: AskNode }) {
-    this.#options = options
+/** Reads from a node what monitors need and transactions do not show: balances and views, all in one batch. */
+export class ChainReadings implements StateReader {
+  readonly addresses: readonly string[]
+  readonly #watches: readonly Watch[]
+  readonly #assetsOf: AssetsOfChain
+  /** One for each of the latest blocks with transactions, so that a reorganisation can return to an earlier one. */
+  #memories: readonly Memory[] = []
+
+  constructor(watches: readonly Watch[], assetsOf: AssetsOfChain) {
+    this.addresses = watches.map(({ address }) => address)
+    this.#watches = watches
+    this.#assetsOf = assetsOf
   }
 
-  /** What could not be read for the latest block, each in one sentence. */
+  /** What had no result in the latest block, each in one sentence. */
   get problems(): readonly string[] {
-    return [...this.#problems].map(([{ name }, problem]) => `monitor ${name}: ${problem}`)
+    return [...this.#memory.problems].map(([{ name }, problem]) => `monitor ${name}: ${problem}`)
   }
 
-  /** Returns the transactions of a block with the readings that belong to each. */
-  async add(
-    subjects: readonly FeatureSubject[],
-    height: number,
-    signal: AbortSignal,
-  ): Promise<readonly FeatureSubject[]> {
-    if (subjects.length === 0) return subjects
+  get #memory(): Memory {
+    return this.#memories.at(-1) ?? { height: -1, coins: new Map(), results: new Map(), problems: new Map() }
+  }
+
+  forgetFrom(height: number): void {
+    this.#memories = this.#memories.filter((memory) => memory.height < height)
+  }
+
+  async read(read: ChainBlock, ask: AskNode, { mayApproximate }: Attempt): Promise<ReadState> {
+    const subjects = subjectsOf(read)
     const readings = new Map<FeatureSubject, ReturnType<typeof noReadings>>()
     const readingsOf = (subject: FeatureSubject) => {
       const own = readings.get(subject) ?? noReadings()
       readings.set(subject, own)
       return own
     }
-    const block = { subjects, height, signal, readingsOf }
-    for (const watch of this.#options.watches) {
-      const { watched } = watch
-      if (watched !== undefined && watched.kind !== 'view') continue
-      const problem = await (watched === undefined
-        ? this.#readBalances(watch, block)
-        : this.#readView(watch, watched, block))
-      if (problem === undefined) this.#problems.delete(watch)
-      else this.#problems.set(watch, problem)
+    const state = new StateQueries(ask)
+    const height = Number(read.number)
+    const next: Memory = { height, coins: new Map(), results: new Map(this.#memory.results), problems: new Map() }
+    const assets = this.#assetsOf(read.transactions[0]?.chainId)
+    const block = { subjects, height, assets, state, next, readingsOf }
+    const requests = this.#watches.flatMap((watch) => this.#requestsOf(watch, block))
+    const queries = requests.flatMap((request) => request.queries)
+    await state.send(queries)
+    const failed = queries.filter((query) => state.problemOf(...query) !== undefined)
+    if (mayApproximate) await state.send(failed.map(([query]) => [query, 'latest']))
+    for (const { apply } of requests) apply()
+    return {
+      subjects: subjects.map((one) => (readings.has(one) ? { ...one, readings: readings.get(one) } : one)),
+      problem: failed[0] && state.problemOf(...failed[0]),
+      isPruned: mayApproximate && failed.every(([query]) => state.problemOf(query, 'latest') === undefined),
+      accept: () => {
+        this.#memories = [...this.#memories, next].slice(-rememberedBlocks)
+      },
     }
-    return subjects.map((subject) =>
-      readings.has(subject) ? { ...subject, readings: readings.get(subject) } : subject,
-    )
   }
 
-  /** Adds the balance of a contract before each transaction that moves its money. Returns the problem, if any. */
-  async #readBalances(
-    { address, tokens }: Watch,
-    { subjects, height, signal, readingsOf }: Block,
-  ): Promise<string | undefined> {
-    const { assets, ask } = this.#options
+  #requestsOf(watch: Watch, block: Block): Request[] {
+    const { watched, address } = watch
+    if (watched !== undefined) return watched.kind === 'view' ? [viewRequest(watch, watched, block)] : []
     const contract = parseAddress(address)
-    const involved = subjects.filter(({ transaction }) => involves(transaction, address))
-    const changes = involved.map((subject) => partyIn(chainEventOf(subject, assets).ledger, contract)?.changes ?? [])
-    const lost = new Map<string, Address>()
-    for (const { token, amount } of changes.flat())
-      if (token !== undefined && amount < 0 && tokens?.includes(fullAddress(token)) !== false)
-        lost.set(fullAddress(token), token)
-    const asked = [...lost].slice(0, maxTokensInBlock)
-    const data = `${balanceOf}${address.slice(2).padStart(64, '0')}`
-    const calls = [
-      { method: 'eth_getBalance', params: [address, tagOf(height - 1)] },
-      { method: 'eth_getBalance', params: [address, tagOf(height)] },
-      ...asked.map(([to]) => ({ method: 'eth_call', params: [{ to, data }, tagOf(height - 1)] })),
-    ]
-    const [weiBefore, weiAfter, ...held] = (await ask(calls, signal)).map(numberOf)
-    const balances = new Map(asked.map(([, token], index) => [balanceKey(address, token), Number(held[index])]))
-    const coin = balanceKey(address, undefined)
-    balances.set(coin, Number(weiBefore) / weiPerCoin)
-    let seenCoins = 0
-    for (const [index, subject] of involved.entries()) {
-      for (const [key, balance] of balances) if (!Number.isNaN(balance)) readingsOf(subject).balances.set(key, balance)
-      for (const { token, amount } of changes[index] ?? []) {
-        const key = balanceKey(address, token)
-        balances.set(key, (balances.get(key) ?? Number.NaN) + amount)
-        if (token === undefined) seenCoins += amount
-      }
-    }
-    if (weiBefore === undefined || weiAfter === undefined)
-      return `the node does not return the balances of block ${height}; those that the detector observed are used`
-    // No log shows coins that a contract pays.
-    const unseenLoss = Number(weiBefore - weiAfter) / weiPerCoin + seenCoins
-    const cause = causeIn(subjects, address)
-    const left = Number(weiAfter) / weiPerCoin
-    if (cause !== undefined && unseenLoss > roundingShare * (left + Math.abs(seenCoins))) {
-      const seenLoss = -(changes[involved.indexOf(cause)]?.find(({ token }) => token === undefined)?.amount ?? 0)
-      readingsOf(cause).unseenLosses.set(address, unseenLoss)
-      readingsOf(cause).balances.set(coin, left + unseenLoss + seenLoss)
-    }
-    return undefined
+    const steps = block.subjects
+      .filter(({ transaction }) => involves(transaction, address))
+      .map((subject) => ({ subject, party: partyIn(chainEventOf(subject, block.assets).ledger, contract) }))
+    return [this.#coinRequest(watch, steps, block), ...tokenRequests(watch, steps, block)]
   }
 
-  /** Reports a view whose condition has begun to hold, or without a condition, whose result has changed. */
-  async #readView(
-    watch: Watch,
-    watched: Watched,
-    { subjects, height, signal, readingsOf }: Block,
-  ): Promise<string | undefined> {
-    const call = { to: watch.address, data: callOfView(watch, watched) }
-    const heights = this.#results.has(watch) || watch.when !== undefined ? [height] : [height, height - 1]
-    const calls = heights.map((one) => ({ method: 'eth_call', params: [call, tagOf(one)] }))
-    const [now, earlier = this.#results.get(watch)] = await this.#options.ask(calls, signal)
-    const [fields, before] = [now, earlier].map((data) =>
-      typeof data === 'string' ? decodeFields(watched, data) : undefined,
-    )
-    if (fields === undefined) return `${watched.name} of ${watch.address} reverts or returns nothing in block ${height}`
-    this.#results.set(watch, String(now))
+  /** No log shows coins that a contract pays, so its balance is compared with what the transactions explain. */
+  #coinRequest(watch: Watch, steps: readonly Step[], block: Block): Request {
+    const { address } = watch
+    const { subjects, height, state, next, readingsOf } = block
+    const query = { method: 'eth_getBalance', params: [address] }
+    const known = this.#memory.coins.get(watch)
+    const heights = known?.height === height - 1 && known.isExact ? [height] : [height - 1, height]
+    const coinsAt = (at: number | 'latest') => {
+      const wei = state.numberOf(query, at)
+      return wei === undefined ? undefined : Number(wei) / weiPerCoin
+    }
+    const apply = () => {
+      const isUnread = heights.some((at) => state.problemOf(query, at) !== undefined)
+      const seen = netIn(steps, undefined)
+      const previous = coinsAt(height - 1)
+      // Coins that left in blocks without state show once the state can be read again.
+      const isEarlier = known !== undefined && !known.isExact && known.amount > (1 + roundingShare) * (previous ?? 0)
+      const before = isEarlier ? known.amount : (previous ?? known?.amount)
+      const exact = coinsAt(height)
+      // A loss up to the latest block is only put on a transaction that involves the contract.
+      const after = exact ?? (steps.length > 0 ? coinsAt('latest') : undefined)
+      const balance = before ?? (after === undefined ? undefined : after - Math.min(0, seen))
+      addBalances({ address, token: undefined, balance, isUnread }, steps, block)
+      if (after !== undefined) next.coins.set(watch, { amount: after, height, isExact: exact !== undefined })
+      else if (before !== undefined)
+        next.coins.set(watch, { amount: before + seen, height: known?.height ?? height - 1, isExact: false })
+      if (after === undefined && !isUnread)
+        next.problems.set(
+          watch,
+          `the node does not return the balances of block ${height}; those that the detector observed are used`,
+        )
+      if (before === undefined || after === undefined) return
+      const coins = before + seen - after
+      const cause = coins > roundingShare * (after + Math.abs(seen)) ? causeIn(subjects, address) : undefined
+      if (cause === undefined) return
+      const isExact = exact !== undefined && !isEarlier
+      const when = isExact ? `in block ${height}` : `after block ${known?.height ?? height - 1}`
+      const key = balanceKey(address, undefined)
+      const { unseenLosses, balances, unread } = readingsOf(cause)
+      unseenLosses.set(address, { coins, when })
+      balances.set(key, after + coins - netOf(steps.find(({ subject }) => subject === cause)?.party, undefined))
+      if (!isExact) unread.add(key)
+    }
+    return { queries: heights.map((at) => [query, at]), apply }
+  }
+}
+
+/** Asks for the balance before the block of each token that a contract loses in it, those with a price first. */
+function tokenRequests({ address, tokens }: Watch, steps: readonly Step[], block: Block): Request[] {
+  const { height, state } = block
+  const changes = steps.flatMap(({ party }) => party?.changes ?? [])
+  const lost = new Map<string, Address>()
+  for (const { token, amount } of changes.toSorted((one, other) => (one.usd ?? 0) - (other.usd ?? 0)))
+    if (token !== undefined && amount < 0 && tokens?.includes(fullAddress(token)) !== false)
+      lost.set(fullAddress(token), token)
+  const data = `${balanceOf}${address.slice(2).padStart(64, '0')}`
+  return [...lost].slice(0, maxTokensInBlock).map(([to, token]) => {
+    const query = { method: 'eth_call', params: [{ to, data }] }
+    const apply = () => {
+      const isUnread = state.problemOf(query, height - 1) !== undefined
+      const units = state.numberOf(query, isUnread ? 'latest' : height - 1)
+      const lostSince = isUnread ? -Math.min(0, netIn(steps, token)) : 0
+      const balance = units === undefined ? undefined : Number(units) + lostSince
+      addBalances({ address, token, balance, isUnread }, steps, block)
+    }
+    return { queries: [[query, height - 1]], apply }
+  })
+}
+
+interface Holding {
+  readonly address: string
+  readonly token: Address | undefined
+  /** Before the block. */
+  readonly balance: number | undefined
+  readonly isUnread: boolean
+}
+
+/** Adds the balance of a contract before each transaction that involves it. */
+function addBalances({ address, token, balance, isUnread }: Holding, steps: readonly Step[], block: Block): void {
+  const key = balanceKey(address, token)
+  let change = 0
+  for (const { subject, party } of steps) {
+    if (balance !== undefined) block.readingsOf(subject).balances.set(key, balance + change)
+    if (isUnread) block.readingsOf(subject).unread.add(key)
+    change += netOf(party, token)
+  }
+}
+
+function netIn(steps: readonly Step[], token: Address | undefined): number {
+  return steps.reduce((sum, { party }) => sum + netOf(party, token), 0)
+}
+
+/** Reports a view whose condition has begun to hold, or without a condition, whose result has changed. */
+function viewRequest(watch: Watch, watched: Watched, block: Block): Request {
+  const { subjects, height, assets, state, next, readingsOf } = block
+  const query = { method: 'eth_call', params: [{ to: watch.address, data: callOfView(watch, watched) }] }
+  const heights = next.results.has(watch) || watch.when !== undefined ? [height] : [height, height - 1]
+  const apply = () => {
+    if (state.problemOf(query, height) !== undefined) return
+    const now = state.dataOf(query, height)
+    const earlier = heights.length > 1 ? state.dataOf(query, height - 1) : next.results.get(watch)
+    const [fields, before] = [now, earlier].map((data) => (data === undefined ? data : decodeFields(watched, data)))
+    if (now === undefined || fields === undefined) {
+      next.problems.set(watch, `${watched.name} of ${watch.address} reverts or returns nothing in block ${height}`)
+      return
+    }
+    next.results.set(watch, now)
     const isNew =
       watch.when === undefined
         ? before !== undefined && now !== earlier
         : holds(watch, fields) && !(before !== undefined && holds(watch, before))
-    const cause = causeIn(subjects, watch.address)
-    const was = before === undefined ? '' : `, and before ${fieldsText(before)}`
-    if (isNew && cause !== undefined)
-      readingsOf(cause).views.set(
-        viewKey(watch),
-        `answers ${watched.name} with ${fieldsText(fields)} after block ${height}${was}`,
-      )
-    return undefined
+    const cause = isNew ? causeIn(subjects, watch.address) : undefined
+    if (cause === undefined) return
+    const unit = unitOf(watch, assets)
+    const was = before === undefined ? '' : `, and before ${fieldsText(before, unit)}`
+    const text = `answers ${watched.name} with ${fieldsText(fields, unit)} after block ${height}${was}`
+    readingsOf(cause).views.set(viewKey(watch), text)
   }
+  return { queries: heights.map((at) => [query, at]), apply }
 }
 
 function involves({ from, to, logs = [], internalTransfers = [] }: Transaction, address: string): boolean {
@@ -171,12 +264,4 @@ function causeIn(subjects: readonly FeatureSubject[], address: string): FeatureS
   // A call that brings coins is a deposit.
   const unpaid = involved.findLast(({ transaction }) => transaction.valueWei === 0n)
   return unpaid ?? involved.at(-1) ?? calls.at(-1) ?? subjects.at(-1)
-}
-
-function tagOf(height: number): string {
-  return `0x${Math.max(0, height).toString(16)}`
-}
-
-function numberOf(result: unknown): bigint | undefined {
-  return typeof result === 'string' && /^0x[0-9a-f]{1,64}$/i.test(result) ? BigInt(result) : undefined
 }

@@ -35,7 +35,7 @@ export function withMatches({ alert, withheld }: Outcome, all: readonly Match[],
       severity: isWorse ? found.severity : worst.severity,
       detector: isWorse ? found.detector : detector,
       explanation: [...sentences, ...(found ? [found.explanation] : [])].join(' '),
-      nextStep: found?.nextStep ?? nextStep,
+      nextStep: isWorse ? found.nextStep : nextStep,
       own: [...new Set([...monitors, ...(alert?.own ?? [])])],
       monitors,
       addresses: distinct(

@@ -117,3 +117,23 @@ test('an outflow names what came back, and is not critical if that is worth abou
   expect(swap(590)).toMatchObject({ severity: 'high', explanation: expect.stringContaining('and got 590 T1') })
   expect(swap(50)).toMatchObject({ severity: 'critical' })
 })
+
+test('an event whose parameter has a reserved name works in the form that a release stores', async () => {
+  const abi = JSON.stringify([{ type: 'event', name: 'Failure', inputs: [{ name: 'error', type: 'uint256' }] }])
+  const event = resolveMonitor({ name: 'vault', address: shop, event: 'Failure' }, abi).watched?.signature
+  const found = await alerts({ event, when: { error: { above: 2 } } }, use(log('Failure(uint256)', [], '0x3')))
+  expect(found).toMatchObject([{ explanation: expect.stringContaining('Failure(error 3)') }])
+})
+
+test('an upgrade with a drain is not taken for an approval', async () => {
+  const [alert] = await alerts({}, deposit, { ...payout(990), input: call('4f1ef286', stranger('6'), 64) })
+  expect(alert?.explanation).not.toContain('approved')
+  expect(alert?.nextStep).toMatch(/pause/i)
+})
+
+test('an event shows an amount that moved in whole tokens, and other numbers as they are', async () => {
+  const watches = await loadWatches([{ name: 'vault', address: shop, event: 'Paid(uint256 id, uint256 amount)' }])
+  const paid = use(transferLog(token, shop, thief, 0x100), log('Paid(uint256,uint256)', [], '0x7', '0x100'))
+  const [alert] = alertsOf([paid], { watches, tokens: [{ address: token, name: 'GOLD', decimals: 2 }] })
+  expect(alert?.explanation).toContain('Paid(id 7, amount 2.56 GOLD)')
+})

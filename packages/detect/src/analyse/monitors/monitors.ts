@@ -1,6 +1,5 @@
 import { hash } from 'node:crypto'
 import { decodeEvent, type Fields } from '@windlass/contract/abi-data'
-import type { Watched } from '@windlass/contract/monitor-abi'
 import type { Severity } from '../../store/severity.ts'
 import type { State } from '../../store/state.ts'
 import type { Evidence, Surroundings } from '../detectors/detector.ts'
@@ -12,7 +11,7 @@ import type { ChainEvent } from '../history/chain-event.ts'
 import { isVoid, largestOf, netOf, partyIn } from '../history/ledger.ts'
 import { controlEvents } from './control-events.ts'
 import { Folding } from './folding.ts'
-import { decodeFields, fieldsText, holds, type Watch } from './watches.ts'
+import { decodeFields, fieldsText, holds, unitOf, type Watch } from './watches.ts'
 
 const defaultOutflowShare = 0.2
 const criticalOutflowShare = 0.5
@@ -38,6 +37,8 @@ interface Seen extends Pick<Match, 'severity' | 'roles' | 'movement'> {
   readonly text: string
   /** A match of twice the size of the earlier ones is not folded. */
   readonly size?: number
+  /** Whether the node failed to return the balance. Such a match is never `critical`. */
+  readonly isUncertain?: boolean
 }
 
 interface Prepared extends Watch {
@@ -70,13 +71,14 @@ export class Monitors {
       const seen =
         watched === undefined
           ? [...this.#changesOfControl(watch, event), ...this.#outflows(watch, event, known)]
-          : ownRule(watch, watched, event)
-      for (const { rule, size, text, severity, roles, movement } of seen) {
+          : ownRule(watch, event, known.assets)
+      for (const { rule, size, text, severity, roles, movement, isUncertain } of seen) {
+        const wanted = watch.severity ?? severity
         const folded = this.#folding.admit([watch.key, rule], event.atSeconds, size)
         const earlier = folded ? ` (${folded} earlier matches were folded)` : ''
         matches.push({
           monitor,
-          severity: watch.severity ?? severity,
+          severity: isUncertain && wanted === 'critical' ? 'high' : wanted,
           text: `${monitor} ${shortAddress(contract)} ${text}${earlier}`,
           isFolded: folded === undefined,
           roles: { contract, caller: event.sender, ...roles },
@@ -113,7 +115,7 @@ export class Monitors {
     const { contract, address, outflowShare = defaultOutflowShare, tokens } = watch
     const { ledger, atSeconds, subject } = event
     const party = partyIn(ledger, contract)
-    const unseenLoss = subject.readings?.unseenLosses.get(address) ?? 0
+    const { coins: unseenLoss = 0, when } = subject.readings?.unseenLosses.get(address) ?? {}
     if (party === undefined && unseenLoss === 0) return []
     const coins = { token: undefined, amount: netOf(party, undefined) - unseenLoss }
     const changes: readonly Amount[] = [coins, ...(party?.changes.filter(({ token }) => token !== undefined) ?? [])]
@@ -125,7 +127,9 @@ export class Monitors {
       const read = subject.readings?.balances.get(balanceKey(address, token))
       const { balance: observed } =
         token === undefined ? history.accountOf(contract) : holdings.holdingOf(contract, token)
-      const balance = read ?? observed
+      const isUncertain = subject.readings?.unread.has(balanceKey(address, token)) === true
+      // If the node failed, any loss may be the whole balance.
+      const balance = isUncertain ? Math.max(read ?? 0, -amount) : (read ?? observed)
       // Who pays more than the detector saw arrive had a balance of unknown size.
       if (-amount > maxShareOfBalance * balance) return []
       const share = outflow / (outflow + Math.max(0, balance + amount))
@@ -138,22 +142,26 @@ export class Monitors {
       const recipient =
         largestOf(ledger, (one) => netOf(one, token))?.address ?? largestOf(payments, (one) => one.amount)?.to
       const isUnseen = token === undefined && unseenLoss > 0
-      const place = isUnseen
-        ? `in block ${event.block}`
-        : recipient
-          ? `to ${shortAddress(recipient)}`
-          : 'by burning or unwrapping'
-      const inAll = outflow > 1.01 * -amount ? `; with the payments of the last hour, ${percentText(share)}` : ''
+      const place = isUnseen ? when : recipient ? `to ${shortAddress(recipient)}` : 'by burning or unwrapping'
+      const inAll =
+        !isUncertain && outflow > 1.01 * -amount ? `; with the payments of the last hour, ${percentText(share)}` : ''
       const received = largestOf(party?.changes ?? [], ({ usd = 0 }) => usd)
       const inReturn = received ? `, and got ${amountText(received, assets)}` : ''
       const lostUsd = Math.max(party?.lostUsd ?? 0, assets.usdOf(movement) ?? Infinity)
-      const isCritical = share >= criticalOutflowShare && (party?.gainedUsd ?? 0) <= tradedShare * lostUsd
+      const isCritical =
+        !isUncertain && share >= criticalOutflowShare && (party?.gainedUsd ?? 0) <= tradedShare * lostUsd
+      const basis = isUncertain ? 'estimated ' : read === undefined ? 'observed ' : ''
+      const part =
+        isUncertain && read === undefined
+          ? 'of a balance that the node did not return'
+          : `${percentText(-amount / balance)} of its ${basis}balance`
       return [
         {
           rule,
+          isUncertain,
           size: isCritical ? weightOfCritical * outflow : outflow,
           severity: isCritical ? 'critical' : 'high',
-          text: `lost ${lossText(movement, assets)}, ${percentText(-amount / balance)} of its ${read === undefined ? 'observed ' : ''}balance, ${place}${inReturn}${inAll}`,
+          text: `lost ${lossText(movement, assets)}, ${part}, ${place}${inReturn}${inAll}`,
           roles: { recipient: isUnseen ? undefined : recipient, token },
           movement,
         },
@@ -185,7 +193,9 @@ function shortened(text: string): string {
 }
 
 /** Returns the largest event, call or value of a view in a transaction for which the condition of a monitor holds. */
-function ownRule(watch: Watch, watched: Watched, { subject }: ChainEvent): Seen[] {
+function ownRule(watch: Watch, { subject, movements }: ChainEvent, assets: Assets): Seen[] {
+  const { watched } = watch
+  if (watched === undefined) return []
   const { from, to, valueWei, input = '0x', logs = [], isFailed } = subject.transaction
   const seen = (text: string, size = 0): Seen[] => [{ rule: 0, severity: 'high', text, size }]
   if (watched.kind === 'view') {
@@ -212,7 +222,10 @@ function ownRule(watch: Watch, watched: Watched, { subject }: ChainEvent): Seen[
   if (first === undefined) return []
   const more = others.length > 0 ? ` and ${others.length} more` : ''
   const action = watched.kind === 'event' ? 'logged' : 'was called with'
-  return seen(`${action} ${watched.name}(${fieldsText(first)})${more}`, sizeOf(watch, first))
+  return seen(
+    `${action} ${watched.name}(${fieldsText(first, unitOf(watch, assets, movements))})${more}`,
+    sizeOf(watch, first),
+  )
 }
 
 /** Returns the largest number among the fields that must be `above` a bound, or else among all. */

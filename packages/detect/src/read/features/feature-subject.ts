@@ -21,8 +21,10 @@ export interface FeatureSubject {
 interface Readings {
   /** Balances before the transaction, by contract and token. */
   readonly balances: ReadonlyMap<string, number>
-  /** Coins that left a contract in this block and that no transaction shows, by its address. */
-  readonly unseenLosses: ReadonlyMap<string, number>
+  /** The balances that the node failed to return. In `balances` they are missing, or estimated from a later block. */
+  readonly unread: ReadonlySet<string>
+  /** Coins that left a contract and that no transaction shows, by its address. `when` names the blocks in words. */
+  readonly unseenLosses: ReadonlyMap<string, { readonly coins: number; readonly when: string }>
   /** The new result of a view in words, by its monitor. */
   readonly views: ReadonlyMap<string, string>
 }

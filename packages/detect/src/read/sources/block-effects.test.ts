@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import type { ChainBlock } from '../transactions/transaction.ts'
-import { withLogs, withTraces } from './block-effects.ts'
+import { withReceipts, withTraces } from './block-effects.ts'
+import { bloomCheck } from './logs-bloom.ts'
 
 const hash = `0x${'1'.repeat(64)}`
 const [vault, thief] = [`0x${'a'.repeat(40)}`, `0x${'b'.repeat(40)}`]
@@ -21,6 +22,6 @@ test('a trace gives the coins that contracts paid, without reverted and delegate
 
 test('a receipt shows whether a call failed', () => {
   const isFailed = (status: unknown) =>
-    withLogs(block, [{ transactionHash: hash, logs: [], status }])?.transactions[0]?.isFailed
+    withReceipts(block, [{ transactionHash: hash, logs: [], status }], bloomCheck([]))?.transactions[0]?.isFailed
   expect(['0x0', '0x1', undefined].map(isFailed)).toEqual([true, undefined, undefined])
 })

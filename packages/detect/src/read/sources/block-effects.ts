@@ -3,15 +3,25 @@ import { addressSchema, hashSchema, logSchema } from '../transactions/hex.ts'
 import { quantitySchema } from '../transactions/quantity.ts'
 import type { ChainBlock, InternalTransfer } from '../transactions/transaction.ts'
 import { isFailure } from '../transactions/transaction-json.ts'
+import type { BloomCheck } from './logs-bloom.ts'
 
 const receiptsSchema = z.array(
-  z.object({ transactionHash: hashSchema, logs: z.array(logSchema), status: z.unknown().optional() }),
+  z.object({
+    transactionHash: hashSchema,
+    blockHash: hashSchema.nullish(),
+    logs: z.array(logSchema),
+    status: z.unknown().optional(),
+  }),
 )
 
 /** Adds the logs and the status of the receipts to the transactions of a block. Returns `undefined` if one is missing. */
-export function withLogs(block: ChainBlock, answer: unknown): ChainBlock | undefined {
+export function withReceipts(block: ChainBlock, answer: unknown, matchesBloom: BloomCheck): ChainBlock | undefined {
   const read = receiptsSchema.safeParse(answer)
   if (!read.success) return undefined
+  // After a reorganisation, the receipt of a transaction may be that of another block.
+  if (read.data.some(({ blockHash }) => blockHash && blockHash !== block.hash)) return undefined
+  const allLogs = read.data.flatMap(({ logs }) => logs)
+  if (!matchesBloom(block.logsBloom, allLogs)) return undefined
   const receipts = new Map(read.data.map((receipt) => [receipt.transactionHash, receipt]))
   if (block.transactions.some(({ hash }) => !receipts.has(hash))) return undefined
   const transactions = block.transactions.map((transaction) => {
@@ -19,6 +29,16 @@ export function withLogs(block: ChainBlock, answer: unknown): ChainBlock | undef
     return { ...transaction, logs, isFailed: isFailure(status) || undefined }
   })
   return { ...block, transactions }
+}
+
+const logsSchema = z.array(logSchema.extend({ transactionHash: hashSchema }))
+
+/** Adds the result of `eth_getLogs` to the transactions of a block. Returns `undefined` if logs are missing. */
+export function withLogs(block: ChainBlock, answer: unknown, matchesBloom: BloomCheck): ChainBlock | undefined {
+  const all = logsSchema.safeParse(answer).data
+  if (all === undefined || !matchesBloom(block.logsBloom, all)) return undefined
+  const logs = Map.groupBy(all, ({ transactionHash }) => transactionHash)
+  return { ...block, transactions: block.transactions.map((one) => ({ ...one, logs: logs.get(one.hash) ?? [] })) }
 }
 
 /** A call as `callTracer` of go-ethereum describes it. Calls nest 1,024 deep, so they are parsed one by one. */

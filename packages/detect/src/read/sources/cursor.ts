@@ -11,7 +11,7 @@ export const rememberedBlocks = 128
 const cursorSchema = z.strictObject({
   /** Hash of the genesis block, which identifies the chain. */
   genesisHash: z.string(),
-  /** Latest committed blocks, lowest first and without gaps. */
+  /** Latest committed blocks, lowest first. */
   blocks: z.array(z.strictObject({ height: z.int().min(0), hash: z.string() })).max(rememberedBlocks),
 })
 

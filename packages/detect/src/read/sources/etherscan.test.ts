@@ -68,5 +68,7 @@ test('reports the reason of a refusal, and which methods do not exist', async ()
   await using etherscan = await startEtherscan({ callsPerSecond: 1_000, apiKey: 'wrong' })
   const { client } = etherscan
   await expect(client.batch(calls, signal)).rejects.toThrow('Invalid API Key')
-  expect(await client.batchIfKnown([{ method: 'eth_getBlockReceipts', params: ['0x1'] }], signal)).toBeUndefined()
+  expect(await client.answers([{ method: 'eth_getBlockReceipts', params: ['0x1'] }], signal)).toMatchObject([
+    { failure: { kind: 'method' } },
+  ])
 })

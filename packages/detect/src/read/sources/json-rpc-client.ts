@@ -1,7 +1,7 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
 import { pause, type Wait } from '../waiting/wait.ts'
-import { type RefusalKind, RpcRefusal, resultsOf, wrongAnswer } from './rpc-answer.ts'
+import { answersOf, type RefusalKind, type RpcAnswer, RpcRefusal, wrongAnswer } from './rpc-answer.ts'
 import { createTransport, type RpcTransport } from './rpc-transport.ts'
 
 export interface RpcCall {
@@ -21,10 +21,12 @@ export interface JsonRpcClientOptions {
   readonly wait?: Wait | undefined
 }
 
-/** Maximum number of calls in one request. */
-const maxCalls = 32
+/** Maximum number of calls in one request, as go-ethereum accepts by default. */
+const maxCalls = 1_000
+/** Number of calls in a request that hardly any provider refuses without saying so. */
+const usualCalls = 32
 /** Number of successful requests after which the batch size is doubled again. */
-const requestsBeforeGrowth = 100
+const requestsBeforeGrowth = { afterSize: 100, afterRate: 8 }
 /** Pauses after a refusal, if the node names none. */
 const firstPauseMs = 1_000
 const maxPauseMs = 60_000
@@ -52,6 +54,7 @@ export class JsonRpcClient implements Disposable {
         transport,
         callsAtOnce: transport.isSingle ? 1 : maxCalls,
         accepted: 0,
+        growsAfter: requestsBeforeGrowth.afterSize,
         refused: 0,
         pausedUntilMs: 0,
       }
@@ -86,7 +89,10 @@ export class JsonRpcClient implements Disposable {
     const failures: CodedError[] = []
     for (let tried = 0; tried < this.#nodes.length; tried++) {
       try {
-        return await this.#askAll(calls, signal)
+        const answers = await this.#askAll(calls, signal)
+        const failure = answers.find((answer) => answer.failure)?.failure
+        if (failure !== undefined) throw wrongAnswer(this.node, failure.message)
+        return answers.map(({ result }) => result)
       } catch (error) {
         signal.throwIfAborted()
         const failure = failureOf(this.node, error)
@@ -106,29 +112,39 @@ export class JsonRpcClient implements Disposable {
     })
   }
 
-  /**
-   * Sends calls that not every node supports to the current node. Returns an empty array if the node rejects them this
-   * time, and `undefined` if it does not know the method.
-   */
-  async batchIfKnown(calls: readonly RpcCall[], signal: AbortSignal): Promise<unknown[] | undefined> {
+  /** Returns the answer of the current node to each call. If the request fails, every call has that failure. */
+  async answers(calls: readonly RpcCall[], signal: AbortSignal): Promise<RpcAnswer[]> {
     try {
-      return await this.#askAll(calls, signal)
+      return (await this.#askAll(calls, signal)).map(({ result, failure }) => ({
+        result,
+        failure: failure && { kind: failure.kind, message: `${this.node} answered ${failure.message}` },
+      }))
     } catch (error) {
       signal.throwIfAborted()
-      const { cause } = error as Error
-      if (cause instanceof RpcRefusal) return cause.kind === 'method' ? undefined : []
-      throw failureOf(this.node, error)
+      const { cause, message } = failureOf(this.node, error)
+      const kind = cause instanceof RpcRefusal && cause.kind !== 'reverted' ? cause.kind : 'request'
+      return calls.map(() => ({ failure: { kind, message } }))
     }
+  }
+
+  /** Switches to another node whose result of a call is better, if one answers in time. Returns whether it did. */
+  async switchIf(call: RpcCall, isBetter: (result: unknown) => boolean, signal: AbortSignal): Promise<boolean> {
+    const others = this.#nodes.filter((node) => node !== this.#node && node.pausedUntilMs <= performance.now())
+    // The present node works, so a failure of another one does not matter yet.
+    const answers = await Promise.all(others.map((node) => this.#ask(node, [call], signal).catch(() => [])))
+    const better = others.find((_, index) => isBetter(answers[index]?.[0]?.result))
+    if (better !== undefined) this.#current = this.#nodes.indexOf(better)
+    return better !== undefined
   }
 
   [Symbol.dispose](): void {
     for (const { transport } of this.#nodes) transport.close()
   }
 
-  async #askAll(calls: readonly RpcCall[], signal: AbortSignal): Promise<unknown[]> {
+  async #askAll(calls: readonly RpcCall[], signal: AbortSignal): Promise<RpcAnswer[]> {
     const { wait = pause } = this.#options
     const node = this.#node
-    const results: unknown[] = []
+    const results: RpcAnswer[] = []
     while (results.length < calls.length) {
       const pausedMs = node.pausedUntilMs - performance.now()
       const isHopeless = this.pausedMs === 0 || pausedMs > maxWaitMs || node.refused > maxRefusals
@@ -139,12 +155,17 @@ export class JsonRpcClient implements Disposable {
       }
       const some = calls.slice(results.length, results.length + node.callsAtOnce)
       try {
-        results.push(...(await this.#ask(some, signal)))
+        results.push(...(await this.#ask(node, some, signal)))
         node.refused = 0
-        if (++node.accepted % requestsBeforeGrowth === 0 && !node.transport.isSingle)
+        if (++node.accepted % node.growsAfter === 0 && !node.transport.isSingle)
           node.callsAtOnce = Math.min(maxCalls, 2 * node.callsAtOnce)
       } catch (error) {
-        if (!(error instanceof RpcRefusal)) throw error
+        // Gateways refuse a large batch in many ways: some drop the connection, or leave calls unanswered.
+        const mayBeTooLarge = some.length > usualCalls && !signal.aborted
+        if (!(error instanceof RpcRefusal)) {
+          if (mayBeTooLarge) halveBatches(node, some.length, requestsBeforeGrowth.afterRate)
+          throw error
+        }
         const { kind, message, retryAfterMs } = error
         const isLimit = kind === 'rate' || kind === 'quota'
         if (isLimit || retryAfterMs !== undefined) {
@@ -152,8 +173,9 @@ export class JsonRpcClient implements Disposable {
           node.pausedUntilMs = performance.now() + (retryAfterMs ?? pauseMs(kind, node.refused))
           node.refused++
         }
-        const isBatch = some.length > 1 && (isLimit || kind === 'size')
-        if (isBatch) node.callsAtOnce = Math.ceil(some.length / 2)
+        if (some.length > 1 && (kind === 'size' || (kind === 'other' && mayBeTooLarge)))
+          halveBatches(node, some.length, requestsBeforeGrowth.afterSize)
+        else if (isLimit && node.refused > 1) halveBatches(node, some.length, requestsBeforeGrowth.afterRate)
         else if (!isLimit) throw wrongAnswer(node.host, message, error)
       }
     }
@@ -161,13 +183,12 @@ export class JsonRpcClient implements Disposable {
   }
 
   /** Sends a single call without a list, because some nodes reject even a list of one. */
-  async #ask(calls: readonly RpcCall[], signal: AbortSignal): Promise<unknown[]> {
-    const { host, transport } = this.#node
+  async #ask({ host, transport }: KnownNode, calls: readonly RpcCall[], signal: AbortSignal): Promise<RpcAnswer[]> {
     const requests = calls.map(({ method, params }, id) => ({ jsonrpc: '2.0', id, method, params }))
     const [first] = requests
     const timeout = AbortSignal.timeout(this.#options.timeoutMs)
     const request = requests.length === 1 && first !== undefined ? first : requests
-    return resultsOf(await transport.ask(request, AbortSignal.any([signal, timeout])), host, calls)
+    return answersOf(await transport.ask(request, AbortSignal.any([signal, timeout])), host, calls)
   }
 }
 
@@ -176,12 +197,20 @@ interface KnownNode {
   readonly transport: RpcTransport
   callsAtOnce: number
   accepted: number
+  /** Number of accepted requests after which `callsAtOnce` doubles. */
+  growsAfter: number
   /** Consecutive refusals because of a limit. */
   refused: number
   /** The last of them. */
   refusal?: string
   /** As `performance.now()` counts. */
   pausedUntilMs: number
+}
+
+function halveBatches(node: KnownNode, refusedCalls: number, growsAfter: number): void {
+  if (refusedCalls === 1) return
+  node.callsAtOnce = Math.ceil(refusedCalls / 2)
+  node.growsAfter = growsAfter
 }
 
 function pauseMs(kind: RefusalKind, refused: number): number {

@@ -251,7 +251,7 @@ test('switches to another node if one is too far behind', async () => {
   await take(iterator, 1)
   node.failWith = 500
   const next = iterator.next()
-  await setting.pausedTimes(1)
+  await setting.pausedTimes(2)
   node.failWith = undefined
   node.mine(1)
   expect(Number((await next).value.block.number)).toBe(node.height)
@@ -314,13 +314,13 @@ test.each(['main', 'anew'])(
   },
 )
 
-test('continues at the head if the next block is no longer available', async () => {
+test('continues at the oldest block that is still available, and reports those before it', async () => {
   await using node = (await FakeNode.start()).mine(3)
   await using setting = await setUp([node.url])
-  const { iterator } = setting.follow()
+  const { iterator, follower } = setting.follow()
   await take(iterator, 1)
   node.mine(40)
   node.firstFullHeight = 30
-  expect(heights(await take(iterator, 1))).toEqual([43])
-  expect(setting.gaps).toEqual([expect.stringContaining('no node has block 4')])
+  expect(heights(await take(iterator, 1))).toEqual([30])
+  expect(follower.state.unreadBlocks).toMatchObject([{ from: 4, to: 29, reason: expect.stringContaining('no block') }])
 })

@@ -1,10 +1,15 @@
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
+import { describeError } from '@windlass/errors/describe-error'
 import { z } from 'zod'
+import { publicChains } from '../transactions/public-chains.ts'
 import { readBlock } from '../transactions/read-block.ts'
 import type { ChainBlock } from '../transactions/transaction.ts'
 import { pause, type Wait } from '../waiting/wait.ts'
-import { withLogs, withTraces } from './block-effects.ts'
+import { BlockReader, type ReadBlock, type StateReader } from './block-reader.ts'
+import { BlockRetries } from './block-retries.ts'
+import { Coverage } from './coverage.ts'
 import { type Cursor, FollowedChain, readCursor, rememberedBlocks, writeCursor } from './cursor.ts'
+import { HeadProgress } from './head-progress.ts'
 import { JsonRpcClient, type RpcCall } from './json-rpc-client.ts'
 import { wrongAnswer } from './rpc-answer.ts'
 import type { RpcTransport } from './rpc-transport.ts'
@@ -16,10 +21,12 @@ const requestTimeoutMs = 10_000
 const maxBackOffMs = 5_000
 /** A node that still receives older blocks has an older head. */
 const freshHeadSeconds = 15
-/** Failures after which a block that no node has is given up. */
-const failuresWithoutBlock = 8
-/** Polls after which a block is analysed without its receipts. */
-const maxPollsWithoutReceipts = 3
+/** How often the other nodes are asked whether they are ahead, and how long they may take. */
+const comparisonIntervalMs = 3_000
+const comparisonTimeoutMs = 2_000
+/** Monitors count as blind if reading has failed for longer than a restart of a node takes. */
+const toleratedMs = 10_000
+const headCall: RpcCall = { method: 'eth_blockNumber', params: [] }
 
 export interface NodeFollowerOptions {
   readonly name: string
@@ -27,6 +34,8 @@ export interface NodeFollowerOptions {
   readonly pollIntervalMs: number
   /** Whether to ask for call traces, which take a node much longer than receipts. */
   readonly callTraces?: boolean | undefined
+  /** Absent without monitors. */
+  readonly monitors?: StateReader | undefined
   /** See {@link JsonRpcClient}. */
   readonly connect?: (url: string) => RpcTransport
   /** File that stores the last scored block. */
@@ -50,7 +59,7 @@ const timeSchema = z.object({ timestamp: heightSchema })
  *
  * If the hash of the last block changes, the chain was reorganised: the follower goes back to the last common block and
  * yields the new branch with the hashes of the replaced blocks. After an error, it retries without limit, with
- * increasing delays.
+ * increasing delays. Only a block that stays unreadable while the node answers is given up, and reported.
  */
 export class NodeFollower implements BlockSource {
   readonly kind = 'node'
@@ -60,17 +69,20 @@ export class NodeFollower implements BlockSource {
   #chain = new FollowedChain([])
   #storedCursor: Cursor | undefined
   #genesisHash: string | undefined
-  /** Nodes that do not support receipts. Their transactions have no logs. */
-  readonly #withoutReceipts = new Set<string>()
-  #pollsWithoutReceipts = 0
-  #wasTraced = true
+  readonly #reader: BlockReader
+  readonly #coverage: Coverage
+  readonly #retries = new BlockRetries()
+  readonly #head = new HeadProgress()
+  #comparedAtMs = 0
+  /** Set from a failure until reading works again. */
+  #trouble: { readonly sinceMs: number; readonly reason: string; readonly fromHeight: number | undefined } | undefined
+  #isLastUnread = false
   /** The node whose genesis block was last checked. */
   #checkedNode: string | undefined
   #phase: 'waiting' | 'reading' | 'away' = 'waiting'
   #awaySinceMs = 0
   /** Number of consecutive failures. */
   #failures = 0
-  #headHeight: number | undefined
   #lastError: SourceState['lastError']
   #lastGap: SourceState['lastGap']
   /** Nodes that serve another chain than before. If all do, the chain was recreated. */
@@ -79,9 +91,12 @@ export class NodeFollower implements BlockSource {
   constructor(options: NodeFollowerOptions) {
     this.name = options.name
     this.#options = options
-    const { urls, connect, wait } = options
+    const { urls, connect, wait, cursorPath, monitors, callTraces } = options
     const onFailure = (error: unknown) => this.#reportFailure(error)
     this.#client = new JsonRpcClient({ urls, timeoutMs: requestTimeoutMs, connect, onFailure, wait })
+    this.#coverage = new Coverage(`${cursorPath}.coverage`, urls)
+    const onGap = (message: string) => this.#reportGap(message)
+    this.#reader = new BlockReader({ client: this.#client, coverage: this.#coverage, monitors, callTraces, onGap })
   }
 
   get state(): SourceState {
@@ -90,118 +105,123 @@ export class NodeFollower implements BlockSource {
       phase: this.#phase,
       awaySinceMs: this.#phase === 'away' ? this.#awaySinceMs : undefined,
       height,
-      lagBlocks: height === undefined ? undefined : Math.max(0, (this.#headHeight ?? height) - height),
+      lagBlocks: height === undefined ? undefined : Math.max(0, (this.#head.height ?? height) - height),
       lastError: this.#lastError,
       lastGap: this.#lastGap,
+      blind: this.#options.monitors && this.#blindness(),
+      unreadBlocks: this.#coverage.unread.length > 0 ? [...this.#coverage.unread] : undefined,
     }
+  }
+
+  #blindness(): SourceState['blind'] {
+    const nowMs = this.#options.now()
+    if (this.#trouble !== undefined && nowMs - this.#trouble.sinceMs > toleratedMs) return this.#trouble
+    const sinceMs = this.#head.frozenSinceMs(nowMs, publicChains.has(this.#reader.chainId ?? 0))
+    if (sinceMs === undefined) return undefined
+    return { sinceMs, reason: `no node has a block after ${this.#head.height}`, fromHeight: this.#chain.nextHeight }
   }
 
   async *blocks({ signal }: { readonly signal: AbortSignal }): AsyncGenerator<SourcedBlock> {
     const { cursorPath, pollIntervalMs, wait = pause } = this.#options
     using _ = this.#client
     this.#storedCursor = await readCursor(cursorPath)
+    await this.#coverage.load()
     while (!signal.aborted) {
-      let blocks: readonly ChainBlock[] = []
+      let isHeadRead = false
       try {
-        blocks = await this.#nextBlocks(signal)
-        this.#noteSuccess()
+        const headHeight = await this.#readHead(signal)
+        isHeadRead = true
+        yield* this.#readBlocks(headHeight, signal)
+        if ((this.#chain.nextHeight ?? 0) <= headHeight || (await this.#leaveIfBehind(headHeight, signal))) continue
       } catch (error) {
         if (signal.aborted) return
         this.#noteFailure(error)
+        // Every node is asked for a block before the follower waits.
+        if (isHeadRead && ++this.#retries.failures % this.#options.urls.length !== 0) continue
       }
-      for (const block of blocks) {
-        yield this.#sourcedBlock(block)
-        if (signal.aborted) return
-      }
-      if (blocks.length === batchBlocks) continue
-      const delayMs = Math.min(pollIntervalMs * 2 ** this.#failures, Math.max(maxBackOffMs, pollIntervalMs))
+      const failures = Math.max(this.#failures, Math.floor(this.#retries.failures / this.#options.urls.length))
+      const delayMs = Math.min(pollIntervalMs * 2 ** failures, Math.max(maxBackOffMs, pollIntervalMs))
+      if (isHeadRead && this.#retries.failures > 0) this.#retries.noteWait(this.#head.height ?? 0, delayMs)
       await wait(Math.max(delayMs, this.#client.pausedMs), signal).catch(() => {})
     }
   }
 
-  /** Reads the next blocks, at most one batch, after handling a possible reorganisation. */
-  async #nextBlocks(signal: AbortSignal): Promise<ChainBlock[]> {
+  async sentBy(address: string, height: number, signal: AbortSignal): Promise<number | undefined> {
+    const params = [address, `0x${Math.max(0, height - 1).toString(16)}`]
+    const [answer] = await this.#client.answers([{ method: 'eth_getTransactionCount', params }], signal)
+    return heightSchema.safeParse(answer?.result).data
+  }
+
+  /** Returns the height of the head, after handling a possible reorganisation. */
+  async #readHead(signal: AbortSignal): Promise<number> {
     await this.#checkChain(signal)
     const { last } = this.#chain
-    const calls: RpcCall[] = [{ method: 'eth_blockNumber', params: [] }]
-    if (last !== undefined) calls.push(blockCall(last.height, false))
-    const [head, lastNow] = await this.#ask(calls, signal)
+    const [head, lastNow] = await this.#ask(last ? [headCall, blockCall(last.height, false)] : [headCall], signal)
     const headHeight = this.#read(heightSchema, head, 'eth_blockNumber')
-    this.#headHeight = headHeight
+    this.#head.note(headHeight, this.#options.now())
     if (last !== undefined && (lastNow === null || this.#identify(lastNow, last.height) !== last.hash))
       await this.#returnToChain(headHeight, signal)
-
-    const first = this.#chain.nextHeight ?? headHeight
-    const count = Math.min(batchBlocks, headHeight - first + 1)
-    if (count < 1) return []
-    const next = Array.from({ length: count }, (_, index) => blockCall(first + index, true))
-    const answers = await this.#ask(next, signal)
-    const blocks = await this.#addLogs(this.#linked(first, answers), signal)
-    return this.#options.callTraces ? this.#addTraces(blocks, signal) : blocks
+    return headHeight
   }
 
-  /** Adds the coins that contracts paid. A block that the node does not trace is analysed without them. */
-  async #addTraces(blocks: readonly ChainBlock[], signal: AbortSignal): Promise<ChainBlock[]> {
-    const traced: ChainBlock[] = []
+  /** Switches to a node that is ahead of the present one, which may be frozen. Returns whether there is one. */
+  async #leaveIfBehind(headHeight: number, signal: AbortSignal): Promise<boolean> {
+    const { now } = this.#options
+    if (now() - this.#comparedAtMs < comparisonIntervalMs) return false
+    // A node that is one block ahead of one that advances has only received that block sooner.
+    const isStill = now() - this.#head.advancedAtMs >= comparisonIntervalMs
+    const isAhead = (result: unknown) =>
+      (heightSchema.safeParse(result).data ?? 0) > headHeight + (isStill ? 0 : batchBlocks)
+    const limited = AbortSignal.any([signal, AbortSignal.timeout(comparisonTimeoutMs)])
+    const hasSwitched = await this.#client.switchIf(headCall, isAhead, limited)
+    this.#comparedAtMs = now()
+    return hasSwitched
+  }
+
+  /** Yields the next blocks, at most one batch. */
+  async *#readBlocks(headHeight: number, signal: AbortSignal): AsyncGenerator<SourcedBlock> {
+    this.#chain.nextHeight ??= headHeight
+    const blocks = await this.#fetch(this.#chain.nextHeight, headHeight, signal)
+    this.#noteSuccess()
+    await this.#reader.prefetch(blocks, signal)
     for (const block of blocks) {
-      const call = { method: 'debug_traceBlockByHash', params: [block.hash, { tracer: 'callTracer' }] }
-      const complete = block.transactions.length === 0 ? block : withTraces(block, (await this.read([call], signal))[0])
-      if (complete === undefined && this.#wasTraced)
-        this.#reportGap(`${this.#client.node} returns no call traces, so coins that contracts pay are not seen`)
-      if (block.transactions.length > 0) this.#wasTraced = complete !== undefined
-      traced.push(complete ?? block)
-    }
-    return traced
-  }
-
-  /** Returns the results of calls that may fail, such as views; `undefined` for each that does. */
-  async read(calls: readonly RpcCall[], signal: AbortSignal): Promise<readonly unknown[]> {
-    try {
-      const results = await this.#client.batchIfKnown(calls, signal)
-      if (results?.length === calls.length) return results
-    } catch {
-      // The next poll reports a node that is away.
+      const height = Number(block.number)
+      const read = await this.#reader.read(block, this.#retries.attemptAt(height), signal)
+      this.#noteBlock(height, read.unread)
+      yield this.#sourcedBlock(read)
       signal.throwIfAborted()
-      return calls.map(() => undefined)
     }
-    if (calls.length === 1) return [undefined]
-    // One refused call fails the whole batch.
-    const single: unknown[] = []
-    for (const call of calls) single.push(...(await this.read([call], signal)))
-    return single
   }
 
-  /** Adds the logs from the receipts, if the node supports them. */
-  async #addLogs(blocks: ChainBlock[], signal: AbortSignal): Promise<ChainBlock[]> {
-    const filled = blocks.filter(({ transactions }) => transactions.length > 0)
-    const { node } = this.#client
-    if (filled.length === 0 || this.#withoutReceipts.has(node)) return blocks
-    const calls = filled.map(({ hash }) => ({ method: 'eth_getBlockReceipts', params: [hash] }))
-    const receipts = await this.#client.batchIfKnown(calls, signal)
-    if (receipts === undefined) {
-      this.#withoutReceipts.add(node)
-      return blocks
+  /** Fetches blocks from `first` on. Skips that one if it stays missing or invalid while the head can be read. */
+  async #fetch(first: number, headHeight: number, signal: AbortSignal): Promise<ChainBlock[]> {
+    const { isLast } = this.#retries.attemptAt(first)
+    // One bad block must not fail the request for the others again.
+    const count = Math.min(isLast || this.#retries.failures > 0 ? 1 : batchBlocks, headHeight - first + 1)
+    if (count < 1) return []
+    try {
+      const calls = Array.from({ length: count }, (_, index) => blockCall(first + index, true))
+      return this.#linked(first, await this.#ask(calls, signal))
+    } catch (error) {
+      if (!isLast || first === headHeight) throw error
+      const [json] = await this.#ask([blockCall(headHeight, true)], signal)
+      readBlock({ json, origin: `${this.#client.node}, block ${headHeight},` })
+      this.#noteBlock(first, describeError(error).message)
+      this.#chain.nextHeight = first + 1
+      return []
     }
-    const complete = new Map(filled.map((block, index) => [block, withLogs(block, receipts[index])]))
-    // The block may have been reorganised, or its receipts may come a moment later. Monitors miss a block without them.
-    const first = blocks.findIndex((block) => complete.has(block) && complete.get(block) === undefined)
-    if (first > 0) this.#pollsWithoutReceipts = 0
-    if (first >= 0 && ++this.#pollsWithoutReceipts < maxPollsWithoutReceipts)
-      return blocks.slice(0, first).map((block) => complete.get(block) ?? block)
-    if (first < 0) this.#pollsWithoutReceipts = 0
-    else this.#reportGap(`${node} returns no receipts for block ${blocks[first]?.number}, so its logs are not seen`)
-    return blocks.map((block) => complete.get(block) ?? block)
   }
 
   /** Parses consecutive blocks. Stops at a wrong parent hash: the chain was reorganised between the responses. */
   #linked(first: number, answers: readonly unknown[]): ChainBlock[] {
     const blocks: ChainBlock[] = []
-    let parentHash = this.#chain.last?.hash
+    const { last } = this.#chain
+    let parentHash = last?.height === first - 1 ? last.hash : undefined
     for (const [index, json] of answers.entries()) {
       const height = first + index
       if (json === null) {
         if (index > 0) break
-        throw this.#missing(height)
+        throw this.#wrongAnswer(`that it has no block ${height}`)
       }
       const block = readBlock({ json, origin: `${this.#client.node}, block ${height},` })
       if (Number(block.number) !== height) throw this.#wrongAnswer(`block ${block.number} to a request for ${height}`)
@@ -272,18 +292,13 @@ export class NodeFollower implements BlockSource {
 
   #continueAtHead(reason: string): void {
     this.#chain = new FollowedChain([])
+    this.#reader.chainId = undefined
     this.#reportGap(`continued at the head: ${reason}`)
   }
 
   #reportGap(message: string): void {
     this.#lastGap = { message, atMs: this.#options.now() }
     this.#options.events.onGap(this.name, message)
-  }
-
-  /** Nodes delete old blocks. A block that stays missing is skipped. */
-  #missing(height: number): CodedError {
-    if (this.#failures >= failuresWithoutBlock) this.#continueAtHead(`no node has block ${height}`)
-    return this.#wrongAnswer(`that it has no block ${height}`)
   }
 
   async #ask(calls: readonly RpcCall[], signal: AbortSignal): Promise<unknown[]> {
@@ -307,20 +322,47 @@ export class NodeFollower implements BlockSource {
     return wrongAnswer(this.#client.node, what)
   }
 
-  #sourcedBlock(block: ChainBlock): SourcedBlock {
+  #sourcedBlock({ block, subjects }: ReadBlock): SourcedBlock {
     const dropped = this.#chain.extend({ height: Number(block.number), hash: block.hash })
     const position = { genesisHash: this.#genesisHash ?? '', blocks: [...this.#chain.blocks] }
-    return { block, dropped, commit: () => writeCursor(this.#options.cursorPath, position) }
+    const commit = async () => {
+      await this.#coverage.save()
+      await writeCursor(this.#options.cursorPath, position)
+    }
+    return { block, subjects, dropped, commit }
+  }
+
+  /** @param unread Why the block was not read completely. */
+  #noteBlock(height: number, unread: string | undefined): void {
+    this.#retries.noteBlock(height, unread === undefined)
+    this.#isLastUnread = unread !== undefined
+    this.#noteTrouble(unread)
+    if (unread === undefined) return
+    this.#coverage.addUnread(height, unread, this.#options.now())
+    this.#options.events.onUnread(this.name, height, unread)
+  }
+
+  #noteTrouble(reason: string | undefined): void {
+    const { sinceMs = this.#options.now(), fromHeight = this.#chain.nextHeight } = this.#trouble ?? {}
+    this.#trouble = reason === undefined ? undefined : { sinceMs, fromHeight, reason }
   }
 
   #noteSuccess(): void {
     this.#phase = 'reading'
     this.#elsewhere.clear()
+    if (this.#retries.failures === 0 && !this.#isLastUnread) this.#noteTrouble(undefined)
     if (this.#failures > 0) this.#options.events.onRecovery(this.name)
     this.#failures = 0
   }
 
   #noteFailure(error: unknown): void {
+    this.#noteTrouble(describeError(error).message)
+    if (isCodedError(error, 'DETECT_BLOCK_INCOMPLETE')) {
+      const { monitors, events } = this.#options
+      if (monitors !== undefined) events.onFailure(this.name, error, { isRepeated: this.#retries.failures > 0 })
+      this.#client.switchNode()
+      return
+    }
     if (this.#phase !== 'away') this.#awaySinceMs = this.#options.now()
     this.#phase = 'away'
     this.#lastError = { error, atMs: this.#options.now() }

@@ -26,9 +26,15 @@ const responseSchema = z.object({
 
 /**
  * Why a node rejects a request: the batch is too large, too many calls in a short time, a used-up quota, an unsupported
- * method, or anything else.
+ * method, a contract that failed, or anything else.
  */
-export type RefusalKind = 'size' | 'rate' | 'quota' | 'method' | 'other'
+export type RefusalKind = 'size' | 'rate' | 'quota' | 'method' | 'reverted' | 'other'
+
+/** The answer to one call. The kind `request` means a broken connection, a limit or an invalid response. */
+export interface RpcAnswer {
+  readonly result?: unknown
+  readonly failure?: { readonly kind: RefusalKind | 'request'; readonly message: string } | undefined
+}
 
 /** An error with which a node rejects a request. */
 export class RpcRefusal extends Error {
@@ -47,7 +53,7 @@ export class RpcRefusal extends Error {
 const codes: readonly (readonly [RefusalKind, readonly (number | undefined)[]])[] = [
   ['method', [-32601, -32004]],
   ['quota', [402]],
-  ['rate', [429, -32005]],
+  ['rate', [429, -32005, -32007]],
   ['size', [413, -32600, -32700]],
 ]
 /** Errors of nodes that do not support batches often have no message. */
@@ -60,6 +66,19 @@ const messages: readonly (readonly [RefusalKind, RegExp])[] = [
   ['rate', /rate|throughput|capacity|compute units|throttl|(per |\/)(second|sec|minute)|too many|try again/i],
 ]
 
+/** The code of a revert in go-ethereum, and that of any failed execution in Nethermind. */
+const executionCodes: readonly (number | undefined)[] = [3, -32015]
+/** Under their general code, clients describe a failed execution with these words. A contract cannot remove them. */
+const executionWords =
+  /revert|VM (exception|execution|error)|invalid (opcode|jump)|out of gas|stack (underflow|limit)|out of bounds|uint64 overflow/i
+
+/** The error of a call of a contract may quote the contract, so its text never makes it a limit of the provider. */
+function kindOfCall(status: number, code: number | undefined, message: string): RefusalKind {
+  if (executionCodes.includes(code)) return 'reverted'
+  const isGeneral = codes.every(([, known]) => !known.includes(code))
+  return isGeneral && executionWords.test(message) ? 'reverted' : kindOf(status, code, '')
+}
+
 function kindOf(status: number, code: number | undefined, message: string): RefusalKind {
   const named = messages.find(([, pattern]) => pattern.test(message))?.[0]
   const coded = codes.find(([, known]) => known.includes(code) || known.includes(status))?.[0]
@@ -68,37 +87,51 @@ function kindOf(status: number, code: number | undefined, message: string): Refu
 }
 
 /**
- * Returns the results of calls in order.
+ * Returns the answers to calls in order.
  *
- * @throws RpcRefusal if the node returned an error, CodedError `DETECT_NODE_ANSWER` if the response is invalid.
+ * @throws RpcRefusal if the node refused the request or named a limit, CodedError `DETECT_NODE_ANSWER` if the response is invalid.
  */
-export function resultsOf(
+export function answersOf(
   { status, json, retryAfterMs }: RpcReply,
   host: string,
   calls: readonly { readonly method: string }[],
-): unknown[] {
+): RpcAnswer[] {
   // A node that rejects the whole batch returns a single object.
   const responses = z.array(responseSchema).safeParse(Array.isArray(json) ? json : [json])
-  const refused = responses.data?.find(({ error }) => error)
-  if (refused?.error) {
-    const { code, message, data } = refused.error
-    const call = typeof refused.id === 'number' ? calls[refused.id] : undefined
+  const byId = new Map<unknown, RpcAnswer>()
+  for (const { id, result, error } of responses.data ?? []) {
+    if (!error) {
+      if (result !== undefined) byId.set(id, { result })
+      continue
+    }
+    const { code, message, data } = error
+    const call = typeof id === 'number' ? calls[id] : undefined
     const name = code === undefined ? 'an error' : `error ${code}`
     const text = `${name} (${message})${call === undefined ? '' : ` to ${call.method}`}`
-    const backOffMs = data === undefined ? undefined : data.rate.backoff_seconds * 1_000
-    throw new RpcRefusal(text, kindOf(status, code, message), retryAfterMs ?? backOffMs)
+    const waitMs = retryAfterMs ?? (data === undefined ? undefined : data.rate.backoff_seconds * 1_000)
+    const kind = (call?.method === 'eth_call' ? kindOfCall : kindOf)(status, code, message)
+    const isComplete = responses.data?.length === calls.length
+    const isAboutCall = kind === 'reverted' || kind === 'method' || (kind === 'other' && waitMs === undefined)
+    if (call === undefined || !isAboutCall || !isComplete) throw new RpcRefusal(text, kind, waitMs)
+    byId.set(id, { failure: { kind, message: text } })
   }
-  if (status !== 200) {
+  if (status !== 200 && !byId.values().some(({ failure }) => failure)) {
     const message = responses.data?.[0]?.message
     const reason = message === undefined ? '' : ` (${message})`
     throw new RpcRefusal(`HTTP status ${status}${reason}`, kindOf(status, undefined, message ?? ''), retryAfterMs)
   }
-  if (!responses.success || responses.data.every(({ result }) => result === undefined))
-    throw wrongAnswer(host, 'no JSON-RPC response')
-  const byId = new Map(responses.data.map((response) => [response.id, response.result]))
+  if (byId.size === 0) throw wrongAnswer(host, 'no JSON-RPC response')
   return calls.map(({ method }, id) => {
-    if (!byId.has(id)) throw wrongAnswer(host, `nothing to ${method}`)
-    return byId.get(id)
+    const answer = byId.get(id)
+    if (answer === undefined) throw wrongAnswer(host, `nothing to ${method}`)
+    return answer
+  })
+}
+
+/** Creates the error for a block that is read again. */
+export function incompleteBlock(height: bigint, problem: string): CodedError {
+  return new CodedError('DETECT_BLOCK_INCOMPLETE', `block ${height} is not read completely: ${problem}`, {
+    hint: 'The detector tries again. If this lasts, repair the node or add another address to `urls`.',
   })
 }
 

@@ -1,10 +1,11 @@
+import type { SourceStatus } from '@windlass/contract/stream-status'
 import { type FeatureSubject, subjectsOf } from '../features/feature-subject.ts'
 import type { Block } from '../transactions/transaction.ts'
 import type { OnFailure } from '../waiting/wait.ts'
 import type { SkippedFile } from './block-paths.ts'
 
 /** The state of a source. */
-export interface SourceState {
+export interface SourceState extends Readonly<Pick<SourceStatus, 'blind' | 'unreadBlocks'>> {
   /** `waiting` until the first response or failure; `away` while the source is unavailable. */
   readonly phase: 'waiting' | 'reading' | 'away' | 'done'
   /** Start of the outage, in phase `away`. */
@@ -28,6 +29,8 @@ export interface SourceEvents {
   onRecovery(source: string): void
   /** Called with a sentence about transactions that could not be read. */
   onGap(source: string, gap: string): void
+  /** Called for each block that is given up although it was not read completely. */
+  onUnread(source: string, height: number, reason: string): void
   /** Called with the files of a directory that contain no blocks. */
   onSkippedFiles(source: string, files: readonly SkippedFile[]): void
   /** Called with the number of messages after the committed offset of each assigned partition; none during an outage. */
@@ -41,6 +44,8 @@ export interface SourceEvents {
 /** A block to be scored. */
 export interface SourcedBlock {
   readonly block: Block
+  /** Its transactions with what else was read from a node. */
+  readonly subjects?: readonly FeatureSubject[] | undefined
   /** Hashes of earlier blocks that are no longer part of the chain. Their results must be dropped. */
   readonly dropped: readonly string[]
   /** Must be called in block order once the results are stored. The source will not deliver this block again. */
@@ -53,6 +58,8 @@ export interface BlockSource {
   /** Unique among the sources of a detector. Must not change, because it identifies metrics and cursors. */
   readonly name: string
   readonly state: SourceState
+  /** Asks a node how many transactions an address had sent before a block; `undefined` if it does not tell. */
+  sentBy?(address: string, height: number, signal: AbortSignal): Promise<number | undefined>
   /** Yields the blocks in order until the source ends or `signal` aborts. Can be called once. */
   blocks(options: { readonly signal: AbortSignal }): AsyncIterable<SourcedBlock>
 }
@@ -105,9 +112,9 @@ export type Source = BlockSource | BatchSource
 
 export async function* batchesOf(blocks: AsyncIterable<SourcedBlock>): AsyncGenerator<SourcedBatch> {
   for await (const sourced of blocks) {
-    const { block, dropped } = sourced
+    const { block, dropped, subjects = subjectsOf(block) } = sourced
     const height = Number(block.number)
     const commit = () => sourced.commit()
-    yield { subjects: subjectsOf(block), block: { height, hash: block.hash }, dropped, position: { height }, commit }
+    yield { subjects, block: { height, hash: block.hash }, dropped, position: { height }, commit }
   }
 }

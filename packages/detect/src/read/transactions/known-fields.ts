@@ -3,8 +3,9 @@ import { type TransactionJson, transactionJsonSchema } from './transaction-json.
 export type TransactionField = keyof TransactionJson
 
 /** Other fields that clients and exporters write. They are ignored. */
-const ignoredFields =
-  'blockHash transactionIndex chainId v r s yParity maxFeePerBlobGas gasUsed itemId itemTimestamp'.split(' ')
+const ignoredFields = 'blockHash transactionIndex v r s yParity maxFeePerBlobGas gasUsed itemId itemTimestamp'.split(
+  ' ',
+)
 
 /** Names of the same fields in web3 libraries and exports, normalised by {@link comparable}. */
 const aliases: Readonly<Record<string, TransactionField>> = {
@@ -108,9 +109,10 @@ function findMeaning(name: string): KeyMeaning {
   const field = aliases[name] ?? fields.find((candidate) => comparable(candidate) === name)
   if (field !== undefined) return { kind: 'field', field }
   if (ignoredFields.some((candidate) => comparable(candidate) === name)) return ignored
-  // Exports have other columns with a name like `status`.
+  // Exports have other columns with a name like `status` or `chainId`.
   const intended = fields.find(
-    (field) => field !== 'status' && isWithinEdits(name, comparable(field), field.length > 8 ? 2 : 1),
+    (field) =>
+      field !== 'status' && field !== 'chainId' && isWithinEdits(name, comparable(field), field.length > 8 ? 2 : 1),
   )
   return intended === undefined ? ignored : { kind: 'misspelt', field: intended }
 }

@@ -2,6 +2,7 @@ import { readExplorerExport } from './explorer-export.ts'
 import { contentOf } from './json-content.ts'
 import { isAbsent, meaningOf, type TransactionField } from './known-fields.ts'
 import { isRounded, plainValue } from './plain-value.ts'
+import { isSystemType } from './system-transactions.ts'
 import { timestampLimitSeconds } from './transaction-json.ts'
 
 type Fields = Readonly<Record<string, unknown>>
@@ -61,8 +62,8 @@ export function plainForm(json: unknown, options: { readonly seenAtSeconds: numb
     // If a field occurs under two names, its standard name takes precedence.
     if (key !== field && field in fields) continue
     if (isAbsent(key, field, value)) continue
-    fields[field] = field === 'status' ? value : plainValue(field, value)
-    if (isRounded(fields[field]))
+    fields[field] = field === 'status' || field === 'chainId' ? value : plainValue(field, value)
+    if (field !== 'chainId' && isRounded(fields[field]))
       problems.push(`${field}: ${value} lost its last digits, as when a spreadsheet saves a file; export it again`)
   }
   // Some clients nest the receipt, which contains the logs.
@@ -77,6 +78,7 @@ export function plainForm(json: unknown, options: { readonly seenAtSeconds: numb
   if (fields.timestamp === undefined && isNodeAnswer(source)) fields.timestamp = Math.floor(options.seenAtSeconds)
   fields.timestamp = correctTimestamp(fields.timestamp, corrections)
   if (fields.gasPrice === undefined && fields.maxFeePerGas !== undefined) fields.gasPrice = fields.maxFeePerGas
+  if (typeof fields.type !== 'object' && isSystemType(Number(fields.type))) fields.gasPrice ??= 0
   return { kind: 'transaction', fields, corrections, problems }
 }
 

@@ -55,11 +55,20 @@ function valueAt(json: unknown, path: readonly PropertyKey[]): string {
   return text.length > 80 ? `${text.slice(0, 77)}…` : text
 }
 
-function blockOf({ number, hash, parentHash, timestamp, baseFeePerGas, transactions }: RpcBlock): ChainBlock {
+function blockOf({
+  number,
+  hash,
+  parentHash,
+  timestamp,
+  baseFeePerGas,
+  logsBloom,
+  transactions,
+}: RpcBlock): ChainBlock {
   return {
     number,
     hash,
     parentHash,
+    logsBloom,
     timestampSeconds: timestamp,
     baseFeePerGasWei: baseFeePerGas,
     transactions: transactions.map(

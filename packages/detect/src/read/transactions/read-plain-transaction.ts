@@ -51,7 +51,8 @@ export function readPlainTransaction(fields: Fields): TransactionJson | undefine
     if (!logs.every((log) => log !== undefined)) return undefined
     read.logs = logs
   }
-  const { input, status } = fields
+  const { input, status, chainId } = fields
+  if (chainId !== undefined) read.chainId = chainId
   if (status !== undefined) read.status = status
   if (input === undefined) return read
   if (typeof input !== 'string' || input.length % 2 === 1 || !data.test(input)) return undefined

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { addressSchema as address, dataSchema as data, hashSchema as hash } from './hex.ts'
+import { isSystemType } from './system-transactions.ts'
 
 const quantity = z
   .string()
@@ -22,6 +23,7 @@ const rpcTransactionFields = z.object({
   gasPrice: quantity,
   nonce: quantity,
   input: data,
+  chainId: z.unknown().optional(),
   maxFeePerGas: quantity.optional(),
   maxPriorityFeePerGas: quantity.optional(),
   accessList: accessList.optional(),
@@ -50,6 +52,13 @@ const rpcTransactionSchema = rpcTransactionFields.superRefine((transaction, cont
       })
 })
 
+/** A system transaction pays no fee and has no signer, so clients may leave out its price and its nonce. */
+function withSystemDefaults(json: unknown): unknown {
+  const fields = (json ?? {}) as Readonly<Record<string, unknown>>
+  if (typeof fields.type !== 'string' || !isSystemType(Number(fields.type))) return json
+  return { ...fields, gasPrice: fields.gasPrice ?? '0x0', nonce: fields.nonce ?? '0x0' }
+}
+
 /** The response to `eth_getBlockByNumber(height, true)`. Only the fields that the detector reads are validated. */
 export const rpcBlockSchema = z
   .object({
@@ -58,7 +67,13 @@ export const rpcBlockSchema = z
     parentHash: hash,
     timestamp: quantity,
     baseFeePerGas: quantity.optional(),
-    transactions: z.array(rpcTransactionSchema),
+    logsBloom: z
+      .string()
+      .regex(/^0x[0-9a-f]{512}$/i)
+      .transform(BigInt)
+      .optional()
+      .catch(undefined),
+    transactions: z.array(z.preprocess(withSystemDefaults, rpcTransactionSchema)),
   })
   .superRefine((block, context) => {
     for (const [index, transaction] of block.transactions.entries()) {

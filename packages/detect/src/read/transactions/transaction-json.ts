@@ -40,6 +40,7 @@ export const transactionJsonSchema = z.object({
     .readonly()
     .optional()
     .describe('Coins that contracts paid, from a call trace; without the value of the transaction and reverted calls'),
+  chainId: z.unknown().optional().describe('ID of the chain, which chooses the names and prices of tokens'),
   status: z.unknown().optional().describe('Status of the receipt: 0, "0x0", false or "reverted" if the call failed'),
 })
 
@@ -56,6 +57,7 @@ export function transactionOf(json: TransactionJson): Transaction {
     blockNumber: json.blockNumber,
     timestampSeconds: json.timestamp,
     type: json.type === undefined ? undefined : Number(json.type),
+    chainId: chainIdOf(json.chainId),
     nonce: json.nonce,
     input: json.input,
     maxFeePerGasWei: json.maxFeePerGas,
@@ -67,6 +69,12 @@ export function transactionOf(json: TransactionJson): Transaction {
     internalTransfers: json.internalTransfers,
     isFailed: isFailure(json.status) || undefined,
   }
+}
+
+/** Reads a chain ID in decimal or hex. Any other value counts as missing, because exports hold anything there. */
+export function chainIdOf(value: unknown): number | undefined {
+  const id = typeof value === 'object' || typeof value === 'boolean' ? 0 : Number(value)
+  return Number.isSafeInteger(id) && id > 0 ? id : undefined
 }
 
 /** Clients and exporters write the status of a receipt in many forms. Any other value counts as success. */

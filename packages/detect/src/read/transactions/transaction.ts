@@ -36,6 +36,7 @@ export interface Transaction {
   readonly timestampSeconds: bigint
   /** EIP-2718 type; 0 for a legacy transaction. */
   readonly type?: number | undefined
+  readonly chainId?: number | undefined
   readonly nonce?: bigint | undefined
   /** Calldata or init code, 0x and hex digits. */
   readonly input?: string | undefined
@@ -70,4 +71,5 @@ export interface Block {
 export interface ChainBlock extends Block {
   readonly hash: string
   readonly parentHash: string
+  readonly logsBloom?: bigint | undefined
 }

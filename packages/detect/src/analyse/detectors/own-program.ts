@@ -1,0 +1,109 @@
+import * as Hash from 'ox/Hash'
+import * as Hex from 'ox/Hex'
+import * as Rlp from 'ox/Rlp'
+import { isSameAddress, shortAddress } from '../history/address.ts'
+import { isTokenCall } from '../history/calls.ts'
+import type { ChainEvent } from '../history/chain-event.ts'
+import { type Change, largestOf, netOf, onlyGains, type Party, partyIn } from '../history/ledger.ts'
+import { type Evidence, harmOfUsd, lossLevels, type Surroundings, sentBefore } from './detector.ts'
+import { maxCallsOfProgram, maxSentByStranger, minTransfersOfExploit } from './profit.ts'
+import { dollarsText } from './words.ts'
+
+/** A busy sender is suspect only with a contract from one of its latest transactions. */
+const recentNonces = 8
+/** Smaller amounts are collectibles or dust. */
+const minUnitsOfLoot = 1e6
+/** With this many transfers, tokens that the sender gave are a stake of the attack rather than a price. */
+const transfersOfManipulation = 5 * minTransfersOfExploit
+
+interface Loss {
+  readonly victim: Party
+  readonly change: Change
+  readonly lossUsd?: number
+}
+
+/** Detects, without any history, that a contract which the sender created takes the money of others. */
+export function inspectOwnProgram(event: ChainEvent, { history }: Surroundings): Evidence | undefined {
+  const { sender, target, selector, movements, ledger, subject } = event
+  const { logs = [], to, nonce } = subject.transaction
+  if (target !== undefined && (isTokenCall(selector) || history.accountOf(target).calls > maxCallsOfProgram))
+    return undefined
+  // The owner of a published contract collects its income with a few transfers.
+  if (movements.length < minTransfersOfExploit && logs.some(({ address }) => address === to)) return undefined
+  const isOwn = ({ address }: Party) => isSameAddress(address, sender) || isSameAddress(address, target)
+  const losers = ledger.filter((party) => !isOwn(party) && party.changes.some(({ amount }) => amount < 0))
+  if (losers.length === 0) return undefined
+  const side = ledger.filter((party) => isOwn(party) || onlyGains(party))
+  const loss = lossOf(event, losers, side)
+  if (loss === undefined) return undefined
+  const { victim, change, lossUsd } = loss
+  const sent = sentBefore(event, history)
+  if (sent > maxSentByStranger && (lossUsd ?? 0) < lossLevels.large) return undefined
+  // Without a nonce the sender may be a bot or an exchange, which move money through their own contracts all day.
+  const isIntricateLoss = (lossUsd ?? 0) >= lossLevels.large && movements.length >= minTransfersOfExploit
+  if (nonce === undefined && target !== undefined && !isIntricateLoss) return undefined
+  if (!isCreatedBySender(event, sent)) return undefined
+  const movement = { token: change.token, amount: -change.amount }
+  const recipient = largestOf(side, (party) => (lossUsd ? party.gainedUsd : netOf(party, change.token)))?.address
+  const gain = lossUsd === undefined ? 'it got nothing in return' : `the sender's side gained ${dollarsText(lossUsd)}`
+  return {
+    actor: sender,
+    suspicion: 4,
+    harm: lossUsd === undefined || nonce === undefined ? 2 : harmOfUsd(lossUsd),
+    lossUsd,
+    roles: { victim: victim.address, thief: sender, recipient, contract: target, token: change.token },
+    movement,
+    explain: (amountText) =>
+      `${shortAddress(victim.address)} lost ${amountText(movement)} through a contract that the sender ${shortAddress(sender)} created; ${gain}.`,
+  }
+}
+
+/** Returns the largest loss behind a profit of the sender's side, or else tokens without a price that it got for nothing. */
+function lossOf(event: ChainEvent, losers: readonly Party[], side: readonly Party[]): Loss | undefined {
+  const { sender, target, ledger, movements } = event
+  const gainedUsd = side.reduce((sum, party) => sum + party.gainedUsd, 0)
+  const givenUsd = side.reduce((sum, party) => sum + party.lostUsd, 0)
+  const hasPaidTokens = partyIn(ledger, sender)?.changes.some(({ amount, usd }) => amount < 0 && usd === undefined)
+  const isProfit = gainedUsd - givenUsd >= lossLevels.theft && gainedUsd > 3 * givenUsd
+  if (isProfit && (!hasPaidTokens || movements.length >= transfersOfManipulation)) {
+    const victim = largestOf(losers, (party) => party.lostUsd - party.gainedUsd)
+    const change = largestOf(victim?.changes ?? [], ({ usd = 0 }) => -usd)
+    if (victim && change) return { victim, change, lossUsd: gainedUsd - givenUsd }
+  }
+  if (hasPaidTokens || givenUsd >= lossLevels.theft) return undefined
+  const isLoot = ({ token, amount, usd }: Change) =>
+    usd === undefined &&
+    -amount > minUnitsOfLoot &&
+    !isSameAddress(token, target) &&
+    side.some((party) => netOf(party, token) > 0) &&
+    !isNewToken(token, event)
+  for (const victim of losers) {
+    const change = victim.changes.every(({ amount }) => amount < 0) ? victim.changes.find(isLoot) : undefined
+    if (change !== undefined) return { victim, change }
+  }
+  return undefined
+}
+
+/** The constructor of a token may log its first transfers in the name of any address. */
+function isNewToken(token: Change['token'], { target, subject: { transaction } }: ChainEvent): boolean {
+  if (target !== undefined || transaction.nonce === undefined) return false
+  return token?.digits === createdDigits(transaction.from, Number(transaction.nonce))
+}
+
+/** The first hundred nonces are tried for every young sender, because not every source has the true nonce. */
+function isCreatedBySender({ subject: { transaction } }: ChainEvent, sent: number): boolean {
+  const { from, to } = transaction
+  if (to === null) return true
+  const [first, end] = sent > maxSentByStranger ? [sent - recentNonces, sent] : [0, maxSentByStranger]
+  for (let nonce = first; nonce < end && Number.isSafeInteger(nonce); nonce++)
+    if (to.endsWith(createdDigits(from, nonce))) return true
+  return false
+}
+
+/** Returns the 40 digits of the contract that an address creates with a nonce. */
+function createdDigits(from: string, nonce: number): string {
+  const digits = nonce === 0 ? '' : nonce.toString(16)
+  const fields = [from.slice(2), digits.length % 2 === 0 ? digits : `0${digits}`]
+  const encoded = Rlp.fromBytes(fields.map((field) => Buffer.from(field, 'hex')))
+  return Hex.fromBytes(Hash.keccak256(encoded)).slice(-40)
+}

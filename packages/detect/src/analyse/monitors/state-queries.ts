@@ -1,0 +1,53 @@
+import type { AskNode } from '../../read/sources/block-reader.ts'
+import type { RpcCall } from '../../read/sources/json-rpc-client.ts'
+
+/** A call without its last parameter, the block. */
+export type Query = RpcCall
+type Height = number | 'latest'
+
+/** The state that was asked for one block. Equal calls of several monitors are sent once. */
+export class StateQueries {
+  readonly #ask: AskNode
+  readonly #answers = new Map<string, { readonly data?: string | undefined; readonly problem?: string | undefined }>()
+
+  constructor(ask: AskNode) {
+    this.#ask = ask
+  }
+
+  /** Sends the queries as one batch. */
+  async send(queries: readonly (readonly [Query, Height])[]): Promise<void> {
+    const calls = new Map(queries.map(([query, at]) => [keyOf(query, at), callOf(query, at)]))
+    const answers = await this.#ask([...calls.values()])
+    for (const [index, [key, { method }]] of [...calls].entries()) {
+      const { result, failure } = answers[index] ?? {}
+      const pattern = method === 'eth_call' ? /^0x[0-9a-f]*$/i : /^0x[0-9a-f]{1,64}$/i
+      if (typeof result === 'string' && pattern.test(result)) this.#answers.set(key, { data: result })
+      else if (result !== undefined)
+        this.#answers.set(key, { problem: `the node returns no valid result of ${method}` })
+      else this.#answers.set(key, { problem: failure?.kind === 'reverted' ? undefined : failure?.message })
+    }
+  }
+
+  /** Returns why the node gave no answer. A revert is an answer. */
+  problemOf(query: Query, at: Height): string | undefined {
+    return this.#answers.get(keyOf(query, at))?.problem
+  }
+
+  dataOf(query: Query, at: Height): string | undefined {
+    return this.#answers.get(keyOf(query, at))?.data
+  }
+
+  /** Reads the first word: some tokens return more than one. */
+  numberOf(query: Query, at: Height): bigint | undefined {
+    const data = this.dataOf(query, at)
+    return data === undefined || data.length === 2 ? undefined : BigInt(data.slice(0, 66))
+  }
+}
+
+function callOf({ method, params }: Query, at: Height): RpcCall {
+  return { method, params: [...params, at === 'latest' ? at : `0x${Math.max(0, at).toString(16)}`] }
+}
+
+function keyOf(query: Query, at: Height): string {
+  return JSON.stringify(callOf(query, at))
+}

@@ -1,0 +1,54 @@
+import { expect, test } from 'vitest'
+import { hashOf, rpcBlock } from '../../testing/rpc-blocks.ts'
+import { alertsOf, coin, shop, stranger, transferLog, wallet } from '../../testing/small-chain.ts'
+import { readBlock } from '../read/transactions/read-block.ts'
+import { readTransaction } from '../read/transactions/read-transaction.ts'
+import { transactionOf } from '../read/transactions/transaction-json.ts'
+import { loadWatches } from './monitors/watches.ts'
+
+const [thief, program] = [stranger('5'), stranger('6')]
+const usdtOfBnbChain = '0x55d398326f99059ff775485246999027b3197955'
+const logs = [transferLog(usdtOfBnbChain, shop, program, 5e22), transferLog(usdtOfBnbChain, program, thief, 5e22)]
+const theft = { from: thief, to: program, input: '0x12345678', logs }
+
+test('the chain ID chooses the prices, and `assets` take precedence', () => {
+  const onBnbChain = [{ ...theft, chainId: 56 }]
+  expect(alertsOf(onBnbChain)).toMatchObject([{ severity: 'high', amounts: [{ amount: '50000', name: 'USDT' }] }])
+  expect(alertsOf([{ ...theft, chainId: 31_337 }])).toEqual([])
+  expect(alertsOf(onBnbChain, { tokens: [{ address: usdtOfBnbChain, name: 'X', decimals: 18, usd: 0 }] })).toEqual([])
+})
+
+test.each([
+  [{ chainId: '0x38' }, 56],
+  [{ chain_id: 56 }, 56],
+  [{ chainId: 'bsc' }, undefined],
+  [{ chainIds: 56 }, undefined],
+])('a message with %j has the chain ID %s', (fields, chainId) => {
+  const [json] = rpcBlock({ height: 1, parentHash: hashOf('parent') }).transactions
+  const read = readTransaction({ ...json, ...fields }, { what: 'the message', seenAtSeconds: 1 })
+  expect(read.kind === 'transaction' && transactionOf(read.transaction).chainId).toBe(chainId)
+})
+
+test('a deposit of a rollup needs no price and no nonce', () => {
+  const json = rpcBlock({ height: 1, parentHash: hashOf('parent') })
+  json.transactions = json.transactions.map((one) => ({ ...one, type: '0x7e', gasPrice: undefined, nonce: null }))
+  expect(readBlock({ json, origin: 'the block' }).transactions).toMatchObject([{ type: 0x7e, gasPriceWei: 0n }])
+})
+
+test('the bookkeeping of a rollup is no attack, but a call that a user deposits can be one', () => {
+  expect(alertsOf([{ ...theft, chainId: 56, type: 0x6a }])).toEqual([])
+  expect(alertsOf([{ ...theft, chainId: 56, type: 0x7e }])).toHaveLength(1)
+})
+
+test('the coin logs of EIP-7708 count as coins, and once', async () => {
+  const paid = (from: string, to: string, wei: number) => [transferLog(`0x${'f'.repeat(39)}e`, from, to, wei)]
+  const deposit = { from: wallet, to: shop, wei: 10n * coin, logs: paid(wallet, shop, 1e19) }
+  const drain = { from: thief, to: shop, input: '0x12345678', logs: paid(shop, thief, 9e18), after: 12 }
+  const traced = { ...drain, internalTransfers: [{ from: shop, to: thief, value: 9n * coin }] }
+  const watches = await loadWatches([{ name: 'vault', address: shop }])
+  for (const last of [drain, traced])
+    expect(alertsOf([deposit, last], { watches }).at(-1)).toMatchObject({
+      explanation: expect.stringContaining('lost 9 ETH, 90 %'),
+      amounts: [{ amount: '9', token: null }],
+    })
+})

@@ -1,0 +1,179 @@
+import { type FeatureSubject, subjectsOf } from '../features/feature-subject.ts'
+import type { ChainBlock } from '../transactions/transaction.ts'
+import { chainIdOf } from '../transactions/transaction-json.ts'
+import { withLogs, withReceipts, withTraces } from './block-effects.ts'
+import type { Attempt } from './block-retries.ts'
+import type { Coverage, Part } from './coverage.ts'
+import type { JsonRpcClient, RpcCall } from './json-rpc-client.ts'
+import { type BloomCheck, bloomCheck } from './logs-bloom.ts'
+import { incompleteBlock, type RpcAnswer } from './rpc-answer.ts'
+
+/** Returns the answer of a node to each call, in order. */
+export type AskNode = (calls: readonly RpcCall[]) => Promise<readonly RpcAnswer[]>
+
+/** The transactions of a block with what was read for them. */
+export interface ReadState {
+  readonly subjects: readonly FeatureSubject[]
+  /** Why something is missing or inexact. */
+  readonly problem?: string | undefined
+  /** Whether the node answered for a later block instead, so that it has probably deleted the state of this one. */
+  readonly isPruned?: boolean | undefined
+  /** Called once the block is not read again. */
+  readonly accept: () => void
+}
+
+/** Reads the balances and views that monitors need. */
+export interface StateReader {
+  /** The monitored contracts. */
+  readonly addresses: readonly string[]
+  /** Forgets what was read from a height on, because these blocks have left the chain. */
+  forgetFrom(height: number): void
+  read(block: ChainBlock, ask: AskNode, attempt: Attempt): Promise<ReadState>
+}
+
+interface BlockReaderOptions {
+  readonly client: JsonRpcClient
+  readonly coverage: Coverage
+  readonly monitors: StateReader | undefined
+  readonly callTraces: boolean | undefined
+  readonly onGap: (message: string) => void
+}
+
+export interface ReadBlock {
+  readonly block: ChainBlock
+  readonly subjects: readonly FeatureSubject[]
+  /** Why the monitors have not seen all of the block. */
+  readonly unread?: string | undefined
+}
+
+/** Reads the logs, traces and state of blocks, and decides whether a block is done. */
+export class BlockReader {
+  /** `null` if the node does not tell it. */
+  chainId: number | null | undefined
+  readonly #options: BlockReaderOptions
+  readonly #matchesBloom: BloomCheck
+  /** What the nodes have never offered. It is still asked for, but no block waits for it. */
+  readonly #absent = new Set<Part>()
+  #receipts = new Map<string, RpcAnswer | undefined>()
+  #wasTraced = true
+
+  constructor(options: BlockReaderOptions) {
+    this.#options = options
+    this.#matchesBloom = bloomCheck(options.monitors?.addresses ?? [])
+  }
+
+  /** Asks for the receipts of several blocks at once. Must be called before they are read. */
+  async prefetch(blocks: readonly ChainBlock[], signal: AbortSignal): Promise<void> {
+    if (blocks.length > 0 && this.chainId === undefined) {
+      const [answer] = await this.#options.client.answers([{ method: 'eth_chainId', params: [] }], signal)
+      if (answer?.failure === undefined || isUnknownMethod(answer)) this.chainId = chainIdOf(answer?.result) ?? null
+    }
+    const filled = blocks.filter(({ transactions }) => transactions.length > 0)
+    const calls = filled.map(({ hash }) => ({ method: 'eth_getBlockReceipts', params: [hash] }))
+    const answers = await this.#options.client.answers(calls, signal)
+    this.#receipts = new Map(filled.map(({ hash }, index) => [hash, answers[index]]))
+  }
+
+  /** @throws CodedError `DETECT_BLOCK_INCOMPLETE` if the block must be read again. */
+  async read(bare: ChainBlock, attempt: Attempt, signal: AbortSignal): Promise<ReadBlock> {
+    const { client, monitors, callTraces, onGap } = this.#options
+    monitors?.forgetFrom(Number(bare.number))
+    if (bare.transactions.length === 0) return { block: bare, subjects: [] }
+    const ask: AskNode = (calls) => client.answers(calls, signal)
+    const { block: logged = bare, problem, isRefused } = await this.#readLogs(bare, ask, attempt)
+    // Only monitors are worth a long delay, but a rate limit or a broken connection is known to pass.
+    const isLastForLogs = monitors === undefined && isRefused ? attempt.mayApproximate : attempt.isLast
+    if (problem !== undefined && !isLastForLogs) throw incompleteBlock(bare.number, problem)
+    const block = onChain(callTraces ? await this.#addTraces(logged, ask) : logged, this.chainId)
+    if (monitors === undefined) {
+      if (problem !== undefined) onGap(`the logs of block ${block.number} are not seen: ${problem}`)
+      return { block, subjects: subjectsOf(block) }
+    }
+    const state = await monitors.read(block, (calls) => this.#askState(block, calls, { ask, attempt }), attempt)
+    if (state.problem !== undefined && !state.isPruned && !attempt.isLast)
+      throw incompleteBlock(block.number, state.problem)
+    state.accept()
+    return { block, subjects: state.subjects, unread: problem ?? state.problem }
+  }
+
+  /** Tries the receipts of the block, and for monitors also single receipts and `eth_getLogs`. */
+  async #readLogs(
+    bare: ChainBlock,
+    ask: AskNode,
+    attempt: Attempt,
+  ): Promise<{ readonly block?: ChainBlock | undefined; readonly problem?: string; readonly isRefused?: boolean }> {
+    const { client, monitors } = this.#options
+    const answers = [this.#receipts.get(bare.hash) ?? {}]
+    let block = withReceipts(bare, answers[0]?.result, this.#matchesBloom)
+    if (block === undefined && monitors !== undefined) {
+      const calls = bare.transactions.map(({ hash }) => ({ method: 'eth_getTransactionReceipt', params: [hash] }))
+      // The first call shows whether hundreds more are of use.
+      const single = [...(await ask(calls.slice(0, 1)))]
+      if (single[0]?.result) single.push(...(await ask(calls.slice(1))))
+      answers.push(...single)
+      const receipts = single.map(({ result }) => result)
+      block = withReceipts(bare, receipts, this.#matchesBloom)
+      // This comes last because logs do not show which transactions failed.
+      if (block === undefined && (attempt.mayApproximate || answers.every(isUnknownMethod))) {
+        answers.push(...(await ask([{ method: 'eth_getLogs', params: [{ blockHash: bare.hash }] }])))
+        block = withLogs(bare, answers.at(-1)?.result, this.#matchesBloom)
+      }
+    }
+    if (this.#isAbsent('logs', answers, attempt) || block !== undefined) return { block }
+    const failure = answers.find((answer) => answer.failure)?.failure
+    return {
+      problem:
+        failure?.message ?? `${client.node} returns no receipts, or fewer logs than the bloom of the block shows`,
+      isRefused: failure?.kind !== 'request',
+    }
+  }
+
+  /** Asks for state, and in the same batch whether the node still has this block at its height. */
+  async #askState(
+    block: ChainBlock,
+    calls: readonly RpcCall[],
+    { ask, attempt }: { readonly ask: AskNode; readonly attempt: Attempt },
+  ): Promise<readonly RpcAnswer[]> {
+    if (calls.length === 0) return []
+    const header = { method: 'eth_getBlockByNumber', params: [`0x${block.number.toString(16)}`, false] }
+    const all = await ask(this.#absent.has('state') ? calls : [...calls, header])
+    const answers = all.slice(0, calls.length)
+    const { hash = block.hash } = (all[calls.length]?.result ?? {}) as { readonly hash?: unknown }
+    if (String(hash).toLowerCase() !== block.hash)
+      throw incompleteBlock(block.number, 'the chain was reorganised while it was read')
+    return this.#isAbsent('state', answers, attempt) ? answers.map(() => ({})) : answers
+  }
+
+  /** Returns whether the nodes do not offer a part at all. One refusal does not prove that. */
+  #isAbsent(part: Part, answers: readonly RpcAnswer[], { mayApproximate }: Attempt): boolean {
+    const { offered } = this.#options.coverage
+    if (answers.some(({ result }) => result)) offered.add(part)
+    if (offered.has(part)) this.#absent.delete(part)
+    else if (mayApproximate && answers.every(isUnknownMethod)) this.#absent.add(part)
+    return this.#absent.has(part)
+  }
+
+  /** Adds the coins that contracts paid. No block waits for them, because monitors see these in the balances. */
+  async #addTraces(block: ChainBlock, ask: AskNode): Promise<ChainBlock> {
+    const { client, onGap } = this.#options
+    const [answer] = await ask([{ method: 'debug_traceBlockByHash', params: [block.hash, { tracer: 'callTracer' }] }])
+    const traced = withTraces(block, answer?.result)
+    if (traced === undefined && this.#wasTraced)
+      onGap(`${client.node} returns no call traces, so coins that contracts pay are not seen`)
+    this.#wasTraced = traced !== undefined
+    return traced ?? block
+  }
+}
+
+/** Old signatures and system transactions name no chain. */
+function onChain(block: ChainBlock, chainId: number | null | undefined): ChainBlock {
+  if (!chainId) return block
+  return {
+    ...block,
+    transactions: block.transactions.map((one) => (one.chainId === chainId ? one : { ...one, chainId })),
+  }
+}
+
+function isUnknownMethod({ failure }: RpcAnswer): boolean {
+  return failure?.kind === 'method'
+}

@@ -1,0 +1,58 @@
+import { mkdir, readFile } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import { jsonIn } from '@windlass/contract/json-text'
+import { type UnreadBlocks, unreadBlocksSchema } from '@windlass/contract/stream-status'
+import { writeAtomically } from '@windlass/service/write-atomically'
+import { z } from 'zod'
+
+const maxRanges = 100
+
+const partSchema = z.enum(['logs', 'state'])
+/** What a node may offer besides blocks. */
+export type Part = z.output<typeof partSchema>
+
+const coverageSchema = z.object({
+  version: z.literal(1),
+  hosts: z.string(),
+  offered: z.array(partSchema),
+  unread: z.array(unreadBlocksSchema),
+})
+
+/**
+ * Remembers across restarts which blocks were not read completely, and what the nodes have ever offered. The latter
+ * tells a provider that fails from one that has no logs or balances at all.
+ */
+export class Coverage {
+  offered = new Set<Part>()
+  /** Oldest first. */
+  unread: readonly UnreadBlocks[] = []
+  readonly #path: string
+  readonly #hosts: string
+  #savedText = ''
+
+  constructor(path: string, urls: readonly string[]) {
+    this.#path = path
+    this.#hosts = urls.map((url) => new URL(url).host).join(' ')
+  }
+
+  /** A missing or damaged file must not stop the reading: the log names the unread blocks too. */
+  async load(): Promise<void> {
+    const stored = coverageSchema.safeParse(jsonIn(await readFile(this.#path, 'utf8').catch(() => ''))).data
+    this.unread = stored?.unread ?? []
+    this.offered = new Set(stored?.hosts === this.#hosts ? stored.offered : [])
+  }
+
+  async save(): Promise<void> {
+    const text = JSON.stringify({ version: 1, hosts: this.#hosts, offered: [...this.offered], unread: this.unread })
+    if (text === this.#savedText) return
+    await mkdir(dirname(this.#path), { recursive: true })
+    await writeAtomically({ path: this.#path, content: Buffer.from(text) })
+    this.#savedText = text
+  }
+
+  addUnread(height: number, reason: string, atMs: number): void {
+    const joined = this.unread.find(({ from, to }) => height >= from && height <= to + 1)
+    const range = { from: joined?.from ?? height, to: Math.max(height, joined?.to ?? 0), reason, atMs }
+    this.unread = [...this.unread.filter((other) => other !== joined), range].slice(-maxRanges)
+  }
+}
