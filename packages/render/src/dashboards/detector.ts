@@ -50,6 +50,15 @@ function detectionPanels({ namespace, chains, detectors }: Subjects): Panel[] {
       whenEmpty: noneSoFar,
       queries: [perMinute(['source'], detectorMetrics.sourceErrors)],
     }),
+    timeseries('Blind monitors', 'The value is 1 while the monitors do not see the chain of a node, by source.', {
+      unit: 'short',
+      whenEmpty: noneSoFar,
+      queries: [by(['source'], `max by (source) (${select(detectorMetrics.blind, inPods)})`)],
+    }),
+    timeseries('Unread blocks', 'Blocks per minute that were given up before they were read completely, by source.', {
+      whenEmpty: noneSoFar,
+      queries: [perMinute(['source'], detectorMetrics.unreadBlocks)],
+    }),
   ]
 }
 
