@@ -63,13 +63,15 @@ async function restoreNotes(target: OpenedTarget, { state }: ReleaseHealth, sign
 }
 
 function judgement(report: ReleaseHealth & { readonly target?: string }, flags: HealthFlags): CommandResult {
-  const { verbose, ignoreExternal } = flags
-  const isExcused = ignoreExternal && report.reasons.every(({ isExternal }) => isExternal)
-  return {
-    exitCode: isExcused ? exitCode.done : exitCodes[report.state],
-    data: report,
-    lines: reportLines(report, verbose),
-  }
+  return { exitCode: healthExitCode(report, flags), data: report, lines: reportLines(report, flags.verbose) }
+}
+
+export function healthExitCode(
+  { state, reasons }: ReleaseHealth,
+  { ignoreExternal }: Pick<HealthFlags, 'ignoreExternal'>,
+): CommandResult['exitCode'] {
+  const isExcused = ignoreExternal && reasons.every(({ isExternal }) => isExternal)
+  return isExcused ? exitCode.done : exitCodes[state]
 }
 
 /** The health of the release with every reason and note; `verbose` adds each part and the usage per component. */

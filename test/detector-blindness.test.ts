@@ -1,0 +1,62 @@
+import { expect, test } from 'vitest'
+import {
+  blindText,
+  type SourceStatus,
+  type StreamStatus,
+  streamStatusPath,
+} from '../packages/contract/src/stream-status.ts'
+import { unseenHealth } from '../packages/rollout/src/findings/health.ts'
+import { chainRelease } from '../packages/rollout/testing/simulated-release.ts'
+import { simulate } from '../packages/rollout/testing/simulation.ts'
+import { healthExitCode } from '../packages/windlass/src/commands/health.ts'
+
+type Change = Parameters<typeof chainRelease>[0]
+
+/** Deploys one release for each change. The application is a detector, whose monitors then go blind. */
+async function blindAfter(...changes: Change[]) {
+  const { world, deploy, health } = simulate()
+  const source: SourceStatus = { kind: 'node', name: 'provider', phase: 'reading', transactionsScored: 1 }
+  const call = world.call.bind(world)
+  world.call = (options) => {
+    if (options.request.path !== streamStatusPath) return call(options)
+    const problems = [blindText(source) ?? []].flat()
+    const status: StreamStatus = { model: null, sources: [source], transactionsScored: 1, anomalies: 0, problems }
+    return { status: 200, body: JSON.stringify(status) }
+  }
+  const gate = { kind: 'detector-scores', port: 'api', minTransactions: 1 } as const
+  for (const change of changes) {
+    const { resources, workloads } = chainRelease(change)
+    const gated = workloads.map((one) => (one.component === 'app' ? { ...one, gates: [...one.gates, gate] } : one))
+    await deploy({ resources, workloads: gated })
+  }
+  expect(await health()).toMatchObject({ state: 'healthy', release: { number: changes.length } })
+  source.blind = { sinceMs: 0, reason: 'no node answers', fromHeight: 7 }
+  return { world, health, source }
+}
+
+test('health is degraded and names the first missed block until reading resumes', async () => {
+  const { health, source } = await blindAfter({})
+  expect(await health()).toMatchObject({
+    state: 'degraded',
+    reasons: [{ reason: 'app-0: source provider: the monitors are blind from block 7 on: no node answers' }],
+  })
+  delete source.blind
+  expect(await health()).toMatchObject({ state: 'healthy', reasons: [] })
+})
+
+test.each<[string, number, Change[]]>([
+  ['changed another component', 0, [{}, { replicas: 4 }]],
+  ['changed the detector', 1, [{}, { app: { version: 2 } }]],
+  ['is the first', 1, [{}]],
+])('if the release %s, --ignore-external exits with %i for blind monitors', async (_, code, changes) => {
+  const report = await (await blindAfter(...changes)).health()
+  expect(healthExitCode(report, {})).toBe(1)
+  expect(healthExitCode(report, { ignoreExternal: true })).toBe(code)
+})
+
+test('--ignore-external hides no other problem', async () => {
+  const { world, health } = await blindAfter({}, { replicas: 4 })
+  world.breakReplica('sim/node', 2)
+  for (const report of [await health(), unseenHealth(0, 'cannot reach the release')])
+    expect(healthExitCode(report, { ignoreExternal: true })).toBe(1)
+})
