@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net'
 import { json } from 'node:stream/consumers'
 import type { RunningGeth } from '../../packages/chain/testing/geth.ts'
 
-export interface Call {
+interface Call {
   readonly id: number
   readonly method: string
   readonly params: readonly unknown[]
