@@ -32,7 +32,7 @@ import { adviceOn, type PreparedRelease, prepareRelease, recordApplied, storeRel
 import { removeStackNetwork } from './processes/container-network.ts'
 import { findContainerRuntime } from './processes/container-runtime.ts'
 import { findSigners } from './processes/stray-processes.ts'
-import { relocateHome } from './relocate-home.ts'
+import { originalOf, relocateHome } from './relocate-home.ts'
 import { removeHome } from './remove-home.ts'
 import type { AttachedCommand } from './run-program.ts'
 import { checkNeeds } from './server/check-needs.ts'
@@ -216,7 +216,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
     lock: createLeaseLock(home, Date.now),
 
     async observe({ wanted = [], compare = 'all', signal }) {
-      const observation = await observeHome(home, signal)
+      const observation = { ...(await observeHome(home, signal)), original: originalOf(home) }
       if (compare !== 'all' || wanted.length === 0) return observation
       const { fileChanges, advice: ofCode = [] } = await adviceOn(home, wanted, prepared)
       const advice = [...(await lostDataWarnings(home, wanted)), ...ofCode]

@@ -1,3 +1,4 @@
+import { unguardedVoteWarnings } from './supervisor/last-votes.ts'
 import { isAbsolute, join, resolve } from 'node:path'
 import type { Resource } from '@windlass/target/resource'
 import type { Home } from './files/home.ts'
@@ -11,10 +12,11 @@ export async function lostDataWarnings(home: Home, wanted: readonly Resource[]):
   const warnings: string[] = []
   const replicas = wanted
     .map(processSetOf)
-    .flatMap(({ replicas, container }) =>
-      replicas.map(({ name, compose }) => ({ name, mounts: compose?.mounts ?? container?.mounts ?? [] })),
+    .flatMap(({ replicas, container, lastVote }) =>
+      replicas.map(({ name, compose }) => ({ name, lastVote, mounts: compose?.mounts ?? container?.mounts ?? [] })),
     )
-  for (const { name, mounts } of replicas) {
+  for (const { name, mounts, lastVote } of replicas) {
+    if (lastVote === undefined) warnings.push(...unguardedVoteWarnings(home, name))
     const paths = [
       join(home.data, name),
       ...mounts.flatMap((mount) => (mount.kind === 'path' ? resolve(mount.source) : [])),

@@ -1,3 +1,4 @@
+import { ifReadable } from './code/file-facts.ts'
 import { existsSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { jsonIn } from '@windlass/contract/json-text'
@@ -10,7 +11,7 @@ import { giveUpClaim, readClaim } from './files/fenced-claim.ts'
 import type { Home } from './files/home.ts'
 import { type DesiredReplica, readDesiredSets, revisionOf, writeDesiredSet } from './state/desired-set.ts'
 import { keepFinishedAfterMove } from './state/finished-jobs.ts'
-import { afterMove, inMovedHome, type Move, recordFormerRoot, withTexts } from './state/moves.ts'
+import { afterMove, formerRootsOf, inMovedHome, type Move, recordFormerRoot, withTexts } from './state/moves.ts'
 import { isStateFile } from './state/state-files.ts'
 import { reclaimVolumes, recordedRoots } from './state/volumes.ts'
 
@@ -32,6 +33,12 @@ export function relocateHome(home: Home): void {
     followMove(home, { from, to: home.root })
   }
   if (formerRoots.length > 0) reclaimVolumes(home)
+}
+
+/** The home that this one was copied from, as long as that has data. */
+export function originalOf(home: Home): string | undefined {
+  const hasData = (root: string) => ifReadable(() => listFiles(join(root, 'data')).length > 0)
+  return formerRootsOf(home).find((root) => hasData(root) && !isSameDirectory(root, home.root))
 }
 
 /** Whether two paths lead to the same directory, for example through a symbolic link. */

@@ -14,6 +14,8 @@ export interface Observation {
   readonly hidden?: readonly string[] | undefined
   /** The requested resources that applying would change; omitted if the target cannot tell. */
   readonly differences?: readonly ResourceDifference[]
+  /** The state directory that this one is a copy of, if that still exists. */
+  readonly original?: string | undefined
   /** Id of a requested quota that has no room for new replicas while the present ones still run. */
   readonly tightQuota?: string | undefined
   /** By the id of a requested resource: the files of its program that applying it would change. */

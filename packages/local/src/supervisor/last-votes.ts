@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { deleteOwn } from '@windlass/contract/own-files'
 import { z } from 'zod'
@@ -41,15 +41,26 @@ export async function whyVoteIsLost(home: Home, { name, launch, care }: DesiredR
   ].join(' ')
 }
 
-/** A wrong path would protect nothing, so the replicas whose file was never seen are named. */
+/** A wrong path would protect nothing, so the replicas whose file is missing or was never seen are named. */
 export function unseenVoteNotes(home: Home): string[] {
   return readDesiredSets(home)
     .flatMap(({ replicas }) => replicas)
     .flatMap(({ name, launch, care: { lastVote } }) =>
-      lastVote === undefined || readDocument(recordOf(home, name), voteSchema)
+      lastVote === undefined ||
+      (readDocument(recordOf(home, name), voteSchema) && (launch.container || existsSync(pathOf(launch, lastVote))))
         ? []
         : `No vote of ${name} has been seen in ${pathOf(launch, lastVote)}: check \`lastVote\`.`,
     )
+}
+
+/** Warns of a release without `lastVote` for a replica whose votes have been guarded. */
+export function unguardedVoteWarnings(home: Home, replica: string): string[] {
+  const highest = readDocument(recordOf(home, replica), voteSchema)
+  if (!highest?.height) return []
+  const remedy = `Set it again, or delete ${recordOf(home, replica)} if the node no longer signs.`
+  return [
+    `${replica} has voted at ${inWords(highest)}. Without \`lastVote\`, it can start with an older vote and sign twice. ${remedy}`,
+  ]
 }
 
 export function forgetVote(home: Home, replica: string): void {

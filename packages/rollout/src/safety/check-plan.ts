@@ -51,7 +51,13 @@ export function checkPlan<Plan extends RunnablePlan & Partial<Pick<Checked, 'obs
   return {
     ...plan,
     operations,
-    warnings: [...plan.warnings, ...situation.warnings, ...sentencesOf(warned), ...deletedVotes(plan, situation)],
+    warnings: [
+      ...plan.warnings,
+      ...situation.warnings,
+      ...sentencesOf(warned),
+      ...deletedVotes(plan, situation),
+      ...unguardedHistories(effects, situation),
+    ],
     obstacles: [...refusals, ...(plan.obstacles ?? [])],
     refusals,
     leftBehind: sentencesOf(warned.filter(({ kind }) => kind === 'data-left')),
@@ -62,6 +68,17 @@ export function checkPlan<Plan extends RunnablePlan & Partial<Pick<Checked, 'obs
 function warningOf(risk: Risk, situation: Situation): string {
   const { why, hint } = riskInWords(risk, situation)
   return risk.isWarning ? `${why.replace(/^the/, 'The')}. ${hint}`.trim() : `You have accepted that ${why}.`
+}
+
+/** A validator that an earlier Windlass has deployed lacks the limit, and adding one would restart it. */
+function unguardedHistories(effects: PlanEffects, { wanted }: Situation): readonly string[] {
+  return wanted
+    .filter((one) => one.signs === 'yes' && one.slashingHistory?.isRemote === false && effects.starts(one))
+    .filter(({ newHistoryUntilMs }) => newHistoryUntilMs === undefined)
+    .map(
+      ({ name }) =>
+        `${name} could restart without its slashing history if its volume is lost. Set \`newHistoryUntil\` to a past time.`,
+    )
 }
 
 function deletedVotes({ operations }: RunnablePlan, { signers }: Situation): readonly string[] {

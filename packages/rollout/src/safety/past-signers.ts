@@ -4,6 +4,7 @@ import type { PastSigner } from '../plan/signer-record.ts'
 import {
   dataExcept,
   haveOtherKeys,
+  hidesKey,
   isFilled,
   isVacant,
   keySources,
@@ -26,7 +27,11 @@ export function asPastSigner(situation: Pick<Situation, 'data' | 'signers'>, hol
 /** The places of a holder in which its votes were seen, and that are empty or gone now. */
 export function vanishedData(situation: Situation, holder: Holder): readonly Claim[] {
   const { filled } = asPastSigner(situation, holder)
-  return sharedClaims(holder.data, filled).filter((claim) => isVacant(situation, claim))
+  const vacant = sharedClaims(holder.data, filled).filter((claim) => isVacant(situation, claim))
+  // A supervisor also knows anonymous volumes, and data that was written since the last command.
+  const reported = replicasOf(situation, holder).flatMap(({ lostData = [] }) => lostData)
+  const isMoved = (name: string) => wasMoved(situation, [{ kind: 'path', name }], holder.data)
+  return vacant.length > 0 ? vacant : reported.filter((name) => !isMoved(name)).map((name) => ({ kind: 'path', name }))
 }
 
 /** The signers that last ran with a key that `holder` may get, and whose votes it would lack. */
@@ -41,6 +46,11 @@ export function signersWithLaterVotes(situation: Situation, holder: Holder): rea
   )
 }
 
+/** Whether the only sign that `holder` has the key of a past signer is that it came after it, with other secrets. */
+export function isMereSuccessor(signer: PastSigner, holder: Holder): boolean {
+  return !linksOf(holder).some((isLinked) => isLinked(signer)) && !hidesKey(signer) && !hidesKey(holder)
+}
+
 /** Each way in which a past signer can turn out to have had the key of `holder`. */
 function linksOf(holder: Holder): readonly ((signer: PastSigner) => boolean)[] {
   const byKey = holder.keys.map((key) => (signer: PastSigner) => signer.keys.includes(key))
@@ -53,12 +63,11 @@ function linksOf(holder: Holder): readonly ((signer: PastSigner) => boolean)[] {
   ]
 }
 
-/** Whether a signer has left its votes behind, and nothing shows that the new `holder` has another key. */
+/** Whether a signer has left its votes behind, while `holder` is new. */
 function mayBeRenamed({ wanted, signers }: Situation, signer: PastSigner, holder: Holder): boolean {
   if (holder.slashingHistory || signer.slashingHistory || signers.some(({ id }) => id === holder.id)) return false
   const accounted = [...wanted.flatMap(({ data }) => data), ...signers.flatMap(({ supersedes }) => supersedes)]
-  const hidesKey = (one: Holder) => claimsExcept(keySources(one), one.data).length === 0
-  return sharedClaims(signer.data, accounted).length === 0 && (hidesKey(signer) || hidesKey(holder))
+  return sharedClaims(signer.data, accounted).length === 0
 }
 
 /** Two signers that are meant to run at the same time are judged by the rule that a key runs in one place. */

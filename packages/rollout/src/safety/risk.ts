@@ -1,5 +1,5 @@
 import { maySign } from '@windlass/contract/signing'
-import { type Claim, claimsInWords, type Holder } from '@windlass/target/claim'
+import { type Claim, claimsExcept, claimsInWords, type Holder } from '@windlass/target/claim'
 import type { Obstacle } from '../plan/plan.ts'
 import type { PastSigner } from '../plan/signer-record.ts'
 import { replicasOf, type Situation } from './situation.ts'
@@ -11,7 +11,9 @@ export type Risk = {
   /** Whether the description accepts it, as `newHistoryUntil` does. */
   readonly isAccepted?: boolean
 } & (
-  | { readonly kind: 'lost-machine' | 'overlap' | 'older-votes' | 'removed-key' }
+  | { readonly kind: 'lost-machine' | 'overlap' | 'older-votes' | 'removed-key' | 'more-replicas' }
+  | { readonly kind: 'same-program'; readonly other: Holder }
+  | { readonly kind: 'copied-state'; readonly original: string }
   | { readonly kind: 'still-running'; readonly other: Holder; readonly because: string }
   | { readonly kind: 'shared-key' | 'data-left'; readonly other: Holder; readonly claims: readonly Claim[] }
   | { readonly kind: 'foreign-signer'; readonly stranger: string; readonly key: string }
@@ -21,7 +23,7 @@ export type Risk = {
 
 type Words = Omit<Obstacle, 'resource'>
 
-const consent = 'pass --accept-double-signing to `deploy` or `rollback`'
+const consent = 'pass --accept-double-signing to `deploy`, `rollback` or `start`'
 const keepVotes = `Keep its volumes and its name; a component of the stack file is renamed with \`formerName\`. If it holds no key, set \`signs: false\`. If it has another key, or you have stopped the signer and copied its last vote, ${consent}.`
 const moveKeys =
   'Stop that validator with `signing: false` in a release of its own, then pass its exported history as `slashingHistory`.'
@@ -43,6 +45,24 @@ export function riskInWords(risk: Risk, situation: Situation): Words {
         code: 'WINDLASS_KEY_SIGNS',
         why: `${risk.stranger} signs with ${risk.key}, a key of ${name}`,
         hint: moveKeys,
+      }
+    case 'more-replicas':
+      return {
+        code: 'WINDLASS_KEY_SIGNS',
+        why: `${name} signs, and its new replicas get the same secrets and mounts`,
+        hint: `Make sure that each replica has a key of its own${risk.isWarning ? '' : `, then ${consent}`}.`,
+      }
+    case 'same-program':
+      return {
+        code: 'WINDLASS_KEY_SIGNS',
+        why: `${name} runs the same command with the same variables as ${risk.other.name}, so it may find the same key`,
+        hint: `If it holds no key, set \`signs: false\`. If it has another key, ${consent}.`,
+      }
+    case 'copied-state':
+      return {
+        code: 'WINDLASS_KEY_SIGNS',
+        why: `${name} may also sign in ${risk.original}, of which this state directory is a copy`,
+        hint: `Use the original. To move the project, run \`windlass down\` there and move its folder. If the keys differ, ${consent}.`,
       }
     case 'lost-machine':
       return {
@@ -72,8 +92,8 @@ export function riskInWords(risk: Risk, situation: Situation): Words {
       if (slashingHistory && risk.other.slashingHistory) return historyStays(risk.holder, risk.other, situation)
       return {
         code: 'WINDLASS_HISTORY_STAYS',
-        why: `${name} may get the key of ${risk.other.name}, but not its last vote, which is in ${claimsInWords(risk.other.data)}`,
-        hint: keepVotes,
+        why: `${name} ${name === risk.other.name ? 'keeps its key' : `may get the key of ${risk.other.name}`}, but not its last vote, which is in ${claimsInWords(claimsExcept(risk.other.data, risk.holder.data))}`,
+        hint: risk.isWarning ? 'Make sure that its key is another one.' : keepVotes,
       }
     case 'data-left': {
       const left = `the data of ${risk.other.name} is not copied, and stays in ${claimsInWords(risk.claims)}`

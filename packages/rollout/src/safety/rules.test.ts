@@ -34,6 +34,13 @@ test('a signer of an earlier Windlass gets no empty volume, also with --force-co
   expect(plan.warnings.join()).not.toContain('sign')
 })
 
+test('a new signer with another secret is warned of the votes that an earlier one has left', async () => {
+  const { deploy } = await running(signer)
+  await deploy([])
+  const { plan } = await deploy([{ name: 'val', key: 'key2', volume: 'empty' }])
+  expect(plan.warnings.join()).toContain('val may get the key of node')
+})
+
 test('other data that stays behind is named, and a stateless service is renamed without an outage', async () => {
   const { deploy } = await running({ name: 'db', volume: 'rows' }, { name: 'api', secret: 'token' })
   const { plan } = await deploy([

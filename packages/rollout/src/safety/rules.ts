@@ -1,12 +1,13 @@
 import { maySign } from '@windlass/contract/signing'
 import { type Holder, sharedClaims } from '@windlass/target/claim'
-import { cannotHaveVoted, signersWithLaterVotes, vanishedData } from './past-signers.ts'
+import { cannotHaveVoted, isMereSuccessor, signersWithLaterVotes, vanishedData } from './past-signers.ts'
 import type { PlanEffects } from './plan-effects.ts'
 import type { Risk } from './risk.ts'
 import {
   dataExcept,
   dataOf,
   haveOtherKeys,
+  hidesKey,
   isFilled,
   mayHaveVoted,
   replicasOf,
@@ -29,7 +30,7 @@ export const rules: Record<string, Rule> = {
         yield { kind: 'still-running', holder, other: handover.from, because: handover.because }
   },
 
-  /** No two workloads get the same key, in this stack or in another one. */
+  /** No key goes to a second workload or a further replica, in this stack, in another one, or in a copy of it. */
   *keyRunsOnce(holder, plan, situation) {
     for (const other of situation.wanted) {
       const claims = other.id === holder.id || other.isJob || holder.isJob ? [] : sharedKeys(holder, other)
@@ -43,6 +44,17 @@ export const rules: Record<string, Rule> = {
       const key = holder.keys.find((own) => keys.includes(own))
       if (key !== undefined) yield { kind: 'foreign-signer', holder, stranger: name, key }
     }
+    if (!mayHaveVoted(holder)) return
+    const before = [...situation.absent, ...situation.present].findLast(({ id }) => id === holder.id)
+    if (holder.signs === 'yes' && plan.starts(holder) && holder.replicas > (before?.replicas || holder.replicas))
+      yield { kind: 'more-replicas', holder, isWarning: holder.isChain }
+    const isTwin = ({ id, signs, program }: Holder) =>
+      id !== holder.id && signs === 'yes' && program !== undefined && program === holder.program
+    const twin = !before && hidesKey(holder) && holder.keys.length === 0 && situation.wanted.find(isTwin)
+    if (twin) yield { kind: 'same-program', holder, other: twin, isWarning: replicasOf(situation, twin).length === 0 }
+    const { original } = situation.observation
+    const serves = replicasOf(situation, holder).some(({ readiness }) => readiness.state === 'ready')
+    if (original !== undefined && before) yield { kind: 'copied-state', holder, original, isWarning: serves }
   },
 
   /** The replica of a signer is replaced only after it has ended, which a lost machine or a Deployment does not ensure. */
@@ -62,7 +74,8 @@ export const rules: Record<string, Rule> = {
     const isAccepted = situation.observation.atMs < (holder.newHistoryUntilMs ?? 0)
     const claims = mayHaveVoted(holder) && !holder.slashingHistory?.isRemote ? vanishedData(situation, holder) : []
     if (claims.length > 0) yield { kind: 'lost-votes', holder, claims, isAccepted }
-    for (const other of signersWithLaterVotes(situation, holder)) yield { kind: 'votes-elsewhere', holder, other }
+    for (const other of signersWithLaterVotes(situation, holder))
+      yield { kind: 'votes-elsewhere', holder, other, isWarning: isMereSuccessor(other, holder) }
   },
 
   /** A release that exchanges data for other data is refused if a signer takes part, and otherwise names what stays behind. */

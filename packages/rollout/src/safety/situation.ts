@@ -97,3 +97,8 @@ export function wasMoved(situation: Situation, from: readonly Claim[], to: reado
   const left = from.filter((claim) => claim.kind === 'path' && stateOf(situation, claim) === 'missing')
   return left.length === from.length && arrived.length > 0
 }
+
+/** Whether a holder gets no secret or mount that could stand for its key. */
+export function hidesKey(holder: Holder): boolean {
+  return claimsExcept(keySources(holder), holder.data).length === 0
+}

@@ -40,12 +40,18 @@ export const holderSchema = z.object({
   inputs: z.array(claimSchema),
   /** The versions of its Secrets whose values the target keeps for a rollback. */
   storedSecrets: z.array(z.string()),
+  /** A digest of the command and the variables of an own program, which may find its key without a secret or mount. */
+  program: z.string().optional(),
   /** The places that it writes to. */
   data: z.array(claimSchema),
   /** Every program on one machine gets a data directory. If this is false, that counts only once it has files. */
   declaresData: z.boolean(),
   /** Ports and names of one machine. */
   addresses: z.array(claimSchema),
+  /** The number of replicas that get the same secrets and mounts. */
+  replicas: z.int(),
+  /** Whether they are nodes of a chain, which usually choose their keys by their numbers. */
+  isChain: z.boolean(),
   /** The time that a replica may take to stop. */
   drainMs: z.number(),
   isJob: z.boolean(),
@@ -111,5 +117,5 @@ export function pathClaims(path: string): Claim[] {
 /** The part of a holder that the body of a resource shows. `part` is its name under `signs` and `chains`. */
 export type BodyClaims = Pick<
   Holder,
-  'id' | 'name' | 'inputs' | 'data' | 'addresses' | 'drainMs' | 'isJob' | 'overlapsOn' | 'outlivesRelease'
+  'id' | 'name' | 'inputs' | 'data' | 'addresses' | 'replicas' | 'drainMs' | 'isJob' | 'overlapsOn' | 'outlivesRelease'
 > & { readonly part?: string | undefined }

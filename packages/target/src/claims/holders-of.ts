@@ -16,6 +16,9 @@ interface StoredComponent extends SigningFields, DataFields {
   readonly signers?: SecretSource
   readonly keys?: SecretSource
   readonly containers?: readonly { readonly service: string }[]
+  readonly run?: readonly string[]
+  readonly args?: readonly string[]
+  readonly directory?: string
   readonly client?: string
   readonly publicKeys?: readonly string[]
   readonly remoteSigner?: string
@@ -43,7 +46,7 @@ export function holdersOf({ rendered, description }: DescribedRelease): readonly
     const tellsPower = gates.some((gate) => gate.kind === 'chain' && gate.custom?.requests.power !== undefined)
     return bodyClaims(resource, components).map(({ part, ...claims }): Holder => {
       const component = ownerOf(resource, part, components)
-      const { kind, facts, publicKeys = [], newHistoryUntil } = component
+      const { kind, facts, publicKeys = [], newHistoryUntil, run, args, env, directory } = component
       const signs = signingOf(component, part)
       return {
         ...claims,
@@ -54,7 +57,9 @@ export function holdersOf({ rendered, description }: DescribedRelease): readonly
         keys: [...publicKeys],
         inputs: [...describedSecrets(component), ...claims.inputs],
         storedSecrets: storedSecrets(rendered, claims),
+        program: run && digestOf({ run, args, env, directory }),
         declaresData: keepsData(component) || maySign(signs),
+        isChain: gates.some((gate) => gate.kind === 'chain'),
         mayHavePower: tellsPower,
         keepsVotes: kind !== 'chain' || facts !== undefined,
         newHistoryUntilMs: newHistoryUntil === undefined ? undefined : Date.parse(newHistoryUntil),

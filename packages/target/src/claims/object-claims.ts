@@ -54,6 +54,7 @@ export function objectClaims({ id, body, component }: Resource, isAdopted: boole
       inputs: [...containers.flatMap(secretsInVariables), ...mounts.flatMap(({ claims }) => claims)],
       data: [...templateClaims(name, spec), ...mounts.flatMap(({ claims, isWritten }) => (isWritten ? claims : []))],
       addresses: [],
+      replicas: spec.replicas ?? 1,
       drainMs: (pod.terminationGracePeriodSeconds ?? 30) * 1_000,
       isJob: false,
       overlapsOn: overlapsOf(kind, spec),

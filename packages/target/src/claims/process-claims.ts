@@ -21,6 +21,7 @@ export function processClaims({ id, component }: Resource, set: ProcessSet): rea
       // The image of a compose service may declare a volume, which is on record in the data directory.
       data: compose && written.length > 0 ? written : [...replicas.map(dataDirectory), ...written],
       addresses: replicas.flatMap(addressesOf),
+      replicas: replicas.length,
       drainMs: compose?.stopGraceMs ?? set.stopGraceMs,
       isJob: compose ? compose.kind === 'job' : set.restart.policy === 'on-failure',
       // The supervisor starts a replica only after its predecessor has ended.

@@ -12,6 +12,7 @@ interface StopFlags extends RunningFlags {
   readonly component: string
   readonly dryRun: boolean
   readonly acceptQuorumLoss?: boolean
+  readonly acceptDoubleSigning?: boolean
 }
 
 /** Stops a component or a replica until `start`. */
@@ -38,6 +39,7 @@ async function stopOrStart(command: keyof typeof commands, options: StopFlags, c
   const result = await runAction(procedure, {
     what: `${command} ${name}`,
     isDryRun,
+    acceptDoubleSigning: options.acceptDoubleSigning,
     plan(facts) {
       const { observation, signal } = facts
       const chosen = replicaSelection(name, observation.resources)

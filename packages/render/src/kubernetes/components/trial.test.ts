@@ -47,6 +47,14 @@ describe('a service whose new versions are tried first', () => {
     expect(tried.filter(({ id }) => id.includes('/NetworkPolicy/'))).toHaveLength(2)
   })
 
+  it('gets no route without a password on an ingress that has one', () => {
+    const open = components({ strategy: 'canary' })
+    const entry = { ...Object(open['entry']), basicAuth: { from: 'env', variable: 'USERS' } }
+    const guarded = renderKubernetes({ stack: stackOf({ ...open, entry }) })
+    expect(JSON.stringify(resources)).toContain('windlass-probe')
+    expect(JSON.stringify(guarded.resources)).not.toContain('windlass-probe')
+  })
+
   it('has a route for each step, with rules for testers', () => {
     const trial = workloads.find(({ component }) => component === 'api')?.trial
     const rules = trial?.steps.map(({ route }) => (route.body as IHTTPRoute).spec?.rules ?? []) ?? []

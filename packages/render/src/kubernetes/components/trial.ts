@@ -78,7 +78,9 @@ function withTrial(tried: Tried, rendered: Rendered): Rendered {
     host: tried.ingress.host.replace('*', 'probe'),
     path: `/.windlass-probe/${digest.slice(0, 8)}`,
   }
-  const added = [...copies, ...dividers(tried, digest), probeRoute(tried, probe.path)].map((body): Resource => {
+  // The probe has no password, and a route without one would open a protected service.
+  const probing = tried.ingress.basicAuth === undefined ? [probeRoute(tried, probe.path)] : []
+  const added = [...copies, ...dividers(tried, digest), ...probing].map((body): Resource => {
     const owner = { component, phase: tried.component.phase, needs: [], trialOf: workload.resource }
     return { id: resourceId(body), ...owner, digest: digestOf(body), body }
   })
