@@ -110,6 +110,18 @@ function sharedKeyFindings({ component, spec, facts }: ObservedChain, suspects: 
   return words ? [{ cause: 'key-shared', state: 'unhealthy', component, replica: node.name, facts: words }] : []
 }
 
+/** Nodes that vote with the key of a node of another component. */
+export function keysSharedBetween(chains: readonly ObservedChain[]): readonly Finding[] {
+  return chains.flatMap(({ component, spec, facts }, index) => {
+    const earlier = chains.slice(0, index).filter((other) => other.spec.custom?.signs !== false)
+    const others = earlier.flatMap((other) => answeringNodes(other.facts))
+    return answeringNodes(facts).flatMap((node): readonly Finding[] => {
+      const words = whySharingKey(node, others, spec)
+      return words ? [{ cause: 'key-shared', state: 'unhealthy', component, replica: node.name, facts: words }] : []
+    })
+  })
+}
+
 const tooOld = 'Its version is too old. Update it before that time, or the node leaves the chain.'
 
 /** Blocks that are not final on a healthy network are those of two to three epochs of 32 slots. */

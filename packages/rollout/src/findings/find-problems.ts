@@ -1,6 +1,6 @@
 import { serves } from '../plan/replica-state.ts'
 import { brokenOffRelease, expectedRelease } from '../releases/history.ts'
-import { nodeFindings, stallFindings } from './chain-findings.ts'
+import { keysSharedBetween, nodeFindings, stallFindings } from './chain-findings.ts'
 import type { Finding } from './finding.ts'
 import { endpointFindings } from './network-findings.ts'
 import { briefly } from './paragraph.ts'
@@ -22,6 +22,7 @@ export function findProblems(snapshot: ReleaseSnapshot): readonly Finding[] {
     ...releaseFindings(snapshot),
     ...(observation ? resourceFindings({ rendered, observation, isUnfinished, keepsFormer }) : []),
     ...chains.flatMap((chain) => [...stallFindings(chain), ...nodeFindings(chain)]),
+    ...keysSharedBetween(chains),
     ...(endpoints ? endpointFindings(endpoints) : []),
     ...detectors,
     ...(snapshot.duties ?? []),

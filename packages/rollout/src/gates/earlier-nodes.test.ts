@@ -5,7 +5,7 @@ import { SimulatedClock } from '../../testing/simulated-clock.ts'
 import { chainGate } from '../../testing/simulated-release.ts'
 import { SimulatedTarget } from '../../testing/simulated-target.ts'
 import { SimulatedWorld } from '../../testing/simulated-world.ts'
-import { nodeFindings, stallFindings } from '../findings/chain-findings.ts'
+import { keysSharedBetween, nodeFindings, stallFindings } from '../findings/chain-findings.ts'
 import type { AnsweringNode } from './chain-facts.ts'
 import { whyOtherHistory, whyOtherKey } from './earlier-nodes.ts'
 import { lackOfPower } from './voting-power.ts'
@@ -54,6 +54,14 @@ it.each([
   const chain = { target, clock, signal: new AbortController().signal, component: 'node', spec }
   const earlier = new Map([[0, { hashes: { 1: 'first', 500: 'not fetched yet' } }]])
   expect(await whyOtherHistory(node(0, 'a'), earlier, chain)).toEqual(reason)
+})
+
+it('reports a key that the nodes of two components share', () => {
+  const spare = (id: string) => ({ ...chainOf({ ...node(0, id), name: 'spare-0' }), component: 'spare' })
+  expect(keysSharedBetween([chainOf(node(0, 'a')), spare('a')])).toMatchObject([
+    { cause: 'key-shared', replica: 'spare-0' },
+  ])
+  expect(keysSharedBetween([chainOf(node(0, 'a')), spare('b')])).toEqual([])
 })
 
 it('reports a shared key unless a remote signer has it, and counts its power once', () => {

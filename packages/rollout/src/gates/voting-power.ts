@@ -24,7 +24,7 @@ export function whySharingKey(
   spec: ChainGateSpec,
 ): string | undefined {
   const { id, power } = node.status.custom ?? {}
-  const twin = nodes.find((other) => other.ordinal !== node.ordinal && other.status.custom?.id === id)
+  const twin = nodes.find((other) => other.name !== node.name && other.status.custom?.id === id)
   if (id === undefined || !power || twin === undefined || spec.custom?.signs === false) return undefined
   return `${node.name} has the validator key of ${twin.name} (${id}), so they can sign twice. Stop one of them now; if they share a remote signer, set \`signs: false\``
 }

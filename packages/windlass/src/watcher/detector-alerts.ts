@@ -42,13 +42,19 @@ export function detectorAlerts(watching: Watching, source: Source): Duty {
       watch.setFound(name, [], typeof read === 'string' ? [`not seen: the ${name}: ${read}`] : [])
       if (typeof read === 'string') return
       const fromMs = Math.max(state.sinceMs, clock.nowMs() - oldestMs)
-      const fresh = read.filter(({ hash, timestamp }) => timestamp * 1_000 >= fromMs && !state.alerts.includes(hash))
+      const isSent = (alert: Alert) => state.alerts.includes(alert.hash) || state.alerts.includes(keyOf(alert))
+      const fresh = read.filter((alert) => alert.timestamp * 1_000 >= fromMs && !isSent(alert))
       const [first, ...others] = fresh
       if (first === undefined) return
-      state.alerts = [...state.alerts, ...fresh.map(({ hash }) => hash)].slice(-rememberedAlerts)
+      state.alerts = [...state.alerts, ...fresh.map(keyOf)].slice(-rememberedAlerts)
       watch.announce(messageOf(source.component, first, others))
     },
   }
+}
+
+/** A reorganisation can change the severity of an alert, which is then sent again. A bare hash stands for every severity. */
+function keyOf({ hash, severity }: Alert): string {
+  return severity === 'critical' ? hash : `${hash} ${severity}`
 }
 
 /** The latest alerts, the most severe first, or why they cannot be read. */
