@@ -14,6 +14,8 @@ export interface SimulatedBody {
   readonly startsApartMs?: number
   /** `crash`: fails for good instead of becoming ready; `stuck`: never becomes ready. */
   readonly behaviour: 'good' | 'crash' | 'stuck'
+  /** A Deployment starts the successor of a replica that runs before that has ended. */
+  readonly kind?: string
   /** Time that its replicas take to end when it is removed. */
   readonly stopsAfterMs?: number
   /** Whether each replica has a volume with snapshots and copies. */

@@ -37,7 +37,7 @@ export class SimulatedOperator {
 
   /** Returns the promises that were broken. */
   async play(steps: number): Promise<readonly string[]> {
-    await this.#deploy([this.#program('a', 'key1'), this.#program('b', this.#pick(['key2', undefined]))])
+    await this.#deploy([this.#program('c', 'key1'), this.#program('b', this.#pick(['key2', undefined]))])
     this.#isLucky = false
     for (let step = 0; step < steps && this.#auditor.violations.length === 0; step++) {
       await (this.#chance(45) ? this.#change() : this.#pick(this.#otherSteps)())
@@ -77,7 +77,7 @@ export class SimulatedOperator {
     if (one === undefined) return [this.#program(name, key)]
     const behaviour = this.#pick(['good', 'good', 'good', 'crash', 'stuck'] as const)
     const next: Program = { ...one, behaviour, version: this.log.length }
-    const inPlace = [[next], [], [{ ...next, key }], [{ ...next, volume: volumeOf(this.#pick(names)) }]]
+    const inPlace = [[next], [], [{ ...next, key, described: {} }], [{ ...next, volume: volumeOf(this.#pick(names)) }]]
     const withNewName = [
       [{ ...next, name }],
       [{ ...next, name }],
@@ -85,7 +85,7 @@ export class SimulatedOperator {
       [one, this.#program(name, key)],
       [one, { ...next, name }],
       [
-        { ...one, key: undefined, volume: undefined },
+        { ...one, key: undefined, volume: undefined, described: { signs: false } },
         { ...next, name },
       ],
     ]
@@ -94,15 +94,19 @@ export class SimulatedOperator {
 
   #program(name: string, key: string | undefined): Program {
     const stopsAfterMs = this.#pick([100, 100, 85_000, 400_000])
-    return { name, key, volume: volumeOf(name), stopsAfterMs, replicas: this.#pick([1, 1, 2]) }
+    return { name, key, volume: volumeOf(name), stopsAfterMs, replicas: this.#pick([1, 2]) }
   }
 
   async #deploy(file: readonly Program[], options: RollOutOptions = {}): Promise<string> {
+    // A workload keeps its kind, so the kind goes with the name.
+    const stack = signingStack(
+      file.map((one) => (one.name === 'b' ? { ...one, kind: 'Deployment', replicas: 1 } : one)),
+    )
     const words = file.map(({ name, key, secret = key, volume, behaviour }) =>
       [name, secret, volume, behaviour].join(' '),
     )
     const end = await this.#run(`deploy [${words.join('; ')}] ${JSON.stringify(options)}`, (context) =>
-      rollOut(context, { ...signingStack(file), intent: { kind: 'deploy' } }, options),
+      rollOut(context, { ...stack, intent: { kind: 'deploy' } }, options),
     )
     if (['deployed', 'applied', 'killed'].includes(end) && file.every(({ secret }) => !secret)) this.#file = file
     return end

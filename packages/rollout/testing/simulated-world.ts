@@ -46,6 +46,8 @@ export class SimulatedWorld {
   readonly #cutOff = new Map<string, readonly SimulatedReplica[]>()
   /** Replicas that the target has given up, and that still run on such a machine. */
   #givenUp: readonly SimulatedReplica[] = []
+  /** Replicas that still run at the moment when their successors start. */
+  #overlapping: readonly SimulatedReplica[] = []
 
   constructor(clock: SimulatedClock) {
     this.clock = clock
@@ -181,7 +183,11 @@ export class SimulatedWorld {
   /** Every process that runs, whether the target knows of it or not. */
   processes(): readonly SimulatedReplica[] {
     const draining = [...this.#draining].filter(([id]) => this.drainsForMs(id) > 0)
-    return [...[...this.#sets, ...draining].flatMap(([, { replicas }]) => replicas), ...this.#givenUp]
+    return [
+      ...[...this.#sets, ...draining].flatMap(([, { replicas }]) => replicas),
+      ...this.#givenUp,
+      ...this.#overlapping,
+    ]
   }
 
   cutOff(id: string): void {
@@ -222,8 +228,15 @@ export class SimulatedWorld {
   #set(id: string, set: SimulatedSet): void {
     this.#draining.delete(id)
     const replicas = set.replicas.filter(({ ordinal }) => !this.#stopped.get(id)?.includes(ordinal))
-    this.#sets.set(id, { ...set, replicas: this.#cutOff.get(id) ?? replicas })
+    const next = this.#cutOff.get(id) ?? replicas
+    const overlaps = ({ ordinal, body, startedAtMs }: SimulatedReplica) =>
+      body.kind === 'Deployment' &&
+      body.behaviour !== 'crash' &&
+      next.some((successor) => successor.ordinal === ordinal && successor.startedAtMs > startedAtMs)
+    this.#overlapping = this.#sets.get(id)?.replicas.filter(overlaps) ?? []
+    this.#sets.set(id, { ...set, replicas: next })
     this.changes.emit('change')
+    this.#overlapping = []
   }
 
   #observeReplica(replica: SimulatedReplica): ObservedReplica {
