@@ -67,6 +67,7 @@ async function setUp(running: AsyncDisposableStack) {
   writeFileSync(secretFile, 'only for this test')
   return {
     geth,
+    token,
     providers,
     messages,
     create,
@@ -221,6 +222,29 @@ describe.runIf(hasGeth)(`monitors behind a faulty provider${needsGeth}`, () => {
     expect(await detector.source()).not.toHaveProperty('blind')
     expect((await detector.status()).problems).toEqual([expect.stringContaining(`block ${height} could not be read`)])
     expect(await detector.text('/api/metrics')).toContain('detector_unread_blocks_total{source="node"} 1')
+  })
+
+  test('an answer that contradicts the block hides no loss of a known token', async () => {
+    await using running = new AsyncDisposableStack()
+    const chain = await setUp(running)
+    const wrongAnswers = {
+      nothing: failing(/eth_call/, Infinity, () => ({ result: '0x' })),
+      later: failing(/eth_call/, Infinity, () => ({ result: toHex(held - taken, { size: 32 }) })),
+      hollow: failing(/getBlockByNumber/, 4, (_, block) => ({ result: block && { ...block, transactions: [] } })),
+    }
+    const vaults = []
+    for (const [name, fault] of Object.entries(wrongAnswers))
+      vaults.push({ name, fault, address: await chain.createVault() })
+    await using detector = await chain.startDetector(
+      vaults.map(({ name, address }) => ({ name, address, tokens: [chain.token] })),
+    )
+    for (const { name, fault, address } of vaults) {
+      await detector.reaches(await chain.mine())
+      chain.disturb(fault)
+      const { transactionHash: hash } = await chain.drain(address)
+      await expect.poll(() => chain.alertsOf(name), { message: name }).toMatchObject([{ hash }])
+      chain.disturb(undefined)
+    }
   })
 
   test('the balances of 100 monitors take one request, which is split if the provider refuses it', async () => {

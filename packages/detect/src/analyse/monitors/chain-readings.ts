@@ -4,6 +4,7 @@ import type { AskNode, ReadState, StateReader } from '../../read/sources/block-r
 import type { Attempt } from '../../read/sources/block-retries.ts'
 import { rememberedBlocks } from '../../read/sources/cursor.ts'
 import type { ChainBlock, Transaction } from '../../read/transactions/transaction.ts'
+import { maxShareOfBalance } from '../detectors/profit.ts'
 import { type Address, fullAddress, parseAddress } from '../history/address.ts'
 import type { Assets, AssetsOfChain } from '../history/assets.ts'
 import { chainEventOf } from '../history/chain-event.ts'
@@ -189,7 +190,15 @@ function tokenRequests({ address, tokens }: Watch, steps: readonly Step[], block
       const units = state.numberOf(query, isUnread ? 'latest' : height - 1)
       const lostSince = isUnread ? -Math.min(0, netIn(steps, token)) : 0
       const balance = units === undefined ? undefined : Number(units) + lostSince
-      addBalances({ address, token, balance, isUnread }, steps, block)
+      // Anyone can log transfers of a token of their own, so only the logs of a known token count against the node's answer.
+      const isKnown = tokens !== undefined || block.assets.named({ token, amount: 1 }).name !== null
+      const isTooLow = -netIn(steps, token) > maxShareOfBalance * (balance ?? 0)
+      const isWrong = isKnown && isTooLow && state.dataOf(query, height - 1) !== undefined
+      addBalances(
+        { address, token, balance: isWrong ? undefined : balance, isUnread: isUnread || isWrong },
+        steps,
+        block,
+      )
     }
     return { queries: [[query, height - 1]], apply }
   })

@@ -27,3 +27,8 @@ export function bloomCheck(addresses: readonly string[]): BloomCheck {
     return unexplained === 0n
   }
 }
+
+/** Some chains set all bits in every block, which shows nothing. */
+export function showsLogs(bloom: bigint | undefined): boolean {
+  return Boolean(bloom) && bloom !== allBits
+}
