@@ -1,4 +1,3 @@
-import { unguardedVoteWarnings } from './supervisor/last-votes.ts'
 import { isAbsolute, join, resolve } from 'node:path'
 import type { Resource } from '@windlass/target/resource'
 import type { Home } from './files/home.ts'
@@ -6,6 +5,7 @@ import type { DesiredReplica } from './state/desired-set.ts'
 import { processSetOf } from './state/render-desired.ts'
 import { isStopped } from './state/stops.ts'
 import { acceptLostData, findLostData } from './supervisor/held-data.ts'
+import { unguardedVoteWarnings } from './supervisor/last-votes.ts'
 
 /** Warnings for a plan about the replicas whose data has vanished, also since `down`. */
 export async function lostDataWarnings(home: Home, wanted: readonly Resource[]): Promise<string[]> {
