@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { ChainBlock } from '../transactions/transaction.ts'
-import { withReceipts, withTraces } from './block-effects.ts'
+import { lacksTransactions, withReceipts, withTraces } from './block-effects.ts'
 import { bloomCheck } from './logs-bloom.ts'
 
 const hash = `0x${'1'.repeat(64)}`
@@ -24,4 +24,21 @@ test('a receipt shows whether a call failed', () => {
   const isFailed = (status: unknown) =>
     withReceipts(block, [{ transactionHash: hash, logs: [], status }], bloomCheck([]))?.transactions[0]?.isFailed
   expect(['0x0', '0x1', undefined].map(isFailed)).toEqual([true, undefined, undefined])
+})
+
+test('a receipt without the logs that its own bloom shows is not accepted', () => {
+  const receipt = { transactionHash: hash, logs: [], logsBloom: `0x${'7'.padStart(512, '0')}` }
+  expect(withReceipts(block, [receipt], bloomCheck([]))).toBeUndefined()
+})
+
+test('used gas shows transactions that a block lacks', () => {
+  const receipts = (gasUsed: string) => [
+    { transactionHash: hash, gasUsed: '0x5208' },
+    { transactionHash: '0x2', gasUsed },
+  ]
+  expect(['0x5208', '0x0'].map((gas) => lacksTransactions(block, receipts(gas)))).toEqual([true, false])
+  expect([21_000n, 0n].map((gasUsed) => lacksTransactions({ ...block, transactions: [], gasUsed }, []))).toEqual([
+    true,
+    false,
+  ])
 })

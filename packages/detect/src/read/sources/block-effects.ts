@@ -1,15 +1,16 @@
 import { z } from 'zod'
-import { addressSchema, hashSchema, logSchema } from '../transactions/hex.ts'
+import { addressSchema, bloomSchema, hashSchema, logSchema } from '../transactions/hex.ts'
 import { quantitySchema } from '../transactions/quantity.ts'
 import type { ChainBlock, InternalTransfer } from '../transactions/transaction.ts'
 import { isFailure } from '../transactions/transaction-json.ts'
-import type { BloomCheck } from './logs-bloom.ts'
+import { type BloomCheck, showsLogs } from './logs-bloom.ts'
 
 const receiptsSchema = z.array(
   z.object({
     transactionHash: hashSchema,
     blockHash: hashSchema.nullish(),
     logs: z.array(logSchema),
+    logsBloom: bloomSchema,
     status: z.unknown().optional(),
   }),
 )
@@ -20,6 +21,7 @@ export function withReceipts(block: ChainBlock, answer: unknown, matchesBloom: B
   if (!read.success) return undefined
   // After a reorganisation, the receipt of a transaction may be that of another block.
   if (read.data.some(({ blockHash }) => blockHash && blockHash !== block.hash)) return undefined
+  if (read.data.some(({ logs, logsBloom }) => logs.length === 0 && showsLogs(logsBloom))) return undefined
   const allLogs = read.data.flatMap(({ logs }) => logs)
   if (!matchesBloom(block.logsBloom, allLogs)) return undefined
   const receipts = new Map(read.data.map((receipt) => [receipt.transactionHash, receipt]))
@@ -29,6 +31,13 @@ export function withReceipts(block: ChainBlock, answer: unknown, matchesBloom: B
     return { ...transaction, logs, isFailed: isFailure(status) || undefined }
   })
   return { ...block, transactions }
+}
+
+/** Whether the header or the receipts of a block show transactions that it lacks. Some chains add receipts that use no gas. */
+export function lacksTransactions({ transactions, logsBloom, gasUsed }: ChainBlock, receipts: unknown): boolean {
+  if (transactions.length === 0) return showsLogs(logsBloom) || Boolean(gasUsed)
+  const paid = Array.isArray(receipts) ? receipts.filter((receipt) => Number(receipt?.gasUsed) > 0) : []
+  return new Set(paid.map(({ transactionHash }) => transactionHash)).size > transactions.length
 }
 
 const logsSchema = z.array(logSchema.extend({ transactionHash: hashSchema }))

@@ -1,11 +1,11 @@
 import { type FeatureSubject, subjectsOf } from '../features/feature-subject.ts'
 import type { ChainBlock } from '../transactions/transaction.ts'
 import { chainIdOf } from '../transactions/transaction-json.ts'
-import { withLogs, withReceipts, withTraces } from './block-effects.ts'
+import { lacksTransactions, withLogs, withReceipts, withTraces } from './block-effects.ts'
 import type { Attempt } from './block-retries.ts'
 import type { Coverage, Part } from './coverage.ts'
 import type { JsonRpcClient, RpcCall } from './json-rpc-client.ts'
-import { type BloomCheck, bloomCheck, showsLogs } from './logs-bloom.ts'
+import { type BloomCheck, bloomCheck } from './logs-bloom.ts'
 import { incompleteBlock, type RpcAnswer } from './rpc-answer.ts'
 
 /** Returns the answer of a node to each call, in order. */
@@ -78,7 +78,10 @@ export class BlockReader {
   async read(bare: ChainBlock, attempt: Attempt, signal: AbortSignal): Promise<ReadBlock> {
     const { client, monitors, callTraces, onGap } = this.#options
     monitors?.forgetFrom(Number(bare.number))
-    if (bare.transactions.length === 0) return this.#readEmpty(bare, attempt)
+    const isCut = monitors !== undefined && lacksTransactions(bare, this.#receipts.get(bare.hash)?.result)
+    const missing = isCut ? `${client.node} returns fewer transactions than the block has` : undefined
+    if (missing !== undefined && !attempt.isLast) throw incompleteBlock(bare.number, missing)
+    if (bare.transactions.length === 0) return { block: bare, subjects: [], unread: missing }
     const ask: AskNode = (calls) => client.answers(calls, signal)
     const { block: logged = bare, problem, isRefused } = await this.#readLogs(bare, ask, attempt)
     // Only monitors are worth a long delay, but a rate limit or a broken connection is known to pass.
@@ -93,16 +96,7 @@ export class BlockReader {
     if (state.problem !== undefined && !state.isPruned && !attempt.isLast)
       throw incompleteBlock(block.number, state.problem)
     state.accept()
-    return { block, subjects: state.subjects, unread: problem ?? state.problem }
-  }
-
-  /** A block whose bloom shows logs has transactions, whatever a provider returns. */
-  #readEmpty(block: ChainBlock, { isLast }: Attempt): ReadBlock {
-    const { client, monitors } = this.#options
-    if (monitors === undefined || !showsLogs(block.logsBloom)) return { block, subjects: [] }
-    const problem = `${client.node} returns no transactions, although the bloom of the block shows logs`
-    if (!isLast) throw incompleteBlock(block.number, problem)
-    return { block, subjects: [], unread: problem }
+    return { block, subjects: state.subjects, unread: missing ?? problem ?? state.problem }
   }
 
   /** Tries the receipts of the block, and for monitors also single receipts and `eth_getLogs`. */

@@ -22,3 +22,11 @@ export const dataSchema = z
   .string()
   .regex(/^0x[0-9a-fA-F]*$/, 'data: 0x and hex digits')
   .refine((text) => text.length % 2 === 0, 'data: an even number of hex digits')
+
+/** The bloom of a block or a receipt. It only serves to check the logs, so an invalid one counts as missing. */
+export const bloomSchema = z
+  .string()
+  .regex(/^0x[0-9a-f]{512}$/i)
+  .transform(BigInt)
+  .optional()
+  .catch(undefined)

@@ -62,6 +62,7 @@ function blockOf({
   timestamp,
   baseFeePerGas,
   logsBloom,
+  gasUsed,
   transactions,
 }: RpcBlock): ChainBlock {
   return {
@@ -69,6 +70,7 @@ function blockOf({
     hash,
     parentHash,
     logsBloom,
+    gasUsed,
     timestampSeconds: timestamp,
     baseFeePerGasWei: baseFeePerGas,
     transactions: transactions.map(

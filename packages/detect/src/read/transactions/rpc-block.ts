@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { addressSchema as address, dataSchema as data, hashSchema as hash } from './hex.ts'
+import { addressSchema as address, bloomSchema, dataSchema as data, hashSchema as hash } from './hex.ts'
 import { isSystemType } from './system-transactions.ts'
 
 const quantity = z
@@ -67,12 +67,8 @@ export const rpcBlockSchema = z
     parentHash: hash,
     timestamp: quantity,
     baseFeePerGas: quantity.optional(),
-    logsBloom: z
-      .string()
-      .regex(/^0x[0-9a-f]{512}$/i)
-      .transform(BigInt)
-      .optional()
-      .catch(undefined),
+    logsBloom: bloomSchema,
+    gasUsed: quantity.optional().catch(undefined),
     transactions: z.array(z.preprocess(withSystemDefaults, rpcTransactionSchema)),
   })
   .superRefine((block, context) => {

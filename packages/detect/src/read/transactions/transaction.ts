@@ -71,5 +71,6 @@ export interface Block {
 export interface ChainBlock extends Block {
   readonly hash: string
   readonly parentHash: string
+  readonly gasUsed?: bigint | undefined
   readonly logsBloom?: bigint | undefined
 }
