@@ -1,0 +1,191 @@
+import { type ChildProcess, execFile, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { expect } from 'vitest'
+import { freePortRange } from '../../packages/contract/testing/free-ports.ts'
+import type { Place } from './place.ts'
+
+/** The stake of each node. `others` stands for all other operators, and makes blocks alone. */
+const stakes = { others: 900, 'validator-0': 50, 'sentry-0': 0, 'sentry-1': 0 }
+type NodeName = keyof typeof stakes
+
+/** Versions of `minid`, which takes its behaviour from variables. `v2` has the handler of the upgrade, and adds a store. */
+export const versions = { v1: [], v2: ['MINID_HANDLERS=v2', 'MINID_NEW_STORE=v2'] } as const
+
+const keyring = ['--keyring-backend', 'test']
+const chainId = ['--chain-id', 'mini']
+/** The account of the module x/gov. */
+const governance = 'cosmos10d07y265gmmuvt4z0w9aw880jnsr700j6zn9kn'
+const startScript = `[ -d "$WINDLASS_DATA_DIR/config" ] || cp -r "$HOMES/$WINDLASS_NAME/." "$WINDLASS_DATA_DIR"
+exec env "$@" minid start --home "$WINDLASS_DATA_DIR" --log_no_color --p2p.persistent_peers "$DIAL" \\
+  --p2p.laddr "tcp://127.0.0.1:$WINDLASS_P2P_PORT" --rpc.laddr "tcp://127.0.0.1:$WINDLASS_RPC_PORT"`
+
+/** The `run` of a node with these variables of `minid`. */
+export function minidWith(variables: readonly string[]): string[] {
+  return ['sh', '-ec', startScript, 'start', ...variables]
+}
+
+/** A Cosmos SDK network on loopback that a process outside Windlass carries, with homes for a validator and two sentries. */
+export class CosmosNetwork implements AsyncDisposable {
+  readonly homes = mkdtempSync(join(tmpdir(), 'windlass-cosmos-'))
+  /** The RPC of the other operators. */
+  readonly reference: string
+  readonly #p2pPort: number
+  readonly #ids = new Map<NodeName, string>()
+  #others: ChildProcess | undefined
+
+  static async start(): Promise<CosmosNetwork> {
+    const network = new CosmosNetwork(await freePortRange(2))
+    await network.#createHomes()
+    await network.startOthers(versions.v1)
+    return network
+  }
+
+  private constructor(firstPort: number) {
+    this.#p2pPort = firstPort
+    this.reference = `http://127.0.0.1:${firstPort + 1}`
+  }
+
+  /** The components `sentry` and `validator`. The validator reaches the network only through the sentries. */
+  components({ ports }: Pick<Place, 'ports'>) {
+    const peer = (name: NodeName, port: number) => `${this.#ids.get(name)}@127.0.0.1:${port}`
+    const node = {
+      kind: 'chain',
+      client: 'custom',
+      facts: 'cometbft',
+      blockSeconds: 1,
+      reference: this.reference,
+      run: minidWith(versions.v1),
+    }
+    return {
+      sentry: {
+        ...node,
+        replicas: 2,
+        signs: false,
+        ports: { rpc: ports.rpc, p2p: ports.p2p },
+        env: { HOMES: this.homes, DIAL: peer('others', this.#p2pPort) },
+      },
+      validator: {
+        ...node,
+        replicas: 1,
+        needs: ['sentry'],
+        lastVote: 'data/priv_validator_state.json',
+        ports: { rpc: ports.rpc + 30, p2p: ports.p2p + 30 },
+        env: { HOMES: this.homes, DIAL: `${peer('sentry-0', ports.p2p)},${peer('sentry-1', ports.p2p + 10)}` },
+      },
+    }
+  }
+
+  /** Starts the other operators with these variables of `minid`, after it has stopped their running version. */
+  async startOthers(variables: readonly string[]): Promise<void> {
+    await this.stopOthers()
+    const listen = [`--p2p.laddr=tcp://127.0.0.1:${this.#p2pPort}`, `--rpc.laddr=tcp://127.0.0.1:${this.#p2pPort + 1}`]
+    const command = [...variables, 'minid', 'start', '--home', join(this.homes, 'others'), ...listen]
+    this.#others = spawn('env', command, { stdio: 'ignore' })
+    await expect.poll(() => this.height()).toBeGreaterThan(0)
+  }
+
+  async stopOthers(): Promise<void> {
+    if (this.#others?.kill('SIGKILL')) await once(this.#others, 'exit')
+    this.#others = undefined
+  }
+
+  /** The height of the other operators; 0 while they do not answer. */
+  async height(): Promise<number> {
+    const status = await this.#ask<{ sync_info: { latest_block_height: string } }>('/status').catch(() => undefined)
+    return Number(status?.sync_info.latest_block_height ?? 0)
+  }
+
+  /** Proposes the upgrade `v2` and votes for it. The proposal passes within ten seconds. */
+  async proposeUpgrade(height: number): Promise<void> {
+    const file = join(this.homes, 'proposal.json')
+    const plan = { name: 'v2', height: String(height) }
+    const messages = [{ '@type': '/cosmos.upgrade.v1beta1.MsgSoftwareUpgrade', authority: governance, plan }]
+    writeFileSync(file, JSON.stringify({ title: 'v2', summary: 'v2', deposit: '10000000stake', messages }))
+    const attributes = await this.#send(['gov', 'submit-proposal', file])
+    await this.#send(['gov', 'vote', attributes.find(({ key }) => key === 'proposal_id')?.value ?? '', 'yes'])
+  }
+
+  /** The evidence of double votes in all blocks. */
+  async doubleVotes(): Promise<unknown[]> {
+    const evidence: unknown[] = []
+    for (let height = await this.height(); height > 0; height--) {
+      const { block } = await this.#ask<{ block: { evidence: { evidence: unknown[] } } }>(`/block?height=${height}`)
+      evidence.push(...block.evidence.evidence)
+    }
+    return evidence
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.stopOthers()
+    rmSync(this.homes, { recursive: true, force: true })
+  }
+
+  async #ask<Result>(path: string): Promise<Result> {
+    return ((await (await fetch(this.reference + path)).json()) as { result: Result }).result
+  }
+
+  /** Sends a transaction, and returns the attributes of its events once it is in a block. */
+  async #send(words: readonly string[]) {
+    const flags = [...keyring, ...chainId, '--from=operator', `--node=${this.reference}`, '--gas=400000', '--yes']
+    const { txhash } = JSON.parse(await this.#minid('others', ['tx', ...words, ...flags, '--output=json']))
+    type Included = { tx_result: { code: number; events: { attributes: { key: string; value: string }[] }[] } }
+    const included = () => this.#ask<Included>(`/tx?hash=0x${txhash}`)
+    await expect.poll(included).toBeDefined()
+    const result = (await included()).tx_result
+    expect(result).toMatchObject({ code: 0 })
+    return result.events.flatMap(({ attributes }) => attributes)
+  }
+
+  async #minid(name: NodeName, words: readonly string[]): Promise<string> {
+    return (await promisify(execFile)('minid', [...words, '--home', join(this.homes, name)])).stdout.trim()
+  }
+
+  async #createHomes(): Promise<void> {
+    const names = Object.keys(stakes) as NodeName[]
+    for (const name of names) {
+      await this.#minid(name, ['init', name, ...chainId])
+      this.#ids.set(name, await this.#minid(name, ['comet', 'show-node-id']))
+      if (stakes[name] > 0) await this.#addValidator(name)
+    }
+    await this.#minid('others', ['genesis', 'collect-gentxs'])
+    const file = join(this.homes, 'genesis.json')
+    const genesis = JSON.parse(readFileSync(join(this.homes, 'others/config/genesis.json'), 'utf8'))
+    Object.assign(genesis.app_state.gov.params, { voting_period: '10s', expedited_voting_period: '5s' })
+    genesis.app_state.slashing.params.signed_blocks_window = '10000'
+    writeFileSync(file, JSON.stringify(genesis))
+    for (const name of names) {
+      const config = join(this.homes, name, 'config')
+      cpSync(file, join(config, 'genesis.json'))
+      setInToml(join(config, 'app.toml'), { enable: false })
+      setInToml(join(config, 'config.toml'), {
+        timeout_commit: '1s',
+        allow_duplicate_ip: true,
+        addr_book_strict: false,
+        pex: false,
+        pprof_laddr: '',
+        persistent_peers: '',
+      })
+    }
+  }
+
+  async #addValidator(name: NodeName): Promise<void> {
+    const { address } = JSON.parse(await this.#minid(name, ['keys', 'add', 'operator', ...keyring, '--output=json']))
+    for (const home of new Set<NodeName>([name, 'others']))
+      await this.#minid(home, ['genesis', 'add-genesis-account', address, '10000000000stake'])
+    const collected = join(this.homes, 'others/config/gentx')
+    mkdirSync(collected, { recursive: true })
+    const flags = [...keyring, ...chainId, '--ip=127.0.0.1', `--output-document=${collected}/${name}.json`]
+    await this.#minid(name, ['genesis', 'gentx', 'operator', `${stakes[name]}000000stake`, ...flags])
+  }
+}
+
+/** Sets each key in every section that has it. */
+function setInToml(file: string, settings: Readonly<Record<string, string | boolean>>): void {
+  const withSetting = (line: string, key: string) =>
+    key in settings ? `${key} = ${JSON.stringify(settings[key])}` : line
+  writeFileSync(file, readFileSync(file, 'utf8').replaceAll(/^(\w+) = .*/gm, withSetting))
+}
