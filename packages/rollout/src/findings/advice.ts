@@ -1,4 +1,5 @@
-import { type Cause, causes, type StepTemplate } from './causes.ts'
+import type { StepTemplate } from './cause-advice.ts'
+import { type Cause, causes } from './causes.ts'
 import type { Finding } from './finding.ts'
 
 /** Formats commands for this release. */

@@ -1,21 +1,5 @@
-/** Advice on a cause. */
-interface CauseAdvice {
-  /** Likely reason, in one sentence. */
-  readonly likely: string
-  /**
-   * The steps to take, in order, each with its command, if there is one. `{component}`, `{replica}` and `{subject}`
-   * stand for those of the finding; a `kubectl` command is left out if the release does not run in a cluster.
-   */
-  readonly steps: readonly StepTemplate[]
-  /** Page of `docs/runbooks`. Alerts for the same cause link to it too. */
-  readonly runbook: string | null
-}
-
-export type StepTemplate = readonly [what: string, command?: string]
-
-function advice(runbook: string | null, likely: string, ...steps: readonly StepTemplate[]): CauseAdvice {
-  return { likely, steps, runbook }
-}
+import { advice, type StepTemplate } from './cause-advice.ts'
+import { chainCauses } from './chain-causes.ts'
 
 const growVolume: readonly StepTemplate[] = [
   ['Raise `storage.size` of {component} in the stack file; its claims grow, and no data is lost.', 'windlass deploy'],
@@ -228,51 +212,7 @@ export const causes = {
     ['Free space there, or move its pods with `kubectl drain`.'],
   ),
 
-  // Chains
-  forked: advice(
-    'chain-forked',
-    'It was started with other rules: a different `consensus` setting, or without an upgrade of the others.',
-    ['Compare the heights of the nodes.', 'windlass status'],
-    [
-      'Give {component} the rules of the others and deploy: it returns to the fork and follows them.',
-      'windlass deploy',
-    ],
-  ),
-  diverged: advice(
-    'chain-forked',
-    'Two blocks compete for the same height, which the next blocks settle. If it lasts, the rules differ.',
-    ['Check again.', 'windlass health'],
-  ),
-  'stalled-network': advice(
-    'chain-stalled',
-    'No node mines, the difficulty is too high for those that do, too few signers run, or too few nodes are connected.',
-    ['Read the logs of the nodes.', 'windlass logs {component}'],
-    ['Deploy the fix; a stalled chain needs this option.', 'windlass deploy --accept-stalled-network'],
-  ),
-  'duties-missed': advice(
-    'validator-misses-attestations',
-    'It has just started and looks for a doppelganger, cannot reach its signer, or its nodes are behind.',
-    ['Read its log.', 'windlass logs {component}'],
-  ),
-  'key-shared': advice(null, 'Its start script, a secret or a copied volume gives two nodes the same key.', [
-    'Stop one of the two nodes, and give it a key of its own before it starts again.',
-  ]),
-  'cannot-peer': advice(
-    'chain-peers-low',
-    'It cannot find or reach the others: wrong names or P2P port, a network policy, or another genesis block.',
-    ['See which peers it tries.', 'windlass logs {replica}'],
-    ['Test the connections.', 'windlass go-live --probe'],
-  ),
-  behind: advice(
-    'chain-node-behind',
-    'It is fetching blocks that it missed, or its CPU limit or disk is too slow.',
-    ['Check whether the gap shrinks.', 'windlass status'],
-    ['Compare its use with its limits.', 'windlass capacity --for 60s'],
-  ),
-  'not-answering': advice('chain-node-down', 'It is still starting, or hangs.', [
-    'Read its log.',
-    'windlass logs {replica}',
-  ]),
+  ...chainCauses,
 
   // Detectors
   'cache-lost': advice(

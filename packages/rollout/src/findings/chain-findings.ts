@@ -1,25 +1,38 @@
 import type { ChainGateSpec } from '@windlass/target/gate-spec'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
-import { answeringNodes, type ChainFacts, collectChainFacts, type NodeFacts } from '../gates/chain-facts.ts'
+import {
+  type AnsweringNode,
+  answeringNodes,
+  type ChainFacts,
+  collectChainFacts,
+  type NodeFacts,
+} from '../gates/chain-facts.ts'
 import {
   behindNetwork,
   describeStall,
   findRuleConflict,
   headAgeMs,
+  isLeftBehind,
   type RuleConflict,
   stallAtOneLook,
   whyRejecting,
 } from '../gates/chain-problems.ts'
+import { keepingPeers, type NodeBaseline, whyPowerLost } from '../gates/node-baseline.ts'
+import { describeOldHead, hasOldHead, type NodeView, networkHeightOf, phaseOf } from '../gates/node-phase.ts'
 import { unknownFork } from '../gates/nodes/next-fork.ts'
 import { sourceOf } from '../gates/nodes/node-source.ts'
 import { bestHeightOf, compareChains } from '../gates/same-hash.ts'
-import { lackOfPower, whyNotSigning, whySharingKey } from '../gates/voting-power.ts'
+import { lackOfPower, powerOf, whyNotSigning, whySharingKey } from '../gates/voting-power.ts'
 import type { TargetContext } from '../plan/clock.ts'
 import { type Finding, listed } from './finding.ts'
 
 /** A chain that produces no blocks although its nodes answer. Only valid for one that should have been running all along. */
-export function stallFindings({ component, spec, facts, isAdvancing }: ObservedChain): readonly Finding[] {
+export function stallFindings(chain: ObservedChain): readonly Finding[] {
+  const { component, facts, isAdvancing } = chain
+  const spec = rulesOf(chain)
+  // These nodes are cut off or stuck, and their network may well make blocks.
+  if (isLeftBehind(facts) || (facts.nodes.length === 1 && isCutOff(chain))) return []
   const stall = isAdvancing ? undefined : stallAtOneLook(facts, spec)
   const isFresh = (headAgeMs(facts) ?? Number.POSITIVE_INFINITY) < 2_000 * spec.blockTimeSeconds
   const lack = isAdvancing || isFresh || !facts.voters ? undefined : lackOfPower({ facts, spec }, [])
@@ -28,6 +41,41 @@ export function stallFindings({ component, spec, facts, isAdvancing }: ObservedC
     return [{ ...found, facts: `${stall ? describeStall(stall) : 'no block is made'}: ${lack}`, likely: tooFewVoters }]
   if (stall === undefined) return []
   return [{ ...found, facts: describeStall(stall), likely: spec.custom ? customStall : spec.source && ethereumStall }]
+}
+
+function rulesOf({ spec, facts, before }: ObservedChain): ChainGateSpec {
+  return keepingPeers(
+    spec,
+    facts.nodes.map(({ name }) => before?.[name]),
+  )
+}
+
+function isCutOff(chain: ObservedChain): boolean {
+  const { minPeers, custom } = rulesOf(chain)
+  return custom !== undefined && answeringNodes(chain.facts).every(({ status }) => status.peers.length < minPeers)
+}
+
+function viewOf({ ordinal }: NodeFacts, { facts, spec, standing, isAdvancing }: ObservedChain): NodeView {
+  return { facts, spec, motion: standing?.includes(ordinal) ? 'still' : isAdvancing ? 'advances' : undefined }
+}
+
+function describeStandstill({ name, status }: AnsweringNode, { facts, spec }: ObservedChain): string {
+  const peers = spec.custom?.requests.peers ? ` with ${status.peers.length} peers` : ''
+  return `${name} stands still at height ${status.height}${peers}, while its network has reached ${networkHeightOf(facts)}`
+}
+
+/** A chain is down for its operator if none of its nodes gets blocks, and a validator that gets none is punished. */
+function severityOf(cause: Finding['cause'], node: NodeFacts, { facts }: ObservedChain): Finding['state'] {
+  const isStuck = cause === 'stands-still' || (cause === 'cannot-peer' && powerOf(node))
+  return isStuck && (facts.nodes.length === 1 || isLeftBehind(facts)) ? 'unhealthy' : 'degraded'
+}
+
+function powerFindings(chain: ObservedChain): readonly Finding[] {
+  const { component, before } = chain
+  return answeringNodes(chain.facts).flatMap((node): readonly Finding[] => {
+    const facts = whyPowerLost(node, before?.[node.name], viewOf(node, chain))
+    return facts ? [{ cause: 'power-lost', state: 'unhealthy', component, replica: node.name, facts }] : []
+  })
 }
 
 const tooFewVoters = 'Too many validators are down or cut off. Blocks follow once enough of them are back.'
@@ -40,7 +88,8 @@ const ethereumStall =
  * Problems of single nodes in one snapshot, at most one for each; nodes that were just replaced (`suspects`) come first.
  */
 export function nodeFindings(chain: ObservedChain, suspects: readonly number[] = []): readonly Finding[] {
-  const { component, spec, facts } = chain
+  const { component, facts } = chain
+  const spec = rulesOf(chain)
   const nodes = answeringNodes(facts)
   const best = bestHeightOf(nodes)
   const conflict = findRuleConflict(facts, suspects)
@@ -53,20 +102,23 @@ export function nodeFindings(chain: ObservedChain, suspects: readonly number[] =
     const lag = best - height
     if (peers.length < spec.minPeers) {
       const explained = node.notReady.length > 0 ? `. It says: ${node.notReady.join('; ')}` : ''
+      const cutOff = isLeftBehind(facts) ? `. It is cut off: its network has reached ${networkHeightOf(facts)}` : ''
       const counted = `with ${peers.length} of at least ${spec.minPeers} peers`
       return {
         cause: 'cannot-peer',
-        facts: `${name} cannot peer: it runs, at height ${height}, ${counted}${explained}`,
+        facts: `${name} cannot peer: it runs, at height ${height}, ${counted}${cutOff}${explained}`,
       }
     }
     const comparison = compareChains(node, nodes)
     const rejecting = whyRejecting(node, facts)
     if (rejecting !== undefined) return { cause: 'forked', facts: rejecting }
+    const view = viewOf(node, chain)
+    const phase = phaseOf(node, view)
+    if (phase === 'standing-still' && comparison !== 'diverges')
+      return { cause: 'stands-still', facts: describeStandstill(node, chain) }
     // Only Windlass's own node says why it is on a chain of its own; any other is not just behind then.
     if (lag > spec.maxLagBlocks && (sourceOf(spec).knowsReadiness || comparison !== 'diverges')) {
       const where = `it is at height ${height} with ${peers.length} peers, ${lag} blocks behind the best head`
-      if (chain.standing?.includes(node.ordinal))
-        return { cause: 'forked', facts: `${name} does not take the blocks of the others: ${where}, and stands still` }
       return { cause: 'behind', facts: `${name} does not keep up: ${where}` }
     }
     if (comparison !== 'agrees')
@@ -74,7 +126,8 @@ export function nodeFindings(chain: ObservedChain, suspects: readonly number[] =
         cause: 'diverged',
         facts: `${name} has other blocks than ${node.reference ? 'the reference node' : 'the other nodes'}`,
       }
-    const behind = isStalled ? undefined : (behindNetwork(node, spec) ?? whyNotSigning(node, facts))
+    const old = phase !== 'following' && hasOldHead(node, view) ? describeOldHead(node, facts) : undefined
+    const behind = isStalled ? undefined : (behindNetwork(node, facts, spec) ?? old ?? whyNotSigning(node, facts))
     return behind === undefined ? undefined : { cause: 'behind', facts: behind }
   }
   const isSuspect = ({ ordinal }: NodeFacts) => Number(suspects.includes(ordinal))
@@ -84,11 +137,12 @@ export function nodeFindings(chain: ObservedChain, suspects: readonly number[] =
     .toSorted((a, b) => isSuspect(b) - isSuspect(a))
     .flatMap((node): readonly Finding[] => {
       const found = problem(node)
-      return found ? [{ ...found, state: 'degraded', component, replica: node.name }] : []
+      return found ? [{ ...found, state: severityOf(found.cause, node, chain), component, replica: node.name }] : []
     })
   return [
     ...(conflict ? [forkFinding(chain, conflict)] : []),
     ...sharedKeyFindings(chain, suspects),
+    ...powerFindings(chain),
     ...perNode,
     ...unseenFindings(component, unseen),
     ...finalityFindings(chain),
@@ -187,6 +241,8 @@ export interface ObservedChain {
   readonly resource: string
   readonly spec: ChainGateSpec
   readonly facts: ChainFacts
+  /** What was true of its nodes before, by name. */
+  readonly before?: Readonly<Record<string, NodeBaseline>> | undefined
   /** Forks ahead that only one of the clients of a node knows, in words. */
   readonly unknownForks?: readonly string[] | undefined
   /** Whether its height has grown between two looks. */
@@ -223,7 +279,7 @@ export async function observeRunningChains(
 /** Nodes of a custom chain that are behind, and know of no block to fetch. */
 function idleNodes({ facts, spec }: ObservedChain) {
   const nodes = answeringNodes(facts)
-  const best = Math.max(...nodes.map(({ status }) => status.height))
+  const best = networkHeightOf(facts)
   return nodes.filter(({ status }) => status.custom?.missingBlocks === 0 && best - status.height > spec.maxLagBlocks)
 }
 

@@ -2,6 +2,7 @@ import type { Observation, ObservedReplica, ObservedResource } from '@windlass/t
 import type { Rendered } from '@windlass/target/resource'
 import { answeringNodes } from '../gates/chain-facts.ts'
 import { harmCondition } from '../gates/earlier-nodes.ts'
+import { noPeersCondition, standstillCondition } from '../gates/verdict.ts'
 import { drifted } from '../plan/resource-change.ts'
 import type { Failure } from '../run/rollout-event.ts'
 import { runbookOf } from './advice.ts'
@@ -75,6 +76,9 @@ function stall({ failure, chains }: DiagnosisInput): Explanation | undefined {
   return { cause: 'stalled-network', facts }
 }
 
+const mayNeedRepair = 'If it has computed a wrong state, its data must be rebuilt: a rollback returns only the program'
+const hadPeers = 'It had peers before. If it is meant to run alone, deploy with --accept-stalled-network'
+
 function explanationIn(input: DiagnosisInput): Explanation | undefined {
   const { failure, rendered, observation, chains } = input
   // The node has only just started, so it may also lack peers or blocks.
@@ -95,6 +99,12 @@ function explanationIn(input: DiagnosisInput): Explanation | undefined {
     findings.find(({ cause }) => cause === 'stuck-rollout') ??
     conditionIn(failure, replicas, observed) ??
     findings.toSorted(bySpecificity)[0]
+  // One look shows neither that a node has stood still nor that it had peers.
+  const replica = found?.replica ?? replicas[0]?.name
+  if (failure.condition === standstillCondition && found?.cause === 'behind' && chain?.spec.custom)
+    return { cause: 'stands-still', replica, facts: `${failure.detail}. ${mayNeedRepair}` }
+  if (failure.condition === noPeersCondition && chain?.spec.minPeers === 0)
+    return { cause: 'cannot-peer', replica, facts: `${failure.detail}. ${hadPeers}` }
   if (found?.cause !== 'cannot-peer') return found
   // Something that the node needs to reach the others may have been changed, such as a policy.
   const changes = drifted(rendered, observation)

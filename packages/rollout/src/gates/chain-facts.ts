@@ -28,6 +28,8 @@ export interface ChainFacts {
   readonly commonHeight?: number | undefined
   /** Why the nodes were not compared with their reference node, in words. */
   readonly uncompared?: string | undefined
+  /** The head of the reference node, also if no block could be compared with it. */
+  readonly referenceHeight?: number | undefined
   /** The validators of a chain with voting power. */
   readonly voters?: readonly Voter[] | undefined
 }
@@ -96,7 +98,7 @@ function comparedHeights(status: AnyNodeStatus): number[] {
 async function withReference(
   options: ChainFactsOptions,
   nodes: readonly NodeFacts[],
-): Promise<Pick<ChainFacts, 'nodes' | 'uncompared'>> {
+): Promise<Pick<ChainFacts, 'nodes' | 'uncompared' | 'referenceHeight'>> {
   const { reference, maxLagBlocks } = options.spec
   const { head: headOf, hashesAt } = sourceOf(options.spec)
   const statuses = nodes.flatMap((node) => (node.state === 'answers' ? node.status : []))
@@ -113,8 +115,9 @@ async function withReference(
   const heightOf = ({ height }: AnyNodeStatus) =>
     Math.max(Math.min(height, head, options.spec.custom ? 1 : 0), Math.min(height, head) - 1)
   const theirs = await hashesAt(other, [...new Set(statuses.map(heightOf))])
-  if (theirs.state === 'silent') return without(theirs.reason)
-  if (statuses.some((status) => !theirs.hashes[heightOf(status)])) return without('it lacks the compared blocks')
+  if (theirs.state === 'silent') return { ...without(theirs.reason), referenceHeight: head }
+  if (statuses.some((status) => !theirs.hashes[heightOf(status)]))
+    return { ...without('it lacks the compared blocks'), referenceHeight: head }
   const compared = nodes.map(async (node): Promise<NodeFacts> => {
     if (node.state === 'silent') return node
     const height = heightOf(node.status)
@@ -123,7 +126,7 @@ async function withReference(
     const lagBlocks = Math.max(0, head - node.status.height)
     return { ...node, reference: hash ? { lagBlocks, isSameChain: hash === theirs.hashes[height] } : undefined }
   })
-  return { nodes: await Promise.all(compared) }
+  return { nodes: await Promise.all(compared), referenceHeight: head }
 }
 
 /** State that a gate has derived from the facts since it started. Plain data, updated by `followChain`. */
@@ -153,7 +156,9 @@ export interface NodeProgress {
   readonly distanceSlots: number
   /** Time when the node's head last rose; if it never did, when the node first answered. */
   readonly advancedAtMs: number
-  /** Best head of the network at that time. */
+  /** Whether its head was seen to rise. */
+  readonly hasRisen: boolean
+  /** Best head of the network at that time, that of the reference node included. */
   readonly bestHeightThen: number
   /** Height at which the node was first seen close to the best head and on the same chain as the others. */
   readonly inStepHeight: number | undefined

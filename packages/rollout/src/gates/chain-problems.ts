@@ -64,8 +64,17 @@ function onOneChain(facts: ChainFacts, spec: ChainGateSpec): boolean {
   // Others may make the blocks, and nodes without peers cannot see them.
   if (sourceOf(spec).hasStrangers && nodes.every(({ status }) => status.peers.length < spec.minPeers)) return false
   // Nodes that a reference node has left behind are stuck by themselves.
-  if (nodes.every(({ reference }) => reference?.lagBlocks)) return false
+  if (isLeftBehind(facts)) return false
   return nodes.every((node) => compareChains(node, nodes) === 'agrees')
+}
+
+/** Whether the reference node has newer blocks than all nodes that answer. */
+export function isLeftBehind(facts: ChainFacts): boolean {
+  return answeringNodes(facts).every((node) => referenceLagOf(node, facts) > 0)
+}
+
+function referenceLagOf({ reference, status }: AnsweringNode, { referenceHeight = 0 }: ChainFacts): number {
+  return reference?.lagBlocks ?? referenceHeight - status.height
 }
 
 export function describeStall(stall: NetworkStall): string {
@@ -77,53 +86,9 @@ export function describeStall(stall: NetworkStall): string {
   return `the network is stalled at height ${stall.height}: no block for ${seconds} s on ${who}`
 }
 
-/** How far a node is from its network, in blocks; for a consensus client of Ethereum, in slots. */
-export function missingOf({ status: { beacon, custom, height } }: AnsweringNode, bestHeight: number): number {
-  // Not every custom chain knows what it lacks.
-  if (custom) return Math.max(custom.missingBlocks, bestHeight - height)
-  return Math.max(beacon?.distanceSlots ?? 0, beacon?.missingBlocks ?? 0)
-}
-
 /** Whether the peers of a node are those of other operators, because its stack has too few. */
 export function seeksStrangers({ nodes }: ChainFacts, spec: ChainGateSpec): boolean {
   return sourceOf(spec).hasStrangers && nodes.length <= spec.minPeers
-}
-
-/** A sync that takes longer is not waited for, and takes long enough to measure its rate. */
-const longSync = { leftMs: 600_000, measuredMs: 30_000, leastMissing: 64, unmeasuredMs: 120_000 }
-
-/**
- * The progress of a node that needs long to reach its network, as in its first sync, in words; undefined if it
- * makes none, or is close.
- */
-export function longSyncOf(node: AnsweringNode, progress: ChainProgress): string | undefined {
-  const { advancedAtMs = progress.watchedMs } = progress.nodes.get(node.ordinal) ?? {}
-  const measured = measuredSyncOf(node, progress)
-  if (measured !== undefined || !isFirstSync(node) || progress.watchedMs - advancedAtMs < longSync.unmeasuredMs)
-    return measured
-  const { stage } = node.status.beacon ?? {}
-  return `${node.name} syncs: its execution client has peers, ${stage ? `and is at ${stage}` : 'but does not say yet how far it is'}`
-}
-
-/** An execution client fetches headers and state for hours, in which its head is block 0 and no number has to fall. */
-export function isFirstSync(node: AnsweringNode): boolean {
-  const { height, beacon } = node.status
-  const isFar = beacon !== undefined && (beacon.isUnverified || missingOf(node, height) >= longSync.leastMissing)
-  return height === 0 && isFar && node.notReady.length === 0
-}
-
-function measuredSyncOf(node: AnsweringNode, { watchedMs, nodes, bestHeight = 0 }: ChainProgress): string | undefined {
-  const { syncFrom } = nodes.get(node.ordinal) ?? {}
-  const missing = missingOf(node, bestHeight)
-  const forMs = watchedMs - (syncFrom?.atMs ?? watchedMs)
-  const perMs = ((syncFrom?.missing ?? missing) - missing) / forMs
-  if (syncFrom === undefined || forMs < longSync.measuredMs || perMs <= 0) return undefined
-  const leftMs = missing / perMs
-  if (leftMs < longSync.leftMs || missing < longSync.leastMissing) return undefined
-  const rate = Math.max(1, Math.round(perMs * 1_000))
-  const hours = leftMs / 3_600_000
-  const left = hours < 2 ? `${Math.round(hours * 60)} minutes` : `${Math.round(hours)} hours`
-  return `${node.name} syncs: ${missing.toLocaleString('en')} blocks are missing, it adds ${rate} a second, about ${left} remain`
 }
 
 /** Slots in a row that may stay empty on a healthy network. They count as distance, although no block is missing. */
@@ -133,16 +98,15 @@ const emptySlots = 3
  * Why a node does not follow its network yet, by its own words and those of the reference node:
  * if all nodes of a stack are behind, their heads do not show it.
  */
-export function behindNetwork(
-  { name, status, reference, notReady }: AnsweringNode,
-  spec: ChainGateSpec,
-): string | undefined {
+export function behindNetwork(node: AnsweringNode, facts: ChainFacts, spec: ChainGateSpec): string | undefined {
+  const { name, status, notReady } = node
   const { distanceSlots = 0, isUnverified = false } = status.beacon ?? {}
   const { missingBlocks = 0 } = status.beacon ?? status.custom ?? {}
   if (missingBlocks > spec.maxLagBlocks)
     return `${name} is at ${status.height} and has yet to fetch ${missingBlocks.toLocaleString('en')} blocks`
-  if (reference && reference.lagBlocks > spec.maxLagBlocks)
-    return `${name} is at ${status.height}, ${reference.lagBlocks} blocks behind the reference node`
+  const lagBlocks = referenceLagOf(node, facts)
+  if (lagBlocks > spec.maxLagBlocks)
+    return `${name} is at ${status.height}, ${lagBlocks} blocks behind the reference node`
   if (distanceSlots > spec.maxLagBlocks + emptySlots)
     return `${name} is at ${status.height}, ${distanceSlots} slots behind its network`
   if (!isUnverified) return undefined
@@ -162,7 +126,7 @@ export function whyNotServing(node: NodeFacts, facts: ChainFacts, spec: ChainGat
   if (compareChains(node, nodes) === 'diverges') return `${node.name} has other blocks than the others`
   const lag = bestHeightOf(nodes) - node.status.height
   if (lag > spec.maxLagBlocks) return `${node.name} is ${lag} blocks behind the best head`
-  return behindNetwork(node, spec)
+  return behindNetwork(node, facts, spec)
 }
 
 /** Says that a node has marked blocks as invalid which others may hold, since they are ahead of it. */

@@ -15,26 +15,36 @@ import {
   describeStall,
   findStall,
   headAgeMs,
-  isFirstSync,
+  isLeftBehind,
   judgeRefusals,
-  longSyncOf,
   seeksStrangers,
   whyNotServing,
   whyRejecting,
 } from './chain-problems.ts'
 import { chainSpanMs, judgeUpgrades, sampleIntervalMs } from './chain-times.ts'
-import { harmCondition, whyOtherHistory, whyOtherKey } from './earlier-nodes.ts'
-import { followChain } from './follow-chain.ts'
+import { type EarlierNodes, harmCondition, whyOtherHistory, whyOtherKey } from './earlier-nodes.ts'
+import { followChain, motionOf } from './follow-chain.ts'
 import { type Gate, type GateContext, scopedOrdinals, workloadOf } from './gate.ts'
+import { longSyncOf } from './long-sync.ts'
+import { keepingPeers, whyPowerLost } from './node-baseline.ts'
+import { type NodeView, networkHeightOf, phaseOf } from './node-phase.ts'
 import { agreement, judgeSameHash } from './same-hash.ts'
-import { type ChainNodeFact, type GateFacts, type GateReport, type Verdict, worstVerdict } from './verdict.ts'
+import {
+  type ChainNodeFact,
+  type GateFacts,
+  type GateReport,
+  noPeersCondition,
+  standstillCondition,
+  type Verdict,
+  worstVerdict,
+} from './verdict.ts'
 import { lackOfPower, whyNotSigning, whySharingKey } from './voting-power.ts'
 
 /**
  * Passes if the nodes form one live chain. Queries all nodes a few times per block and judges their answers over time.
  */
 export const chain: Gate<ChainGateSpec> = async function* (context) {
-  const { target, clock, signal, operation } = context
+  const { target, clock, signal, operation, earlier } = context
   const { component, gate, scope, stalledNetwork } = operation
   const workload = workloadOf(context)
   const observe = async () => (await target.observe({ signal })).resources.find(({ id }) => id === operation.resource)
@@ -55,7 +65,10 @@ export const chain: Gate<ChainGateSpec> = async function* (context) {
       spec: gate,
       replicas: ordinals.map((ordinal) => ({ ordinal, name: names.get(ordinal) ?? `${component}-${ordinal}` })),
     })
-    progress = followChain({ before: progress, facts, spec: gate })
+    // At a halt, the peers of other operators are away for as long as their own upgrade takes.
+    const mayBeAlone = stalledNetwork === 'accept' || networkHeightOf(facts) <= (gate.custom?.halt?.height ?? -1)
+    const spec = keepingPeers(gate, mayBeAlone ? [] : ordinals.map((ordinal) => earlier?.get(ordinal)))
+    progress = followChain({ before: progress, facts, spec })
     const isSilent = facts.nodes.some(({ state }) => state === 'silent')
     const seen = isSilent ? await observe().catch(() => undefined) : undefined
     const spared = workload && isSilent ? failedExtras(workload, seen) : new Set()
@@ -63,11 +76,13 @@ export const chain: Gate<ChainGateSpec> = async function* (context) {
     // A node that has failed is not just slow to start.
     const hasFailed = seen?.replicas.some((one) => subjects.includes(one.ordinal) && one.readiness.state === 'failed')
     const turnoverMs = hasFailed ? undefined : workload?.turnoverMs
-    const report = judgeChain({ progress, spec: gate, scope, subjects, stalledNetwork, turnoverMs })
+    const report = judgeChain({ progress, spec, scope, subjects, stalledNetwork, turnoverMs, earlier })
     const harm = scope.kind === 'network' ? undefined : await harmOfRelease(context, facts, subjects, report)
     yield harm === undefined
       ? report
       : { state: 'fail', reason: harm, condition: harmCondition, facts: chainGateFacts(facts, gate, []) }
+    // All limits begin once the network has resumed.
+    if (report.isUntimed) progress = undefined
     await clock.sleep({ ms: sampleIntervalMs(gate), signal })
   }
 }
@@ -103,6 +118,20 @@ interface ChainJudgement {
   readonly stalledNetwork: 'fail' | 'accept'
   /** Longest time that the description allows a replica to stop and start again. */
   readonly turnoverMs?: number | undefined
+  readonly earlier?: EarlierNodes | undefined
+}
+
+function viewOf(node: AnsweringNode, { progress, spec, earlier }: ChainJudgement): NodeView {
+  const hadBlocks = Boolean(earlier?.get(node.ordinal)?.height)
+  return { facts: progress.latest, spec, motion: motionOf(node, progress, spec), hadBlocks }
+}
+
+/** Names what nodes have lost. A rollback would not help a validator that its chain has jailed. */
+function lossesOf(options: ChainJudgement): readonly string[] {
+  const { progress, earlier } = options
+  return answeringNodes(progress.latest).flatMap(
+    (node) => whyPowerLost(node, earlier?.get(node.ordinal), viewOf(node, options)) ?? [],
+  )
 }
 
 /**
@@ -114,13 +143,18 @@ export function judgeChain(options: ChainJudgement): GateReport {
   const { progress, spec, scope } = options
   const syncs = new Map(
     answeringNodes(progress.latest).flatMap((node): [number, string][] => {
-      const sync = longSyncOf(node, progress)
+      const sync = longSyncOf(node, progress, viewOf(node, options))
       return sync === undefined ? [] : [[node.ordinal, sync]]
     }),
   )
   const remarks = [...syncs.values()].concat(progress.latest.uncompared ?? [])
   const facts = chainGateFacts(progress.latest, spec, remarks)
   const halt = spec.custom?.halt
+  if (awaitsNetwork(options)) {
+    const reference = progress.latest.referenceHeight === undefined ? 'cannot be asked' : 'stands there too'
+    const reason = `waiting for the network to resume after height ${halt?.height}: the reference node ${reference}`
+    return { state: 'waiting', reason, facts, isUntimed: true }
+  }
   const resumes = halt !== undefined && (progress.bestHeight ?? 0) <= halt.height && progress.watchedMs < halt.resumeMs
   const stall = resumes ? undefined : findStall(progress, spec)
   if (stall && options.stalledNetwork === 'fail' && !isHaltedByMoved(options)) {
@@ -132,11 +166,24 @@ export function judgeChain(options: ChainJudgement): GateReport {
   if (worst.state !== 'pass') return { ...worst, facts }
   // An earlier step of a rolling update leaves the verdict to the last one, which judges all nodes.
   const isLast = options.subjects.length === progress.latest.nodes.length
-  const unseen = isLast ? [...remarks, ...(stall ? [describeStall(stall)] : [])] : []
+  const unseen = isLast ? [...remarks, ...lossesOf(options), ...(stall ? [describeStall(stall)] : [])] : []
   const unverified = unseen.length > 0 ? unseen.map((what) => ({ what, command: 'windlass verify' })) : undefined
   if (syncs.size > 0) return { state: 'pass', reason: [...syncs.values()].join('; '), facts, unverified }
   const accepted = stall ? `, despite a stall: ${describeStall(stall)}` : ''
   return { state: 'pass', reason: `one chain at height ${progress.bestHeight ?? 0}${accepted}`, facts, unverified }
+}
+
+/** Whether the nodes run their new program at a halt, and the other operators have yet to follow. */
+function awaitsNetwork({
+  progress: { latest: facts },
+  spec,
+  scope,
+  subjects,
+  stalledNetwork,
+}: ChainJudgement): boolean {
+  if (spec.reference === undefined || scope.kind === 'network' || stalledNetwork === 'accept') return false
+  const judged = facts.nodes.filter(({ ordinal }) => subjects.includes(ordinal))
+  return judged.length > 0 && judged.every((node) => phaseOf(node, { facts, spec }) === 'halted')
 }
 
 /** Whether a custom chain may stand still because it needs a node that was just replaced. Then that node is judged. */
@@ -158,10 +205,10 @@ function judgeNodes(options: ChainJudgement, stalled: boolean, syncs: ReadonlyMa
       const judged = [node, progress, spec] as const
       const sync = syncs.get(node.ordinal)
       if (sync !== undefined) return [judgePeers(...judged), { state: 'pass', reason: sync }]
-      const behind = stalled ? undefined : (behindNetwork(node, spec) ?? whyNotSigning(node, latest))
+      const behind = stalled ? undefined : (behindNetwork(node, latest, spec) ?? whyNotSigning(node, latest))
       return [
         judgePeers(...judged),
-        judgeLag(...judged),
+        judgeLag(node, options),
         ...(behind === undefined ? [] : [{ state: 'waiting', reason: behind } as const]),
         ...(stalled ? [] : [judgeHeightAdvances(...judged)]),
       ]
@@ -181,8 +228,7 @@ function judgeNetwork(progress: ChainProgress, spec: ChainGateSpec): Verdict {
     const silent = progress.latest.nodes.find((node) => node.state === 'silent')
     return { state: 'unknown', reason: `no node answers${silent ? ` (${silent.name}: ${silent.reason})` : ''}` }
   }
-  if (nodes.every(({ reference }) => reference?.lagBlocks))
-    return { state: 'pass', reason: 'the reference node has newer blocks' }
+  if (isLeftBehind(progress.latest)) return { state: 'pass', reason: 'the reference node has newer blocks' }
   if (
     nodes.every(({ status }) => status.beacon?.isUnverified || (status.beacon?.missingBlocks ?? 0) > spec.maxLagBlocks)
   )
@@ -229,25 +275,25 @@ function judgeHeightAdvances(node: AnsweringNode, progress: ChainProgress, spec:
   return { state: advanced >= spec.observeBlocks ? 'pass' : 'waiting', reason }
 }
 
-/** Passes if the node is close to the best head; fails if it stands still while the others advance. */
-function judgeLag(node: AnsweringNode, progress: ChainProgress, spec: ChainGateSpec): Verdict {
+/** Passes if the node is close to the best head; fails if it stands still while its network advances. */
+function judgeLag(node: AnsweringNode, options: ChainJudgement): Verdict {
+  const { progress, spec } = options
   const { height } = node.status
   const best = progress.bestHeight ?? height
-  const lag = Math.max(0, best - height)
-  const rejecting = whyRejecting(node, progress.latest)
-  if (lag <= spec.maxLagBlocks && rejecting === undefined)
-    return { state: 'pass', reason: `${node.name} is at ${height} of ${best}` }
-  const finding = rejecting ?? `${node.name} is at ${height}, ${lag} blocks behind the best head`
   const known = progress.nodes.get(node.ordinal)
   const stillMs = progress.watchedMs - (known?.advancedAtMs ?? progress.watchedMs)
-  const othersMoved = best - (known?.bestHeightThen ?? best)
-  const standsStill = stillMs >= chainSpanMs('standstill', spec) && (othersMoved > spec.maxLagBlocks || rejecting)
-  if (!standsStill || isFirstSync(node)) return { state: 'waiting', reason: finding }
-  if (rejecting) return { state: 'fail', reason: rejecting }
-  return {
-    state: 'fail',
-    reason: `${finding}; it has not advanced for ${Math.round(stillMs / 1000)} s, while the others added ${othersMoved} blocks`,
+  const rejecting = whyRejecting(node, progress.latest)
+  if (rejecting) return { state: stillMs < chainSpanMs('standstill', spec) ? 'waiting' : 'fail', reason: rejecting }
+  const behind = (head: number) =>
+    `${node.name} is at ${height}, ${head - height} blocks behind ${head > best ? 'the reference node' : 'the best head'}`
+  if (phaseOf(node, viewOf(node, options)) === 'standing-still') {
+    const head = networkHeightOf(progress.latest)
+    const added = head - (known?.bestHeightThen ?? head)
+    const reason = `${behind(head)}; it has not advanced for ${Math.round(stillMs / 1000)} s, while the others added ${added} blocks`
+    return { state: 'fail', reason, condition: standstillCondition }
   }
+  if (best - height > spec.maxLagBlocks) return { state: 'waiting', reason: behind(best) }
+  return { state: 'pass', reason: `${node.name} is at ${height} of ${best}` }
 }
 
 /**
@@ -257,7 +303,8 @@ function judgeLag(node: AnsweringNode, progress: ChainProgress, spec: ChainGateS
 function judgeSilence(node: Extract<NodeFacts, { state: 'silent' }>, options: ChainJudgement): Verdict {
   const { progress, spec, turnoverMs = 0 } = options
   const silentMs = progress.watchedMs - (progress.silentSinceMs.get(node.ordinal) ?? progress.watchedMs)
-  const state = silentMs < Math.max(chainSpanMs('silence', spec), turnoverMs) ? 'unknown' : 'fail'
+  const limitMs = Math.max(chainSpanMs('silence', spec), turnoverMs && turnoverMs + (spec.custom?.halt?.resumeMs ?? 0))
+  const state = silentMs < limitMs ? 'unknown' : 'fail'
   return { state, reason: `${node.name} does not answer: ${node.reason}` }
 }
 
@@ -271,5 +318,5 @@ function judgePeers(node: AnsweringNode, progress: ChainProgress, spec: ChainGat
   // It takes minutes to find strangers.
   if (lonelyMs < (seeksStrangers(progress.latest, spec) ? 300_000 : chainSpanMs('peering', spec)))
     return { state: 'waiting', reason: finding }
-  return { state: 'fail', reason: `${finding}, for ${Math.round(lonelyMs / 1000)} s` }
+  return { state: 'fail', reason: `${finding}, for ${Math.round(lonelyMs / 1000)} s`, condition: noPeersCondition }
 }

@@ -1,13 +1,13 @@
 import type { ChainGateSpec } from '@windlass/target/gate-spec'
 import type { TargetContext } from '../plan/clock.ts'
 import { type AnsweringNode, answeringNodes, type ChainFacts, comparedDepthBlocks } from './chain-facts.ts'
+import { baselineOf, type NodeBaseline } from './node-baseline.ts'
 import { sourceOf } from './nodes/node-source.ts'
 import { whySharingKey } from './voting-power.ts'
 
 /** A node of a custom chain before a release. A comparison with other nodes misses what a release does to all of them. */
-interface EarlierNode {
-  readonly id?: string | undefined
-  readonly power?: number | undefined
+interface EarlierNode extends NodeBaseline {
+  readonly height?: number | undefined
   /** Hashes of blocks that no longer compete, by height. */
   readonly hashes: Readonly<Record<number, string>>
 }
@@ -39,7 +39,12 @@ export async function askEarlierNodes(chain: Chain, resource: string): Promise<E
       // Several nodes are compared with each other. An upgrade at a halt height may begin with a new genesis.
       const isKept = replicas.length === 1 && settled >= 1 && height > (spec.custom?.halt?.height ?? 0)
       const found = await source.hashesAt({ ...chain, ordinal }, isKept ? [1, settled] : [])
-      return [[ordinal, { id: custom?.id, power: custom?.power, hashes: found.state === 'silent' ? {} : found.hashes }]]
+      return [
+        [
+          ordinal,
+          { ...baselineOf(report, replicas.length), height, hashes: found.state === 'silent' ? {} : found.hashes },
+        ],
+      ]
     })
   return new Map((await Promise.all(asked)).flat())
 }

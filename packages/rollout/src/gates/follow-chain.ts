@@ -6,7 +6,9 @@ import {
   type ChainProgress,
   type NodeProgress,
 } from './chain-facts.ts'
-import { findRuleConflict, missingOf, seeksStrangers } from './chain-problems.ts'
+import { findRuleConflict, seeksStrangers } from './chain-problems.ts'
+import { chainSpanMs } from './chain-times.ts'
+import { missingOf, type NodeView, networkHeightOf } from './node-phase.ts'
 import { compareChains } from './same-hash.ts'
 
 /** Longest time between two snapshots that counts completely: nodes that do not answer delay the next one. */
@@ -64,7 +66,9 @@ function followNode(options: {
   const distanceSlots = node.status.beacon?.distanceSlots ?? 0
   // After a kill or a restore, a consensus client replays blocks that its execution client has: the height stands still.
   const replays = distanceSlots > replaySlots && distanceSlots < (known?.distanceSlots ?? 0)
-  const rose = known === undefined || isBack || height > known.height || replays
+  // A node cannot advance while it still looks for the peers of other operators.
+  const wasSeeking = known?.lonelySinceMs !== undefined && seeksStrangers(facts, spec)
+  const rose = known === undefined || isBack || wasSeeking || height > known.height || replays
   const lonely = node.status.peers.length < spec.minPeers
   const answering = answeringNodes(facts)
   // A node is not at fault for missing peers if the others have yet to start.
@@ -82,13 +86,29 @@ function followNode(options: {
     height,
     distanceSlots,
     advancedAtMs: rose ? nowMs : known.advancedAtMs,
-    bestHeightThen: rose ? bestHeight : known.bestHeightThen,
+    hasRisen: known !== undefined && (known.hasRisen || height > known.height),
+    bestHeightThen: rose ? Math.max(bestHeight, facts.referenceHeight ?? 0) : known.bestHeightThen,
     inStepHeight: inStep ? Math.min(inStepHeight ?? height, height) : inStepHeight,
     syncFrom:
-      missingOf(node, bestHeight) > spec.maxLagBlocks
-        ? (known?.syncFrom ?? { atMs: nowMs, missing: missingOf(node, bestHeight) })
+      missingOf(node, facts) > spec.maxLagBlocks
+        ? (known?.syncFrom ?? { atMs: nowMs, missing: missingOf(node, facts) })
         : undefined,
     lonelySinceMs: since(lonely && hasCompany, known?.lonelySinceMs),
     divergingSinceMs: since(!lonely && comparison === 'diverges', known?.divergingSinceMs),
   }
+}
+
+/** A node that syncs adds a block at least this often. */
+const syncStepMs = 10_000
+
+/** Tells whether a node advances, or has stood still for the span `standstill` while its network added blocks. */
+export function motionOf(node: AnsweringNode, progress: ChainProgress, spec: ChainGateSpec): NodeView['motion'] {
+  const known = progress.nodes.get(node.ordinal)
+  if (known === undefined) return undefined
+  const stillMs = progress.watchedMs - known.advancedAtMs
+  if (known.hasRisen && stillMs < syncStepMs) return 'advances'
+  // An execution client that names a stage of its sync is at work. Only the nodes beside it show that it should be done.
+  const head = node.status.beacon?.stage ? (progress.bestHeight ?? 0) : networkHeightOf(progress.latest)
+  const isLeft = head - known.bestHeightThen > spec.maxLagBlocks
+  return isLeft && stillMs >= chainSpanMs('standstill', spec) ? 'still' : undefined
 }

@@ -9,7 +9,12 @@ export interface Verdict {
   readonly state: 'pass' | 'waiting' | 'fail' | 'unknown'
   /** The finding in words, with its numbers. */
   readonly reason: string
+  /** What caused a failure: the reason of a readiness, such as `ImageNotFound`, or a condition of a node. */
+  readonly condition?: string | undefined
 }
+
+export const standstillCondition = 'StandsStill'
+export const noPeersCondition = 'NoPeers'
 
 /** The facts behind a verdict, small enough for a live view. */
 export type GateFacts =
@@ -49,12 +54,12 @@ export interface GateReport extends Verdict {
   readonly unverified?: readonly Unverified[] | undefined
   /** Set while a volume or a machine is being created, which takes its own time. */
   readonly isProvisioning?: true
+  /** Set while the gate waits for something that its time limit does not apply to. */
+  readonly isUntimed?: boolean | undefined
   /** Omitted if there is nothing to count. */
   readonly facts?: GateFacts
   /** Set if a verdict of `fail` is not the fault of the judged replicas. */
   readonly excuse?: 'stalled-network' | undefined
-  /** Reason of the readiness that caused the failure: `ImageNotFound`. */
-  readonly condition?: string | undefined
 }
 
 const gravity = ['pass', 'waiting', 'unknown', 'fail'] as const
@@ -64,5 +69,6 @@ export function worstVerdict(verdicts: readonly Verdict[]): Verdict {
   const worst = Math.max(0, ...verdicts.map((verdict) => gravity.indexOf(verdict.state)))
   const state = gravity[worst] ?? 'pass'
   const reasons = verdicts.filter((verdict) => verdict.state === state).map((verdict) => verdict.reason)
-  return { state, reason: [...new Set(reasons)].join('; ') }
+  const condition = verdicts.find((verdict) => verdict.condition)?.condition
+  return { state, reason: [...new Set(reasons)].join('; '), condition }
 }

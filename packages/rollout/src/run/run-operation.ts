@@ -30,7 +30,7 @@ export interface OperationContext {
   readonly onUnverified?: (unverified: Unverified) => void
 }
 
-export type OperationProgress = Verdict & Pick<GateReport, 'facts' | 'isProvisioning'>
+export type OperationProgress = Verdict & Pick<GateReport, 'facts' | 'isProvisioning' | 'isUntimed'>
 
 export type OperationResult =
   | {

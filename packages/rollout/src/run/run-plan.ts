@@ -207,6 +207,7 @@ class PlanRun {
     let reported = ''
     let mostReady = 0
     const report = (progress: OperationProgress, renew: () => void) => {
+      if (progress.isUntimed) renew()
       // A gate judges again at every observed change, mostly of other resources: skip repeated reports.
       const text = JSON.stringify(progress)
       if (text === reported) return

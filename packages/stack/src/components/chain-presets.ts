@@ -61,7 +61,7 @@ export const chainPresets = {
       peers: { get: '/net_info', value: 'result.n_peers' },
       network: { get: '/status', value: 'result.node_info.network' },
       power: { get: '/status', value: 'result.validator_info.voting_power', id: 'result.validator_info.address' },
-      // The largest page has the 100 strongest validators.
+      // This is the largest page. The further pages are read too.
       validators: {
         get: '/validators?per_page=100',
         value: 'result.validators.*.voting_power',

@@ -71,7 +71,11 @@ async function whyHashUnusable(ask: Ask, fact: Fact, height: number): Promise<Si
   const before = textOf((await optional(ask, fact, { height: height - 1 }))[0])
   if (!hash && !before) return newest.lacks('hash', fact.value)
   if (hash !== before) return undefined
-  return { state: 'silent', reason: `\`facts.hash\` gives the same value for the blocks ${height - 1} and ${height}` }
+  return {
+    state: 'silent',
+    isWrong: true,
+    reason: `\`facts.hash\` gives the same value for the blocks ${height - 1} and ${height}`,
+  }
 }
 
 /** A larger number is a wrong path, and must not fill the memory. */
@@ -137,18 +141,34 @@ export async function askVoters(node: AskedNode, height: number): Promise<readon
   const ask = askerOf(node)
   // The signatures of the newest block are still arriving.
   const heights = Array.from({ length: signedBlocks }, (_, depth) => height - 1 - depth).filter((one) => one > 0)
-  const [answer, ...blocks] = await Promise.all([
-    ask(validators, { height }),
+  const [all, ...blocks] = await Promise.all([
+    askValidators(ask, validators, height),
     ...heights.map((one) => optional(ask, signers, { height: one })),
   ])
-  if (answer.state === 'silent') return undefined
+  if (all === undefined) return undefined
   const isKnown = blocks.length === signedBlocks && blocks.every((ids) => ids.length > 0)
   const signed = new Set(blocks.flat().map(textOf))
-  const ids = answer.values(validators.id).map(textOf)
-  const voters = answer.values(validators.value).map((power, index) => ({
-    id: ids[index],
-    power: countOf(power) ?? 0,
-    isSigning: isKnown ? signed.has(ids[index]) : undefined,
-  }))
+  const voters = all.map((voter) => ({ ...voter, isSigning: isKnown ? signed.has(voter.id) : undefined }))
   return voters.some(({ power }) => power > 0) ? voters : undefined
+}
+
+/** Reads all pages of a request with `per_page`. CometBFT answers a page beyond the last with an error. */
+async function askValidators(
+  ask: Ask,
+  request: NonNullable<ChainRequests['validators']>,
+  height: number,
+): Promise<readonly Voter[] | undefined> {
+  const perPage = Number(/[?&]per_page=([1-9]\d*)/.exec(request.get ?? '')?.[1])
+  const voters: Voter[] = []
+  for (let page = 1; ; page++) {
+    const answer = await ask(page === 1 ? request : { ...request, get: `${request.get}&page=${page}` }, { height })
+    if (answer.state === 'silent') return undefined
+    const ids = answer.values(request.id).map(textOf)
+    const found = answer.values(request.value).map((power, index) => ({ id: ids[index], power: countOf(power) ?? 0 }))
+    // A node that ignores `page` repeats its first page.
+    const known = new Set(voters.map(({ id }) => id))
+    const added = found.filter(({ id }) => !known.has(id))
+    voters.push(...added)
+    if (found.length !== perPage || added.length === 0) return voters
+  }
 }

@@ -66,7 +66,11 @@ async function send(node: AskedNode, request: ChainRequest, call: CallRequest): 
   const { status, body } = answer.reply
   if (status === 401) {
     const reason = auth ? 'it refuses the secret of `facts.auth`' : 'it wants a login, which `facts.auth` names'
-    return { state: 'silent', reason: reference === undefined ? `${reason} (HTTP 401)` : 'it wants a login (HTTP 401)' }
+    return {
+      state: 'silent',
+      reason: reference === undefined ? `${reason} (HTTP 401)` : 'it wants a login (HTTP 401)',
+      isWrong: true,
+    }
   }
   const json = jsonBody(answer.reply)
   return {
@@ -79,6 +83,8 @@ async function send(node: AskedNode, request: ChainRequest, call: CallRequest): 
       return {
         state: 'silent',
         reason: `its answer to ${request.rpc ?? call.path} has ${place} (HTTP ${status}${shown})`,
+        // Bitcoin Core answers with an error while it loads or converts its data.
+        isWrong: status < 500 && valuesAt(json, 'error').length === 0,
       }
     },
   }

@@ -319,7 +319,7 @@ describe('a reference node', () => {
   it('shows that the nodes are stuck, and not their network', async () => {
     const looks = [0, 15, 30, 45, 60].map((at) => [at, three(60), { height: 60 + at / 3 }] as const)
     expect(await judge(looks)).toMatchObject({
-      state: 'waiting',
+      state: 'fail',
       reason: expect.stringContaining('node-0 is at 60, 20 blocks behind the reference node'),
     })
   })

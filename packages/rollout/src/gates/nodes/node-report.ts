@@ -7,6 +7,8 @@ export interface Silence {
   readonly reason: string
   /** Whether the node was not reached, so that it may well serve. */
   readonly isUnseen?: true
+  /** Whether it gave an answer that a node which is still starting does not give. */
+  readonly isWrong?: boolean | undefined
 }
 
 export type NodeReport =

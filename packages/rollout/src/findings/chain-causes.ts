@@ -1,0 +1,61 @@
+import { advice } from './cause-advice.ts'
+
+/** The causes that concern the nodes of a chain. */
+export const chainCauses = {
+  forked: advice(
+    'chain-forked',
+    'It was started with other rules: a different `consensus` setting, or without an upgrade of the others.',
+    ['Compare the heights of the nodes.', 'windlass status'],
+    [
+      'Give {component} the rules of the others and deploy: it returns to the fork and follows them.',
+      'windlass deploy',
+    ],
+  ),
+  diverged: advice(
+    'chain-forked',
+    'Two blocks compete for the same height, which the next blocks settle. If it lasts, the rules differ.',
+    ['Check again.', 'windlass health'],
+  ),
+  'stalled-network': advice(
+    'chain-stalled',
+    'No node mines, the difficulty is too high for those that do, too few signers run, or too few nodes are connected.',
+    ['Read the logs of the nodes.', 'windlass logs {component}'],
+    ['Deploy the fix; a stalled chain needs this option.', 'windlass deploy --accept-stalled-network'],
+  ),
+  'duties-missed': advice(
+    'validator-misses-attestations',
+    'It has just started and looks for a doppelganger, cannot reach its signer, or its nodes are behind.',
+    ['Read its log.', 'windlass logs {component}'],
+  ),
+  'key-shared': advice(null, 'Its start script, a secret or a copied volume gives two nodes the same key.', [
+    'Stop one of the two nodes, and give it a key of its own before it starts again.',
+  ]),
+  'cannot-peer': advice(
+    'chain-peers-low',
+    'It cannot find or reach the others: wrong names or P2P port, a network policy, or another genesis block.',
+    ['See which peers it tries.', 'windlass logs {replica}'],
+    ['Test the connections.', 'windlass go-live --probe'],
+  ),
+  behind: advice(
+    'chain-node-behind',
+    'It is fetching blocks that it missed, or its CPU limit or disk is too slow.',
+    ['Check whether the gap shrinks.', 'windlass status'],
+    ['Compare its use with its limits.', 'windlass capacity --for 60s'],
+  ),
+  'stands-still': advice(
+    'chain-node-behind',
+    'It has missed an upgrade, has computed another state than its network, or is cut off by peers that hang.',
+    ['Read its last error.', 'windlass logs {replica}'],
+    ['If it needs an upgrade, deploy the new program. After a wrong app hash, rebuild its data: a rollback keeps it.'],
+  ),
+  'power-lost': advice(
+    null,
+    'The chain has jailed the validator or dropped it from the active set, or the node has started with another key.',
+    ['Read its log, and look the validator up on the chain.', 'windlass logs {replica}'],
+    ['If it is no longer meant to vote, set `signs: false` and deploy.'],
+  ),
+  'not-answering': advice('chain-node-down', 'It is still starting, or hangs.', [
+    'Read its log.',
+    'windlass logs {replica}',
+  ]),
+}

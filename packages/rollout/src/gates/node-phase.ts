@@ -1,0 +1,96 @@
+import type { ChainGateSpec } from '@windlass/target/gate-spec'
+import type { ObservedReplica } from '@windlass/target/observation'
+import { type AnsweringNode, answeringNodes, type ChainFacts, type NodeFacts } from './chain-facts.ts'
+import { chainSpanMs } from './chain-times.ts'
+import { bestHeightOf } from './same-hash.ts'
+
+export type NodePhase =
+  /** Its process lives, but has not answered yet. It may be migrating its data. */
+  | 'starting'
+  /** It does not answer, and is not known to be starting. */
+  | 'down'
+  /** It fetches the chain, or a snapshot of its state, for the first time. */
+  | 'first-sync'
+  | 'catching-up'
+  /** It has the newest blocks of its network, which may have stalled. */
+  | 'following'
+  /** It is at the height of an upgrade, which its network has not passed. */
+  | 'halted'
+  /** It adds no blocks, although its network has newer ones. */
+  | 'standing-still'
+
+/** What is known about a node besides its answers. Only the facts are required, so a node may be a mere address. */
+export interface NodeView {
+  readonly facts: ChainFacts
+  readonly spec: ChainGateSpec
+  /** Whether its height has risen or stood still, if the caller has watched for long enough to tell. */
+  readonly motion?: 'advances' | 'still' | undefined
+  /** Whether it had blocks before the present release. */
+  readonly hadBlocks?: boolean | undefined
+  /** Its process, if that has not been seen to answer. */
+  readonly unanswered?: ObservedReplica | undefined
+  /** The height of an upgrade; by default that of `spec`. */
+  readonly haltHeight?: number | undefined
+}
+
+/** A node that lacks fewer blocks is not in a long sync. */
+export const farBlocks = 64
+/** The times of blocks, and the clocks of machines, are not wrong by this much. */
+const oldHeadMs = 3 * 3_600_000
+
+/** Tells the phase of a node. Gates, `health`, `diagnose` and the watcher all judge a node by it. */
+export function phaseOf(node: NodeFacts, view: NodeView): NodePhase {
+  const { facts, spec, motion, hadBlocks, unanswered, haltHeight = spec.custom?.halt?.height } = view
+  if (node.state === 'silent') return unanswered && isInFirstRun(unanswered) && !node.isWrong ? 'starting' : 'down'
+  const { height, custom, beacon } = node.status
+  const missing = Math.max(missingOf(node, facts), networkHeightOf(facts) - height)
+  const isFar = missing >= farBlocks || beacon?.isUnverified
+  const isNew = custom !== undefined && !hadBlocks
+  // A node fetches headers or state for hours, in which its head is block 0 and no number has to fall.
+  if (height === 0 && isFar && (isNew || (beacon && node.notReady.length === 0))) return 'first-sync'
+  const isBehind = missing > spec.maxLagBlocks
+  // A program stops before or after the block at that height.
+  const isAtHalt = haltHeight !== undefined && height >= haltHeight - 1 && networkHeightOf(facts) <= haltHeight
+  if (isAtHalt) return 'halted'
+  if (isBehind && motion === 'still') return 'standing-still'
+  const replays = motion === 'advances' && hasOldHead(node, view)
+  if (isNew && (isFar || replays)) return 'first-sync'
+  return isBehind || replays ? 'catching-up' : 'following'
+}
+
+/** Whether the process of a replica lives, and has not ended since it got its revision. */
+export function isInFirstRun({ readiness, restarts }: ObservedReplica): boolean {
+  return restarts === 0 && /^(Ready|Starting|NotReady|Unhealthy|Adopted|Unsupervised)$/.test(readiness.reason)
+}
+
+/** The highest head of the nodes and their reference node. */
+export function networkHeightOf(facts: ChainFacts): number {
+  return Math.max(bestHeightOf(answeringNodes(facts)), facts.referenceHeight ?? 0)
+}
+
+/** How far a node is from its network, in blocks; for a consensus client of Ethereum, in slots. */
+export function missingOf({ status: { beacon, custom, height } }: AnsweringNode, facts: ChainFacts): number {
+  // Not every custom chain knows what it lacks.
+  if (custom) return Math.max(custom.missingBlocks, networkHeightOf(facts) - height)
+  return Math.max(beacon?.distanceSlots ?? 0, beacon?.missingBlocks ?? 0)
+}
+
+/** Without a reference node, only the age of its blocks may show that a node of a custom chain is behind. */
+export function hasOldHead({ status }: AnsweringNode, { facts, spec }: NodeView): boolean {
+  // The first block may have the time of the genesis.
+  if (!status.custom || !status.headTimestampSeconds || status.height < farBlocks) return false
+  const ageMs = facts.atMs - status.headTimestampSeconds * 1000
+  return facts.referenceHeight === undefined && ageMs > oldHeadMs + chainSpanMs('stall', spec)
+}
+
+export function describeOldHead({ name, status }: AnsweringNode, { atMs }: ChainFacts): string {
+  const age = spanText(atMs - (status.headTimestampSeconds ?? 0) * 1000)
+  return `${name} syncs: it adds blocks, but its newest one is ${age} old`
+}
+
+/** `40 minutes`, `5 hours`, `97 days` */
+export function spanText(ms: number): string {
+  const hours = ms / 3_600_000
+  if (hours < 2) return `${Math.max(2, Math.round(hours * 60))} minutes`
+  return hours < 100 ? `${Math.round(hours)} hours` : `${Math.round(hours / 24)} days`
+}
