@@ -73,14 +73,14 @@ function sourceCheck(source: Source, { detector, nowMs }: ReadyChecksOptions): D
   if (failure !== undefined) return problem(`Reading stopped: ${describeError(failure.error).message}`)
   const at = height === undefined ? '' : `, at height ${height}`
   const awayMs = nowMs - awaySinceMs
+  const unread = unreadText(source, nowMs)
   if (phase === 'away') {
     const cause = lastError === undefined ? '' : `: ${describeError(lastError.error).message}`
-    const check = problem(`No answer for ${awayMs} ms${at}${cause}`)
-    return { ...check, isDegraded: !wasRead || awayMs > toleratedOutageMs }
+    const check = problem(`No answer for ${awayMs} ms${at}${cause}${unread ? `; earlier, ${unread}` : ''}`)
+    return { ...check, isDegraded: !wasRead || awayMs > toleratedOutageMs || unread !== undefined }
   }
   const invalid = invalidMessages(source)
   if (invalid !== undefined) return problem(invalid)
-  const unread = unreadText(source, nowMs)
   if (unread !== undefined) return problem(unread)
   if (lastGap !== undefined && nowMs - lastGap.atMs < reportedGapMs) return problem(`${phase}${at}; ${lastGap.message}`)
   const blocks = lagBlocks === 0 ? '' : `, ${lagBlocks} blocks behind the head`

@@ -29,9 +29,6 @@ export function judgeDetector(component: string, gate: Spec, replies: readonly R
   if (statuses.length === 0)
     return { state: 'unknown', reason: `${component} does not report how many transactions it scored`, facts }
   const reason = `${component} scored ${scoredTransactions} of ${wanted} transactions`
-  if (scoredTransactions >= wanted)
-    return { state: 'pass', reason: `${component} scored ${scoredTransactions} transactions`, facts }
-
   const troubles = statuses.flatMap((status) => [
     ...(status.model === null ? ['it has no model yet'] : []),
     ...status.sources
@@ -41,5 +38,15 @@ export function judgeDetector(component: string, gate: Spec, replies: readonly R
           `source ${source.name} is ${source.phase}${source.lastError ? `: ${source.lastError.message}` : ''}`,
       ),
   ])
-  return { state: 'waiting', reason: [reason, ...new Set(troubles)].join('; '), facts }
+  if (scoredTransactions < wanted) return { state: 'waiting', reason: [reason, ...new Set(troubles)].join('; '), facts }
+  const unverified = [...new Set(troubles)].map((trouble) => ({
+    what: `${component}: ${trouble}`,
+    command: 'windlass health',
+  }))
+  return {
+    state: 'pass',
+    reason: `${component} scored ${scoredTransactions} transactions`,
+    facts,
+    unverified: unverified.length > 0 ? unverified : undefined,
+  }
 }

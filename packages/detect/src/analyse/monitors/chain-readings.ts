@@ -52,6 +52,8 @@ interface Block {
 /** What one monitor asks the node, and how it adds the answers to the readings. */
 interface Request {
   readonly queries: readonly (readonly [Query, number])[]
+  /** Whether the answers can raise or prevent an alert. Those are asked for twice. */
+  readonly isDecisive: () => boolean
   readonly apply: () => void
 }
 
@@ -104,6 +106,7 @@ export class ChainReadings implements StateReader {
     const requests = this.#watches.flatMap((watch) => this.#requestsOf(watch, block))
     const queries = requests.flatMap((request) => request.queries)
     await state.send(queries)
+    await state.confirm(requests.flatMap((request) => (request.isDecisive() ? request.queries : [])))
     const failed = queries.filter((query) => state.problemOf(...query) !== undefined)
     if (mayApproximate) await state.send(failed.map(([query]) => [query, 'latest']))
     for (const { apply } of requests) apply()
@@ -170,7 +173,8 @@ export class ChainReadings implements StateReader {
       balances.set(key, after + coins - netOf(steps.find(({ subject }) => subject === cause)?.party, undefined))
       if (!isExact) unread.add(key)
     }
-    return { queries: heights.map((at) => [query, at]), apply }
+    const isDecisive = () => steps.length > 0 || coinsAt(height) !== (coinsAt(height - 1) ?? known?.amount)
+    return { queries: heights.map((at) => [query, at]), isDecisive, apply }
   }
 }
 
@@ -200,7 +204,7 @@ function tokenRequests({ address, tokens }: Watch, steps: readonly Step[], block
         block,
       )
     }
-    return { queries: [[query, height - 1]], apply }
+    return { queries: [[query, height - 1]], isDecisive: () => true, apply }
   })
 }
 
@@ -253,7 +257,8 @@ function viewRequest(watch: Watch, watched: Watched, block: Block): Request {
     const text = `answers ${watched.name} with ${fieldsText(fields, unit)} after block ${height}${was}`
     readingsOf(cause).views.set(viewKey(watch), text)
   }
-  return { queries: heights.map((at) => [query, at]), apply }
+  const isDecisive = () => state.dataOf(query, height) !== next.results.get(watch)
+  return { queries: heights.map((at) => [query, at]), isDecisive, apply }
 }
 
 function involves({ from, to, logs = [], internalTransfers = [] }: Transaction, address: string): boolean {

@@ -28,6 +28,18 @@ export class StateQueries {
     }
   }
 
+  /** Asks again what was answered. Two different answers for one block are a problem, since either may be the wrong one. */
+  async confirm(queries: readonly (readonly [Query, Height])[]): Promise<void> {
+    const answered = queries.filter((query) => this.dataOf(...query) !== undefined)
+    const second = new StateQueries(this.#ask)
+    await second.send(answered)
+    for (const [query, at] of answered) {
+      const data = second.dataOf(query, at)
+      if (data !== undefined && data !== this.dataOf(query, at))
+        this.#answers.set(keyOf(query, at), { problem: `the node returns two different results of ${query.method}` })
+    }
+  }
+
   /** Returns why the node gave no answer. A revert is an answer. */
   problemOf(query: Query, at: Height): string | undefined {
     return this.#answers.get(keyOf(query, at))?.problem

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { ChainBlock } from '../transactions/transaction.ts'
-import { lacksTransactions, withReceipts, withTraces } from './block-effects.ts'
+import { lacksTransactions, withLogs, withReceipts, withTraces } from './block-effects.ts'
 import { bloomCheck } from './logs-bloom.ts'
 
 const hash = `0x${'1'.repeat(64)}`
@@ -41,4 +41,26 @@ test('used gas shows transactions that a block lacks', () => {
     true,
     false,
   ])
+})
+
+const logAt = (logIndex: string, address = vault) => ({
+  address,
+  topics: [],
+  data: '0x',
+  logIndex,
+  transactionHash: hash,
+})
+const readReceipt = (logs: unknown[], status = '0x1') =>
+  withReceipts(block, [{ transactionHash: hash, logs, status }], bloomCheck([]))?.transactions[0]
+
+test('the indexes of logs show those that are repeated or missing', () => {
+  expect(readReceipt([logAt('0x4'), logAt('0x4'), logAt('0x5')])?.logs).toHaveLength(2)
+  expect(readReceipt([logAt('0x4'), logAt('0x6')])).toBeUndefined()
+  expect(withLogs(block, [logAt('0x1')], bloomCheck([]))).toBeUndefined()
+  expect(withLogs(block, [logAt('0x0')], bloomCheck([]))?.transactions[0]?.logs).toHaveLength(1)
+})
+
+test('a transaction with logs has not failed, unless the chain has only logged its fee', () => {
+  expect(readReceipt([logAt('0x0')], '0x0')?.isFailed).toBeUndefined()
+  expect(readReceipt([logAt('0x0', `0x${'1010'.padStart(40, '0')}`)], '0x0')?.isFailed).toBe(true)
 })

@@ -1,15 +1,21 @@
 import { z } from 'zod'
 import { addressSchema, bloomSchema, hashSchema, logSchema } from '../transactions/hex.ts'
 import { quantitySchema } from '../transactions/quantity.ts'
-import type { ChainBlock, InternalTransfer } from '../transactions/transaction.ts'
+import type { ChainBlock, InternalTransfer, TransactionLog } from '../transactions/transaction.ts'
 import { isFailure } from '../transactions/transaction-json.ts'
 import { type BloomCheck, showsLogs } from './logs-bloom.ts'
+
+const indexedLogSchema = logSchema.extend({ logIndex: z.coerce.number().optional().catch(undefined) })
+type IndexedLog = z.output<typeof indexedLogSchema>
+
+/** Some chains log the fee of a failed transaction from an address like this. Any other log shows that it succeeded. */
+const systemAddress = /^0x0{32}/
 
 const receiptsSchema = z.array(
   z.object({
     transactionHash: hashSchema,
     blockHash: hashSchema.nullish(),
-    logs: z.array(logSchema),
+    logs: z.array(indexedLogSchema),
     logsBloom: bloomSchema,
     status: z.unknown().optional(),
   }),
@@ -22,13 +28,15 @@ export function withReceipts(block: ChainBlock, answer: unknown, matchesBloom: B
   // After a reorganisation, the receipt of a transaction may be that of another block.
   if (read.data.some(({ blockHash }) => blockHash && blockHash !== block.hash)) return undefined
   if (read.data.some(({ logs, logsBloom }) => logs.length === 0 && showsLogs(logsBloom))) return undefined
+  if (read.data.some(({ logs }) => hasGap(logs))) return undefined
   const allLogs = read.data.flatMap(({ logs }) => logs)
   if (!matchesBloom(block.logsBloom, allLogs)) return undefined
   const receipts = new Map(read.data.map((receipt) => [receipt.transactionHash, receipt]))
   if (block.transactions.some(({ hash }) => !receipts.has(hash))) return undefined
   const transactions = block.transactions.map((transaction) => {
     const { logs = [], status } = receipts.get(transaction.hash) ?? {}
-    return { ...transaction, logs, isFailed: isFailure(status) || undefined }
+    const isFailed = isFailure(status) && logs.every(({ address }) => systemAddress.test(address))
+    return { ...transaction, logs: withoutRepeats(logs), isFailed: isFailed || undefined }
   })
   return { ...block, transactions }
 }
@@ -40,14 +48,35 @@ export function lacksTransactions({ transactions, logsBloom, gasUsed }: ChainBlo
   return new Set(paid.map(({ transactionHash }) => transactionHash)).size > transactions.length
 }
 
-const logsSchema = z.array(logSchema.extend({ transactionHash: hashSchema }))
+const logsSchema = z.array(indexedLogSchema.extend({ transactionHash: hashSchema }))
 
 /** Adds the result of `eth_getLogs` to the transactions of a block. Returns `undefined` if logs are missing. */
 export function withLogs(block: ChainBlock, answer: unknown, matchesBloom: BloomCheck): ChainBlock | undefined {
   const all = logsSchema.safeParse(answer).data
-  if (all === undefined || !matchesBloom(block.logsBloom, all)) return undefined
+  if (all === undefined || hasGap(all, 0) || !matchesBloom(block.logsBloom, all)) return undefined
   const logs = Map.groupBy(all, ({ transactionHash }) => transactionHash)
-  return { ...block, transactions: block.transactions.map((one) => ({ ...one, logs: logs.get(one.hash) ?? [] })) }
+  return {
+    ...block,
+    transactions: block.transactions.map((one) => ({ ...one, logs: withoutRepeats(logs.get(one.hash) ?? []) })),
+  }
+}
+
+/** Whether the indexes of logs show that one is missing. A bloom cannot show that if other logs have the same topics. */
+function hasGap(logs: readonly IndexedLog[], firstIndex?: number): boolean {
+  const indexes = [...new Set(logs.flatMap(({ logIndex }) => logIndex ?? []))].sort((one, other) => one - other)
+  return indexes.some((index, position) => index !== (firstIndex ?? indexes[0] ?? 0) + position)
+}
+
+/** Some providers return a log twice, which would double its amount. */
+function withoutRepeats(logs: readonly IndexedLog[]): TransactionLog[] {
+  const seen = new Map<number | undefined, IndexedLog>()
+  return logs.flatMap((log) => {
+    const { address, topics, data, logIndex } = log
+    const earlier = logIndex === undefined ? undefined : seen.get(logIndex)
+    if (earlier && JSON.stringify(earlier) === JSON.stringify(log)) return []
+    seen.set(logIndex, log)
+    return { address, topics, data }
+  })
 }
 
 /** A call as `callTracer` of go-ethereum describes it. Calls nest 1,024 deep, so they are parsed one by one. */

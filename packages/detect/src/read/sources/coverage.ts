@@ -1,3 +1,4 @@
+import { scryptSync } from 'node:crypto'
 import { mkdir, readFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { jsonIn } from '@windlass/contract/json-text'
@@ -14,6 +15,7 @@ export type Part = z.output<typeof partSchema>
 const coverageSchema = z.object({
   version: z.literal(1),
   hosts: z.string(),
+  urlsDigest: z.string().optional(),
   offered: z.array(partSchema),
   unread: z.array(unreadBlocksSchema),
 })
@@ -26,24 +28,35 @@ export class Coverage {
   offered = new Set<Part>()
   /** Oldest first. */
   unread: readonly UnreadBlocks[] = []
+  /** Whether an earlier run has read blocks from exactly these addresses. */
+  wasRead = false
   readonly #path: string
+  readonly #urlsDigest: string
   readonly #hosts: string
   #savedText = ''
 
   constructor(path: string, urls: readonly string[]) {
     this.#path = path
+    this.#urlsDigest = scryptSync(urls.join(' '), path, 8).toString('hex')
     this.#hosts = urls.map((url) => new URL(url).host).join(' ')
   }
 
   /** A missing or damaged file must not stop the reading: the log names the unread blocks too. */
   async load(): Promise<void> {
     const stored = coverageSchema.safeParse(jsonIn(await readFile(this.#path, 'utf8').catch(() => ''))).data
+    this.wasRead = stored?.urlsDigest === this.#urlsDigest
     this.unread = stored?.unread ?? []
     this.offered = new Set(stored?.hosts === this.#hosts ? stored.offered : [])
   }
 
   async save(): Promise<void> {
-    const text = JSON.stringify({ version: 1, hosts: this.#hosts, offered: [...this.offered], unread: this.unread })
+    const text = JSON.stringify({
+      version: 1,
+      hosts: this.#hosts,
+      urlsDigest: this.#urlsDigest,
+      offered: [...this.offered],
+      unread: this.unread,
+    })
     if (text === this.#savedText) return
     await mkdir(dirname(this.#path), { recursive: true })
     await writeAtomically({ path: this.#path, content: Buffer.from(text) })

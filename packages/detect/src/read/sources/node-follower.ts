@@ -100,7 +100,7 @@ export class NodeFollower implements BlockSource {
   }
 
   get state(): SourceState {
-    const height = this.#chain.last?.height
+    const height = this.#chain.last?.height ?? this.#resumedHeight
     return {
       phase: this.#phase,
       awaySinceMs: this.#phase === 'away' ? this.#awaySinceMs : undefined,
@@ -111,6 +111,13 @@ export class NodeFollower implements BlockSource {
       blind: this.#options.monitors && this.#blindness(),
       unreadBlocks: this.#coverage.unread.length > 0 ? [...this.#coverage.unread] : undefined,
     }
+  }
+
+  /** Where an earlier run stopped, as long as no node has answered. A restart during an outage is no wrong configuration. */
+  get #resumedHeight(): number | undefined {
+    return this.#genesisHash === undefined && this.#coverage.wasRead
+      ? this.#storedCursor?.blocks.at(-1)?.height
+      : undefined
   }
 
   #blindness(): SourceState['blind'] {
@@ -343,7 +350,8 @@ export class NodeFollower implements BlockSource {
   }
 
   #noteTrouble(reason: string | undefined): void {
-    const { sinceMs = this.#options.now(), fromHeight = this.#chain.nextHeight } = this.#trouble ?? {}
+    const nextHeight = this.#resumedHeight === undefined ? this.#chain.nextHeight : this.#resumedHeight + 1
+    const { sinceMs = this.#options.now(), fromHeight = nextHeight } = this.#trouble ?? {}
     this.#trouble = reason === undefined ? undefined : { sinceMs, fromHeight, reason }
   }
 
