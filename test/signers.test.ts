@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { rmSync } from 'node:fs'
+import { rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { Place } from './harness/place.ts'
@@ -29,4 +29,21 @@ test('a signer starts neither under a new name, as a second replica, in a copy o
   rmSync(join(place.home, 'data/voter-0'), { recursive: true })
   expect((await place.run(['up', '--detach'])).stderr).toContain('nothing is left in the data directory voter-0')
   await place.done(['up', '--detach', '--accept-double-signing'])
+})
+
+test('a copy of a key, or a link to it, is the same key', async () => {
+  await using place = await Place.make()
+  const withKey = (path: string) => ({ ...voter, secrets: { key: { from: 'file', path } } })
+  place.write('first.key', 'ab'.repeat(32))
+  place.write('copy.key', `0x${'AB'.repeat(32)}\r\n`)
+  place.write('other.key', 'cd'.repeat(32))
+  symlinkSync('first.key', join(place.directory, 'link.key'))
+  place.write('windlass.yaml', stackOf({ voter: withKey('first.key') }))
+  await place.done(['up', '--detach'])
+  for (const path of ['copy.key', 'link.key']) {
+    place.write('windlass.yaml', stackOf({ voter: withKey('first.key'), spare: withKey(path) }))
+    expect((await place.run(['deploy'])).stderr).toMatch(/Nothing was changed.*the key in/)
+  }
+  place.write('windlass.yaml', stackOf({ voter: withKey('first.key'), spare: withKey('other.key') }))
+  await place.done(['deploy'])
 })

@@ -18,6 +18,7 @@ import { evidenceOf } from './evidence.ts'
 import { createFileRecords } from './file-records.ts'
 import { readFileIfPresent, writeFileAtomic } from './files/atomic-file.ts'
 import { type Home, homeAt, setNameOf } from './files/home.ts'
+import { findKeys } from './find-keys.ts'
 import { inheritedFrom } from './inherited-variables.ts'
 import { inspectData } from './inspect-data.ts'
 import { killHome } from './kill-home.ts'
@@ -229,6 +230,8 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
     },
 
     inspectData: async ({ claim }) => inspectData(home, claim),
+
+    findKeys,
 
     signers: async () => findSigners(home.root),
 

@@ -48,6 +48,9 @@ export interface Target {
   /** Says what a place for data holds, also if no resource uses it any more. */
   inspectData(options: { readonly claim: Claim; readonly signal: AbortSignal }): Promise<DataState>
 
+  /** The signing keys in a file or directory, by their content. Omitted by targets whose files cannot be read from here. */
+  findKeys?(path: string): readonly Claim[]
+
   /** The validators of Ethereum that can be seen from here, those of other stacks included. */
   signers?(signal: AbortSignal): Promise<readonly Signer[]>
 

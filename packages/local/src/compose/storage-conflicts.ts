@@ -1,6 +1,7 @@
 import { posix } from 'node:path'
 import type { ComposeContainer, Mount } from '@windlass/contract/container-settings'
 import { realDirectory } from '../code/file-facts.ts'
+import { findKeys } from '../find-keys.ts'
 import { anonymousName } from './compose-volumes.ts'
 import type { EngineContainer } from './engine-containers.ts'
 
@@ -43,5 +44,15 @@ export function sharedData(found: EngineContainer, wanted: ComposeContainer): st
     writtenPlaces(found, wanted).find(
       ([has, gets]) => gets.kind !== 'text' && !gets.options.includes('ro') && isSame(has, gets),
     ) ?? []
+  return has && nameOf(has)
+}
+
+/** A mount that both containers get, read-only or not, and that holds keys by its name or its content; in words. */
+export function sharedKeyMount(found: EngineContainer, wanted: ComposeContainer): string | undefined {
+  const shared = (found.Mounts ?? []).filter((has) => wanted.mounts.some((gets) => isSame(has, gets)))
+  const holdsKeys = ({ Name, Source = '' }: EngineMount) =>
+    /key/i.test(Name ?? posix.basename(Source)) ||
+    findKeys(Source).some(({ kind, name }) => kind === 'key-file' && !/jwt/i.test(posix.basename(name)))
+  const has = shared.find(holdsKeys)
   return has && nameOf(has)
 }

@@ -18,7 +18,7 @@ import {
   restartOf,
   runningOneOffs,
 } from './predecessors.ts'
-import { abandonedData, sharedData } from './storage-conflicts.ts'
+import { abandonedData, sharedData, sharedKeyMount } from './storage-conflicts.ts'
 
 /** What compose has started for the services of a release. */
 export interface Takeover {
@@ -140,9 +140,11 @@ function refuseOtherData(found: EngineContainer, successor: ComposeContainer): v
 
 function refuseFormerName(found: EngineContainer, added: ComposeContainer): void {
   const data = sharedData(found, added)
-  if (data === undefined) return
+  const keys = sharedKeyMount(found, added)
+  if (data === undefined && keys === undefined) return
+  const use = data === undefined ? `reads keys in ${keys}` : `writes to ${data}`
   throw refusal(
-    `${found.Name} stays with compose and writes to ${data}, as the new service ${added.service} would: it may be a second instance.`,
+    `${found.Name} stays with compose and ${use}, as the new service ${added.service} would: it may be a second instance.`,
     `If the service was renamed, take it over under its old name first. Otherwise stop ${found.Name} until ${added.service} runs.`,
   )
 }

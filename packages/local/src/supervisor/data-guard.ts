@@ -1,10 +1,14 @@
 import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { describeError } from '@windlass/errors/describe-error'
 import { pathClaims } from '@windlass/target/claim'
+import { ifReadable } from '../code/file-facts.ts'
 import { mountedAnonymous } from '../compose/compose-volumes.ts'
-import type { Home } from '../files/home.ts'
+import { listFiles } from '../files/atomic-file.ts'
+import { type Home, homeAt } from '../files/home.ts'
 import { containerOf, madeVolumeOf, sharedDirectoryOf } from '../state/container-records.ts'
 import type { DesiredReplica, Launch } from '../state/desired-set.ts'
+import { formerRootsOf } from '../state/moves.ts'
 import { type DataPlaces, findLostData, recordHeldData } from './held-data.ts'
 import { rememberVote, whyVoteIsLost } from './last-votes.ts'
 import type { RunnerContext, StartObstacle } from './runner-context.ts'
@@ -38,12 +42,27 @@ export async function findMissingData(home: Home, replica: DesiredReplica): Prom
   for (const mount of mountsOf(launch))
     if (mount.kind === 'path' && !mount.isCreated && !existsSync(mount.source))
       return obstacle('DataLost', `It mounts ${mount.source}, which does not exist. Mount its disk, or create it.`)
+  const newer = writtenAfterMove(home, replica.name)
+  if (newer !== undefined)
+    return obstacle(
+      'DataLost',
+      `It wrote to ${newer} after its project was moved. It starts once you have moved those files to ${launch.dataDirectory}.`,
+    )
   // The data directory of a replica with backups has a refusal of its own, which ends when the user creates it.
   const lost = (await lostDataOf(home, replica)).filter((place) => !care.isBackedUp || place !== launch.dataDirectory)
   if (lost.length === 0) return undefined
   const remedy =
     'It starts once the disk is mounted or the data is back; `windlass deploy` starts it without that data.'
   return obstacle('DataLost', `Its data in ${lost.join(', ')} has vanished. ${remedy}`)
+}
+
+/** A program that runs while its project is moved may create its old data directory again. Its newest data is there. */
+function writtenAfterMove(home: Home, replica: string): string | undefined {
+  const hasFiles = (path: string) => ifReadable(() => listFiles(path).length > 0)
+  const left = formerRootsOf(home)
+    .map((root) => homeAt(root))
+    .filter(({ records }) => !hasFiles(records))
+  return left.map(({ data }) => join(data, replica)).find(hasFiles)
 }
 
 /** Keeps a node from starting with an older vote than its highest. */

@@ -11,7 +11,7 @@ import { type PastSigner, readSigners, withLatest, writeSigners } from '../plan/
 import { lastDeployed, readHistory } from '../releases/history.ts'
 import type { Release } from '../releases/release.ts'
 import { asPastSigner } from './past-signers.ts'
-import { dataOf, replicasOf, type Situation } from './situation.ts'
+import { dataOf, keySources, replicasOf, type Situation } from './situation.ts'
 
 interface Known {
   readonly wanted: DescribedRelease
@@ -37,10 +37,13 @@ export async function readSituation(
   const stored = await readSigners({ records: target.records, signal })
   const recorded = stored ?? []
   const good = lastDeployed(releases)
-  const deployed = (good ? holdersOf(good) : []).map((holder) => withKnown(holder, recorded))
-  const found = (await presentHolders(context, known)).map((holder) => withKnown(holder, recorded))
+  const asItRan = (holder: Holder) => withKnown(withKeyFiles(target, holder, recorded), recorded)
+  const deployed = (good ? holdersOf(good) : []).map(asItRan)
+  const found = (await presentHolders(context, known)).map(asItRan)
   const present = await Promise.all(found.map((holder) => withAnswers(context, holder, known)))
-  const wanted = holdersOf(known.wanted).map((holder) => withKnown(holder, [...recorded, ...present]))
+  const wanted = holdersOf(known.wanted).map((holder) =>
+    withKnown(withKeyFiles(target, holder, []), [...recorded, ...present]),
+  )
   const isSameStack = Object(good?.description).name === Object(known.wanted.description).name
   const absent = deployed.filter(({ id }) => isSameStack && !present.some((holder) => holder.id === id))
 
@@ -99,6 +102,16 @@ async function presentHolders({ target, signal }: TargetContext, known: Known): 
     const exact = revisions.flatMap((revision) => candidates.find(([first]) => first?.digest === revision) ?? [])
     return exact.length > 0 ? exact : (candidates[0] ?? [])
   })
+}
+
+/** Adds the keys in the files of a signer to its inputs. One that is `recorded` has the keys that it was started with. */
+function withKeyFiles(target: Target, holder: Holder, recorded: readonly Holder[]): Holder {
+  if (!maySign(holder.signs) || holder.slashingHistory) return holder
+  const { inputs = [] } = recorded.findLast(({ id, digest }) => id === holder.id && digest === holder.digest) ?? {}
+  const earlier = inputs.filter(({ kind }) => kind === 'key-file')
+  const paths = keySources(holder).filter(({ kind }) => kind === 'path')
+  const keys = earlier.length > 0 ? earlier : paths.flatMap(({ name }) => target.findKeys?.(name) ?? [])
+  return { ...holder, inputs: [...holder.inputs, ...keys] }
 }
 
 /** A workload that has signed remains a signer until it has `signs: false`. It keeps its keys while its secrets and data stay. */

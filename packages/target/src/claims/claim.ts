@@ -11,6 +11,7 @@ const nouns = {
   'volume-claim': 'the volume claim ',
   secret: 'the secret ',
   key: 'the key ',
+  'key-file': 'the key in ',
   port: 'port ',
   replica: 'the replica name ',
   container: 'the container name ',

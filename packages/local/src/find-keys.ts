@@ -1,0 +1,48 @@
+import { createHash } from 'node:crypto'
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { jsonIn } from '@windlass/contract/json-text'
+import type { Claim } from '@windlass/target/claim'
+import { fileAt, ifReadable, realDirectory } from './code/file-facts.ts'
+
+/** A mount may be the database of a chain, so the search is short. */
+const limits = { depth: 3, directories: 500, keys: 64, bytes: 8_192 }
+const keyName = /key|\.json$|^UTC--/i
+
+/**
+ * Finds the signing keys in a file or a directory. Each gets a digest as its id, so that a copy of a key, a link to it and
+ * the same file under a new name are one claim.
+ */
+export function findKeys(path: string): Claim[] {
+  const keys: Claim[] = []
+  for (const file of fileAt(path) ? [path] : candidatesIn(path)) {
+    const key = keyIn(file)
+    if (key !== undefined)
+      keys.push({ kind: 'key-file', name: file, id: createHash('sha256').update(key).digest('hex') })
+    if (keys.length === limits.keys) break
+  }
+  if (keys.length > 0 || !fileAt(path)) return keys
+  // A digest could reveal a short secret, so a file of an unknown format is only followed through links.
+  const real = realDirectory(path)
+  return real === path ? [] : [{ kind: 'path', name: real }]
+}
+
+function* candidatesIn(root: string): Iterable<string> {
+  const directories = [{ path: root, depth: 1 }]
+  for (const { path, depth } of directories)
+    for (const entry of ifReadable(() => readdirSync(path, { withFileTypes: true })) ?? []) {
+      const inner = join(path, entry.name)
+      const mayEnter = depth < limits.depth && directories.length < limits.directories && entry.name !== 'node_modules'
+      if (entry.isDirectory() && mayEnter) directories.push({ path: inner, depth: depth + 1 })
+      else if (keyName.test(entry.name)) yield inner
+    }
+}
+
+/** What identifies the key in a keystore of Ethereum, a validator key of CometBFT, or a file with 32 bytes in hex. */
+function keyIn(path: string): string | undefined {
+  if ((fileAt(path)?.size ?? Number.POSITIVE_INFINITY) > limits.bytes) return undefined
+  const text = ifReadable(() => readFileSync(path, 'utf8').trim()) ?? ''
+  const { crypto, pubkey, address, priv_key: privateKey } = Object(jsonIn(text))
+  const key = crypto || privateKey ? (pubkey ?? address) : /^(?:0x)?([0-9a-f]{64})$/i.exec(text)?.[1]
+  return typeof key === 'string' && key !== '' ? key.toLowerCase() : undefined
+}
