@@ -28,7 +28,7 @@ async function operationsOf(running: Rendered, wanted: Rendered) {
   const { deploy, target } = simulate()
   await deploy(running)
   const observation = await target.observe({ signal })
-  return planRelease({ rendered: wanted, observation, intent: { kind: 'deploy' }, earlier: { previous: release(1) } })
+  return planRelease({ rendered: wanted, observation, intent: { kind: 'deploy' }, earlier: { previous: running } })
     .operations
 }
 
@@ -36,6 +36,17 @@ it('replaces all nodes at once at a halt height, and has nothing left to do afte
   const replacements = (await operationsOf(release(1), release(2, 9))).filter(({ kind }) => kind === 'replace-replica')
   expect(replacements.map(({ after }) => after)).toEqual(Array(3).fill(['apply:sim/node']))
   expect(await operationsOf(release(2), release(2, 9))).toEqual([])
+})
+
+it('replaces a validator beside its sentries, and judges both only then', async () => {
+  const behindSentries = ({ resources, workloads }: Rendered): Rendered => ({
+    resources: resources.flatMap((one) => [one, { ...one, id: 'sim/signer', component: 'signer', needs: [one.id] }]),
+    workloads: workloads.flatMap((one) => [one, { ...one, resource: 'sim/signer', component: 'signer' }]),
+  })
+  const operations = await operationsOf(behindSentries(release(1)), behindSentries(release(2, 9)))
+  const changes = operations.filter(({ kind }) => kind !== 'gate').map(({ id }) => id)
+  expect(operations.filter(({ kind }) => kind === 'apply').map(({ after }) => after)).toEqual([[], []])
+  expect(operations.filter(({ kind }) => kind === 'gate').map(({ after }) => after)).toEqual(Array(4).fill(changes))
 })
 
 it('knows which releases came before an upgrade', () => {

@@ -1,12 +1,11 @@
 import { CodedError } from '@windlass/errors/coded-error'
-import type { ObservedChain } from '../findings/chain-findings.ts'
-import { answeringNodes, type ChainProgress, collectChainFacts } from '../gates/chain-facts.ts'
-import { chainSpanMs, sampleIntervalMs } from '../gates/chain-times.ts'
-import { followChain } from '../gates/follow-chain.ts'
+import type { Rendered } from '@windlass/target/resource'
+import { listed } from '../findings/finding.ts'
 import type { Verdict } from '../gates/verdict.ts'
 import { haltHeightIn } from '../plan/chain-gate.ts'
 import type { TargetContext } from '../plan/clock.ts'
 import type { Release } from '../releases/release.ts'
+import { type Halt, HaltWatch } from './halt-watch.ts'
 import type { Precondition } from './release-context.ts'
 
 /**
@@ -27,6 +26,15 @@ export function haltAfter(number: number, releases: readonly Pick<Release, 'numb
   return halts[0]
 }
 
+/** The halts of a release that none of the recent `releases` has reached. */
+export function haltsAhead(rendered: Rendered, releases: readonly Pick<Release, 'rendered'>[]): readonly Halt[] {
+  const byHeight = Map.groupBy(rendered.workloads, ({ component }) => {
+    const height = haltHeightIn(rendered, component)
+    return releases.some((one) => haltHeightIn(one.rendered, component) === height) ? undefined : height
+  })
+  return [...byHeight].flatMap(([height, workloads]) => (height === undefined ? [] : { height, workloads }))
+}
+
 interface HaltOptions extends TargetContext {
   /** Only checks, and says what would be waited for. */
   readonly isPlanned: boolean
@@ -41,32 +49,30 @@ interface HaltOptions extends TargetContext {
  */
 export function awaitHaltHeights(options: HaltOptions): Precondition {
   const { isPlanned, acceptsRisk, say } = options
-  return async ({ plan, rendered, releases, chains }) => {
+  return async ({ plan, rendered, releases }) => {
     const passed = plan.intent.kind === 'rollback' ? haltAfter(plan.intent.to, releases) : undefined
     if (passed !== undefined && !acceptsRisk)
       throw refusal(
         `Release ${passed.release} upgraded ${passed.component} at height ${passed.height}, and the earlier program cannot follow the chain beyond it`,
         'Deploy a corrected program instead. If the whole network skips the upgrade, pass --accept-consensus-risk.',
       )
-    for (const { component } of plan.obstacles.length > 0 ? [] : rendered.workloads) {
-      const height = haltHeightIn(rendered, component)
-      if (height === undefined || releases.some((one) => haltHeightIn(one.rendered, component) === height)) continue
-      const chain = (await chains()).find((one) => one.component === component)
-      if (chain === undefined || answeringNodes(chain.facts).length === 0) {
-        if (acceptsRisk) continue
+    for (const halt of plan.obstacles.length > 0 ? [] : haltsAhead(rendered, releases)) {
+      const { height, workloads } = halt
+      const names = listed(workloads.map(({ component }) => component))
+      const verb = workloads.length === 1 ? 'is' : 'are'
+      say(`${names} ${verb} upgraded at height ${height}: all nodes are replaced together, and never rolled back.`)
+      const verdict = await watchHalt({ ...options, say: (line) => say(`${names}: ${line}`) }, halt)
+      if (verdict.state === 'unknown' && !acceptsRisk)
         throw refusal(
-          `No node of ${component} answers, so it is unknown whether the chain has reached height ${height}`,
+          `No node of ${names} answers, so it is unknown whether the chain has reached height ${height}`,
           'If it has not, deploy without `upgrade` first. If the nodes have stopped at that height, pass --accept-consensus-risk.',
         )
-      }
-      say(`${component} is upgraded at height ${height}: all nodes are replaced together, and never rolled back.`)
-      const verdict = await watchHalt(options, chain, height)
       if (verdict.state === 'fail' && !acceptsRisk)
         throw refusal(
-          `${component} did not halt at height ${height}: ${verdict.reason}`,
+          `${names} did not halt at height ${height}: ${verdict.reason}`,
           'Set `upgrade.height` to the height at which the running program stops, or remove `upgrade`.',
         )
-      if (verdict.state === 'fail' || !isPlanned) say(`${component}: ${verdict.reason}`)
+      if (verdict.state === 'fail' || !isPlanned) say(`${names}: ${verdict.reason}`)
     }
   }
 }
@@ -78,50 +84,20 @@ function refusal(message: string, hint: string): CodedError {
 const sayEveryMs = 60_000
 
 /** A plan looks only once. */
-async function watchHalt(options: HaltOptions, chain: ObservedChain, height: number): Promise<Verdict> {
-  const { clock, signal, isPlanned, say } = options
-  const { component, spec } = chain
-  let progress = followChain({ before: undefined, facts: chain.facts, spec })
-  let saidAtMs = -sayEveryMs
+async function watchHalt(options: HaltOptions, halt: Halt): Promise<Verdict> {
+  const { target, clock, signal, isPlanned, say } = options
+  const watch = new HaltWatch(halt)
+  let observation = await target.observe({ isQuick: true, signal })
+  let saidAtMs = Number.NEGATIVE_INFINITY
   for (;;) {
-    const verdict = judgeHalt(progress, chain, height)
+    const verdict = await watch.look(options, observation)
     if (verdict.state !== 'waiting' || isPlanned) return verdict
-    if (progress.watchedMs - saidAtMs >= sayEveryMs) {
-      say(`${component}: ${verdict.reason}`)
-      saidAtMs = progress.watchedMs
+    if (clock.nowMs() - saidAtMs >= sayEveryMs) {
+      say(verdict.reason)
+      saidAtMs = clock.nowMs()
+      // The wait may take days, and must outlast a target that does not answer for a while.
+      observation = await target.observe({ isQuick: true, signal }).catch(() => observation)
     }
-    await clock.sleep({ ms: sampleIntervalMs(spec), signal })
-    const facts = await collectChainFacts({ ...options, component, spec, replicas: chain.facts.nodes })
-    progress = followChain({ before: progress, facts, spec })
+    await clock.sleep({ ms: watch.pauseMs, signal })
   }
-}
-
-/**
- * A program stops before or after the block at its halt height, and its node may keep answering or exit. The last block
- * of a node that exits is easily missed.
- */
-function judgeHalt(progress: ChainProgress, { spec }: Pick<ObservedChain, 'spec'>, height: number): Verdict {
-  const best = Math.max(0, ...[...progress.nodes.values()].map((node) => node.height))
-  if (best > height) return { state: 'fail', reason: `it is at height ${best}` }
-  const { nodes } = progress.latest
-  if (nodes.some((node) => node.state === 'silent' && node.isUnseen))
-    return { state: 'waiting', reason: 'its nodes cannot be asked' }
-  const answering = answeringNodes(progress.latest)
-  const stillMs = progress.watchedMs - progress.bestAdvancedAtMs
-  const isStalled = stillMs >= chainSpanMs('stall', spec)
-  const isThere = best >= height - (answering.length === 0 ? 2 : 1)
-  if (!isThere && isStalled && answering.length === 0)
-    return { state: 'fail', reason: `its nodes stopped answering at height ${best}` }
-  const seconds = Math.ceil(Math.max(0, height - best) * spec.blockTimeSeconds)
-  const left = seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} minutes`
-  if (!isThere)
-    return {
-      state: 'waiting',
-      reason: `at height ${best} of ${height}, ${isStalled ? 'stalled; if it has halted there, press Ctrl-C and correct `upgrade.height`' : `about ${left} remain`}`,
-    }
-  const behind = answering.filter(({ status }) => status.height < height - 1).map(({ name }) => name)
-  if (behind.length > 0 && !isStalled) return { state: 'waiting', reason: `${behind.join(', ')} has yet to reach it` }
-  if (stillMs < chainSpanMs('halt', spec)) return { state: 'waiting', reason: `at height ${best}, where it must stop` }
-  const without = behind.length > 0 ? `, without ${behind.join(', ')}` : ''
-  return { state: 'pass', reason: `halted at height ${best}${without}` }
 }

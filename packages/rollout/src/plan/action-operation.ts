@@ -67,7 +67,7 @@ export type AnyOperation = Operation | ActionOperation
 export type AnyOperationOf<Kind extends AnyOperation['kind']> = Extract<AnyOperation, { kind: Kind }>
 
 /** What `runPlan` runs: the plan of a release, or of an action. */
-export interface RunnablePlan extends Pick<Plan, 'rendered' | 'warnings'>, Partial<Pick<Plan, 'intent'>> {
+export interface RunnablePlan extends Pick<Plan, 'rendered' | 'warnings' | 'halted'>, Partial<Pick<Plan, 'intent'>> {
   readonly operations: readonly AnyOperation[]
   /** Without it, the plan may only have gates. */
   readonly clearance?: Clearance

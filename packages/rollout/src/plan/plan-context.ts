@@ -60,7 +60,7 @@ interface PlanPolicy {
    * gates only jobs: replicas that are replaced one by one still wait for the quorum, but the result is not checked.
    */
   readonly gates?: 'changed' | 'all' | 'none'
-  readonly accept?: Pick<AcceptedRisks, 'quorumLoss' | 'stalledNetwork'>
+  readonly accept?: Pick<AcceptedRisks, 'quorumLoss' | 'stalledNetwork' | 'consensusRisk'>
   /** Remove every workload before it is applied, without waiting for replicas that cannot terminate. */
   readonly recreate?: boolean
   /**

@@ -1,6 +1,7 @@
 import { restartedPods } from './adoption.ts'
 import { withChainsInTurn } from './chains-in-turn.ts'
 import { reviewExchange, reviewNewJobs } from './guest-losses.ts'
+import { haltedRevisions, withHaltAsOneStep } from './halt-step.ts'
 import { isRemovedFirst, makeRoom, roomFirst, shrinks, withQuotaLast } from './make-room.ts'
 import type { Operation, Plan } from './plan.ts'
 import { type PlanReleaseOptions, planContext } from './plan-context.ts'
@@ -109,11 +110,13 @@ export function planRelease(options: PlanReleaseOptions): Plan {
   ]
   const adopts = operations.some((one) => one.kind === 'apply' && one.joins)
   if (adopts) reviewNewJobs(context)
+  const halted = haltedRevisions(context)
   return {
     intent: context.intent,
     ends: context.gates === 'none' ? 'applied' : 'verified',
     rendered,
-    operations: [...withQuotaLast(context, operations, last), ...removals],
+    operations: withHaltAsOneStep([...withQuotaLast(context, operations, last), ...removals], halted),
+    halted: halted.size === 0 || context.accept.consensusRisk ? undefined : halted,
     warnings: context.warnings,
     obstacles: context.obstacles,
     failedBefore: context.failedBefore,

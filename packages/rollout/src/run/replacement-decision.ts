@@ -7,10 +7,11 @@ import type { AnyOperationOf, RunnablePlan } from '../plan/action-operation.ts'
 import { countsPower } from '../plan/chain-gate.ts'
 import type { TargetContext } from '../plan/clock.ts'
 import { replicaCount } from '../plan/replica-state.ts'
+import { untilReplicaHalts } from './halted-replica.ts'
 
 /** What is needed to see what an operation waits for. */
 export interface WaitContext extends TargetContext {
-  readonly plan: Pick<RunnablePlan, 'rendered' | 'operations'>
+  readonly plan: Pick<RunnablePlan, 'rendered' | 'operations' | 'halted'>
 }
 
 type Replacement = AnyOperationOf<'replace-replica' | 'restart-replica'>
@@ -27,6 +28,7 @@ export async function* replacementDecisions(
   context: WaitContext,
 ): AsyncGenerator<ReplacementDecision> {
   const { target, clock, signal } = context
+  if (yield* untilReplicaHalts(operation, context)) return yield { state: 'go' }
   for (;;) {
     let silence: Objection | undefined
     for await (const observation of target.watch({ signal })) {
