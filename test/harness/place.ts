@@ -75,8 +75,8 @@ export class Place implements AsyncDisposable {
   }
 
   /** Runs a command that must succeed. */
-  async done(words: readonly string[]): Promise<CommandEnd> {
-    const end = await this.run(words)
+  async done(words: readonly string[], options: Partial<CommandOptions> = {}): Promise<CommandEnd> {
+    const end = await this.run(words, options)
     expect(end.exitCode, `windlass ${words.join(' ')}\n${end.stdout}\n${end.stderr}`).toBe(0)
     return end
   }

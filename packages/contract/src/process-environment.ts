@@ -9,3 +9,6 @@ export const configFileVariable = 'WINDLASS_CONFIG_FILE'
 export function variableOfKey(key: string): string {
   return `WINDLASS_${key.replaceAll(/([a-z0-9])([A-Z])/g, '$1_$2').toUpperCase()}`
 }
+
+/** Lists the components that a job runs for, as `NAME@DIGEST`. If one of them changes, the job changes too and runs again. */
+export const runsForVariable = 'WINDLASS_RUNS_FOR'

@@ -4,7 +4,7 @@ import type { FileChange } from '@windlass/target/observation'
 import { changesToUndo } from './code/changes-to-undo.ts'
 import { earlierCode, writtenCopies } from './code/earlier-copies.ts'
 import { fileAt, ifReadable, isInside } from './code/file-facts.ts'
-import { isSource } from './code/file-kinds.ts'
+import { isDotenv, isSource } from './code/file-kinds.ts'
 import { keptPlaces } from './code/kept-files.ts'
 import { chosenBy, codeLimits, declaredFiles } from './code/list-code.ts'
 import {
@@ -107,7 +107,11 @@ function packagesWarning(component: string, what: string): string {
 }
 
 function fileChanges(changes: readonly CodeChange[]): readonly FileChange[] {
-  return changes.map(({ path, from, to }) => ({ path: `file ${path}`, from, to }))
+  return changes.map(({ path, from, to }) => {
+    // A weak password could be guessed from the hash of its file.
+    const shown = (hash: string | undefined) => (hash && isDotenv(path) ? '(hidden)' : hash)
+    return { path: `file ${path}`, from: shown(from), to: shown(to) }
+  })
 }
 
 /** Says which files are not deployed, and names the setting that changes it. */

@@ -21,6 +21,7 @@ import { type Home, homeAt, setNameOf } from './files/home.ts'
 import { findKeys } from './find-keys.ts'
 import { inheritedFrom } from './inherited-variables.ts'
 import { inspectData } from './inspect-data.ts'
+import { interpreterOf } from './interpreter.ts'
 import { killHome } from './kill-home.ts'
 import { createLeaseLock } from './lease-lock.ts'
 import { keptLogs, readLogs } from './logs/read-logs.ts'
@@ -35,6 +36,7 @@ import { findContainerRuntime } from './processes/container-runtime.ts'
 import { findSigners } from './processes/stray-processes.ts'
 import { originalOf, relocateHome } from './relocate-home.ts'
 import { removeHome } from './remove-home.ts'
+import { replicasToApply, secretsToApply } from './replicas-to-apply.ts'
 import type { AttachedCommand } from './run-program.ts'
 import { checkNeeds } from './server/check-needs.ts'
 import { type ServerFacts, serverFacts } from './server/server-facts.ts'
@@ -42,11 +44,11 @@ import { hasCurrentUnit, installUnit } from './server/systemd-unit.ts'
 import { appliedSets } from './state/applied-sets.ts'
 import { backedUpAtMs } from './state/backup-times.ts'
 import { type DesiredSet, type Probing, readDesiredSet, readDesiredSets } from './state/desired-set.ts'
-import { countAsFinished, keepFinishedAfterMove } from './state/finished-jobs.ts'
+import { countAsFinished } from './state/finished-jobs.ts'
 import { HiddenValues } from './state/hidden-values.ts'
 import { readOutputs } from './state/job-outputs.ts'
-import { processSetOf, renderReplicas } from './state/render-desired.ts'
-import { changedSecrets, resolveSecrets } from './state/secret-files.ts'
+import { processSetOf } from './state/render-desired.ts'
+import { RevisionRecord } from './state/revision-record.ts'
 import type { ReplicaStatus, SetStatus } from './state/set-status.ts'
 import { forgetSet, wantApplied, wantEntry, wantOrdered, wantRemoved, wantReplaced } from './state/want.ts'
 import { startReplicas, stopReplicas } from './stop-replicas.ts'
@@ -154,8 +156,8 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
   const orClosed = (signal: AbortSignal) => AbortSignal.any([signal, closed.signal])
 
   const values = new HiddenValues(home)
+  const revisionContext = { home, revisions: new RevisionRecord(home), environment }
   let prepared: PreparedRelease | undefined
-  let secretRemarks: readonly string[] = []
   let hasInstalledUnit = false
   let takenOver: Promise<void> | undefined
 
@@ -171,6 +173,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
   const takeOver = (signal: AbortSignal) => {
     const run = async () => {
       values.store()
+      revisionContext.revisions.store()
       if (prepared) await storeRelease(home, prepared)
       const wasOutdated = await supervision.endOutdated(orClosed(signal))
       wantOrdered(home, prepared?.resources ?? [])
@@ -219,7 +222,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
     async observe({ wanted = [], compare = 'all', signal }) {
       const observation = { ...(await observeHome(home, signal)), original: originalOf(home) }
       if (compare !== 'all' || wanted.length === 0) return observation
-      const { fileChanges, advice: ofCode = [] } = await adviceOn(home, wanted, prepared)
+      const { fileChanges, advice: ofCode = [] } = await adviceOn(revisionContext, wanted, prepared)
       const advice = [...(await lostDataWarnings(home, wanted)), ...ofCode]
       return { ...observation, fileChanges, advice }
     },
@@ -240,9 +243,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
     watch: ({ signal }) => watchHome(home, orClosed(signal)),
 
     async prepare(rendered, { missing, code = { services: [], excluded: [] } }) {
-      const checked = missing === 'refuse' ? rendered.resources : []
-      secretRemarks = checked.flatMap((resource) => changedSecrets(home, resource, environment))
-      prepared = await prepareRelease({ home, resources: rendered.resources, code, values, missing, environment })
+      prepared = await prepareRelease({ ...revisionContext, resources: rendered.resources, code, values, missing })
       takenOver = undefined
       // An upgrade may have moved Windlass's own programs, which the next boot would miss.
       for (const resource of hasInstalledUnit ? prepared.resources : []) {
@@ -252,7 +253,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
       return { ...rendered, resources: prepared.resources }
     },
 
-    remarks: () => [...secretRemarks, ...(prepared?.remarks ?? [])],
+    remarks: () => prepared?.remarks ?? [],
 
     notes: (directory) => notesOf(home, directory),
 
@@ -293,17 +294,18 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
       const set = processSetOf(resource)
       const runtime = set.container && findContainerRuntime(`${component} is a container`)
       const entry = set.container ? set.program : resolveProgram(set.program)
-      const secrets = resolveSecrets({ home, component, secrets: set.secrets, environment })
+      const launch = { resource, set, entry, runtime, secrets: secretsToApply(resource, revisionContext) }
+      const { path } = interpreterOf(set, readDesiredSet(home, id), inherited['PATH']) ?? {}
+      const variables = path ? { ...inherited, PATH: path } : inherited
       await takeOver(signal)
       // A later version must have ended, or it would overwrite the records.
       if (hasRun) await target.remove({ id, volumes: 'keep', signal })
       recordApplied(home, resource)
-      const applied = renderReplicas({ home, resource, set, entry, secrets, probing, maxLogBytes, runtime })
-      for (const replica of applied) keepFinishedAfterMove(home, replica)
+      const { applied, secrets } = replicasToApply({ ...revisionContext, ...launch, probing, maxLogBytes })
       for (const replica of hasRun ? applied : []) countAsFinished(home, replica, resource)
       await acceptLosses(home, applied)
       await wantProject(home, resource, applied, prepared?.projects.takeover)
-      const generation = wantApplied({ home, resource, set, secrets, applied, replicas, inherited })
+      const generation = wantApplied({ home, resource, set, secrets, applied, replicas, inherited: variables })
       const reached = (status: SetStatus) => status.generation >= generation
       await supervision.until(id, reached, orClosed(signal))
     },

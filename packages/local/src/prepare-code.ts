@@ -1,11 +1,14 @@
 import { statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { digestOf } from '@windlass/target/canonical-json'
 import type { ProcessSet } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
 import { latestVersions } from './code/code-store.ts'
 import { earlierCode } from './code/earlier-copies.ts'
 import { fileAt } from './code/file-facts.ts'
+import { dotenvFiles, isDotenv } from './code/file-kinds.ts'
 import {
+  type CodeChange,
   type CodeRule,
   type CodeVersion,
   codeDirectory,
@@ -21,12 +24,15 @@ import { fileOfName, type Home } from './files/home.ts'
 import { presentWrites } from './present-writes.ts'
 import { type DesiredSet, readDesiredSet } from './state/desired-set.ts'
 import { processSetOf } from './state/render-desired.ts'
+import type { RevisionRecord } from './state/revision-record.ts'
 import { readSetStatus } from './state/set-status.ts'
 
 /** What only the description knows about the code of its programs. */
 export interface CodeOptions {
   /** The components that are services: by default, all of their directory is code. */
   readonly services: readonly string[]
+  /** The components that may sign. */
+  readonly signers?: readonly string[] | undefined
   /** Absolute paths that are never code: the stack file and secret files. */
   readonly excluded: readonly string[]
   /** That of the stack file: the base of a relative `build`. */
@@ -61,10 +67,14 @@ export function appliedVersion({ component, applied: [first] }: DesiredSet): Cod
 }
 
 /** Reads the code of a program. Unchanged code keeps its `content`, so that nothing restarts. Changes nothing. */
-export async function prepareCode(home: Home, resource: Resource, options: CodeOptions): Promise<PreparedCode> {
+export async function prepareCode(
+  home: Home,
+  resource: Resource,
+  options: CodeOptions & { readonly revisions: RevisionRecord },
+): Promise<PreparedCode> {
   const { id, component } = resource
   const set = processSetOf(resource)
-  const rule = ruleOf(set, options.services.includes(component), options.excluded)
+  const rule = ruleOf(set, component, options)
   const desired = readDesiredSet(home, id)
   const before = (desired && appliedVersion(desired)) ?? latestVersions(home).find((one) => one.component === component)
   const known = before && readManifestAt(manifestPath(home, before))
@@ -78,23 +88,40 @@ export async function prepareCode(home: Home, resource: Resource, options: CodeO
   const facts = { present, known, written }
   const isKept = options.changing?.includes(component) === false && desired !== undefined && hasCommand(desired, set)
   if (before && isKept) return { ...facts, content: before.content, manifest: known }
-  if (before && known && present.changes.length === 0 && known.packages === present.manifest.packages)
+  // Earlier versions of Windlass did not store a `.env`, although the program had read it.
+  const wasRead = ({ path, from }: CodeChange) =>
+    from === undefined &&
+    dotenvFiles.includes(path) &&
+    !known?.rule.command.includes(path) &&
+    (desired === undefined || (fileAt(join(rule.directory, path))?.mtimeMs ?? 0) < startOf(home, desired))
+  if (before && known && present.changes.every(wasRead) && known.packages === present.manifest.packages)
     return { ...facts, content: before.content, manifest: present.manifest }
   const isTakenOver = desired && before && !known && (await isUnchangedSinceStart(home, desired, present.manifest))
-  return { ...facts, content: isTakenOver ? before.content : contentOf(present.manifest), manifest: present.manifest }
+  return {
+    ...facts,
+    content: isTakenOver ? before.content : shownContent(present.manifest, options.revisions),
+    manifest: present.manifest,
+  }
 }
 
-function ruleOf(set: ProcessSet, isService: boolean, excluded: readonly string[]): CodeRule {
+/** Plans and the history show the digest of the code, so no value of a `.env` may be guessed from it. */
+function shownContent(manifest: Manifest, revisions: RevisionRecord): string | undefined {
+  const content = contentOf(manifest)
+  return content && Object.keys(manifest.files).some(isDotenv) ? digestOf(revisions.fingerprint(content)) : content
+}
+
+function ruleOf(set: ProcessSet, component: string, { services, signers, excluded }: CodeOptions): CodeRule {
   const command = [set.program, ...set.arguments]
   const directory = codeDirectory(set.program, set.directory)
   const paths = ['PYTHONPATH', 'NODE_PATH'].flatMap((name) => set.environment[name]?.split(':') ?? [])
   const modules = paths
     .filter((path) => !/site-packages|node_modules/.test(path))
     .map((path) => resolve(directory, path))
-  const followsDirectory = isService && !isInstalledProgram(command, directory)
+  const followsDirectory = services.includes(component) && !isInstalledProgram(command, directory)
+  const storesDotenv = followsDirectory && !signers?.includes(component)
   return {
     directory,
-    command,
+    command: storesDotenv ? [...command, ...dotenvFiles] : command,
     follows: set.files ?? (followsDirectory ? 'directory' : 'command'),
     modules: modules.length > 0 ? modules : undefined,
     excluded: [...excluded],
@@ -112,13 +139,17 @@ async function isUnchangedSinceStart(home: Home, desired: DesiredSet, { rule, fi
   const launch = desired.applied[0]?.launch
   const earlier = launch && (await earlierCode({ home, content: launch.content, rule, program: launch }))
   const stored = earlier?.manifest.files ?? {}
-  const starts = readSetStatus(home, desired.id)?.replicas.flatMap(({ startedAtMs }) => startedAtMs ?? []) ?? []
-  const startedAtMs =
-    starts.length > 0 ? Math.min(...starts) : statSync(join(home.desired, fileOfName(desired.id))).mtimeMs
+  const startedAtMs = startOf(home, desired)
   const isOld = (name: string) =>
     (fileAt(resolve(rule.directory, name))?.mtimeMs ?? Number.POSITIVE_INFINITY) < startedAtMs
   return (
     Object.entries(stored).every(([name, { hash }]) => (files[name] ? files[name].hash === hash : isOld(name))) &&
     Object.keys(files).every((name) => name in stored || isOld(name))
   )
+}
+
+/** When the oldest process of a set started, in milliseconds since the epoch. */
+function startOf(home: Home, { id }: DesiredSet): number {
+  const starts = readSetStatus(home, id)?.replicas.flatMap(({ startedAtMs }) => startedAtMs ?? []) ?? []
+  return starts.length > 0 ? Math.min(...starts) : statSync(join(home.desired, fileOfName(id))).mtimeMs
 }

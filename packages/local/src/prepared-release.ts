@@ -16,9 +16,11 @@ import { type CodeOptions, prepareCode } from './prepare-code.ts'
 import { buildImage, pullImage } from './processes/container-images.ts'
 import { refuseUnreachableHost } from './processes/container-network.ts'
 import { findContainerRuntime } from './processes/container-runtime.ts'
+import { type RevisionContext, returningValueWarnings, revisionWarnings, withRevisions } from './revision.ts'
 import { readDesiredSet } from './state/desired-set.ts'
 import type { HiddenValues } from './state/hidden-values.ts'
 import { processSetOf } from './state/render-desired.ts'
+import type { RevisionRecord } from './state/revision-record.ts'
 
 /** The code of one resource, read but not stored yet. */
 interface ReadCode {
@@ -34,6 +36,8 @@ export interface PreparedRelease {
   readonly code: ReadonlyMap<string, ReadCode>
   /** Which files are not deployed. */
   readonly remarks: readonly string[]
+  /** Warnings about interpreters and secrets. */
+  readonly warnings: readonly string[]
   readonly seen: WatchedCode
   readonly projects: PreparedProjects
 }
@@ -47,10 +51,12 @@ export async function prepareRelease(options: {
   readonly resources: readonly Resource[]
   readonly code: CodeOptions
   readonly values: HiddenValues
+  readonly revisions: RevisionRecord
   readonly missing: 'refuse' | 'keep'
   readonly environment: Readonly<Record<string, string | undefined>>
 }): Promise<PreparedRelease> {
-  const { home, environment } = options
+  const { home, environment, revisions } = options
+  revisions.discard()
   const { projects: read = [], projectFiles: files = [], isPlanned = false, dropsWrites = false } = options.code
   const projects = await prepareProjects({
     ...options,
@@ -60,7 +66,7 @@ export async function prepareRelease(options: {
     dropsWrites,
   })
   const resources: Resource[] = []
-  const code = new Map<string, ReadCode>()
+  const codeById = new Map<string, Omit<ReadCode, 'version'>>()
   const manifests = new Map<string, Manifest>()
   const images = new Map<string, ReadonlyMap<string, string>>()
   for (const plain of options.resources) {
@@ -77,17 +83,24 @@ export async function prepareRelease(options: {
     else if (set.container) resources.push(withImage(home, rendered, build, environment))
     else if (!hasCode(set)) resources.push(rendered)
     else {
-      const prepared = await prepareCode(home, rendered, options.code)
+      const prepared = await prepareCode(home, rendered, { ...options.code, revisions })
       const { content, manifest } = prepared
       const resource = content === undefined ? rendered : withBody(rendered, { content })
       const advice = await deployAdvice({ home, component, prepared, running: readDesiredSet(home, id) })
       resources.push(resource)
-      code.set(resource.digest, { version: versionOf(resource), manifest, advice })
+      codeById.set(id, { manifest, advice })
       manifests.set(component, prepared.present.manifest)
     }
   }
+  const revised = withRevisions(resources, options)
+  const code = new Map<string, ReadCode>()
+  for (const resource of revised) {
+    const found = codeById.get(resource.id)
+    if (found) code.set(resource.digest, { ...found, version: versionOf(resource) })
+  }
   return {
-    resources,
+    resources: revised,
+    warnings: revised.flatMap((resource) => revisionWarnings(resource, options)),
     projects,
     code,
     remarks: unfollowedRemarks(manifests, new WrittenFiles(home)),
@@ -155,12 +168,15 @@ export function recordApplied(home: Home, resource: Resource): void {
 
 /** What a plan should say about the code of the wanted resources, be they just prepared or from the history. */
 export async function adviceOn(
-  home: Home,
+  context: RevisionContext,
   wanted: readonly Resource[],
   prepared: PreparedRelease | undefined,
 ): Promise<Pick<Observation, 'fileChanges' | 'advice'>> {
   const fileChanges: Record<string, CodeAdvice['changes']> = {}
-  const advice: string[] = []
+  const { home } = context
+  const stored = wanted.filter(({ digest }) => !prepared?.resources.some((one) => one.digest === digest))
+  const advice = stored.flatMap((resource) => returningValueWarnings(resource, context))
+  if (stored.length === 0) advice.push(...(prepared?.warnings ?? []))
   for (const resource of wanted.filter((one) => hasCode(processSetOf(one)))) {
     const { id, digest } = resource
     const running = readDesiredSet(home, id)

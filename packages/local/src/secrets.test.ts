@@ -5,6 +5,8 @@ import type { ProcessSecret } from '@windlass/target/process-set'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { fixtureResource } from '../testing/fixture-resource.ts'
 import { type LocalPlace, makeLocalPlace, programVariables } from '../testing/local-place.ts'
+import { readDesiredSet } from './state/desired-set.ts'
+import { runningSecret } from './state/secret-files.ts'
 
 const value = 'correct-horse-battery-staple'
 const secret: ProcessSecret = {
@@ -77,14 +79,26 @@ test('a changed secret restarts the process', async () => {
   expect(await suite.instances(resource, [0])).toEqual([before[0]])
 })
 
-test('a plan says that a running program has an earlier value of a secret', async () => {
-  await using place = await makeLocalPlace({ environment: { ...programVariables, KEY: 'first' } })
+test('a rollback gives a signer no earlier key, and a deploy of that key is a change afterwards', async () => {
   const secrets = [{ name: 'key', fileVariable: 'KEY_FILE', source: { from: 'env', variable: 'KEY' } } as const]
-  const resource = await fixtureResource({ component: 'api', set: { secrets } })
-  await place.suite.run(resource)
-  const later = place.another({ environment: { KEY: 'second' } })
-  await later.prepare({ resources: [resource], workloads: [] }, { missing: 'refuse' })
-  expect(later.remarks()).toContainEqual(expect.stringContaining('new value of key'))
+  const rendered = await fixtureResource({ component: 'signer', set: { secrets } })
+  const targetWith = (KEY: string) => place.another({ environment: { ...programVariables, KEY } })
+  const deploy = async (key: string) => {
+    const target = targetWith(key)
+    const code = { services: [], signers: ['signer'], excluded: [] }
+    const { resources } = await target.prepare({ resources: [rendered], workloads: [] }, { missing: 'refuse', code })
+    const [resource = expect.fail()] = resources
+    await target.apply({ resource, replicas: 'all', signal: suite.signal() })
+    return resource
+  }
+  const appliedKey = () => runningSecret(readDesiredSet(place.home, rendered.id), 'key')
+  const first = await deploy('first')
+  expect((await deploy('second')).digest).not.toBe(first.digest)
+  await targetWith('second').apply({ resource: first, replicas: 'all', signal: suite.signal() })
+  expect(appliedKey()).toBe('second')
+  const again = await deploy('first')
+  expect([again.digest === first.digest, appliedKey()]).toEqual([false, 'first'])
+  expect((await deploy('first')).digest).toBe(again.digest)
 })
 
 test('a secret can come from a file', async () => {

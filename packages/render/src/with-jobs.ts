@@ -1,13 +1,9 @@
+import { runsForVariable } from '@windlass/contract/process-environment'
 import type { Component } from '@windlass/stack/component'
 import { originalNameOf } from '@windlass/stack/former-name'
 import type { Stack } from '@windlass/stack/stack'
 import { digestOf } from '@windlass/target/canonical-json'
 import { defaultsOf, withoutDefaults } from './defaults.ts'
-
-/**
- * Lists the components a job runs for, with their digests: if one of them changes, the Job changes too and runs again.
- */
-export const runsForVariable = 'WINDLASS_RUNS_FOR'
 
 /**
  * Completes the relations that jobs declare: a component that a job runs before gets that job in its `needs`, and each

@@ -61,3 +61,11 @@ export function isSkippedDirectory(names: ReadonlySet<string>): boolean {
   const marks = [['pyvenv.cfg'], ['CACHEDIR.TAG'], ['PG_VERSION'], ['CURRENT', 'LOCK'], ['desired', 'records', 'lease']]
   return marks.some((mark) => mark.every((name) => names.has(name)))
 }
+
+/** The files of variables that libraries such as dotenv read without being told to. */
+export const dotenvFiles = ['.env', '.env.local']
+
+/** Whether a file holds variables, which are often secrets. */
+export function isDotenv(path: string): boolean {
+  return /^\.env(\..+)?$|\.env$/.test(basename(path))
+}

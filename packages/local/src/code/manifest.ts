@@ -11,7 +11,7 @@ import { realDirectory } from './file-facts.ts'
 const codeRuleSchema = z.strictObject({
   /** Absolute, and without links. */
   directory: z.string(),
-  /** The program and its arguments. */
+  /** The program and its arguments, followed by the `.env` files that it may read by itself. */
   command: z.array(z.string()),
   /** `directory`: all that it holds. `command`: only the files that the command names. A list: the user's `files`. */
   follows: z.union([z.enum(['directory', 'command']), z.array(z.string())]),

@@ -1,14 +1,18 @@
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { maskValues } from '@windlass/contract/secret-names'
+import { parseEnv } from 'node:util'
+import { looksSecret, maskValues, passwordOfAddress } from '@windlass/contract/secret-names'
 import { CodedError } from '@windlass/errors/coded-error'
 import { type ProcessSecret, processSetSchema } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
+import { latestManifests, storedFile } from '../code/code-store.ts'
+import { ifReadable } from '../code/file-facts.ts'
+import { isDotenv } from '../code/file-kinds.ts'
 import { listFiles, readFileIfPresent } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
-import { type Launch, readDesiredSet } from './desired-set.ts'
-import { HiddenValues, hiddenValuesFile, storedHiddenValues } from './hidden-values.ts'
+import { type DesiredSet, type Launch, readDesiredSet } from './desired-set.ts'
+import { HiddenValues, storedHiddenValues } from './hidden-values.ts'
 import { writtenSecretOutputs } from './job-outputs.ts'
 
 /** A secret with its value, which exists only in memory and in its file. */
@@ -26,17 +30,36 @@ export function resolveSecrets(options: {
   readonly component: string
   readonly secrets: readonly ProcessSecret[]
   readonly environment: Readonly<Record<string, string | undefined>>
+  /** Values that are not read from their source, by the name of the secret. */
+  readonly known?: ReadonlyMap<string, string> | undefined
 }): ResolvedSecret[] {
   return options.secrets.map((secret) => {
-    const value = readValue(secret, options)
+    const value = options.known?.get(secret.name) ?? readValue(secret, options)
     const hash = createHash('sha256').update(value).digest('hex').slice(0, 8)
     const path = join(options.home.secrets, `${secret.name}-${hash}`)
     return { name: secret.name, fileVariable: secret.fileVariable, value, path }
   })
 }
 
+/** The value of a secret that was applied last. */
+export function runningSecret(set: DesiredSet | undefined, name: string): string | undefined {
+  const path = set?.applied[0]?.launch.secretFiles[name]
+  return path === undefined ? undefined : readFileIfPresent(path)
+}
+
+/** The name of the secret whose value a file holds. */
+export function secretOfFile(file: string): string | undefined {
+  return /^(.+)-([0-9a-f]{8}|[0-9a-f]{16}\.secret)$/.exec(file)?.[1]
+}
+
+/** All stored values of secrets with this name, also those of earlier releases. */
+export function storedSecrets(home: Home, name: string): readonly string[] {
+  const files = listFiles(home.secrets).filter((file) => secretOfFile(file) === name)
+  return files.flatMap((file) => readFileIfPresent(join(home.secrets, file)) ?? [])
+}
+
 /**
- * Says which secrets of a running component have another value now, which alone is no change of a release. Throws like
+ * Says which secrets of a job with outputs have another value now, which alone does not run it again. Throws like
  * {@link resolveSecrets}.
  */
 export function changedSecrets(
@@ -45,13 +68,13 @@ export function changedSecrets(
   environment: Readonly<Record<string, string | undefined>>,
 ): readonly string[] {
   const { secrets } = processSetSchema.parse(body)
-  const running = readDesiredSet(home, id)?.applied[0]?.launch.secretFiles ?? {}
+  const running = readDesiredSet(home, id)
   const changed = resolveSecrets({ home, component, secrets, environment })
-    .filter(({ name, path }) => name in running && running[name] !== path)
+    .filter(({ name, value }) => (runningSecret(running, name) ?? value) !== value)
     .map(({ name }) => name)
   if (changed.length === 0) return []
   return [
-    `${component} gets the new value of ${changed.join(', ')} with its next change, or after \`down\` and \`up\`.`,
+    `${component} has outputs, so it does not run again now for the new value of ${changed.join(', ')}. It does with its next change, or after \`down\` and \`up\`.`,
   ]
 }
 
@@ -78,12 +101,20 @@ function readValue(secret: ProcessSecret, { component, environment }: Parameters
 
 /** Masks every secret value of the home in a text, so that it can be shown and stored. */
 export function maskSecrets(home: Home, text: string): string {
-  const files = listFiles(home.secrets).filter((file) => file !== hiddenValuesFile)
+  const files = listFiles(home.secrets).filter(secretOfFile)
   const values = files.flatMap((file) => readFileIfPresent(join(home.secrets, file)) ?? [])
-  return maskValues(
-    maskValues(text, [...values, ...writtenSecretOutputs(home)], shortestMasked),
-    storedHiddenValues(home),
-  )
+  return maskValues(maskValues(text, [...values, ...writtenSecretOutputs(home)], shortestMasked), [
+    ...storedHiddenValues(home),
+    ...(ifReadable(() => dotenvSecrets(home)) ?? []),
+  ])
+}
+
+/** The values in the deployed `.env` files whose names look like those of secrets. */
+function dotenvSecrets(home: Home): readonly string[] {
+  return latestManifests(home)
+    .flatMap(({ files }) => Object.entries(files).filter(([name]) => isDotenv(name)))
+    .flatMap(([, { hash }]) => Object.entries(parseEnv(readFileIfPresent(storedFile(home, hash)) ?? '')))
+    .flatMap(([name, value = '']) => (looksSecret(name) ? value : (value.match(passwordOfAddress) ?? [])))
 }
 
 const shortestMasked = 4

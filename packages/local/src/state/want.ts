@@ -18,7 +18,8 @@ import {
 import { forgetJobsNeeding } from './finished-jobs.ts'
 import { hiddenValuesFile } from './hidden-values.ts'
 import { configFileOf, holdReplicas } from './render-desired.ts'
-import type { ResolvedSecret } from './secret-files.ts'
+import { revisionRecordFile } from './revision-record.ts'
+import { type ResolvedSecret, secretOfFile } from './secret-files.ts'
 import { readSetStatus, statusPath } from './set-status.ts'
 import { isStateFile } from './state-files.ts'
 import { forgetStop } from './stops.ts'
@@ -145,9 +146,14 @@ export function forgetSet(home: Home, id: string): void {
   for (const directory of claimedVolumes(home, id)) forgetStop(home, basename(directory))
   deleteOwn(join(home.desired, fileOfName(id)))
   deleteOwn(statusPath(home, id))
-  const used = new Set(readDesiredSets(home).flatMap(filesUsedBy))
-  for (const directory of [home.config, home.secrets])
-    deleteOwn(directory, (path) => !used.has(path) && basename(path) !== hiddenValuesFile && isStateFile(home, path))
+  const sets = readDesiredSets(home)
+  const used = new Set(sets.flatMap(filesUsedBy))
+  deleteOwn(home.config, (path) => !used.has(path) && isStateFile(home, path))
+  // A rollback needs the earlier values of the secrets that are still in use.
+  const names = new Set(sets.flatMap(({ applied }) => Object.keys(applied[0]?.launch.secretFiles ?? {})))
+  const isKept = (file: string) =>
+    [hiddenValuesFile, revisionRecordFile].includes(file) || names.has(secretOfFile(file) ?? '')
+  deleteOwn(home.secrets, (path) => !used.has(path) && !isKept(basename(path)) && isStateFile(home, path))
 }
 
 function filesUsedBy(set: DesiredSet): string[] {

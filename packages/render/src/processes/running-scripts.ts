@@ -1,9 +1,9 @@
+import { runsForVariable } from '@windlass/contract/process-environment'
 import { withOutputs } from '@windlass/stack/job-outputs'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { ProcessSet } from '@windlass/target/process-set'
 import type { Rendered } from '@windlass/target/resource'
-import { runsForVariable } from '../with-jobs.ts'
 import { renderProcesses } from './render-processes.ts'
 
 /** The components that start through scripts of Windlass: Ethereum nodes and validators. */

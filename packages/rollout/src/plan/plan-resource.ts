@@ -2,6 +2,7 @@ import { canonicalJson } from '@windlass/target/canonical-json'
 import type { Workload } from '@windlass/target/resource'
 import { chainGateOf, countsPower, haltUpgradeOf } from './chain-gate.ts'
 import { counted } from './describe-plan.ts'
+import { runsForNewSecrets } from './finished-jobs.ts'
 import { type ChangeStep, operationSequence, type ResourcePlan } from './operation-sequence.ts'
 import { isRenamed, type ResourceStep, subjectOf } from './plan-context.ts'
 import { compareReplicas, failedExtras, type ReplicaComparison, replicaCount, stoppedNotes } from './replica-state.ts'
@@ -24,7 +25,7 @@ export function planResource(options: ResourceStep): ResourcePlan {
   const runs = observed && (workload || observed.area === 'workloads')
   // Never recreate an adopted resource: its former state could not be restored.
   const recreates = context.recreate && runs && !context.adopted.has(resource.id) && !observed.stopped
-  if (change.way === 'recreate' || recreates) return planRecreation(known)
+  if (change.way === 'recreate' || recreates || runsForNewSecrets(options)) return planRecreation(known)
   if (staysFailed(known)) return { operations: [], exits: options.after }
   if (hadFailed(known) && context.intent.kind === 'rollback') return putBack(known)
   if (workload?.rolling.kind === 'in-turn' && workload.replicas > 1)

@@ -1,4 +1,5 @@
 import { dirname } from 'node:path'
+import { maySign, signingOf } from '@windlass/contract/signing'
 import type { CodeOptions } from '@windlass/local/prepare-code'
 import { secretsOf } from '@windlass/stack/references'
 import type { Stack } from '@windlass/stack/stack'
@@ -14,6 +15,7 @@ export function codeOptionsOf(
     .flatMap(({ source }) => (source.from === 'file' ? [source.path] : []))
   return {
     services: Object.keys(components).filter((name) => components[name]?.kind === 'service'),
+    signers: Object.entries(components).flatMap(([name, component]) => (maySign(signingOf(component)) ? name : [])),
     excluded: [...(stackFile === undefined ? [] : [stackFile]), ...secretFiles],
     directory: stackFile && dirname(stackFile),
     changing,

@@ -1,0 +1,66 @@
+import { readFileSync } from 'node:fs'
+import { basename, delimiter, join, resolve } from 'node:path'
+import type { ProcessSet } from '@windlass/target/process-set'
+import { fileAt, ifReadable, isExecutable, realDirectory } from './code/file-facts.ts'
+import type { DesiredSet } from './state/desired-set.ts'
+
+const interpreterNames = /^(node|bun|deno|python[\d.]*|pypy3?|ruby|php|perl|java)$/
+const runByNode = /^(npm|npx|pnpm|yarn|tsx|ts-node)$/
+const largestScriptBytes = 2 ** 20
+
+/** The interpreter that a program takes from the PATH. */
+interface Interpreter {
+  /** The file that a deploy gives it. */
+  readonly file: string
+  /** The PATH that leads to this file. */
+  readonly path: string
+  /** Set if the PATH of the command has another interpreter than the one that runs. */
+  readonly warning?: string | undefined
+}
+
+/**
+ * Keeps the interpreter of a deployed program for as long as it exists, so that a deploy from another shell does not change it.
+ * Returns `undefined` for a program that takes none from the PATH of the command.
+ */
+export function interpreterOf(set: ProcessSet, running: DesiredSet | undefined, path = ''): Interpreter | undefined {
+  const name = set.container || 'PATH' in set.environment ? undefined : interpreterName(set)
+  if (name === undefined) return undefined
+  const present = findOnPath(name, path)
+  const recordedPath = running?.applied[0]?.launch.entry === set.program ? running.inherited['PATH'] : undefined
+  const recorded = recordedPath === undefined ? present : findOnPath(name, recordedPath)
+  if (recorded === present) return present === undefined ? undefined : { file: present, path }
+  if (recorded === undefined) {
+    const warning = `The ${name} that ${running?.component} was deployed with is gone, so it gets ${present}.`
+    return { file: present ?? name, path, warning }
+  }
+  return {
+    file: recorded,
+    path: [...new Set(`${recordedPath}${delimiter}${path}`.split(delimiter))].filter(Boolean).join(delimiter),
+    warning:
+      present &&
+      `${running?.component} keeps ${recorded}, although your PATH has ${present}. To change it, write that path in \`run\`, or run \`down\` and \`up\`.`,
+  }
+}
+
+/** Looks at the command, and at the first line of a script. */
+function interpreterName({ program, arguments: words, directory = '/' }: ProcessSet): string | undefined {
+  const script = resolve(directory, program)
+  const isScript = program.includes('/') && (fileAt(script)?.size ?? 0) <= largestScriptBytes
+  const text = isScript ? ifReadable(() => readFileSync(script, 'utf8')) : undefined
+  const [, shebang = ''] = /^#!\S*env (.*)/.exec(text ?? '') ?? []
+  const command = /^((ba|da|z)?sh|env)$/.test(basename(program)) ? words.slice(0, 2) : [program, shebang]
+  return command
+    .filter((word) => !word.includes('\n'))
+    .flatMap((word) => word.split(/[\s;&|]+/))
+    .map((word) => (runByNode.test(word) ? 'node' : word))
+    .find((word) => interpreterNames.test(word))
+}
+
+/** Version managers link a directory for each shell, so that is resolved. The link of a virtual environment must stay. */
+function findOnPath(name: string, path: string): string | undefined {
+  const directory = path.split(delimiter).find((candidate) => {
+    const stats = candidate.startsWith('/') ? fileAt(join(candidate, name)) : undefined
+    return stats !== undefined && isExecutable(stats)
+  })
+  return directory && join(realDirectory(directory), name)
+}
