@@ -12,6 +12,7 @@ const incidentSchema = z.object({
   members: z.array(z.object({ key: z.string(), component: z.string().optional() })),
   sinceMs: z.number(),
   reportedAtMs: z.number(),
+  repeatedAtMs: z.number().optional(),
   /** Set while none of its troubles is seen. */
   quietSinceMs: z.number().optional(),
   /** How often it has seemed to be over and came back. */
@@ -34,7 +35,7 @@ export const incidentsSchema = z.object({
 export type Incidents = z.infer<typeof incidentsSchema>
 
 export interface IncidentChange {
-  readonly type: 'problem' | 'worse' | 'remains' | 'over'
+  readonly type: 'problem' | 'worse' | 'remains' | 'lasts' | 'over'
   readonly incident: Incident
   /** Those that are seen now, the likely cause first. */
   readonly troubles: readonly Trouble[]
@@ -56,6 +57,7 @@ const minuteMs = 60_000
 const slowAfterMs = 5 * minuteMs
 /** For this long after its message, a fault is taken for the cause of new troubles that it can explain. */
 const spreadMs = 10 * minuteMs
+const repeatMs = 24 * 60 * minuteMs
 const rememberedMs = 60 * minuteMs
 const longestQuietMs = 30 * minuteMs
 /** What a look without a trouble takes from its count, so that one which is there more than a fifth of the time adds up. */
@@ -85,16 +87,25 @@ export function followIncidents(incidents: Incidents, look: IncidentLook): reado
   for (const incident of incidents.open)
     if (isOver(incident, look)) changes.set(incident, 'over')
     else if (!changes.has(incident) && outlastsCause(incident, look)) changes.set(incident, 'remains')
+    else if (!changes.has(incident) && isDueAgain(incident, look)) changes.set(incident, 'lasts')
   incidents.closed = [
     ...incidents.closed.filter(({ quietSinceMs = 0 }) => atMs - quietSinceMs < rememberedMs),
     ...incidents.open.filter((incident) => changes.get(incident) === 'over'),
   ]
   incidents.open = incidents.open.filter((incident) => changes.get(incident) !== 'over')
   return [...changes].map(([incident, type]) => {
-    if (type !== 'over') incident.reportedAtMs = atMs
+    if (type === 'lasts') incident.repeatedAtMs = atMs
+    else if (type !== 'over') incident.reportedAtMs = atMs
     const seen = troubles.filter((trouble) => has(incident, trouble))
     return { type, incident, troubles: byCause(seen, look) }
   })
+}
+
+/** A single message can be overlooked, so a critical problem is repeated daily. */
+function isDueAgain(incident: Incident, { atMs, troubles }: IncidentLook): boolean {
+  const { reportedAtMs, repeatedAtMs = 0 } = incident
+  if (atMs - Math.max(reportedAtMs, repeatedAtMs) < repeatMs) return false
+  return troubles.some((trouble) => trouble.isCritical && has(incident, trouble))
 }
 
 function count(pending: Incidents['pending'], fresh: readonly Trouble[], { atMs }: IncidentLook): void {

@@ -85,6 +85,21 @@ describe('messages', () => {
     expect(messages[1]?.incident).toBe(messages[0]?.incident)
   })
 
+  it.each([
+    ['daily for a critical problem', 0.01, 2],
+    ['never for a warning', 0.1, 0],
+  ])('are repeated %s', async (_, freeShare, repeats) => {
+    const { disk, clock, watchFor, messages, restartWatcher } = await watched()
+    disk.freeShare = freeShare
+    for (let hour = 0; hour < 50; hour++) {
+      await watchFor(minuteMs)
+      restartWatcher()
+      await watchFor(minuteMs)
+      await clock.sleep({ ms: 58 * minuteMs, signal })
+    }
+    expect(messages.filter(({ title }) => title.startsWith('Still not over'))).toHaveLength(repeats)
+  })
+
   it('come as quickly for a fault that the first look of a new watcher finds', async () => {
     const { world, clock, watchFor, types, restartWatcher } = await watched()
     world.breakReplica('sim/app', 0)

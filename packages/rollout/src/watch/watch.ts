@@ -234,7 +234,12 @@ export function reportOf(
   }
 }
 
-const prefixes = { problem: '', worse: 'Worse: ', remains: 'The cause is gone, but not this: ' }
+const prefixes = {
+  problem: '',
+  worse: 'Worse: ',
+  remains: 'The cause is gone, but not this: ',
+  lasts: 'Still not over: ',
+}
 
 function messageOf({ type, incident, troubles }: IncidentChange, snapshot: ReleaseSnapshot): NewEvent {
   const { id, title, isCritical, sinceMs, quietSinceMs = snapshot.atMs, returns, repairs } = incident
@@ -248,7 +253,8 @@ function messageOf({ type, incident, troubles }: IncidentChange, snapshot: Relea
     ]
     return { type, severity: 'info', title: `Over: ${title}`, text: text.join('\n'), incident: id }
   }
-  const lead = (type === 'worse' ? troubles.find((trouble) => trouble.isCritical) : undefined) ?? troubles[0]
+  const lead =
+    (type === 'worse' || type === 'lasts' ? troubles.find((trouble) => trouble.isCritical) : undefined) ?? troubles[0]
   const listed = troubles.filter((trouble) => trouble !== lead && (!trouble.isEffect || trouble.isCritical))
   const others = [...new Set(listed.map(({ facts }) => facts))].filter((facts) => facts !== lead?.facts)
   const text = [

@@ -5,16 +5,19 @@ import { withoutLogin } from '../target/call-reference.ts'
 /** Why a request was not accepted. It quotes neither the address nor the answer: both may contain a secret. */
 export interface Refusal {
   readonly problem: string
-  /** Whether the service objects to this message, so that another attempt is useless. */
-  readonly isFinal?: boolean | undefined
+  /** `wrong-address` needs a person to correct it. `wait` passes by itself. */
+  readonly kind: 'wrong-message' | 'wrong-address' | 'wait'
+  /** The id that a group of Telegram has got when it became a supergroup. */
+  readonly movedTo?: string | undefined
   /** How long the service asks to wait. */
   readonly waitMs?: number | undefined
 }
 
 const timeoutMs = 10_000
 const longestWaitMs = 3_600_000
-/** Statuses that concern the message. Others concern the address or the service, which may be corrected. */
-const finalStatuses = [400, 413, 422]
+const messageStatuses = [400, 413, 422]
+/** Telegram, Slack and PagerDuty also answer with 400 if the chat, the channel or the key is wrong. */
+const addressFaults = /chat not found|chat was|rights to send|(channel|user)_not_found|invalid_token|routing.key/i
 
 /** Posts JSON to a service, or without `body` calls its address. Returns `undefined` if it was accepted. */
 export async function callOutside(
@@ -22,7 +25,8 @@ export async function callOutside(
   signal: AbortSignal,
 ): Promise<Refusal | undefined> {
   const parsed = URL.parse(address)
-  if (parsed === null || !/^https?:$/.test(parsed.protocol)) return { problem: 'its secret is not an http(s) address' }
+  if (parsed === null || !/^https?:$/.test(parsed.protocol))
+    return { kind: 'wrong-address', problem: 'its secret is not an http(s) address' }
   const { url, headers } = withoutLogin(parsed)
   const late = AbortSignal.timeout(timeoutMs)
   // A redirect would turn a POST into a GET, and the message would be lost although it seems to be accepted.
@@ -37,21 +41,30 @@ export async function callOutside(
         }
   try {
     const reply = await fetch(url, { ...request, signal: AbortSignal.any([signal, late]) })
-    const { ok, status } = reply
-    if (status === 429) return { problem: 'it answers with status 429', waitMs: await askedWaitMs(reply) }
+    if (!reply.ok) return await refusalIn(reply)
     await reply.body?.cancel()
-    return ok ? undefined : { problem: `it answers with status ${status}`, isFinal: finalStatuses.includes(status) }
+    return undefined
   } catch (error) {
     signal.throwIfAborted()
-    if (late.aborted) return { problem: `no answer within ${timeoutMs / 1_000} s` }
-    return { problem: `no connection (${systemCode(Object(error).cause) ?? 'unknown reason'})` }
+    if (late.aborted) return { kind: 'wait', problem: `no answer within ${timeoutMs / 1_000} s` }
+    return { kind: 'wait', problem: `no connection (${systemCode(Object(error).cause) ?? 'unknown reason'})` }
   }
 }
 
-/** Slack names the seconds in a header, Discord in its body, and Telegram in the `parameters` of that. */
-async function askedWaitMs(reply: Response): Promise<number | undefined> {
-  const body = jsonIn(await reply.text())
+async function refusalIn(reply: Response): Promise<Refusal> {
+  const { status, headers } = reply
+  const problem = `it answers with status ${status}`
+  const text = await reply.text()
+  const body = jsonIn(text)
   const fields = isRecord(body) ? { ...body, ...Object(body['parameters']) } : {}
-  const seconds = Number(fields['retry_after'] ?? reply.headers.get('retry-after'))
-  return seconds > 0 ? Math.min(seconds * 1_000, longestWaitMs) : undefined
+  if (status === 408 || status === 429 || status >= 500) {
+    // Slack names the seconds in a header, Discord in its body, and Telegram in the `parameters` of that.
+    const seconds = Number(fields['retry_after'] ?? headers.get('retry-after'))
+    return { kind: 'wait', problem, waitMs: seconds > 0 ? Math.min(seconds * 1_000, longestWaitMs) : undefined }
+  }
+  const chat = fields['migrate_to_chat_id']
+  if (typeof chat === 'number')
+    return { kind: 'wrong-address', problem: `its group has moved: set \`chat\` to ${chat}`, movedTo: String(chat) }
+  if (messageStatuses.includes(status) && !addressFaults.test(text)) return { kind: 'wrong-message', problem }
+  return { kind: 'wrong-address', problem: `${problem}, so check its address, key or chat` }
 }

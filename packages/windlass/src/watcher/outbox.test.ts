@@ -126,9 +126,40 @@ describe('a receiver', () => {
   })
 
   it('that objects to one message still gets the next', async () => {
-    const { deliver, problems } = await outboxTo('webhook', [400])
-    expect(await deliver(problem, over)).toHaveLength(2)
+    const { deliver, problems } = await outboxTo('webhook', [400], [400])
+    expect((await deliver(problem, over)).map(({ body }) => body['id'])).toEqual(['a-2', 'a-2', 'a-3'])
     expect(problems).toEqual(['webhook refused a message for good: it answers with status 400.'])
+  })
+
+  it('gets a short form of a message that it refuses', async () => {
+    const { deliver, outbox } = await outboxTo('webhook', [413])
+    const [, short] = await deliver(problem)
+    expect(short?.body).toMatchObject({ id: 'a-2', severity: 'critical', title: 'channel everyone db  xy is down.' })
+    expect(outbox.notes).toEqual([])
+  })
+
+  it.each([
+    ['telegram', { description: 'Bad Request: chat not found' }],
+    ['pagerduty', 'Invalid routing key'],
+    ['webhook', 'no reason'],
+  ] as const)('of %s that answers everything with 400 stops the heartbeat, and loses nothing', async (kind, body) => {
+    const { deliver, outbox } = await outboxTo(kind, ...Array.from({ length: 90 }, (): Answer => [400, body]))
+    await deliver(problem, over)
+    for (let attempt = 0; attempt < 20; attempt++) await deliver()
+    expect([outbox.isStuck, outbox.notes]).toEqual([true, [expect.stringContaining(`wait for ${kind}: 2`)]])
+  })
+
+  it('is followed to the supergroup that its group has become', async () => {
+    const { deliver, outbox } = await outboxTo('telegram', [400, { parameters: { migrate_to_chat_id: -1007 } }])
+    expect((await deliver(problem, over)).map(({ body }) => body['chat_id'])).toEqual(['-100', '-1007', '-1007'])
+    expect(outbox.notes).toEqual([expect.stringContaining('set `chat` to -1007')])
+  })
+
+  it('keeps a critical message when too many wait', async () => {
+    const { deliver, problems } = await outboxTo('webhook', [200], [503])
+    const news = Array.from({ length: 200 }, (_, id): WatchEvent => ({ ...over, type: 'release', id: `b-${id}` }))
+    expect((await deliver(problem, ...news)).map(({ body }) => body['id'])).toEqual(['a-2', 'b-1'])
+    expect(problems[0]).toContain('Too many messages')
   })
 
   it('that stays down stops the heartbeat', async () => {

@@ -1,7 +1,7 @@
 import type { TestOutcomes, WatchEvent } from '@windlass/contract/watcher-report'
 import type { Clock } from '@windlass/rollout/clock'
 import type { WatchState } from '@windlass/rollout/watch-state'
-import { callOutside } from './call-outside.ts'
+import { callOutside, type Refusal } from './call-outside.ts'
 import type { Duty } from './duty.ts'
 import type { Receiver } from './receivers.ts'
 
@@ -28,6 +28,8 @@ export class Outbox {
     string,
     { readonly problem: string; readonly sinceMs: number; readonly attempts: number }
   >()
+  /** The refusals with which groups of Telegram have named their new id, by receiver. */
+  readonly #moved = new Map<string, Refusal>()
 
   constructor(options: OutboxOptions) {
     this.#options = options
@@ -37,9 +39,15 @@ export class Outbox {
   }
 
   add(message: WatchEvent): void {
-    const { receivers, undelivered } = this.#options
-    for (const { name, request } of receivers)
-      if (request(message)) undelivered[name] = [...(undelivered[name] ?? []), message].slice(-mostQueued)
+    const { receivers, undelivered, onProblem } = this.#options
+    for (const { name } of receivers.filter(({ request }) => request(message))) {
+      const queue = [...(undelivered[name] ?? []), message]
+      undelivered[name] = queue
+      if (queue.length <= mostQueued) continue
+      const minor = queue.findIndex(({ severity, type }) => severity !== 'critical' && type !== 'over')
+      const [dropped] = queue.splice(Math.max(0, minor), 1)
+      onProblem(`Too many messages wait for ${name}, so it does not get this one: ${dropped?.title}`)
+    }
   }
 
   get duties(): readonly Duty[] {
@@ -54,9 +62,10 @@ export class Outbox {
   get notes(): readonly string[] {
     const { receivers, undelivered } = this.#options
     if (receivers.length === 0) return ['the watcher has no receivers, so it sends no messages']
-    return [...this.#failing].map(
+    const waiting = [...this.#failing].map(
       ([name, { problem }]) => `messages that wait for ${name}: ${undelivered[name]?.length ?? 0}; ${problem}`,
     )
+    return [...waiting, ...[...this.#moved].map(([name, { problem }]) => `${name} gets its messages, but ${problem}`)]
   }
 
   /** Whether no receiver has taken a message for a long time. */
@@ -76,13 +85,44 @@ export class Outbox {
     )
   }
 
-  async #deliver({ name, request, pauseMs }: Receiver, signal: AbortSignal): Promise<void> {
+  /** Sends one message, and follows a group that has moved. */
+  async #send(receiver: Receiver, message: WatchEvent, signal: AbortSignal): Promise<Refusal | undefined> {
+    const { name, request } = receiver
+    const made = request(message, this.#moved.get(name)?.movedTo)
+    const refusal = made && (await callOutside(made, signal))
+    if (refusal?.movedTo === undefined || this.#moved.has(name)) return refusal
+    this.#moved.set(name, refusal)
+    return this.#send(receiver, message, signal)
+  }
+
+  /**
+   * Sends the first message of a queue, if need be in a short form. A receiver that refuses both may refuse everything, so the
+   * message is given up only when the receiver takes another one.
+   */
+  async #sendFirst(receiver: Receiver, message: WatchEvent, signal: AbortSignal): Promise<Refusal | undefined> {
+    const { undelivered, clock, onProblem } = this.#options
+    const { name, pauseMs } = receiver
+    // One message of each other type is enough to find a receiver that takes only some types.
+    const others = [...Map.groupBy(undelivered[name]?.slice(1) ?? [], ({ type }) => type).values()]
+    let refusal = await this.#send(receiver, message, signal)
+    for (const attempt of [shortened(message), ...others.flatMap((ofType) => ofType.slice(0, 1))]) {
+      if (refusal?.kind !== 'wrong-message') break
+      const { problem } = refusal
+      await clock.sleep({ ms: pauseMs, signal })
+      refusal = await this.#send(receiver, attempt, signal)
+      if (refusal !== undefined || attempt.id === message.id) continue
+      onProblem(`${name} refused a message for good: ${problem}.`)
+      undelivered[name] = (undelivered[name] ?? []).filter(({ id }) => id !== attempt.id)
+    }
+    return refusal
+  }
+
+  async #deliver(receiver: Receiver, signal: AbortSignal): Promise<void> {
     const { undelivered, clock, save, onProblem } = this.#options
+    const { name, pauseMs } = receiver
     for (let [message] = undelivered[name] ?? []; message !== undefined; [message] = undelivered[name] ?? []) {
-      const made = request(message)
-      const refusal = made && (await callOutside(made, signal))
-      if (refusal === undefined || refusal.isFinal) {
-        if (refusal) onProblem(`${name} refused a message for good: ${refusal.problem}.`)
+      const refusal = await this.#sendFirst(receiver, message, signal)
+      if (refusal === undefined) {
         this.#failing.delete(name)
         undelivered[name] = (undelivered[name] ?? []).filter(({ id }) => id !== message?.id)
         await save()
@@ -97,4 +137,10 @@ export class Outbox {
       return clock.sleep({ ms: Math.max(ms, pauseMs), signal })
     }
   }
+}
+
+/** A message without anything that a receiver could object to: its length, or a special character. */
+function shortened(message: WatchEvent): WatchEvent {
+  const title = message.title.replaceAll(/[^\w .,:%/-]/g, '').slice(0, 100)
+  return { ...message, title, text: 'The whole message was refused. Read it with: windlass events' }
 }

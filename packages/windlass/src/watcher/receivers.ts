@@ -14,8 +14,8 @@ export interface Receiver {
   readonly name: string
   /** Least time between two messages. */
   readonly pauseMs: number
-  /** The request for a message; `undefined` if this receiver does not get it. */
-  request(message: WatchEvent): { readonly url: string; readonly body: unknown } | undefined
+  /** The request for a message; `undefined` if this receiver does not get it. `chat` replaces that of Telegram. */
+  request(message: WatchEvent, chat?: string): { readonly url: string; readonly body: unknown } | undefined
 }
 
 /** Slack takes one message a second, a group of Telegram 20 a minute, and a channel of Discord 30. */
@@ -28,7 +28,7 @@ export function receiverOf(options: {
   readonly sender: Sender
 }): Receiver {
   const { config, name, secret, sender } = options
-  const request: Receiver['request'] = (message) => {
+  const request: Receiver['request'] = (message, chat) => {
     const headline = `${labelOf(message)} ${sender.stack} (${sender.environment}): ${message.title}`
     const whole = [headline, message.text].filter(Boolean).join('\n')
     switch (config.kind) {
@@ -41,7 +41,7 @@ export function receiverOf(options: {
       case 'discord':
         return { url: withConfirmation(secret), body: discordBody(whole) }
       case 'telegram':
-        return { url: at(config.api, `/bot${secret}/sendMessage`), body: telegramBody(config.chat, whole) }
+        return { url: at(config.api, `/bot${secret}/sendMessage`), body: telegramBody(chat ?? config.chat, whole) }
       case 'pagerduty': {
         const body = pagerDutyBody(message, { key: secret, headline, sender })
         return body && { url: at(config.api, '/v2/enqueue'), body }
