@@ -1,8 +1,8 @@
+import { maskSecrets } from './code/mask-secrets.ts'
 import { type Home, supervisorLogOf } from './files/home.ts'
 import { filesOfRun, lastLines } from './logs/tail-log.ts'
 import { observeHome } from './observe.ts'
 import { readDesiredSets } from './state/desired-set.ts'
-import { maskSecrets } from './state/secret-files.ts'
 import { readSetStatuses } from './state/set-status.ts'
 
 const logLines = 300

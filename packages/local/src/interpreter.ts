@@ -1,9 +1,10 @@
 import { readFileSync } from 'node:fs'
-import { basename, delimiter, join, resolve } from 'node:path'
+import { basename, delimiter, dirname, join, resolve } from 'node:path'
 import type { ProcessSet } from '@windlass/target/process-set'
 import { fileAt, ifReadable, isExecutable, realDirectory } from './code/file-facts.ts'
 import type { DesiredSet } from './state/desired-set.ts'
 
+const interpreterVariable = 'WINDLASS_INTERPRETER'
 const interpreterNames = /^(node|bun|deno|python[\d.]*|pypy3?|ruby|php|perl|java)$/
 const runByNode = /^(npm|npx|pnpm|yarn|tsx|ts-node)$/
 const largestScriptBytes = 2 ** 20
@@ -26,20 +27,31 @@ export function interpreterOf(set: ProcessSet, running: DesiredSet | undefined, 
   const name = set.container || 'PATH' in set.environment ? undefined : interpreterName(set)
   if (name === undefined) return undefined
   const present = findOnPath(name, path)
-  const recordedPath = running?.applied[0]?.launch.entry === set.program ? running.inherited['PATH'] : undefined
-  const recorded = recordedPath === undefined ? present : findOnPath(name, recordedPath)
-  if (recorded === present) return present === undefined ? undefined : { file: present, path }
-  if (recorded === undefined) {
-    const warning = `The ${name} that ${running?.component} was deployed with is gone, so it gets ${present}.`
-    return { file: present ?? name, path, warning }
-  }
+  const inherited = running?.applied[0]?.launch.entry === set.program ? running.inherited : {}
+  // Earlier versions of Windlass recorded only the PATH.
+  const { PATH: recordedPath = path, [interpreterVariable]: recorded = findOnPath(name, recordedPath) } = inherited
+  const fromPath = present === undefined ? undefined : { file: present, path }
+  if (recorded === undefined || recorded === present || basename(recorded) !== name) return fromPath
+  if (fileAt(recorded) === undefined)
+    return fromPath && { ...fromPath, warning: `The ${name} of ${running?.component} is gone, so it gets ${present}.` }
+  const first = findOnPath(name, recordedPath) === recorded ? recordedPath : dirname(recorded)
   return {
     file: recorded,
-    path: [...new Set(`${recordedPath}${delimiter}${path}`.split(delimiter))].filter(Boolean).join(delimiter),
+    path: [...new Set(`${first}${delimiter}${path}`.split(delimiter))].filter(Boolean).join(delimiter),
     warning:
       present &&
       `${running?.component} keeps ${recorded}, although your PATH has ${present}. To change it, write that path in \`run\`, or run \`down\` and \`up\`.`,
   }
+}
+
+/** The variables that a program inherits, with its interpreter on record and on the PATH. */
+export function withInterpreter(
+  inherited: DesiredSet['inherited'],
+  set: ProcessSet,
+  running: DesiredSet | undefined,
+): DesiredSet['inherited'] {
+  const found = interpreterOf(set, running, inherited['PATH'])
+  return found ? { ...inherited, PATH: found.path, [interpreterVariable]: found.file } : inherited
 }
 
 /** Looks at the command, and at the first line of a script. */

@@ -21,7 +21,7 @@ import { type Home, homeAt, setNameOf } from './files/home.ts'
 import { findKeys } from './find-keys.ts'
 import { inheritedFrom } from './inherited-variables.ts'
 import { inspectData } from './inspect-data.ts'
-import { interpreterOf } from './interpreter.ts'
+import { withInterpreter } from './interpreter.ts'
 import { killHome } from './kill-home.ts'
 import { createLeaseLock } from './lease-lock.ts'
 import { keptLogs, readLogs } from './logs/read-logs.ts'
@@ -295,8 +295,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
       const runtime = set.container && findContainerRuntime(`${component} is a container`)
       const entry = set.container ? set.program : resolveProgram(set.program)
       const launch = { resource, set, entry, runtime, secrets: secretsToApply(resource, revisionContext) }
-      const { path } = interpreterOf(set, readDesiredSet(home, id), inherited['PATH']) ?? {}
-      const variables = path ? { ...inherited, PATH: path } : inherited
+      const variables = withInterpreter(inherited, set, readDesiredSet(home, id))
       await takeOver(signal)
       // A later version must have ended, or it would overwrite the records.
       if (hasRun) await target.remove({ id, volumes: 'keep', signal })

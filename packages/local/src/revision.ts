@@ -126,13 +126,13 @@ function partsOfJob(job: Resource, resources: readonly Resource[], { home, revis
     const name = `for:${setNameOf(resource.id)}`
     const { content, container, program, replicas, environment } = processSetOf(resource)
     const wantedCode = replicas.flatMap(({ compose }) =>
-      compose ? [compose.image, compose.content] : [container ? program : content],
+      compose ? [compose.imageId, compose.content] : [container ? program : content],
     )
     wanted[name] = fingerprintOf(wantedCode, environment)
     const applied = readDesiredSet(home, resource.id)?.applied ?? []
     const runningCode = applied.flatMap(({ launch }) => {
       const compose = launch.container?.compose
-      return compose ? [compose.image, compose.content] : [launch.container ? launch.entry : launch.content]
+      return compose ? [compose.imageId, compose.content] : [launch.container ? launch.entry : launch.content]
     })
     const stopped = latestVersions(home).find(({ component }) => component === resource.component)
     if (applied[0]) ran[name] = fingerprintOf(runningCode, applied[0].launch.environment)

@@ -1,19 +1,13 @@
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { parseEnv } from 'node:util'
-import { looksSecret, maskValues, passwordOfAddress } from '@windlass/contract/secret-names'
 import { CodedError } from '@windlass/errors/coded-error'
 import { type ProcessSecret, processSetSchema } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
-import { latestManifests, storedFile } from '../code/code-store.ts'
-import { ifReadable } from '../code/file-facts.ts'
-import { isDotenv } from '../code/file-kinds.ts'
 import { listFiles, readFileIfPresent } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
 import { type DesiredSet, type Launch, readDesiredSet } from './desired-set.ts'
-import { HiddenValues, storedHiddenValues } from './hidden-values.ts'
-import { writtenSecretOutputs } from './job-outputs.ts'
+import { HiddenValues } from './hidden-values.ts'
 
 /** A secret with its value, which exists only in memory and in its file. */
 export interface ResolvedSecret {
@@ -98,26 +92,6 @@ function readValue(secret: ProcessSecret, { component, environment }: Parameters
     throw missing(`the file ${source.path}, which cannot be read`, { hint, cause })
   }
 }
-
-/** Masks every secret value of the home in a text, so that it can be shown and stored. */
-export function maskSecrets(home: Home, text: string): string {
-  const files = listFiles(home.secrets).filter(secretOfFile)
-  const values = files.flatMap((file) => readFileIfPresent(join(home.secrets, file)) ?? [])
-  return maskValues(maskValues(text, [...values, ...writtenSecretOutputs(home)], shortestMasked), [
-    ...storedHiddenValues(home),
-    ...(ifReadable(() => dotenvSecrets(home)) ?? []),
-  ])
-}
-
-/** The values in the deployed `.env` files whose names look like those of secrets. */
-function dotenvSecrets(home: Home): readonly string[] {
-  return latestManifests(home)
-    .flatMap(({ files }) => Object.entries(files).filter(([name]) => isDotenv(name)))
-    .flatMap(([, { hash }]) => Object.entries(parseEnv(readFileIfPresent(storedFile(home, hash)) ?? '')))
-    .flatMap(([name, value = '']) => (looksSecret(name) ? value : (value.match(passwordOfAddress) ?? [])))
-}
-
-const shortestMasked = 4
 
 /** A launch with its hidden values and those of its secret variables, also where others refer to them as `$(NAME)`. It is never stored. */
 export function withSecretVariables(home: Home, launch: Launch): Launch {

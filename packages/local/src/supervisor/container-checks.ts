@@ -1,8 +1,8 @@
+import { maskSecrets } from '../code/mask-secrets.ts'
 import type { Home } from '../files/home.ts'
 import { containerObjection } from '../processes/containers.ts'
 import type { DesiredReplica } from '../state/desired-set.ts'
 import { HiddenValues } from '../state/hidden-values.ts'
-import { maskSecrets } from '../state/secret-files.ts'
 import { watchCommand } from './command-probe.ts'
 import type { WatchHealthOptions } from './watch-health.ts'
 

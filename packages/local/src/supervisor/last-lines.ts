@@ -1,7 +1,7 @@
 import { crashLines, logText, readCrashLines } from '@windlass/contract/log-text'
+import { maskSecrets } from '../code/mask-secrets.ts'
 import type { Home } from '../files/home.ts'
 import { filesOfRun, lastLines } from '../logs/tail-log.ts'
-import { maskSecrets } from '../state/secret-files.ts'
 
 /** Adds the last lines of a run to what happened. */
 export function withLastLines(
