@@ -61,5 +61,38 @@ export function crashLines(lines: readonly string[]): readonly string[] {
   const isFrame = (line = '') => /^\s+at \S/.test(line)
   const isDeepFrame = (index: number) =>
     index >= shownFrames && all.slice(index - shownFrames, index + 1).every(isFrame)
-  return all.filter((_, index) => !isDeepFrame(index)).slice(-shownLines)
+  const kept = all.filter((_, index) => !isDeepFrame(index))
+  // Go and Rust print the reason first, and then any number of frames.
+  const panic = kept.findLastIndex((line) => panicLine.test(line))
+  if (panic >= 0 && panic < kept.length - shownLines) return kept.slice(panic, panic + shownLines / 2)
+  const last = kept.slice(-shownLines)
+  const error = last.some(isError) ? undefined : kept.findLast(isError)
+  return error === undefined ? last : [error, '…', ...last.slice(2)]
+}
+
+const panicLine = /^(panic: |fatal error: |thread '.*' .*panicked at )/
+/** The levels of the usual loggers: in capitals, as a field, as the start of a message, or as the `E[` of CometBFT. */
+const errorLevel = /\b(ERRO?R?|FATAL|FTL|CRIT|PANIC)\b|level"?[=:] ?"?(error|fatal)|(^|\s)([Ee]rror|[Ff]atal): |^E\[/
+/** A node logs these whenever a peer comes or goes. */
+const peerNoise = /module=(p2p|pex)/
+const reasonWords = /CONSENSUS FAILURE|UPGRADE \S+ NEEDED|wrong Block\.Header/
+const shownErrors = 3
+const longestLine = 400
+
+function isError(line: string): boolean {
+  const text = stripVTControlCharacters(line)
+  return panicLine.test(text) || (errorLevel.test(text) && !peerNoise.test(text))
+}
+
+/** The last errors in the log of a program that still runs. Lines that differ only in their numbers count once. */
+export function errorLines(lines: readonly string[]): readonly string[] {
+  const reasons = lines.filter((line) => reasonWords.test(line))
+  const errors = (reasons.length > 0 ? reasons : lines.filter(isError)).map(quotedLine)
+  return [...new Map(errors.map((line) => [line.replaceAll(/\d+/g, ''), line])).values()].slice(-shownErrors)
+}
+
+/** A line of a log as a report shows it. Some loggers put a whole stack trace into one line. */
+export function quotedLine(line: string): string {
+  const text = stripVTControlCharacters(logText(line)).replace(/ stack=.*/, '')
+  return text.length > longestLine ? `${text.slice(0, longestLine)}…` : text
 }

@@ -108,6 +108,7 @@ async function observeReplica(view: ReplicaView): Promise<ObservedReplica> {
     killedAtMs: stop?.signal === 'SIGKILL' || stop?.code === 137 ? stop.endedAtMs : undefined,
     memoryBytes: measured && residentBytes(measured),
     lastEnd: exit && { atMs: exit.endedAtMs, detail: endInWords(exit) },
+    lastRunMs: exit && exit.endedAtMs - exit.startedAtMs,
     addresses: Object.fromEntries(ports.map(([name, port]) => [name, `127.0.0.1:${port}`])),
   }
 }

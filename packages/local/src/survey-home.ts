@@ -1,8 +1,8 @@
-import { statfsSync } from 'node:fs'
 import { availableParallelism, hostname, totalmem } from 'node:os'
 import { omitEmpty } from '@windlass/contract/omit-empty'
-import type { Amounts, Survey, VolumeUse } from '@windlass/target/survey'
+import type { Amounts, Survey } from '@windlass/target/survey'
 import type { Target } from '@windlass/target/target'
+import { measureDisks } from './disk-usage.ts'
 import type { Home } from './files/home.ts'
 import { observeHome } from './observe.ts'
 import { measuredProcess } from './processes/containers.ts'
@@ -10,7 +10,7 @@ import { cpuTimeMs } from './processes/process-identity.ts'
 import { readSetStatuses } from './state/set-status.ts'
 
 /**
- * Resource usage of the processes of a home, and the file system that contains all of their data. CPU usage is the mean
+ * Resource usage of the processes of a home, and the file systems that hold their data. CPU usage is the mean
  * since the last survey with the same meter; the first has none.
  */
 export async function surveyHome(home: Home, cpu: CpuMeter, request: Parameters<Target['survey']>[0]): Promise<Survey> {
@@ -29,26 +29,13 @@ export async function surveyHome(home: Home, cpu: CpuMeter, request: Parameters<
   )
   const allocatable = { cpuMillis: availableParallelism() * 1_000, memoryBytes: totalmem() }
   const machine = { name: hostname(), usable: true, allocatable, takenByOthers: { cpuMillis: 0, memoryBytes: 0 } }
+  const disks = parts.includes('volumes') && resources.length > 0 ? await measureDisks(home) : undefined
   return {
     atMs,
     containers: parts.includes('use') ? containers : [],
-    volumes: parts.includes('volumes') && resources.length > 0 ? [dataVolume(home)] : [],
+    volumes: disks?.volumes ?? [],
     machines: parts.includes('machines') ? [machine] : [],
-    gaps: [],
-  }
-}
-
-function dataVolume({ root }: Home): VolumeUse {
-  const { bsize, blocks, bavail } = statfsSync(root)
-  return {
-    name: root,
-    component: '',
-    state: 'bound',
-    detail: '',
-    requestedBytes: 0,
-    capacityBytes: blocks * bsize,
-    availableBytes: bavail * bsize,
-    expandable: false,
+    gaps: disks?.gaps ?? [],
   }
 }
 

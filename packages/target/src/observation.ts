@@ -59,6 +59,8 @@ export interface ObservedReplica {
   readonly restarts: number
   /** How its previous run ended, if it was restarted: `exited with code 1: no such device`, `was killed (out of memory)`. */
   readonly lastEnd?: { readonly atMs: number; readonly detail: string } | undefined
+  /** How long that run had lasted. */
+  readonly lastRunMs?: number | undefined
   /** The paths and volumes that held its data and have vanished. */
   readonly lostData?: readonly string[] | undefined
   /** When it was last killed because it had not stopped in time, if the target knows that. */

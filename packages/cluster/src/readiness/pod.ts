@@ -213,14 +213,18 @@ function sourcesOf({ spec }: Live<IPod>, message = ''): string {
 }
 
 /** How the previous run of a restarted container ended; of several containers, the latest end. */
-export function lastEndOf(pod: Live<IPod>, explanation: PodExplanation | undefined): ObservedReplica['lastEnd'] {
+export function lastEndOf(
+  pod: Live<IPod>,
+  explanation: PodExplanation | undefined,
+): Pick<ObservedReplica, 'lastEnd' | 'lastRunMs'> {
   const [latest] = (pod.status?.containerStatuses ?? [])
     .flatMap((status) => (status.lastState?.terminated ? [{ status, end: status.lastState.terminated }] : []))
     .toSorted((a, b) => timeMs(b.end.finishedAt) - timeMs(a.end.finishedAt))
-  if (latest === undefined) return undefined
+  if (latest === undefined) return {}
   const { status, end } = latest
   const detail = endOf({ status: { ...status, state: {} }, lastLines: explanation?.lastLines?.[status.name] })
-  return { atMs: timeMs(end.finishedAt), detail }
+  const atMs = timeMs(end.finishedAt)
+  return { lastEnd: { atMs, detail }, lastRunMs: atMs - timeMs(end.startedAt) }
 }
 
 /** Total number of restarts of its containers. */

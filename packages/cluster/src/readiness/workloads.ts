@@ -255,7 +255,7 @@ export function observedReplica(workload: LiveObject, index: ObjectIndex, member
     digest: podDigest(workload, revision, isCurrent),
     readiness: updates ? progressing('Updating', 'still runs an older revision', found.sinceMs) : found,
     restarts: restartsOf(pod),
-    lastEnd: lastEndOf(pod, explanations.get(uid)),
+    ...lastEndOf(pod, explanations.get(uid)),
     memoryBytes: memoryBytes.get(name),
     addresses: {},
   }

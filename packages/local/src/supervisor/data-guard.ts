@@ -79,7 +79,7 @@ function mountsOf({ container }: Launch) {
   return container?.compose?.mounts ?? container?.mounts ?? []
 }
 
-function placesOf(home: Home, { launch }: DesiredReplica): DataPlaces {
+export function placesOf(home: Home, { launch }: DesiredReplica): DataPlaces {
   const { container, dataDirectory } = launch
   if (container === undefined) return { paths: [dataDirectory], volumes: [] }
   const { runtime, compose } = container

@@ -1,6 +1,7 @@
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
 import type { RecordStore } from '@windlass/target/target'
+import { recordBaseline } from '../findings/baseline.ts'
 import { observeChains } from '../findings/chain-findings.ts'
 import { fieldDifference } from '../plan/field-difference.ts'
 import { type Intent, type Operation, type Plan, refuseObstacles } from '../plan/plan.ts'
@@ -118,6 +119,7 @@ async function rollOutLocked(
   const same = running && JSON.stringify(running.description) === JSON.stringify(description)
   if (same && plan.operations.length === 0 && unfinished.length === 0) {
     const warnings = [...plan.warnings, (await completeAdoption(context.target, running, lost)) ?? []].flat()
+    await recordBaseline({ ...context, signal: lost }, running, 'unchanged').catch(() => undefined)
     return { state: 'unchanged', plan: { ...plan, warnings }, release: running }
   }
 
@@ -145,8 +147,10 @@ async function rollOutLocked(
     timeoutMs,
   )
   // The next command learns the same from the nodes, so a failure here does not fail the release.
-  if (result.state === 'deployed')
+  if (result.state === 'deployed') {
     await rememberSigners({ ...context, signal: lost }, result.release, plan.clearance).catch(() => undefined)
+    await recordBaseline({ ...context, signal: lost }, release, running ? 'changed' : 'first').catch(() => undefined)
+  }
   return result
 }
 

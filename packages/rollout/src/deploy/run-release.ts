@@ -7,14 +7,16 @@ import { isRemovedFirst } from '../plan/make-room.ts'
 import type { Operation } from '../plan/plan.ts'
 import { removalPhase } from '../plan/plan-removal.ts'
 import { withUnverified } from '../plan/unverified.ts'
-import { writeRelease } from '../releases/history.ts'
+import { lastDeployed, writeRelease } from '../releases/history.ts'
 import { Journal } from '../releases/journal.ts'
 import { type Release, recordName } from '../releases/release.ts'
+import { Migrations } from '../run/migrations.ts'
 import type { Failure, RolloutEvent } from '../run/rollout-event.ts'
 import { type RunPlanOptions, runPlan } from '../run/run-plan.ts'
 import { refusalsInWords } from '../safety/check-plan.ts'
 import { completeAdoption } from './complete-adoption.ts'
 import { confirm } from './confirm.ts'
+import { outlastMigrations } from './outlast-migrations.ts'
 import { finishRelease } from './record-release.ts'
 import type { DeployResult, ReleaseRun } from './release-context.ts'
 import { type FailedRun, type FailureEnd, rollBack } from './roll-back.ts'
@@ -40,8 +42,12 @@ export async function runRelease(run: ReleaseRun, timeoutMs: number | undefined)
   const isLast = ({ phase, resource }: Operation) =>
     phase === removalPhase && !isRemovedFirst(plan.intent, observed.get(resource))
   const removals = plan.operations.filter(isLast)
+  // Under `up --watch`, a program that does not answer is a mistake in the last edit.
+  const good = run.observe?.cutShort ? undefined : (lastDeployed(run.releases) ?? run.fallback?.release)
+  const migrations = new Migrations(run.release, good)
   const { ran, unverified } = await runVerified({
     ...part,
+    migrations,
     // All that can start again does.
     onFailure: run.fallback?.isContinued ? 'go-on' : 'stop',
     numbers: { next: run.release.number, old: run.fallback?.release.number ?? run.release.number - 1 },
@@ -52,7 +58,7 @@ export async function runRelease(run: ReleaseRun, timeoutMs: number | undefined)
   const left = new Set(removals.map(({ resource }) => resource))
   const result = plan.ends === 'verified' ? await confirm(timed, { ...plan, ran, left }) : ran
   if (result.state === 'interrupted') return interrupted(run)
-  if (result.state === 'failed') return recover({ ...run, emit, events, journal }, result.failure)
+  if (result.state === 'failed') return recover({ ...run, emit, events, journal }, result.failure, migrations)
 
   const status = plan.ends === 'applied' ? 'applied' : 'deployed'
   const ended: Release = {
@@ -117,7 +123,7 @@ async function interrupted(run: ReleaseRun): Promise<DeployResult> {
 }
 
 /** Saves evidence before anything changes, then rolls back. */
-async function recover(run: FailedRun, failure: Failure): Promise<DeployResult> {
+async function recover(run: FailedRun, failure: Failure, migrations: Migrations): Promise<DeployResult> {
   const { clock, lost, emit, plan, release } = run
   const { evidence, input } = await collectEvidence({ ...run, signal: lost, release: release.number, failure })
   const { diagnosis, paragraph } = evidence
@@ -126,7 +132,7 @@ async function recover(run: FailedRun, failure: Failure): Promise<DeployResult> 
   if (kept) emit({ type: 'evidence-written', evidence: name, cause: diagnosis.cause, paragraph, atMs: clock.nowMs() })
 
   const failed = { ...release, failure, runbook: diagnosis.runbook, evidence: kept ? name : undefined }
-  const end = await endFailure({ ...run, release: failed })
+  const end = await endFailure({ ...run, release: failed }, migrations)
   const { status, aftermath } = end
   const summary = failureParagraph({
     release: release.number,
@@ -139,15 +145,17 @@ async function recover(run: FailedRun, failure: Failure): Promise<DeployResult> 
   return { state: status, plan, release: finished, evidence }
 }
 
-/** Rolls back, unless nothing was changed or that is disabled. */
-async function endFailure(run: FailedRun): Promise<FailureEnd> {
+/** Rolls back, unless nothing was changed, a replica may be migrating its data, or that is disabled. */
+async function endFailure(run: FailedRun, migrations: Migrations): Promise<FailureEnd> {
   const { release, events } = run
   const isTouched = events.some((event) => event.type === 'operation-started' && event.kind !== 'gate')
   if (!isTouched && run.unfinished.length === 0)
     return { status: 'rolled-back', release, aftermath: { kind: 'nothing-changed' } }
   if (run.fallback?.isContinued) return { status: 'failed', release, aftermath: { kind: 'continued' } }
-  if (!run.rollbackOnFailure || run.plan.ends === 'applied')
-    return { status: 'failed', release, aftermath: { kind: 'left' } }
+  const isLeft = !run.rollbackOnFailure || run.plan.ends === 'applied'
+  const migrating =
+    isLeft && release.failure?.cause !== 'deadline' ? undefined : await outlastMigrations(run, migrations)
+  if (isLeft || migrating) return { status: 'failed', release, aftermath: migrating ?? { kind: 'left' } }
   return rollBack(run)
 }
 

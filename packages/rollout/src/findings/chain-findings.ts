@@ -23,7 +23,8 @@ import { describeOldHead, hasOldHead, type NodeView, networkHeightOf, phaseOf } 
 import { unknownFork } from '../gates/nodes/next-fork.ts'
 import { sourceOf } from '../gates/nodes/node-source.ts'
 import { bestHeightOf, compareChains } from '../gates/same-hash.ts'
-import { lackOfPower, powerOf, whyNotSigning, whySharingKey } from '../gates/voting-power.ts'
+import { whySharingKey } from '../gates/shared-keys.ts'
+import { lackOfPower, powerOf, whyNotSigning } from '../gates/voting-power.ts'
 import type { TargetContext } from '../plan/clock.ts'
 import { type Finding, listed } from './finding.ts'
 
@@ -146,6 +147,7 @@ export function nodeFindings(chain: ObservedChain, suspects: readonly number[] =
     ...perNode,
     ...unseenFindings(component, unseen),
     ...finalityFindings(chain),
+    ...timelessFindings(chain),
     ...(facts.uncompared
       ? [{ cause: 'not-seen', state: 'healthy', component, facts: `${component} was ${facts.uncompared}` } as const]
       : []),
@@ -174,6 +176,13 @@ export function keysSharedBetween(chains: readonly ObservedChain[]): readonly Fi
       return words ? [{ cause: 'key-shared', state: 'unhealthy', component, replica: node.name, facts: words }] : []
     })
   })
+}
+
+/** One look shows a stall only by the age of the newest block. */
+function timelessFindings({ component, spec, facts }: ObservedChain): readonly Finding[] {
+  if (!spec.custom || answeringNodes(facts).length === 0 || headAgeMs(facts) !== undefined) return []
+  const words = `not seen: whether ${component} has stalled, because its \`facts\` give no \`time\``
+  return [{ cause: 'not-seen', state: 'healthy', component, facts: words }]
 }
 
 const tooOld = 'Its version is too old. Update it before that time, or the node leaves the chain.'

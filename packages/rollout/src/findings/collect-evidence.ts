@@ -1,8 +1,10 @@
+import { errorLines } from '@windlass/contract/log-text'
 import { describeError } from '@windlass/errors/describe-error'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import { type TargetContext, withDeadline } from '../plan/clock.ts'
+import { logIn } from '../run/replica-log.ts'
 import type { Failure, RolloutEvent } from '../run/rollout-event.ts'
 import { type ObservedChain, observeChains } from './chain-findings.ts'
 import { type Diagnosis, type DiagnosisInput, diagnoseFailure } from './diagnose-failure.ts'
@@ -55,7 +57,7 @@ export async function collectEvidence(
   const components = Object.fromEntries(collected.filter((entry) => entry !== undefined))
 
   const input = { failure, rendered: plan.rendered, observation, chains: chains ?? [] }
-  const diagnosis = diagnoseFailure(input)
+  const diagnosis = withErrors(diagnoseFailure(input), input, components)
   const paragraph = failureParagraph({
     release,
     subject: options.subject,
@@ -78,6 +80,18 @@ export async function collectEvidence(
     gaps,
   }
   return { evidence, input }
+}
+
+/** Adds the last errors of the replica at fault, unless the finding already quotes its log. */
+function withErrors(diagnosis: Diagnosis, input: DiagnosisInput, components: Evidence['components']): Diagnosis {
+  const { resource, component = '', ordinals, cause } = input.failure
+  if (cause === 'target-error' || diagnosis.finding.includes('\n')) return diagnosis
+  const replicas = input.observation?.resources.find(({ id }) => id === resource)?.replicas ?? []
+  const judged = replicas.filter(({ ordinal }) => ordinals.length === 0 || ordinals.includes(ordinal))
+  const errors = (diagnosis.replica ? [diagnosis.replica] : judged.map(({ name }) => name))
+    .map((replica) => ({ replica, lines: errorLines(logIn(components[component] ?? {}, replica)) }))
+    .find(({ lines }) => lines.length > 0)
+  return { ...diagnosis, errors }
 }
 
 /** Drops repeated progress events: an operation reports its wait at every observation. */

@@ -2,6 +2,7 @@ import type { Observation, ObservedReplica, ObservedResource } from '@windlass/t
 import type { Rendered } from '@windlass/target/resource'
 import { answeringNodes } from '../gates/chain-facts.ts'
 import { harmCondition } from '../gates/earlier-nodes.ts'
+import { sharedKeyCondition } from '../gates/shared-keys.ts'
 import { noPeersCondition, standstillCondition } from '../gates/verdict.ts'
 import { drifted } from '../plan/resource-change.ts'
 import type { Failure } from '../run/rollout-event.ts'
@@ -29,6 +30,8 @@ export interface Diagnosis {
   readonly replica?: string | undefined
   /** The observed facts, in one or two sentences. */
   readonly finding: string
+  /** The last errors in the log of a replica that has not crashed. */
+  readonly errors?: { readonly replica: string; readonly lines: readonly string[] } | undefined
   /** The runbook, if there is one. */
   readonly runbook?: string | undefined
 }
@@ -83,6 +86,7 @@ function explanationIn(input: DiagnosisInput): Explanation | undefined {
   const { failure, rendered, observation, chains } = input
   // The node has only just started, so it may also lack peers or blocks.
   if (failure.condition === harmCondition) return undefined
+  if (failure.condition === sharedKeyCondition) return { cause: 'key-shared', facts: failure.detail }
   const observed = observation?.resources.find(({ id }) => id === failure.resource)
   const chain = chains.find(({ resource }) => resource === failure.resource)
   const replicas = failedFirst(input, observed?.replicas ?? [])

@@ -1,6 +1,8 @@
+import { errorLines } from '@windlass/contract/log-text'
 import type { TargetContext } from '../plan/clock.ts'
 import { brokenOffRelease, canRollBack } from '../releases/history.ts'
 import type { Release } from '../releases/release.ts'
+import { logIn, readMaskedLogs } from '../run/replica-log.ts'
 import { type Advice, type AdvisedStep, adviceOn, type CommandWords } from './advice.ts'
 import { isCause } from './causes.ts'
 import { type DetectorPlace, detectorFindings, readDetectors } from './detector-findings.ts'
@@ -57,7 +59,8 @@ export async function diagnoseRelease(options: DiagnoseOptions): Promise<Release
       component === undefined || finding.component === component || finding.cause === 'namespace-terminating',
   )
   const silent = detectors.filter(({ status }) => status === undefined)
-  const symptoms = findings.map(({ facts, ...finding }) => ({
+  const explained = await Promise.all(findings.map((finding) => withLastErrors(options, finding)))
+  const symptoms = explained.map(({ facts, ...finding }) => ({
     ...finding,
     finding: facts,
     ...adviceOn({ ...finding, facts }, words),
@@ -88,4 +91,20 @@ function withCauseOfFailure(finding: Finding, releases: readonly Release[]): Fin
   const { cause } = diagnoseFailure({ failure, rendered, chains: [] })
   const { component = finding.component } = failure
   return { ...finding, cause: isCause(cause) ? cause : finding.cause, component, facts: paragraph }
+}
+
+/** Problems of a node that keeps running, whose reason is only in its log. */
+const loggedCauses: ReadonlySet<Finding['cause']> = new Set([
+  'stands-still',
+  'stalled-network',
+  'cannot-peer',
+  'not-answering',
+])
+
+async function withLastErrors(context: TargetContext, finding: Finding): Promise<Finding> {
+  const { cause, component, replica = `${component}-0`, facts } = finding
+  if (component === undefined || !loggedCauses.has(cause) || facts.includes('\n')) return finding
+  const lines = errorLines(logIn(await readMaskedLogs(context, component), replica))
+  if (lines.length === 0) return finding
+  return { ...finding, facts: [`${facts} The last errors of ${replica}:`, ...lines].join('\n  ') }
 }

@@ -1,6 +1,7 @@
 import { serves } from '../plan/replica-state.ts'
 import { brokenOffRelease, expectedRelease } from '../releases/history.ts'
 import { keysSharedBetween, nodeFindings, stallFindings } from './chain-findings.ts'
+import { crashFindings } from './crash-findings.ts'
 import type { Finding } from './finding.ts'
 import { endpointFindings } from './network-findings.ts'
 import { briefly } from './paragraph.ts'
@@ -21,12 +22,15 @@ export function findProblems(snapshot: ReleaseSnapshot): readonly Finding[] {
     ...gaps,
     ...releaseFindings(snapshot),
     ...(observation ? resourceFindings({ rendered, observation, isUnfinished, keepsFormer }) : []),
-    ...chains.flatMap((chain) => [...stallFindings(chain), ...nodeFindings(chain)]),
+    ...(observation ? crashFindings(rendered, observation) : []),
+    ...chains
+      .map((chain) => ({ before: snapshot.baseline?.nodes, ...chain }))
+      .flatMap((chain) => [...stallFindings(chain), ...nodeFindings(chain)]),
     ...keysSharedBetween(chains),
     ...(endpoints ? endpointFindings(endpoints) : []),
     ...detectors,
     ...(snapshot.duties ?? []),
-    ...(survey ? usageFindings(survey) : []),
+    ...(survey ? usageFindings(survey, snapshot.baseline?.disks) : []),
   ]
 }
 

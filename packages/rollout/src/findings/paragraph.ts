@@ -11,6 +11,8 @@ import { listed, sentence } from './finding.ts'
 /** How a failure was handled. */
 export type Aftermath =
   | { readonly kind: 'left' }
+  /** It was left as it is, because these replicas may be migrating their data. */
+  | { readonly kind: 'migrating'; readonly replicas: readonly string[]; readonly lastLine: string }
   | { readonly kind: 'nothing-changed' }
   /** The release only started a stopped one again. */
   | { readonly kind: 'continued' }
@@ -53,15 +55,28 @@ export function failureParagraph(options: {
   const paragraph = [
     sentence(decisive === undefined ? reason : `${reason}: ${decisive}`),
     `${subject} stopped${where}${late}.`,
-    servingSentence(diagnosis, input, aftermath !== undefined && aftermath.kind !== 'left'),
+    servingSentence(
+      diagnosis,
+      input,
+      aftermath !== undefined && aftermath.kind !== 'left' && aftermath.kind !== 'migrating',
+    ),
     aftermath ? aftermathSentence(aftermath, input) : '',
     hint?.includes('roll back') && aftermath?.kind === 'left' && hasHalt(input) ? '' : (hint ?? ''),
   ]
     .filter((part) => part !== '')
     .join(' ')
-  return [paragraph, ...(lines.length > 0 ? ['', 'Its last lines:', ...lines.map((line) => `  ${line}`)] : [])].join(
-    '\n',
-  )
+  return [
+    paragraph,
+    ...quoted('Its last lines', lines),
+    ...quoted(`The last errors of ${diagnosis.errors?.replica}`, diagnosis.errors?.lines ?? []),
+    ...(aftermath?.kind === 'migrating'
+      ? quoted(`The last line of ${aftermath.replicas[0]}`, [aftermath.lastLine])
+      : []),
+  ].join('\n')
+}
+
+function quoted(heading: string, lines: readonly string[]): readonly string[] {
+  return lines.length > 0 ? ['', `${heading}:`, ...lines.map((line) => `  ${line}`)] : []
 }
 
 /** The line in which a program says why it ended: the last one that names an error, as causes follow their effects. */
@@ -127,6 +142,12 @@ function aftermathSentence(aftermath: Aftermath, input: DiagnosisInput): string 
       if (hasHalt(input))
         return 'It was not rolled back, because no release goes back past a halt height; correct it and deploy again.'
       return 'It was not rolled back; deploy again, or roll back.'
+    case 'migrating':
+      return [
+        `It was not rolled back, and nothing was stopped: the new program of ${listed(aftermath.replicas)} runs, and may be migrating its data.`,
+        'To go on waiting, run `windlass deploy` again, for longer with --timeout.',
+        ...(hasHalt(input) ? [] : ['If it hangs, run `windlass rollback`, which can ruin data that is half migrated.']),
+      ].join(' ')
     case 'continued':
       return 'It is the release that ran before, so there is nothing to roll back. What has started keeps running; correct the cause, then run `windlass up` again.'
     case 'nothing-changed':

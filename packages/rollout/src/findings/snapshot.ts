@@ -2,6 +2,8 @@ import { describeError } from '@windlass/errors/describe-error'
 import type { Observation } from '@windlass/target/observation'
 import type { Survey, SurveyPart } from '@windlass/target/survey'
 import type { LeaseHolder } from '@windlass/target/target'
+import { type Baseline, readBaseline } from '../gates/baseline-record.ts'
+import { chainGateOf } from '../plan/chain-gate.ts'
 import { type TargetContext, withDeadline } from '../plan/clock.ts'
 import { expectedRelease, readRecentReleases } from '../releases/history.ts'
 import type { Release } from '../releases/release.ts'
@@ -24,6 +26,8 @@ export interface ReleaseSnapshot {
   /** Attestations that validators have missed. */
   readonly duties?: readonly Finding[] | undefined
   readonly survey: Survey | undefined
+  /** What was true of its nodes and disks before. */
+  readonly baseline?: Baseline | undefined
   /** Holder of the lock; `'free'` if it has none. */
   readonly holder: LeaseHolder | 'free' | undefined
   /** Parts that could not be read, and why. */
@@ -86,6 +90,11 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
   const observed = attempt('the target', async (limited) =>
     target.observe({ wanted: (await rendered)?.resources ?? [], compare: 'present', signal: limited }),
   )
+  const recorded = rendered.then((release) =>
+    release && (isWhole || release.workloads.some((workload) => chainGateOf(workload)?.custom))
+      ? attempt('the record of nodes and disks', (limited) => readBaseline(target.records, limited))
+      : undefined,
+  )
   /** Queries replicas as soon as they are known, without waiting for the other parts. */
   const ask = async <T>(what: string, task: (asked: Required<AskedRelease>) => Promise<T>): Promise<T | undefined> => {
     const [release, observation] = await Promise.all([rendered, observed])
@@ -93,8 +102,9 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
     const callMs = withinMs * callShare
     return attempt(what, (limited) => task({ target, clock, signal: limited, rendered: release, observation, callMs }))
   }
-  const [releases, observation, holder, survey, chains, endpoints, detectors, duties] = await Promise.all([
+  const [releases, baseline, observation, holder, survey, chains, endpoints, detectors, duties] = await Promise.all([
     history,
+    recorded,
     observed,
     attempt('the lock', async (limited) => (await target.lock.inspect({ signal: limited })) ?? ('free' as const)),
     isWhole ? measure(options, withinMs) : undefined,
@@ -103,7 +113,19 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
     isWhole ? ask('detectors', askDetectors) : undefined,
     isWhole ? ask('validators', askDuties) : undefined,
   ])
-  return { atMs: clock.nowMs(), releases, observation, chains, endpoints, detectors, duties, survey, holder, gaps }
+  return {
+    atMs: clock.nowMs(),
+    releases,
+    observation,
+    chains,
+    endpoints,
+    detectors,
+    duties,
+    survey,
+    baseline,
+    holder,
+    gaps,
+  }
 }
 
 /** A measurement that takes too long is missing from the survey, like one that fails. */

@@ -1,14 +1,22 @@
 import { alertBounds } from '@windlass/contract/alert-bounds'
 import type { ContainerUse, Survey, VolumeUse } from '@windlass/target/survey'
 import { bytesText } from '../capacity/container-advice.ts'
+import type { Baseline } from '../gates/baseline-record.ts'
+import { spanText } from '../gates/node-phase.ts'
 import type { Finding } from './finding.ts'
 
 /** Share of its memory limit at which a container is about to be killed. */
 const memoryAtLimit = 0.95
 
 /** Volumes, CPU and memory that cause a failure now or soon. */
-export function usageFindings({ volumes, containers }: Survey): readonly Finding[] {
-  return [...volumes.flatMap(volumeFindings), ...containers.flatMap(containerFindings)]
+export function usageFindings(
+  { atMs, volumes, containers }: Survey,
+  before: Baseline['disks'] = {},
+): readonly Finding[] {
+  return [
+    ...volumes.flatMap((volume) => volumeFindings(volume, timeLeftMs(volume, atMs, before))),
+    ...containers.flatMap(containerFindings),
+  ]
 }
 
 /** Share of a volume that is used; `undefined` if it could not be measured. */
@@ -17,7 +25,18 @@ export function fullShare({ capacityBytes, availableBytes }: VolumeUse): number 
   return 1 - availableBytes / capacityBytes
 }
 
-function volumeFindings(volume: VolumeUse): readonly Finding[] {
+/** A shorter measurement says nothing about the growth of a disk. */
+const growthMs = 60_000
+
+/** The time until a volume is full, at its mean growth since the baseline; undefined if it has not grown. */
+function timeLeftMs(volume: VolumeUse, nowMs: number, disks: Baseline['disks']): number | undefined {
+  const { name, capacityBytes = 0, availableBytes = 0 } = volume
+  const { atMs = nowMs, usedBytes = 0 } = disks[name] ?? {}
+  const grownBytes = capacityBytes - availableBytes - usedBytes
+  return nowMs - atMs >= growthMs && grownBytes > 0 ? (availableBytes / grownBytes) * (nowMs - atMs) : undefined
+}
+
+function volumeFindings(volume: VolumeUse, leftMs: number | undefined): readonly Finding[] {
   const { name, component, state, detail, expandable, capacityBytes = 0, availableBytes = 0 } = volume
   const found = (cause: Finding['cause'], severity: Finding['state'], facts: string): readonly Finding[] => [
     { cause, state: severity, component: component !== '' ? component : undefined, subject: name, facts },
@@ -28,7 +47,8 @@ function volumeFindings(volume: VolumeUse): readonly Finding[] {
   if (share === undefined || share < alertBounds.volumeFilling) return []
   const left = `${bytesText(availableBytes)} of ${bytesText(capacityBytes)} left`
   const fixed = expandable === false ? '; it cannot be expanded' : ''
-  const facts = `${name} is ${Math.floor(share * 100)} % full: ${left}${fixed}`
+  const lasts = leftMs ? `, which lasts about ${spanText(leftMs)}` : ''
+  const facts = `${name} is ${Math.floor(share * 100)} % full: ${left}${lasts}${fixed}`
   if (share < alertBounds.volumeAlmostFull) return found('volume-filling', 'healthy', facts)
   return found(expandable === false ? 'volume-full-fixed' : 'volume-full', 'degraded', facts)
 }

@@ -2,6 +2,7 @@ import type { ChainGateSpec } from '@windlass/target/gate-spec'
 import type { ObservedResource } from '@windlass/target/observation'
 import type { GateScope } from '../plan/plan.ts'
 import { failedExtras, replicaCount } from '../plan/replica-state.ts'
+import { type Baseline, readBaseline } from './baseline-record.ts'
 import {
   type AnsweringNode,
   answeringNodes,
@@ -29,6 +30,7 @@ import { longSyncOf } from './long-sync.ts'
 import { keepingPeers, whyPowerLost } from './node-baseline.ts'
 import { type NodeView, networkHeightOf, phaseOf } from './node-phase.ts'
 import { agreement, judgeSameHash } from './same-hash.ts'
+import { askKeys, namesKeys, sharedKeyCondition, whySharingKey } from './shared-keys.ts'
 import {
   type ChainNodeFact,
   type GateFacts,
@@ -38,7 +40,7 @@ import {
   type Verdict,
   worstVerdict,
 } from './verdict.ts'
-import { lackOfPower, whyNotSigning, whySharingKey } from './voting-power.ts'
+import { lackOfPower, whyNotSigning } from './voting-power.ts'
 
 /**
  * Passes if the nodes form one live chain. Queries all nodes a few times per block and judges their answers over time.
@@ -53,6 +55,7 @@ export const chain: Gate<ChainGateSpec> = async function* (context) {
   const observed = await observe()
   let names = namesOf(observed)
   const ordinals = Array.from({ length: workload ? replicaCount(workload, observed) : 0 }, (_, ordinal) => ordinal)
+  const recorded = gate.custom && (await readBaseline(target.records, signal)).nodes
   let progress: ChainProgress | undefined
   while (!signal.aborted) {
     // A node that is still being created has no name yet. If the target cannot be observed, continue without the name.
@@ -76,37 +79,38 @@ export const chain: Gate<ChainGateSpec> = async function* (context) {
     // A node that has failed is not just slow to start.
     const hasFailed = seen?.replicas.some((one) => subjects.includes(one.ordinal) && one.readiness.state === 'failed')
     const turnoverMs = hasFailed ? undefined : workload?.turnoverMs
-    const report = judgeChain({ progress, spec, scope, subjects, stalledNetwork, turnoverMs, earlier })
+    const report = judgeChain({ progress, spec, scope, subjects, stalledNetwork, turnoverMs, earlier, recorded })
     const harm = scope.kind === 'network' ? undefined : await harmOfRelease(context, facts, subjects, report)
-    yield harm === undefined
-      ? report
-      : { state: 'fail', reason: harm, condition: harmCondition, facts: chainGateFacts(facts, gate, []) }
+    yield harm === undefined ? report : { ...harm, facts: chainGateFacts(facts, gate, []) }
     // All limits begin once the network has resumed.
     if (report.isUntimed) progress = undefined
     await clock.sleep({ ms: sampleIntervalMs(gate), signal })
   }
 }
 
-/** What the release has done to the keys or the history of the nodes `subjects`, in words. */
+/** What the release has done to the keys or the history of the nodes `subjects`. */
 async function harmOfRelease(
   context: GateContext<ChainGateSpec>,
   facts: ChainFacts,
   subjects: readonly number[],
   { state }: Verdict,
-): Promise<string | undefined> {
+): Promise<Verdict | undefined> {
   const { earlier = new Map(), target, clock, signal } = context
   const { component, gate: spec } = context.operation
   const nodes = answeringNodes(facts).filter(({ ordinal }) => subjects.includes(ordinal))
+  const others = context.rendered.workloads.filter(({ resource }) => resource !== context.operation.resource)
+  const elsewhere = namesKeys(spec) && nodes.length > 0 ? await askKeys(context, others).catch(() => undefined) : []
   for (const node of nodes) {
+    const shared = whySharingKey(node, [...answeringNodes(facts), ...(elsewhere ?? [])], spec)
+    if (shared !== undefined) return { state: 'fail', reason: shared, condition: sharedKeyCondition }
     // Without a name for its key, a node that still syncs looks like one that has lost its power.
     const isKeyKnown = node.status.custom?.id !== undefined || state === 'pass'
     const harm =
-      whySharingKey(node, nodes, spec) ??
-      (isKeyKnown ? whyOtherKey(node, earlier, { facts, spec }) : undefined) ??
+      (isKeyKnown ? whyOtherKey(node, earlier, { spec }) : undefined) ??
       (await whyOtherHistory(node, earlier, { target, clock, signal, component, spec }))
-    if (harm !== undefined) return harm
+    if (harm !== undefined) return { state: 'fail', reason: harm, condition: harmCondition }
   }
-  return undefined
+  return elsewhere ? undefined : { state: 'unknown', reason: 'the keys of the other components cannot be read' }
 }
 
 interface ChainJudgement {
@@ -118,7 +122,9 @@ interface ChainJudgement {
   readonly stalledNetwork: 'fail' | 'accept'
   /** Longest time that the description allows a replica to stop and start again. */
   readonly turnoverMs?: number | undefined
+  /** The nodes just before the plan changed them, and when the last release passed. */
   readonly earlier?: EarlierNodes | undefined
+  readonly recorded?: Baseline['nodes'] | undefined
 }
 
 function viewOf(node: AnsweringNode, { progress, spec, earlier }: ChainJudgement): NodeView {
@@ -128,10 +134,15 @@ function viewOf(node: AnsweringNode, { progress, spec, earlier }: ChainJudgement
 
 /** Names what nodes have lost. A rollback would not help a validator that its chain has jailed. */
 function lossesOf(options: ChainJudgement): readonly string[] {
-  const { progress, earlier } = options
-  return answeringNodes(progress.latest).flatMap(
-    (node) => whyPowerLost(node, earlier?.get(node.ordinal), viewOf(node, options)) ?? [],
-  )
+  const { progress, earlier, recorded, spec } = options
+  return answeringNodes(progress.latest).flatMap((node) => {
+    const before = [earlier?.get(node.ordinal), recorded?.[node.name]]
+    const voter = spec.custom?.signs === false ? earlier?.get(node.ordinal) : before.find((one) => one?.power)
+    const isAlone = spec.custom?.requests.peers && node.status.peers.length === 0 && before.some((one) => one?.peers)
+    return (
+      whyPowerLost(node, voter, viewOf(node, options)) ?? (isAlone ? `${node.name} had peers and has none now` : [])
+    )
+  })
 }
 
 /**
@@ -305,7 +316,8 @@ function judgeSilence(node: Extract<NodeFacts, { state: 'silent' }>, options: Ch
   const silentMs = progress.watchedMs - (progress.silentSinceMs.get(node.ordinal) ?? progress.watchedMs)
   const limitMs = Math.max(chainSpanMs('silence', spec), turnoverMs && turnoverMs + (spec.custom?.halt?.resumeMs ?? 0))
   const state = silentMs < limitMs ? 'unknown' : 'fail'
-  return { state, reason: `${node.name} does not answer: ${node.reason}` }
+  const limit = state === 'fail' && turnoverMs > 0 ? ` (it had ${limitMs / 1000} s; see \`pod.startupSeconds\`)` : ''
+  return { state, reason: `${node.name} does not answer: ${node.reason}${limit}` }
 }
 
 /** Passes if the node has enough peers; fails if it has lacked them for longer than peering may take. */

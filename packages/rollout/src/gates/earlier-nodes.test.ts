@@ -31,7 +31,6 @@ const chainOf = (...nodes: AnsweringNode[]) => ({
 })
 
 it.each([
-  ['b', 1, expect.stringContaining('node-0 has the validator key of node-1')],
   ['new', 0, expect.stringContaining('has none now: its key is new instead of a')],
   ['new', 1, undefined],
   ['a', 0, undefined],

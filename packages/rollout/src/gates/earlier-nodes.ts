@@ -1,9 +1,8 @@
 import type { ChainGateSpec } from '@windlass/target/gate-spec'
 import type { TargetContext } from '../plan/clock.ts'
-import { type AnsweringNode, answeringNodes, type ChainFacts, comparedDepthBlocks } from './chain-facts.ts'
+import { type AnsweringNode, comparedDepthBlocks } from './chain-facts.ts'
 import { baselineOf, type NodeBaseline } from './node-baseline.ts'
 import { sourceOf } from './nodes/node-source.ts'
-import { whySharingKey } from './voting-power.ts'
 
 /** A node of a custom chain before a release. A comparison with other nodes misses what a release does to all of them. */
 interface EarlierNode extends NodeBaseline {
@@ -49,19 +48,18 @@ export async function askEarlierNodes(chain: Chain, resource: string): Promise<E
   return new Map((await Promise.all(asked)).flat())
 }
 
-/** Says that a release has given a node the key of another, or has taken its voting power. */
+/** Says that a release has given a validator another key, which has no voting power. */
 export function whyOtherKey(
   node: AnsweringNode,
   earlier: EarlierNodes,
-  { facts, spec }: { readonly facts: ChainFacts; readonly spec: ChainGateSpec },
+  { spec }: Pick<Chain, 'spec'>,
 ): string | undefined {
   const { id, power } = node.status.custom ?? {}
   const before = earlier.get(node.ordinal)
   if (before === undefined || spec.custom?.signs === false) return undefined
   // With the same key, it was the chain that changed its power.
   if (id !== undefined && id === before.id) return undefined
-  const shared = whySharingKey(node, answeringNodes(facts), spec)
-  if (shared !== undefined || !before.power || power !== 0) return shared
+  if (!before.power || power !== 0) return undefined
   const key = id === undefined ? '' : `: its key is ${id} instead of ${before.id}`
   return `${node.name} had voting power before this release and has none now${key}. If that is intended, set \`signs: false\``
 }

@@ -91,6 +91,7 @@ export function describeOldHead({ name, status }: AnsweringNode, { atMs }: Chain
 /** `40 minutes`, `5 hours`, `97 days` */
 export function spanText(ms: number): string {
   const hours = ms / 3_600_000
-  if (hours < 2) return `${Math.max(2, Math.round(hours * 60))} minutes`
+  if (ms < 120_000) return `${Math.ceil(ms / 1000)} s`
+  if (hours < 2) return `${Math.round(hours * 60)} minutes`
   return hours < 100 ? `${Math.round(hours)} hours` : `${Math.round(hours / 24)} days`
 }

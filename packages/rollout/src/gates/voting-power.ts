@@ -17,18 +17,6 @@ export function whyNotSigning({ name, status }: AnsweringNode, { voters }: Chain
     : undefined
 }
 
-/** Says that a node votes with the key of one of `nodes`. Those that share a remote signer have `signs: false`. */
-export function whySharingKey(
-  node: AnsweringNode,
-  nodes: readonly AnsweringNode[],
-  spec: ChainGateSpec,
-): string | undefined {
-  const { id, power } = node.status.custom ?? {}
-  const twin = nodes.find((other) => other.name !== node.name && other.status.custom?.id === id)
-  if (id === undefined || !power || twin === undefined || spec.custom?.signs === false) return undefined
-  return `${node.name} has the validator key of ${twin.name} (${id}), so they can sign twice. Stop one of them now; if they share a remote signer, set \`signs: false\``
-}
-
 /** The voting power of nodes; a key counts once, however many of them have it. */
 function powerOfAll(nodes: readonly NodeFacts[]): number {
   const keyOf = (node: NodeFacts) => (node.state === 'answers' && node.status.custom?.id) || node.ordinal

@@ -1,27 +1,25 @@
+import { crashLines } from '@windlass/contract/log-text'
 import type { Observation } from '@windlass/target/observation'
 import type { TargetContext } from '../plan/clock.ts'
+import { logIn, readMaskedLogs } from '../run/replica-log.ts'
 import type { Failure } from '../run/rollout-event.ts'
 
 /** The condition of a failure for which a new replica has crashed. */
 export const crashCondition = 'CrashLoop'
-const tailLines = 20
 
 /** Adds the end of its log to the failure of a replica that has crashed. Once it runs again, its state no longer has these lines. */
 export async function withCrashLines(
   failure: Failure,
   { resources }: Observation,
-  { target, signal }: TargetContext,
+  context: TargetContext,
 ): Promise<Failure> {
   const resource = resources.find(({ id }) => id === failure.resource)
   const replica = resource?.replicas.find(({ ordinal }) => failure.ordinals.includes(ordinal))
   if (failure.condition !== crashCondition || failure.detail.includes('\n') || !resource || !replica) return failure
-  const read = async (previous: boolean) => {
-    const log = target.logs({ component: resource.component, tailLines, follow: false, previous, signal })
-    // The crash counts even if its log cannot be read.
-    const lines = await Array.fromAsync(log).catch(() => [])
-    return lines.filter((line) => line.replica === replica.name).map(({ text }) => text)
-  }
-  const current = ['BackOff', 'Exited'].includes(replica.readiness.reason) ? await read(false) : []
-  const lines = current.length > 0 ? current : await read(true)
+  const files = await readMaskedLogs(context, resource.component)
+  const previous = logIn(files, replica.name, 'previous')
+  const hasEnded = ['BackOff', 'Exited'].includes(replica.readiness.reason) || previous.length === 0
+  const current = hasEnded ? logIn(files, replica.name) : []
+  const lines = crashLines(current.length > 0 ? current : previous)
   return { ...failure, detail: [failure.detail, ...lines].join('\n') }
 }

@@ -1,11 +1,13 @@
 import { describeError } from '@windlass/errors/describe-error'
 import type { Observation, ObservedReplica } from '@windlass/target/observation'
 import { z } from 'zod'
+import { sharedKeyCondition } from '../gates/shared-keys.ts'
 import type { Unverified } from '../plan/unverified.ts'
 import type { Release } from '../releases/release.ts'
 import { type RunPlanOptions, type RunResult, runPlan } from '../run/run-plan.ts'
 import { NewReplicas, ranAt } from './new-replicas.ts'
 import { ObservedRun } from './observed-run.ts'
+import { stopSecondSigners } from './stop-second-signers.ts'
 import { unusedChanges } from './unused-changes.ts'
 
 /** How long new replicas must stay up. Without these settings, they are not observed. */
@@ -48,6 +50,8 @@ export async function runVerified(
     observeMs > 0 && urgent === undefined
       ? await new ObservedRun({ ...options, observeMs, cutShort: observe?.cutShort, onUnverified }).run()
       : await runPlan({ ...options, onUnverified })
+  if (ran.state === 'failed' && ran.failure.condition === sharedKeyCondition && options.stage !== 'verification')
+    return { ran: { ...ran, failure: { ...ran.failure, hint: await stopSecondSigners(options) } }, unverified: [] }
   if (ran.state !== 'completed' || !plan.operations.some(({ kind }) => kind === 'gate')) return { ran, unverified: [] }
   try {
     const after = await target.observe({ signal })

@@ -1,6 +1,7 @@
 import type { Rendered } from '@windlass/target/resource'
 import { paceSeconds, upgradeHorizonBlocks } from '../gates/chain-times.ts'
 import type { AnyOperation } from '../plan/action-operation.ts'
+import { chainGateOf } from '../plan/chain-gate.ts'
 import type { OperationOf } from '../plan/plan.ts'
 
 /** Time limits of operations by kind; longer if the description says that replicas need more time. */
@@ -62,6 +63,17 @@ export function deadlineMs(operation: AnyOperation, rendered: Rendered, deadline
       return Math.max(deadlines.gateMs, turnoverMs) + Math.max(0, ...gates.map(chainTimeMs))
     }
   }
+}
+
+/** Names the setting that extends the time limit of an operation, if there is one. */
+export function limitHint(operation: AnyOperation, rendered: Rendered): string | undefined {
+  const raise = (setting: string) => `To allow more time, raise ${setting}.`
+  if (['replace-replica', 'restart-replica', 'stop-replicas'].includes(operation.kind))
+    return raise('`pod.drainSeconds`, or the grace period of an adopted workload')
+  if (operation.kind !== 'gate' || operation.gate.kind === 'traffic') return undefined
+  const workload = rendered.workloads.find(({ resource }) => resource === operation.resource)
+  if (workload?.rolling.kind === 'once') return raise('`deadlineSeconds` of the job')
+  return raise(chainGateOf(workload)?.custom?.halt ? '`upgrade.resumeSeconds`' : '`timeouts.readySeconds`')
 }
 
 /** An operation that stops replicas outlasts the time that their own revision gives them to drain. */

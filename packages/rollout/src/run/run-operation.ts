@@ -9,7 +9,9 @@ import type { OperationOf } from '../plan/plan.ts'
 import type { Unverified } from '../plan/unverified.ts'
 import { type ReleaseNumbers, runAnyGate } from '../traffic/trial-gates.ts'
 import { drillBackup } from './drill-backup.ts'
+import type { Migrations } from './migrations.ts'
 import { type ChangeOperation, changeWaits } from './operation-waits.ts'
+import { awaitingMigrations } from './patient-gate.ts'
 import { replacementDecisions } from './replacement-decision.ts'
 import { discardVolumes, exchangeVolumes, fillVolumes, volumesOf } from './volume-operations.ts'
 
@@ -18,6 +20,9 @@ export interface OperationContext {
   readonly numbers?: ReleaseNumbers | undefined
   /** The nodes of custom chains before the run changed them, by resource; omitted if gates do not compare with them. */
   readonly earlierNodes?: Map<string, EarlierNodes> | undefined
+  readonly migrations?: Migrations | undefined
+  /** Time limit for the whole plan. */
+  readonly timeoutMs?: number | undefined
   readonly target: Target
   readonly clock: Clock
   /** Aborts observing and waiting, but no change. */
@@ -164,8 +169,8 @@ async function runReplacement(
     }
     if (decision.state === 'fail') return { state: 'failed', detail: decision.reason }
     if (decision.state === 'unneeded') return { state: 'skipped', reason: decision.reason }
-    if (operation.kind === 'restart-replica') return runRestart(operation, context)
     await rememberNodes(operation, context)
+    if (operation.kind === 'restart-replica') return runRestart(operation, context)
     await reporting(operation, context, target.replaceReplica({ id, ordinal, signal }))
     return { state: 'done' }
   }
@@ -247,7 +252,16 @@ async function passGate(
   const { target, clock, plan, numbers, stopSignal: signal } = context
   const earlier = context.earlierNodes?.get(operation.resource)
   const gate = { target, clock, signal, numbers, earlier, rendered: plan.rendered, operation }
-  for await (const report of runAnyGate(gate)) {
+  const { migrations, timeoutMs } = context
+  const reports = migrations?.concerns(operation)
+    ? awaitingMigrations(runAnyGate(gate), {
+        ...gate,
+        migrations,
+        hasTimeout: Boolean(timeoutMs),
+        report: context.report,
+      })
+    : runAnyGate(gate)
+  for await (const report of reports) {
     if (report.state === 'pass') {
       for (const one of report.unverified ?? []) context.onUnverified?.(one)
       return { state: 'done', report }

@@ -6,7 +6,8 @@ import { type Clock, withDeadline } from '../plan/clock.ts'
 import type { Unverified } from '../plan/unverified.ts'
 import type { ReleaseNumbers } from '../traffic/trial-gates.ts'
 import { ClearedRun } from './cleared-run.ts'
-import { type Deadlines, deadlineMs, defaultDeadlines, stopDeadlineMs } from './deadlines.ts'
+import { type Deadlines, deadlineMs, defaultDeadlines, limitHint, stopDeadlineMs } from './deadlines.ts'
+import type { Migrations } from './migrations.ts'
 import { PhaseTracker } from './phase-tracker.ts'
 import type { Emit, Failure, Stage } from './rollout-event.ts'
 import { type OperationProgress, type OperationResult, runOperation } from './run-operation.ts'
@@ -39,6 +40,8 @@ export interface RunPlanOptions {
   readonly timeoutMs?: number | undefined
   /** Start of that time limit; by default now. */
   readonly timedFromMs?: number
+  /** The replicas that gates wait for instead of failing. */
+  readonly migrations?: Migrations
   readonly journal?: OperationJournal
   /** Delays an operation. Its time limit starts afterwards. */
   readonly hold?: (operation: AnyOperation, signal: AbortSignal) => Promise<void>
@@ -106,7 +109,9 @@ class PlanRun {
     this.#cleared = new ClearedRun(options.plan)
     this.#phases = new PhaseTracker(options)
     // A rollback may have to undo a change of keys or blocks.
-    if (options.stage === 'release' && options.plan.intent?.kind !== 'rollback') this.#earlierNodes = new Map()
+    const isDeploy = options.stage === 'release' && options.plan.intent?.kind !== 'rollback'
+    const isRestart = options.plan.operations.every(({ kind }) => kind === 'restart-replica' || kind === 'gate')
+    if (isDeploy || isRestart) this.#earlierNodes = new Map()
   }
 
   async run(): Promise<RunResult> {
@@ -246,7 +251,8 @@ class PlanRun {
     }
     if (result.state === 'expired') {
       const since = mostReady > 0 ? ' since the last replica became ready' : ''
-      return { state: 'failed', cause: 'deadline', detail: `not done within ${Math.round(ms / 1000)} s${since}${last}` }
+      const detail = `not done within ${Math.round(ms / 1000)} s${since}${last}`
+      return { state: 'failed', cause: 'deadline', detail, hint: limitHint(operation, plan.rendered) }
     }
     if (result.value.state === 'failed') return { cause: 'gate-failed', ...result.value }
     if (result.value.state === 'skipped' && operation.kind === 'replace-replica')
@@ -332,6 +338,7 @@ class PlanRun {
       ...blamed,
       cause: 'deadline',
       detail: `not done within ${timeoutMs / 1000} s${waiting ? `: ${waiting[1]}` : ''}`,
+      hint: 'The option --timeout has set this limit.',
       atMs: this.#options.clock.nowMs(),
     }
     this.#stop.abort()

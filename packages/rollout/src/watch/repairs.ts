@@ -6,10 +6,12 @@ import { bytesText } from '../capacity/container-advice.ts'
 import { findProblems } from '../findings/find-problems.ts'
 import type { ReleaseSnapshot } from '../findings/snapshot.ts'
 import { answeringNodes } from '../gates/chain-facts.ts'
+import { phaseOf } from '../gates/node-phase.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import { refuseObstacles } from '../plan/plan.ts'
 import { operationOn } from '../plan/plan-context.ts'
 import { planRelease } from '../plan/plan-release.ts'
+import { expectedRelease } from '../releases/history.ts'
 
 /** A change that a watcher may make by itself. */
 export interface Repair {
@@ -25,12 +27,13 @@ export class StuckNodes {
   #standing = new Map<string, { readonly progress: string; readonly sinceMs: number; readonly bestHeight: number }>()
 
   /** Restarts for the nodes that have not advanced for `stuckMs`, while the best one has left them behind. */
-  follow({ atMs, chains = [], observation }: ReleaseSnapshot, stuckMs: number): readonly Repair[] {
+  follow({ atMs, chains = [], releases = [], observation }: ReleaseSnapshot, stuckMs: number): readonly Repair[] {
     const before = this.#standing
     this.#standing = new Map()
     return chains.flatMap(({ component, resource, spec, facts }) => {
       const bestHeight = Math.max(0, ...answeringNodes(facts).map(({ status }) => status.height))
       const replicas = observation?.resources.find(({ id }) => id === resource)?.replicas ?? []
+      const passed = expectedRelease(releases)?.rendered.resources.find(({ id }) => id === resource)?.digest
       return facts.nodes.flatMap((node): readonly Repair[] => {
         const { name, ordinal } = node
         const replica = replicas.find((one) => one.name === name)
@@ -39,7 +42,10 @@ export class StuckNodes {
         const { state, reason } = replica?.readiness ?? {}
         const hasStarted = state === 'ready' || (reason === 'NotReady' && spec.source !== 'ethereum')
         const isAtWork = node.state === 'silent' ? node.isUnseen || !hasStarted : status?.beacon?.stage
-        if (isAtWork) return []
+        // A revision that has not passed its gates may be migrating the data.
+        const unanswered = replica?.digest === passed ? undefined : replica
+        const phase = phaseOf(node, { facts, spec, motion: 'still', unanswered })
+        if (isAtWork || phase === 'starting' || phase === 'first-sync') return []
         const progress = [status?.height, replica?.restarts].join()
         const known = before.get(name)
         const standing = known?.progress === progress ? known : { progress, sinceMs: atMs, bestHeight }

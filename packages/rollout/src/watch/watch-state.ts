@@ -1,5 +1,6 @@
 import { watchEventSchema } from '@windlass/contract/watcher-report'
 import { z } from 'zod'
+import { baselineSchema } from '../gates/baseline-record.ts'
 import { incidentsSchema } from './incidents.ts'
 
 /** What a watcher remembers across restarts, besides its figures. */
@@ -9,6 +10,9 @@ export const watchStateSchema = z.object({
   sinceMs: z.number(),
   /** Its last sign of life; omitted once it has been stopped in order. */
   aliveAtMs: z.number().optional(),
+  /** What it has seen of nodes and disks, and when the release was created that ran at its last look. */
+  baseline: baselineSchema.prefault({}),
+  baselineReleaseAtMs: z.number().optional(),
   /** Events and incidents are numbered together. */
   lastId: z.int().default(0),
   events: z.array(watchEventSchema).default([]),

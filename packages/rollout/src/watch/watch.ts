@@ -8,6 +8,7 @@ import type { Action } from '../releases/action-history.ts'
 import { intentText } from '../releases/history.ts'
 import { addFigures, type FigureRows, figuresBetween } from './figures.ts'
 import { followIncidents, type IncidentChange } from './incidents.ts'
+import { withRemembered } from './remembered.ts'
 import { deadNode, excusesIn, firstLine, servingText, type Trouble, troublesIn } from './troubles.ts'
 import type { WatchState } from './watch-state.ts'
 
@@ -89,7 +90,8 @@ export class Watch {
     this.#options.send(this.record(event))
   }
 
-  look(snapshot: ReleaseSnapshot): void {
+  look(taken: ReleaseSnapshot): void {
+    const snapshot = withRemembered(this.state, taken)
     const { uses, afterMs, words } = this.#options
     const { atMs, gaps } = snapshot
     if (this.#latest === undefined) this.#noteStart(snapshot)

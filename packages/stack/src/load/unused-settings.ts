@@ -37,7 +37,9 @@ export function unusedSettings(
           ...ofClusters,
           ...(isWatched ? ofBackupPods : ofWatchers),
           ...ofOtherForms(component),
-          ...(isEthereum(component) ? [] : paths('pod.startupSeconds')),
+          ...(isEthereum(component) || (component.kind === 'chain' && component.facts)
+            ? []
+            : paths('pod.startupSeconds')),
         ]
       : [...ofThisMachine, ...ofOtherKinds(component), ...(isBuiltHere ? [] : paths('build'))]
   return unused.filter((path) => valueAt(written, path) !== undefined)

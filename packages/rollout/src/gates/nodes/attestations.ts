@@ -4,7 +4,16 @@ import type { TargetContext } from '../../plan/clock.ts'
 import { callReplica, jsonBody } from '../replica-call.ts'
 
 const number = z.coerce.number()
-const specSchema = z.object({ SLOTS_PER_EPOCH: number, SECONDS_PER_SLOT: number })
+/** The consensus specification has replaced `SECONDS_PER_SLOT` by `SLOT_DURATION_MS`. */
+export const slotTimesSchema = z.union([
+  z.object({ SLOTS_PER_EPOCH: number, SECONDS_PER_SLOT: number }),
+  z
+    .object({ SLOTS_PER_EPOCH: number, SLOT_DURATION_MS: number })
+    .transform(({ SLOTS_PER_EPOCH, SLOT_DURATION_MS }) => ({
+      SLOTS_PER_EPOCH,
+      SECONDS_PER_SLOT: SLOT_DURATION_MS / 1000,
+    })),
+])
 const syncingSchema = z.object({ head_slot: number, sync_distance: number })
 const validatorsSchema = z.array(
   z.object({
@@ -55,7 +64,7 @@ export async function findBeacon(options: Asked): Promise<Beacon | 'silent' | 'u
       return z.object({ data: schema }).safeParse(jsonBody(answer.reply)).data?.data
     }
     const [rules, sync] = await Promise.all([
-      ask(specSchema, '/eth/v1/config/spec'),
+      ask(slotTimesSchema, '/eth/v1/config/spec'),
       ask(syncingSchema, '/eth/v1/node/syncing'),
     ])
     if (rules === undefined || sync === undefined) return []

@@ -1,0 +1,68 @@
+import { holdersOf } from '@windlass/target/holders-of'
+import type { Survey } from '@windlass/target/survey'
+import { type Baseline, baselineRecord, readBaseline } from '../gates/baseline-record.ts'
+import { baselineOf, type NodeBaseline } from '../gates/node-baseline.ts'
+import { chainGateOf } from '../plan/chain-gate.ts'
+import { type TargetContext, withDeadline } from '../plan/clock.ts'
+import type { Release } from '../releases/release.ts'
+import { type ObservedChain, observeChains } from './chain-findings.ts'
+
+/**
+ * Adds what nodes have now to what they had. A release accepts a node without peers. It accepts one without its voting power
+ * only under `signs: false`, so that an unrelated release does not hide a jailed validator.
+ */
+export function nodeBaselines(
+  known: Baseline['nodes'],
+  chains: readonly ObservedChain[],
+  occasion: 'release' | 'look',
+): Baseline['nodes'] {
+  const entries = chains.flatMap(({ spec: { custom }, facts }) =>
+    (custom ? facts.nodes : []).map((node): [string, NodeBaseline] => {
+      const before = known[node.name] ?? {}
+      if (node.state === 'silent') return [node.name, before]
+      const now = baselineOf(node, facts.nodes.length)
+      const isRetired = occasion === 'release' && custom?.signs === false
+      const { id, power } = before.power && !now.power && !isRetired ? before : now
+      return [node.name, { id, power, peers: occasion === 'look' && now.peers === 0 ? before.peers : now.peers }]
+    }),
+  )
+  return { ...(occasion === 'look' ? known : undefined), ...Object.fromEntries(entries) }
+}
+
+export function diskBaselines({ atMs, volumes }: Survey): Baseline['disks'] {
+  return Object.fromEntries(
+    volumes.flatMap(({ name, capacityBytes, availableBytes }) =>
+      capacityBytes && availableBytes !== undefined
+        ? [[name, { atMs, usedBytes: capacityBytes - availableBytes }]]
+        : [],
+    ),
+  )
+}
+
+/** A release does not wait longer for the usage of its disks. */
+const surveyMs = 2_000
+
+/**
+ * Records the nodes and disks of a release that runs. `first` is a release that follows no running one, and forgets the nodes
+ * of earlier ones. `unchanged` keeps the measurements of the disks.
+ */
+export async function recordBaseline(
+  context: TargetContext,
+  release: Release,
+  kind: 'first' | 'changed' | 'unchanged',
+): Promise<void> {
+  const { target, clock, signal } = context
+  const workloads = release.rendered.workloads.filter((workload) => chainGateOf(workload)?.custom)
+  const hasData = holdersOf(release).some(({ id, declaresData }) => declaresData || id.startsWith('compose/'))
+  if (workloads.length === 0 && (!hasData || kind === 'unchanged')) return
+  const known = await readBaseline(target.records, signal)
+  const observation = workloads.length > 0 ? await target.observe({ isQuick: true, signal }) : undefined
+  const rendered = { ...release.rendered, workloads }
+  const chains = observation ? await observeChains({ target, clock, signal, rendered, observation }) : []
+  const nodes = nodeBaselines(kind === 'first' ? {} : known.nodes, chains, 'release')
+  const task = (limited: AbortSignal) => target.survey({ parts: ['volumes'], signal: limited })
+  const survey = kind === 'unchanged' ? undefined : await withDeadline({ clock, ms: surveyMs, signal, task })
+  const value = { ...known, nodes, disks: survey?.state === 'done' ? diskBaselines(survey.value) : known.disks }
+  if (JSON.stringify(value) !== JSON.stringify(known))
+    await target.records.write({ name: baselineRecord, value, signal })
+}

@@ -1,0 +1,25 @@
+import type { RecordStore } from '@windlass/target/target'
+import { z } from 'zod'
+import { isDamage } from '../plan/record-damage.ts'
+import { nodeBaselineSchema } from './node-baseline.ts'
+
+/** What was true when the last release passed. It is a record of its own, which earlier versions never read. */
+export const baselineSchema = z.object({
+  version: z.literal(5).default(5),
+  /** By the name of the replica. */
+  nodes: z.record(z.string(), nodeBaselineSchema).default({}),
+  /** By the name of the volume or file system. */
+  disks: z.record(z.string(), z.object({ atMs: z.number(), usedBytes: z.number() })).default({}),
+})
+
+export type Baseline = z.infer<typeof baselineSchema>
+
+export const baselineRecord = 'baseline'
+
+/** Returns an empty baseline if there is none, or if it is damaged. The next release writes it again. */
+export async function readBaseline(records: RecordStore, signal: AbortSignal): Promise<Baseline> {
+  const stored = await records.read({ name: baselineRecord, signal }).catch((error: unknown) => {
+    if (!isDamage(error)) throw error
+  })
+  return baselineSchema.safeParse(stored).data ?? baselineSchema.parse({})
+}

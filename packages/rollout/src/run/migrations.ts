@@ -1,0 +1,121 @@
+import { quotedLine } from '@windlass/contract/log-text'
+import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
+import type { ObservedReplica } from '@windlass/target/observation'
+import type { Resource } from '@windlass/target/resource'
+import { collectChainFacts } from '../gates/chain-facts.ts'
+import { isInFirstRun, phaseOf } from '../gates/node-phase.ts'
+import { chainGateOf } from '../plan/chain-gate.ts'
+import type { TargetContext } from '../plan/clock.ts'
+import { fieldDifference } from '../plan/field-difference.ts'
+import type { OperationOf } from '../plan/plan.ts'
+import { logIn, readMaskedLogs } from './replica-log.ts'
+
+/** A replica that runs another program on its data, and has not answered yet. Stopping it could ruin the data. */
+export interface Migration {
+  readonly resource: string
+  readonly component: string
+  readonly replica: string
+}
+
+const programFields = /(^|\.)(image|imageId|program|entrypoint|command|arguments|args)($|[[:])/
+/** The start script of a node may choose its program by a variable or a file. */
+const nodeFields = /(^|\.)(content|environment|env|variables)($|[.[:])/
+const otherFields = /(^|\.)(probes|health|\w+Probe|lifecycle|backup)\.|WINDLASS_PEERS/
+
+/** Knows which replicas of a release may be migrating their data, and which of them have answered since. */
+export class Migrations {
+  readonly #release: DescribedRelease
+  readonly #candidates: readonly Resource[]
+  /** Entries are `resource:ordinal`, or a resource for all of its replicas. */
+  readonly #answered = new Set<string>()
+  /** By resource: the result of the last look that succeeded. */
+  readonly #found = new Map<string, readonly Migration[]>()
+
+  /** `good` is the last release that passed, so a deploy that continues a failed one finds the same migrations. */
+  constructor(release: DescribedRelease, good: DescribedRelease | undefined) {
+    this.#release = release
+    const stores = storesOf(release)
+    this.#candidates = release.rendered.resources.filter(({ id, body }) => {
+      const before = good?.rendered.resources.find((resource) => resource.id === id)
+      const isChain = this.#specOf(id) !== undefined
+      if (before === undefined || !(isChain || stores.has(id))) return false
+      return fieldDifference({ from: before.body, to: body })
+        .filter(({ path }) => !otherFields.test(path))
+        .some(({ path }) => programFields.test(path) || (isChain && nodeFields.test(path)))
+    })
+  }
+
+  concerns({ resource, scope }: OperationOf<'gate'>): boolean {
+    return scope.kind !== 'network' && this.#candidates.some(({ id }) => id === resource)
+  }
+
+  /** Notes that the replicas of a gate have answered. A node may be ready long before it does. */
+  notePassed({ resource, gate, scope }: OperationOf<'gate'>): void {
+    if (gate.kind !== (this.#specOf(resource) ? 'chain' : 'replicas-ready')) return
+    const keys = scope.kind === 'replicas' ? scope.moved.map((ordinal) => `${resource}:${ordinal}`) : [resource]
+    for (const key of keys) this.#answered.add(key)
+    this.#found.delete(resource)
+  }
+
+  /** Finds the migrations of one resource, or of all. If the target cannot be read, the last result stands. */
+  async find(context: TargetContext, resource?: string): Promise<readonly Migration[]> {
+    const open = this.#candidates.filter(({ id }) => id === (resource ?? id) && !this.#answered.has(id))
+    for (const candidate of open) {
+      const found = await this.#look(context, candidate).catch(() => undefined)
+      if (found) this.#found.set(candidate.id, found)
+    }
+    return open.flatMap(({ id }) => this.#found.get(id) ?? [])
+  }
+
+  async #look(context: TargetContext, resource: Resource): Promise<readonly Migration[] | undefined> {
+    const { id, component, digest } = resource
+    const { resources } = await context.target.observe({ isQuick: true, signal: context.signal })
+    const all = resources.find((observed) => observed.id === id)?.replicas ?? []
+    const started = all.filter((one) => one.digest === digest && !this.#answered.has(`${id}:${one.ordinal}`))
+    if (started.some(({ readiness }) => readiness.state === 'unknown')) return undefined
+    const migrations: Migration[] = []
+    for (const replica of started.filter(isInFirstRun)) {
+      const isStarting = await this.#isStarting(context, resource, replica)
+      if (isStarting) migrations.push({ resource: id, component, replica: replica.name })
+      else this.#answered.add(`${id}:${replica.ordinal}`)
+    }
+    return migrations
+  }
+
+  async #isStarting(context: TargetContext, { id, component }: Resource, replica: ObservedReplica): Promise<boolean> {
+    const gate = this.#specOf(id)
+    if (gate === undefined) return replica.readiness.state !== 'ready'
+    const spec = { ...gate, reference: undefined }
+    const called = this.#workloadOf(id)?.component ?? component
+    const facts = await collectChainFacts({ ...context, component: called, spec, replicas: [replica] })
+    return facts.nodes.every((node) => phaseOf(node, { facts, spec, unanswered: replica }) === 'starting')
+  }
+
+  #specOf(id: string) {
+    return chainGateOf(this.#workloadOf(id))
+  }
+
+  #workloadOf(id: string) {
+    return this.#release.rendered.workloads.find(({ resource }) => resource === id)
+  }
+}
+
+/** The resources of databases, and of compose services that write to a volume or a directory. */
+function storesOf(release: DescribedRelease): ReadonlySet<string> {
+  const { components } = Object(release.description)
+  const stores = holdersOf(release).filter(({ id, component, data, isJob }) => {
+    if (isJob) return false
+    if (id.startsWith('compose/')) return data.some(({ kind }) => kind !== 'directory')
+    return components?.[component]?.kind === 'database' && data.length > 0
+  })
+  return new Set(stores.map(({ resource }) => resource))
+}
+
+/** The last line of the log of a migration, which usually shows its progress. */
+export async function lastLineOf(context: TargetContext, { component, replica }: Migration): Promise<string> {
+  return quotedLine(logIn(await readMaskedLogs(context, component), replica).at(-1) ?? '(it has printed nothing)')
+}
+
+export async function describeMigration(context: TargetContext, migration: Migration): Promise<string> {
+  return `${migration.replica} has not answered yet, and may be migrating its data: ${await lastLineOf(context, migration)}`
+}

@@ -1,0 +1,25 @@
+import { diskBaselines, nodeBaselines } from '../findings/baseline.ts'
+import type { ReleaseSnapshot } from '../findings/snapshot.ts'
+import { expectedRelease } from '../releases/history.ts'
+import type { WatchState } from './watch-state.ts'
+
+/**
+ * Adds a snapshot to what the watcher remembers, and returns the snapshot with that as its baseline. The record of the release
+ * is not enough: an earlier Windlass wrote none, and a validator usually gets its power after it was deployed.
+ */
+export function withRemembered(state: WatchState, snapshot: ReleaseSnapshot): ReleaseSnapshot {
+  const { releases = [], chains, survey, baseline: recorded } = snapshot
+  const { baseline } = state
+  if (chains !== undefined) {
+    const releaseAtMs = expectedRelease(releases)?.createdAtMs
+    const isNewRelease = state.baselineReleaseAtMs !== undefined && state.baselineReleaseAtMs !== releaseAtMs
+    baseline.nodes = nodeBaselines({ ...recorded?.nodes, ...baseline.nodes }, chains, isNewRelease ? 'release' : 'look')
+    state.baselineReleaseAtMs = releaseAtMs
+  }
+  // The growth of a disk is measured from its lowest use, so that pruning does not hide it.
+  for (const [name, now] of Object.entries(survey ? diskBaselines(survey) : {})) {
+    const before = baseline.disks[name] ?? recorded?.disks[name] ?? now
+    baseline.disks[name] = before.usedBytes < now.usedBytes ? before : now
+  }
+  return { ...snapshot, baseline }
+}
