@@ -45,7 +45,7 @@ test.for([
   [
     'the key of another',
     'cp "$WINDLASS_DATA_DIR/../node-1/$key" "$WINDLASS_DATA_DIR/$key"',
-    /has the validator key of node-1|has none now/,
+    /has the validator key of node-1.*Windlass has stopped node-0/,
   ],
   ['a new key', 'rm "$WINDLASS_DATA_DIR/$key"', /node-0 had voting power before this release and has none now/],
 ] as const)('a release that gives a validator %s goes no further', async ([, mistake, report], context) => {

@@ -1,7 +1,10 @@
-import type { Aftermath } from '../findings/paragraph.ts'
+import { CodedError } from '@windlass/errors/coded-error'
+import type { TargetContext } from '../plan/clock.ts'
+import { lastDeployed } from '../releases/history.ts'
+import { type Aftermath, leftMigrating } from '../findings/paragraph.ts'
 import { deadlineMs, defaultDeadlines } from '../run/deadlines.ts'
-import { describeMigration, lastLineOf, type Migrations } from '../run/migrations.ts'
-import type { ReleaseRun } from './release-context.ts'
+import { describeMigration, lastLineOf, Migrations } from '../run/migrations.ts'
+import type { Precondition, ReleaseRun } from './release-context.ts'
 
 const lookMs = 2_000
 
@@ -34,6 +37,21 @@ export async function outlastMigrations(run: ReleaseRun, migrations: Migrations)
       phase,
       verdict,
       atMs: clock.nowMs(),
+    })
+  }
+}
+
+/** Refuses a release that would replace a replica which the last one has left migrating. Throws `ROLLOUT_MIGRATING`. */
+export function migrationGuard(context: TargetContext): Precondition {
+  return async ({ plan, releases }) => {
+    const left = releases.at(-1)
+    if (plan.intent.kind === 'rollback' || !left?.paragraph?.includes(leftMigrating)) return
+    const digestIn = ({ resources }: typeof plan.rendered, id: string) => resources.find((one) => one.id === id)?.digest
+    const found = await new Migrations(left, lastDeployed(releases)).find(context)
+    const replaced = found.find(({ resource }) => digestIn(plan.rendered, resource) !== digestIn(left.rendered, resource))
+    if (replaced === undefined) return
+    throw new CodedError('ROLLOUT_MIGRATING', await describeMigration(context, replaced), {
+      hint: `Nothing was changed, because this release would stop it. Wait until it answers. If it hangs, run \`windlass stop ${replaced.replica}\`, deploy, and start it again.`,
     })
   }
 }

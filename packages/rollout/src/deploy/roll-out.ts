@@ -1,3 +1,4 @@
+import { migrationGuard } from './outlast-migrations.ts'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
 import type { RecordStore } from '@windlass/target/target'
@@ -224,7 +225,7 @@ async function prepare(context: ProcedureOptions, wanted: WantedRelease, options
   // Chains may already follow the rules of a later, unfinished release instead of those of the current one.
   const restorable = current && (await restorableRelease({ current, releases, observation, chains, keepRules }))
   const guards = [...(accept.consensusRisk ? [] : [upgradeGuard]), ...(accept.quorumLoss ? [] : [quorumGuard])]
-  for (const precondition of [...guards, ...(options.preconditions ?? [])])
+  for (const precondition of [migrationGuard(context), ...guards, ...(options.preconditions ?? [])])
     await precondition({ plan, rendered, observation, releases, chains, current: restorable?.release })
   return { plan, history, observation, recovered }
 }

@@ -69,7 +69,7 @@ export function deadlineMs(operation: AnyOperation, rendered: Rendered, deadline
 export function limitHint(operation: AnyOperation, rendered: Rendered): string | undefined {
   const raise = (setting: string) => `To allow more time, raise ${setting}.`
   if (['replace-replica', 'restart-replica', 'stop-replicas'].includes(operation.kind))
-    return raise('`pod.drainSeconds`, or the grace period of an adopted workload')
+    return raise('`pod.drainSeconds` for a slow stop, or `pod.startupSeconds` for a slow start')
   if (operation.kind !== 'gate' || operation.gate.kind === 'traffic') return undefined
   const workload = rendered.workloads.find(({ resource }) => resource === operation.resource)
   if (workload?.rolling.kind === 'once') return raise('`deadlineSeconds` of the job')

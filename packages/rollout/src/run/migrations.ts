@@ -15,6 +15,7 @@ export interface Migration {
   readonly resource: string
   readonly component: string
   readonly replica: string
+  readonly ordinal: number
 }
 
 const programFields = /(^|\.)(image|imageId|program|entrypoint|command|arguments|args)($|[[:])/
@@ -76,7 +77,7 @@ export class Migrations {
     const migrations: Migration[] = []
     for (const replica of started.filter(isInFirstRun)) {
       const isStarting = await this.#isStarting(context, resource, replica)
-      if (isStarting) migrations.push({ resource: id, component, replica: replica.name })
+      if (isStarting) migrations.push({ resource: id, component, replica: replica.name, ordinal: replica.ordinal })
       else this.#answered.add(`${id}:${replica.ordinal}`)
     }
     return migrations

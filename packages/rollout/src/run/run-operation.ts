@@ -11,7 +11,7 @@ import { type ReleaseNumbers, runAnyGate } from '../traffic/trial-gates.ts'
 import { drillBackup } from './drill-backup.ts'
 import type { Migrations } from './migrations.ts'
 import { type ChangeOperation, changeWaits } from './operation-waits.ts'
-import { awaitingMigrations } from './patient-gate.ts'
+import { awaitEarlierMigrations, awaitingMigrations } from './migration-waits.ts'
 import { replacementDecisions } from './replacement-decision.ts'
 import { discardVolumes, exchangeVolumes, fillVolumes, volumesOf } from './volume-operations.ts'
 
@@ -162,6 +162,8 @@ async function runReplacement(
 ): Promise<OperationResult> {
   const { target, stopSignal, abandonSignal: signal } = context
   const { resource: id, ordinal } = operation
+  const wait = migrationWaitOf(context)
+  if (wait) await awaitEarlierMigrations(operation, context.plan, wait)
   for await (const decision of replacementDecisions(operation, { ...context, signal: stopSignal })) {
     if (decision.state === 'waiting') {
       context.report(decision)
@@ -176,6 +178,10 @@ async function runReplacement(
   }
   stopSignal.throwIfAborted()
   return { state: 'failed', detail: 'the target stopped reporting changes' }
+}
+
+function migrationWaitOf({ target, clock, stopSignal: signal, migrations, timeoutMs, report }: OperationContext) {
+  return migrations && { target, clock, signal, migrations, report, hasTimeout: timeoutMs !== undefined }
 }
 
 async function runRestart(
@@ -252,15 +258,9 @@ async function passGate(
   const { target, clock, plan, numbers, stopSignal: signal } = context
   const earlier = context.earlierNodes?.get(operation.resource)
   const gate = { target, clock, signal, numbers, earlier, rendered: plan.rendered, operation }
-  const { migrations, timeoutMs } = context
-  const reports = migrations?.concerns(operation)
-    ? awaitingMigrations(runAnyGate(gate), {
-        ...gate,
-        migrations,
-        hasTimeout: Boolean(timeoutMs),
-        report: context.report,
-      })
-    : runAnyGate(gate)
+  const wait = migrationWaitOf(context)
+  const judged = runAnyGate(gate)
+  const reports = wait?.migrations.concerns(operation) ? awaitingMigrations(judged, { ...wait, operation }) : judged
   for await (const report of reports) {
     if (report.state === 'pass') {
       for (const one of report.unverified ?? []) context.onUnverified?.(one)

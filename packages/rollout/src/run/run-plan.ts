@@ -338,7 +338,7 @@ class PlanRun {
       ...blamed,
       cause: 'deadline',
       detail: `not done within ${timeoutMs / 1000} s${waiting ? `: ${waiting[1]}` : ''}`,
-      hint: 'The option --timeout has set this limit.',
+      hint: 'To allow more time, raise --timeout.',
       atMs: this.#options.clock.nowMs(),
     }
     this.#stop.abort()

@@ -1,8 +1,10 @@
+import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
+import { haltHeightIn } from '../plan/chain-gate.ts'
 import type { GateContext } from '../gates/gate.ts'
 import type { GateReport } from '../gates/verdict.ts'
 import { describeMigration, type Migrations } from './migrations.ts'
 
-interface PatientGate extends Pick<GateContext, 'target' | 'clock' | 'signal' | 'operation'> {
+interface MigrationWait extends Pick<GateContext, 'target' | 'clock' | 'signal'> {
   readonly migrations: Migrations
   /** Whether the whole plan has a time limit. A migration may use all of it. */
   readonly hasTimeout: boolean
@@ -18,7 +20,7 @@ const lookMs = 10_000
  */
 export async function* awaitingMigrations(
   reports: AsyncIterable<GateReport> | Iterable<GateReport>,
-  gate: PatientGate,
+  gate: MigrationWait & Pick<GateContext, 'operation'>,
 ): AsyncGenerator<GateReport> {
   const { target, clock, operation, migrations } = gate
   const ended = new AbortController()
@@ -49,5 +51,17 @@ export async function* awaitingMigrations(
     }
   } finally {
     ended.abort()
+  }
+}
+
+/** Waits for the migrations that an earlier command has left running, before the next replica of their workload is replaced. */
+export async function awaitEarlierMigrations({ resource, component }: AnyOperation, plan: RunnablePlan, wait: MigrationWait): Promise<void> {
+  // At a halt, all nodes migrate together.
+  if (haltHeightIn(plan.rendered, component) !== undefined) return
+  const replaced = plan.operations.flatMap((one) => (one.kind === 'replace-replica' && one.resource === resource ? one.ordinal : []))
+  for (; ; await wait.clock.sleep({ ms: lookMs, signal: wait.signal })) {
+    const migration = (await wait.migrations.find(wait, resource)).find(({ ordinal }) => !replaced.includes(ordinal))
+    if (migration === undefined) return
+    wait.report({ state: 'waiting', reason: await describeMigration(wait, migration), isUntimed: wait.hasTimeout })
   }
 }
