@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { logText, logTimeMs } from './log-text.ts'
+import { crashLines, errorLines, logText, logTimeMs } from './log-text.ts'
 
 const line = JSON.stringify({
   level: 'info',
@@ -36,4 +36,19 @@ test('the message of an error follows that of its line', () => {
 test.each(['listening on 8080', '{ not JSON', '{"height":12}'])('any other line is not changed: %s', (text) => {
   expect(logText(text)).toBe(text)
   expect(logTimeMs(text)).toBeUndefined()
+})
+
+test('the reason of a panic is shown instead of its last frames', () => {
+  const frames = Array.from({ length: 30 }, (_, line) => `\tmain.go:${line}`)
+  expect(crashLines(['started', 'panic: no such store', ...frames])[0]).toBe('panic: no such store')
+})
+
+test('the errors of a node leave out repetitions, stack traces and the coming and going of peers', () => {
+  const log = [
+    '1:01PM ERR disk is full',
+    '1:02PM ERR disk is full stack="goroutine 1"',
+    '1:03PM ERR EOF module=p2p',
+    '1:04PM INF served',
+  ]
+  expect(errorLines(log)).toEqual(['1:02PM ERR disk is full'])
 })

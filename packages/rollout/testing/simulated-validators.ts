@@ -61,7 +61,10 @@ export class SimulatedValidators {
     const observe = world.observe.bind(world)
     world.observe = () => {
       const seen = observe()
-      const resources = seen.resources.map((one) => ({ ...one, replicas: one.replicas.map((it) => this.#observed(it)) }))
+      const resources = seen.resources.map((one) => ({
+        ...one,
+        replicas: one.replicas.map((it) => this.#observed(it)),
+      }))
       return { ...seen, resources }
     }
     world.call = ({ component, replica, request }) => this.#answer(`${component}-${replica}`, request.path)
@@ -103,8 +106,10 @@ export class SimulatedValidators {
     const { flaw, flawAtMs = 0 } = this.#processOf(replica.name) ?? {}
     const { readiness } = replica
     if (flaw === 'ends') return { ...replica, restarts: 1, lastEnd: { atMs: flawAtMs, detail: 'exited with code 2' } }
-    if (flaw === 'fails its probe') return { ...replica, readiness: { ...readiness, state: 'progressing', reason: 'NotReady' } }
-    if (flaw === 'cannot be read') return { ...replica, readiness: { ...readiness, state: 'unknown', reason: 'Unknown' } }
+    if (flaw === 'fails its probe')
+      return { ...replica, readiness: { ...readiness, state: 'progressing', reason: 'NotReady' } }
+    if (flaw === 'cannot be read')
+      return { ...replica, readiness: { ...readiness, state: 'unknown', reason: 'Unknown' } }
     return replica
   }
 

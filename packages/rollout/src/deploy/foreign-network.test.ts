@@ -5,7 +5,10 @@ import type { RolloutEvent } from '../run/rollout-event.ts'
 
 const old = { image: 'old' }
 const { signal } = new AbortController()
-const ended = (state: string, paragraph: RegExp) => ({ state, release: { paragraph: expect.stringMatching(paragraph) } })
+const ended = (state: string, paragraph: RegExp) => ({
+  state,
+  release: { paragraph: expect.stringMatching(paragraph) },
+})
 
 async function running(versions: Readonly<Record<string, Version>> = { node: old }) {
   const validators = new SimulatedValidators(0)
@@ -14,7 +17,8 @@ async function running(versions: Readonly<Record<string, Version>> = { node: old
   return validators
 }
 
-const imagesOf = ({ simulation }: SimulatedValidators) => simulation.world.processes().map(({ body }) => Object(body).image)
+const imagesOf = ({ simulation }: SimulatedValidators) =>
+  simulation.world.processes().map(({ body }) => Object(body).image)
 
 describe('a migration', () => {
   const migrating = { image: 'new', migratesMs: 1_000_000 }
@@ -30,7 +34,9 @@ describe('a migration', () => {
     expect(JSON.stringify(events)).toContain('may be migrating its data: step 2')
     const [first] = world.processes()
     expect(await validators.deploy(next)).toMatchObject(ended('failed', /nothing was stopped/))
-    await expect(validators.deploy({ node: { image: 'newer', replicas: 3 } })).rejects.toMatchObject({ code: 'ROLLOUT_MIGRATING' })
+    await expect(validators.deploy({ node: { image: 'newer', replicas: 3 } })).rejects.toMatchObject({
+      code: 'ROLLOUT_MIGRATING',
+    })
     expect(imagesOf(validators)).toEqual(['new', 'old', 'old'])
     expect(await validators.deploy(next, { timeoutMs: 4_000_000 })).toMatchObject({ state: 'deployed' })
     expect(world.processes()[0]).toEqual(first)
@@ -41,7 +47,10 @@ describe('a migration', () => {
     const { clock } = validators.simulation
     const endMs = clock.nowMs() + 200_000
     const events: RolloutEvent[] = []
-    const next = { node: { image: 'new', migratesMs: 200_000 }, other: { image: 'new', flaw: 'ends', flawAfterMs: 15_000 } } as const
+    const next = {
+      node: { image: 'new', migratesMs: 200_000 },
+      other: { image: 'new', flaw: 'ends', flawAfterMs: 15_000 },
+    } as const
     await validators.deploy(next, { emit: (event) => events.push(event) })
     expect(events.find(({ type }) => type === 'rollback-started')?.atMs).toBeGreaterThan(endMs)
     expect(imagesOf(validators)).toEqual(['old', 'old'])
@@ -69,7 +78,10 @@ test.each([
 })
 
 test.each([
-  ['stands still', /behind the reference node; it has not advanced for 2\d s.*last errors of node-0:\n {2}ERR wrong hash$/s],
+  [
+    'stands still',
+    /behind the reference node; it has not advanced for 2\d s.*last errors of node-0:\n {2}ERR wrong hash$/s,
+  ],
   ['loses its peers', /It had peers before/],
 ] as const)('a single node that %s is rolled back with the reason', async (flaw, words) => {
   const validators = await running()
@@ -94,10 +106,13 @@ test('a jailed validator can be updated, which does not hide that it is jailed',
   expect(await healthOf({ ...validators.simulation, signal })).toMatchObject({ state: 'unhealthy' })
 })
 
-test.each([true, false])('a node with the key of another component stays stopped; rollback: %s', async (rollbackOnFailure) => {
-  const validators = await running({ node: old, spare: old })
-  const result = await validators.deploy({ node: old, spare: { ...old, key: 'node-0' } }, { rollbackOnFailure })
-  const words = /spare-0 has the validator key of node-0.*Windlass has stopped spare-0/
-  expect(result).toMatchObject(ended(rollbackOnFailure ? 'rolled-back' : 'failed', words))
-  expect(validators.simulation.world.processes().map(({ name }) => name)).toEqual(['node-0'])
-})
+test.each([true, false])(
+  'a node with the key of another component stays stopped; rollback: %s',
+  async (rollbackOnFailure) => {
+    const validators = await running({ node: old, spare: old })
+    const result = await validators.deploy({ node: old, spare: { ...old, key: 'node-0' } }, { rollbackOnFailure })
+    const words = /spare-0 has the validator key of node-0.*Windlass has stopped spare-0/
+    expect(result).toMatchObject(ended(rollbackOnFailure ? 'rolled-back' : 'failed', words))
+    expect(validators.simulation.world.processes().map(({ name }) => name)).toEqual(['node-0'])
+  },
+)

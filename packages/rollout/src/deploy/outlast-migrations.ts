@@ -1,7 +1,7 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import { type Aftermath, leftMigrating } from '../findings/paragraph.ts'
 import type { TargetContext } from '../plan/clock.ts'
 import { lastDeployed } from '../releases/history.ts'
-import { type Aftermath, leftMigrating } from '../findings/paragraph.ts'
 import { deadlineMs, defaultDeadlines } from '../run/deadlines.ts'
 import { describeMigration, lastLineOf, Migrations } from '../run/migrations.ts'
 import type { Precondition, ReleaseRun } from './release-context.ts'
@@ -48,7 +48,9 @@ export function migrationGuard(context: TargetContext): Precondition {
     if (plan.intent.kind === 'rollback' || !left?.paragraph?.includes(leftMigrating)) return
     const digestIn = ({ resources }: typeof plan.rendered, id: string) => resources.find((one) => one.id === id)?.digest
     const found = await new Migrations(left, lastDeployed(releases)).find(context)
-    const replaced = found.find(({ resource }) => digestIn(plan.rendered, resource) !== digestIn(left.rendered, resource))
+    const replaced = found.find(
+      ({ resource }) => digestIn(plan.rendered, resource) !== digestIn(left.rendered, resource),
+    )
     if (replaced === undefined) return
     throw new CodedError('ROLLOUT_MIGRATING', await describeMigration(context, replaced), {
       hint: `Nothing was changed, because this release would stop it. Wait until it answers. If it hangs, run \`windlass stop ${replaced.replica}\`, deploy, and start it again.`,

@@ -199,10 +199,6 @@ export const causes = {
     ['Test every declared connection from a pod with the labels of the caller.', 'windlass go-live --probe'],
     ['Restore the policies of the stack file.', 'windlass deploy'],
   ),
-  'network-lost': advice(null, 'A container keeps the network namespace that it was started in.', [
-    'Restart it.',
-    'windlass restart {component}',
-  ]),
   'service-leads-nowhere': advice(
     null,
     'It has no address yet, or its selector matches no ready pod.',

@@ -10,6 +10,6 @@ test.each([
   const crashes = { restarts, lastEnd: { atMs: 0, detail: 'exited with code 134' }, lastRunMs: 60_000 }
   const replicas = [{ name: 'node-0', ordinal: 0, digest: 'a', addresses: {}, readiness, ...crashes }]
   const resources = [{ id: 'node', component: 'node', digest: 'a', readiness, replicas }]
-  const found = crashFindings({ resources: [], workloads: [] }, { atMs, resources, warnings: [] })
+  const found = crashFindings({ atMs, resources, warnings: [] })
   expect(found.map((finding) => finding.facts)).toEqual(facts)
 })

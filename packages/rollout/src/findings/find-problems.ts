@@ -22,7 +22,7 @@ export function findProblems(snapshot: ReleaseSnapshot): readonly Finding[] {
     ...gaps,
     ...releaseFindings(snapshot),
     ...(observation ? resourceFindings({ rendered, observation, isUnfinished, keepsFormer }) : []),
-    ...(observation ? crashFindings(rendered, observation) : []),
+    ...(observation ? crashFindings(observation) : []),
     ...chains
       .map((chain) => ({ before: snapshot.baseline?.nodes, ...chain }))
       .flatMap((chain) => [...stallFindings(chain), ...nodeFindings(chain)]),

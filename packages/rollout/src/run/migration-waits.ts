@@ -1,10 +1,11 @@
+import type { GateReport } from '../gates/verdict.ts'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { haltHeightIn } from '../plan/chain-gate.ts'
-import type { GateContext } from '../gates/gate.ts'
-import type { GateReport } from '../gates/verdict.ts'
+import type { TargetContext } from '../plan/clock.ts'
+import type { OperationOf } from '../plan/plan.ts'
 import { describeMigration, type Migrations } from './migrations.ts'
 
-interface MigrationWait extends Pick<GateContext, 'target' | 'clock' | 'signal'> {
+interface MigrationWait extends TargetContext {
   readonly migrations: Migrations
   /** Whether the whole plan has a time limit. A migration may use all of it. */
   readonly hasTimeout: boolean
@@ -20,7 +21,7 @@ const lookMs = 10_000
  */
 export async function* awaitingMigrations(
   reports: AsyncIterable<GateReport> | Iterable<GateReport>,
-  gate: MigrationWait & Pick<GateContext, 'operation'>,
+  gate: MigrationWait & { readonly operation: OperationOf<'gate'> },
 ): AsyncGenerator<GateReport> {
   const { target, clock, operation, migrations } = gate
   const ended = new AbortController()
@@ -55,10 +56,16 @@ export async function* awaitingMigrations(
 }
 
 /** Waits for the migrations that an earlier command has left running, before the next replica of their workload is replaced. */
-export async function awaitEarlierMigrations({ resource, component }: AnyOperation, plan: RunnablePlan, wait: MigrationWait): Promise<void> {
+export async function awaitEarlierMigrations(
+  { resource, component }: AnyOperation,
+  plan: RunnablePlan,
+  wait: MigrationWait,
+): Promise<void> {
   // At a halt, all nodes migrate together.
   if (haltHeightIn(plan.rendered, component) !== undefined) return
-  const replaced = plan.operations.flatMap((one) => (one.kind === 'replace-replica' && one.resource === resource ? one.ordinal : []))
+  const replaced = plan.operations.flatMap((one) =>
+    one.kind === 'replace-replica' && one.resource === resource ? one.ordinal : [],
+  )
   for (; ; await wait.clock.sleep({ ms: lookMs, signal: wait.signal })) {
     const migration = (await wait.migrations.find(wait, resource)).find(({ ordinal }) => !replaced.includes(ordinal))
     if (migration === undefined) return

@@ -15,7 +15,10 @@ test('without a record of the release, a restarted watcher reports lost power an
   let state = watchStateSchema.parse({ sinceMs: 0 })
   const look = async (availableBytes: number) => {
     const sizes = { requestedBytes: 0, capacityBytes: 100e9, availableBytes }
-    world.survey = { ...world.survey, volumes: [{ name: 'data', component: 'node', state: 'bound', detail: '', ...sizes }] }
+    world.survey = {
+      ...world.survey,
+      volumes: [{ name: 'data', component: 'node', state: 'bound', detail: '', ...sizes }],
+    }
     state = watchStateSchema.parse(JSON.parse(JSON.stringify(state)))
     const snapshot = withRemembered(state, await takeSnapshot({ target, clock, signal, depth: 'everything' }))
     return findProblems(snapshot).flatMap(({ cause, facts }) => (cause === 'not-seen' ? [] : facts))

@@ -6,6 +6,7 @@ import { SimulatedWorld } from '../../../testing/simulated-world.ts'
 import { judgeChain } from '../chain.ts'
 import { type ChainProgress, collectChainFacts } from '../chain-facts.ts'
 import { followChain } from '../follow-chain.ts'
+import { askVoters } from './described-node.ts'
 
 const requests = { head: { get: '/head', height: 'height', hash: 'tip' }, hash: { get: '/{height}', value: 'hash' } }
 const spec = { ...chainGate, minPeers: 0, observeBlocks: 3, custom: { requests, quorum: 'none' } } as const
@@ -47,4 +48,19 @@ it('passes a node that has only its newest block, and reports no peers that it d
 it('counts a first block at a great height as one block', async () => {
   expect(await verdictAfter([0, 5_000_000])).toMatchObject({ state: 'waiting', reason: 'node-0: 1 of 3 new blocks' })
   expect(await verdictAfter([0, 5_000_000, 5_000_002])).toMatchObject({ state: 'pass' })
+})
+
+it.each([150, 200])('reads all pages of %i validators', async (count) => {
+  const clock = new SimulatedClock()
+  const target = new SimulatedTarget(new SimulatedWorld(clock))
+  const all = Array.from({ length: count }, (_, rank) => ({ id: `key-${rank}`, power: 1 }))
+  target.call = async ({ request }) => {
+    const page = Number(/&page=(\d+)/.exec(request.path)?.[1] ?? 1)
+    const listed = all.slice(100 * (page - 1), 100 * page)
+    return listed.length > 0 ? { status: 200, body: JSON.stringify(listed) } : { status: 500, body: '{"error":{}}' }
+  }
+  const validators = { get: '/validators?per_page=100', value: '*.power', id: '*.id' }
+  const paged = { ...spec, custom: { ...spec.custom, requests: { ...requests, validators } } }
+  const { signal } = new AbortController()
+  expect(await askVoters({ target, clock, signal, component: 'node', ordinal: 0, spec: paged }, 9)).toEqual(all)
 })

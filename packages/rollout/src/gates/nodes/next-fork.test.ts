@@ -18,7 +18,7 @@ async function ask(
     '/eth/v1/config/fork_schedule': epochs.map((epoch) => ({ epoch, current_version: '0x04000000' })),
     '/eth/v1/config/spec': {
       SLOTS_PER_EPOCH: '32',
-      SECONDS_PER_SLOT: '12',
+      SLOT_DURATION_MS: '12000',
       BLOB_SCHEDULE: blobs.map((EPOCH) => ({ EPOCH })),
     },
     '/eth/v1/beacon/genesis': { genesis_time: String(genesisSeconds) },

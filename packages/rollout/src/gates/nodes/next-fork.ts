@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { callReplica, callRpc, jsonBody } from '../replica-call.ts'
+import { slotTimesSchema } from './attestations.ts'
 import type { AskNode } from './node-report.ts'
 
 /** The next change of rules that an execution client knows (EIP-7910); null if there is none. */
@@ -7,11 +8,7 @@ const configSchema = z.object({ next: z.object({ activationTime: z.number() }).n
 const number = z.string().regex(/^\d+$/).transform(Number)
 const scheduleSchema = z.object({ data: z.array(z.object({ epoch: number })) })
 const specSchema = z.object({
-  data: z.object({
-    SLOTS_PER_EPOCH: number,
-    SECONDS_PER_SLOT: number,
-    BLOB_SCHEDULE: z.array(z.object({ EPOCH: number })).catch([]),
-  }),
+  data: slotTimesSchema.and(z.object({ BLOB_SCHEDULE: z.array(z.object({ EPOCH: number })).catch([]) })),
 })
 const never = Number.POSITIVE_INFINITY
 const genesisSchema = z.object({ data: z.object({ genesis_time: number }) })
