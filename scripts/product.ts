@@ -8,6 +8,7 @@ const root = join(import.meta.dirname, '..')
 export const programs = {
   windlass: 'packages/windlass/src/main.ts',
   'supervisor/main': 'packages/local/src/supervisor/main.ts',
+  'data-tool-main': 'packages/local/src/backups/data-tool-main.ts',
   chain: 'packages/chain/src/main.ts',
   traffic: 'packages/chain/src/traffic/main.ts',
   detect: 'packages/detect/src/main.ts',
@@ -22,6 +23,8 @@ export const data: Readonly<Record<string, string>> = {
   'src/programs/scripts': 'packages/render/src/scripts',
   'src/programs/mount-and-run.sh': 'packages/local/src/processes/mount-and-run.sh',
   'src/programs/has-files.sh': 'packages/cluster/src/backups/has-files.sh',
+  'src/programs/data-tool': 'packages/contract/src/data-tool',
+  'src/programs/own-files.ts': 'packages/contract/src/own-files.ts',
   ...Object.fromEntries(globSync('stacks/*.yaml', { cwd: root }).map((path) => [path, path])),
 }
 

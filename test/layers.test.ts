@@ -27,7 +27,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     '.',
   ],
   cluster: ['.', 'backups', 'access', 'observe', 'change', 'checks', 'rights', 'readiness', 'state', 'pods', 'api'],
-  contract: ['.'],
+  contract: ['data-tool', '.'],
   dashboard: ['read', 'decode', 'page', '.'],
   detect: ['.', 'evaluate', 'publish', 'analyse', 'models', 'store', 'read'],
   errors: ['.'],

@@ -18,6 +18,7 @@ export function simulatedVolumes(world: SimulatedWorld, step: Step, drillLock: L
     drillLock,
     nowMs: () => clock.nowMs(),
     backedUp: backedUpOf,
+    withData: backedUpOf,
     preparation: () => ({ before: [], after: [] }),
     changedAccess: () => [],
     tryAccess: ({ signal }) => step('tryAccess', signal, () => void storage.destination.reach()),
@@ -44,6 +45,12 @@ export function simulatedVolumes(world: SimulatedWorld, step: Step, drillLock: L
         storage.volumes.set(restored, rows)
         return { restored, replaced: storage.claims.get(backup.claim) }
       }),
+    fillFrom: ({ source, replica, claim, signal }) =>
+      step('fill', signal, () => {
+        const restored = storage.volumeOf(claim)
+        storage.volumes.set(restored, source.kind === 'sibling' ? storage.rowsOf(source.claim) : [])
+        return { restored, replaced: storage.claims.get(`data-${replica}`) }
+      }),
     isDeleted: ({ volume, signal }) => step('isDeleted', signal, () => !storage.volumes.has(volume)),
     discard: ({ claim, signal }) =>
       step('discard', signal, () => {
@@ -59,6 +66,7 @@ export function simulatedVolumes(world: SimulatedWorld, step: Step, drillLock: L
         })
       for (const { claim, volume } of bindings) await step('bind', signal, () => storage.claims.set(claim, volume))
       if (set && restarted.length > 0) await step('start', signal, () => world.apply(set, 'hold'))
+      return []
     },
     startDrill: ({ volume, signal }) => step('startDrill', signal, () => `${storage.volumes.get(volume)?.length} rows`),
     endDrill: ({ signal }) => step('endDrill', signal, () => undefined),

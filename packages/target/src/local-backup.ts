@@ -16,6 +16,8 @@ export const localBackupSchema = z.strictObject({
   keep: z.strictObject({ days: z.int(), weeks: z.int(), months: z.int() }).optional(),
   /** What makes a copy consistent: `before` and `after`, a snapshot that Windlass's node serves, or a stop. */
   method: z.enum(['commands', 'node', 'stop']),
+  /** For a compose service: the paths of the mounts to copy; all that it writes to if omitted. */
+  paths: z.array(z.string()).optional(),
   before: z.array(z.string()).optional(),
   after: z.array(z.string()).optional(),
 })

@@ -1,3 +1,5 @@
+import type { Carried, NodeFiles } from '@windlass/contract/data-task'
+import { z } from 'zod'
 import type { BackupPlace } from './drill.ts'
 import type { Rendered, Resource } from './resource.ts'
 
@@ -62,6 +64,56 @@ export interface VolumeBinding {
   readonly volume: string
 }
 
+/** The volume with the new data, and the one that the replica has now. */
+export interface FilledVolume {
+  readonly restored: string
+  readonly replaced: string | undefined
+}
+
+/** Where a resync gets the data of a node. */
+export const dataSourceSchema = z.discriminatedUnion('kind', [
+  z.object({
+    kind: z.literal('sibling'),
+    component: z.string(),
+    name: z.string(),
+    ordinal: z.int(),
+    claim: z.string(),
+    /** Otherwise the sibling is stopped while it is read. */
+    isSnapshot: z.boolean(),
+  }),
+  z.object({
+    kind: z.literal('archive'),
+    url: z.string(),
+    sha256: z.string(),
+    into: z.string().optional(),
+    stripComponents: z.int().optional(),
+  }),
+])
+
+export type DataSource = z.infer<typeof dataSourceSchema>
+
+export interface SourceRequest extends VolumeRequest {
+  /** The name of the node that is to get the data. */
+  readonly replica: string
+  /** The name of the new claim. */
+  readonly claim: string
+  readonly source: DataSource
+  /** What is not taken from the source. */
+  readonly files: NodeFiles
+  /** For a compose service with several mounts: the path of the one with the chain. */
+  readonly dataPath?: string | undefined
+  /** In a cluster: the image with Node.js in which the data tool runs. */
+  readonly toolImage?: string | undefined
+}
+
+export interface ExchangeRequest extends VolumeRequest, Pick<SourceRequest, 'toolImage'> {
+  readonly bindings: readonly VolumeBinding[]
+  /** The replicas that are stopped meanwhile. */
+  readonly restarted: readonly string[]
+  /** What each of them takes along, once it has ended. */
+  readonly carried?: Carried | undefined
+}
+
 /** `Restored` is the target in which the restored replica runs. */
 export interface DrillRequest<Restored> extends VolumeRequest {
   /** The volume with the restored data of the first replica. It is deleted by {@link VolumeOperations.endDrill}. */
@@ -82,6 +134,8 @@ export interface VolumeOperations<Restored> {
 
   /** The components of a release whose volumes can be restored. Pure. */
   backedUp(rendered: Rendered): readonly BackedUpComponent[]
+  /** The components whose replicas have data that can be exchanged, with or without backups. Pure. */
+  withData(rendered: Rendered): readonly BackedUpComponent[]
   /** What must be applied before volumes are filled or backed up, and what again afterwards. Pure. */
   preparation(
     rendered: Rendered,
@@ -101,17 +155,21 @@ export interface VolumeOperations<Restored> {
    * Creates the claim `claim` with the data of a backup. Returns its volume, and the one that the replica has now. Throws
    * `CLUSTER_BACKUP_POD_FAILED` if the backup cannot be read.
    */
-  fill(
-    request: VolumeRequest & { readonly backup: FoundBackup; readonly claim: string },
-  ): Promise<{ readonly restored: string; readonly replaced: string | undefined }>
+  fill(request: VolumeRequest & { readonly backup: FoundBackup; readonly claim: string }): Promise<FilledVolume>
+  /** Like `fill`, with the data of a sibling or of an archive. It begins anew each time. */
+  fillFrom(request: SourceRequest): Promise<FilledVolume>
+  /** Whether the storage can take a snapshot of a claim. If a target omits this, it cannot. */
+  canSnapshot?(request: { readonly claim: string; readonly signal: AbortSignal }): Promise<boolean>
+  /** On one machine: the directories of a volume that `fill` has named. */
+  pathsOf?(volume: string): readonly string[]
   /** Whether a volume that `fill` has named was deleted since. If a target omits this, its volumes count as present. */
   isDeleted?(request: { readonly volume: string; readonly signal: AbortSignal }): Promise<boolean>
   /** Deletes a claim that `fill` has created, with its volume. */
   discard(request: { readonly claim: string; readonly signal: AbortSignal }): Promise<void>
-  /** Gives claims other volumes, and deletes none. The replicas `restarted` are stopped meanwhile. */
-  exchange(
-    request: VolumeRequest & { readonly bindings: readonly VolumeBinding[]; readonly restarted: readonly string[] },
-  ): Promise<void>
+  /** Throws if an exchange would fail or do harm, before any replica is stopped for it. */
+  checkExchange?(request: ExchangeRequest): Promise<void>
+  /** Gives claims other volumes, and deletes none. Returns the replicas that stay stopped, because they lack their last vote. */
+  exchange(request: ExchangeRequest): Promise<readonly string[]>
 
   /** Starts one replica with restored data where it reaches nothing. Returns what proves the data, or throws why not. */
   startDrill(request: DrillRequest<Restored>): Promise<string>

@@ -1,21 +1,27 @@
 import { canonicalJson } from '@windlass/target/canonical-json'
 import type { BackupPlace } from '@windlass/target/drill'
 import type { Rendered, Resource } from '@windlass/target/resource'
-import type { BackedUpComponent } from '@windlass/target/volumes'
+import type { BackedUpComponent, VolumeRequest } from '@windlass/target/volumes'
 import type { IStatefulSet } from 'kubernetes-models/apps/v1'
 import type { ICronJob } from 'kubernetes-models/batch/v1'
 import type { IPersistentVolumeClaim, IPodTemplate, IPodTemplateSpec, IResourceQuota } from 'kubernetes-models/v1'
 import { parseResourceId } from '../api/live/live-object.ts'
 import { secretsOfPods } from '../pods/referenced.ts'
 
-/** A component whose volumes have backups, as its release describes it. */
-export interface BackedUp {
+/** A StatefulSet whose replicas have one volume for their data, as its release describes it. */
+export interface DataSet {
   readonly component: string
   /** The StatefulSet with the replicas. */
   readonly set: Resource
   readonly setName: string
   readonly replicas: number
+  /** The name of the claim template, with which the names of its claims begin. */
+  readonly volume: string
   readonly claim: Pick<IPersistentVolumeClaim, 'spec'> & { readonly labels: Readonly<Record<string, string>> }
+}
+
+/** A component whose volumes have backups. */
+export interface BackedUp extends DataSet {
   /** Pods that take a backup. */
   readonly backup: IPodTemplateSpec
   readonly method: BackupPlace
@@ -25,32 +31,45 @@ export interface BackedUp {
   readonly companions: readonly Resource[]
 }
 
-/** The components of a release whose volumes can be restored. Of archives, Windlass reads only those of its node. */
-export function backedUpOf({ resources, workloads }: Rendered): readonly BackedUp[] {
-  const bodyOf = (id: string) => resources.find((resource) => resource.id === id)?.body
-  return workloads.flatMap((workload): readonly BackedUp[] => {
-    const set = resources.find(({ id }) => id === workload.resource)
-    if (set === undefined) return []
+/** The workloads of a release with a claim template that is their only one, or is called `data`. */
+export function dataSetsOf({ resources, workloads }: Rendered): readonly DataSet[] {
+  return workloads.flatMap(({ component, resource, replicas }) => {
+    const set = resources.find(({ id }) => id === resource)
+    const { spec } = (set?.body ?? {}) as IStatefulSet
+    const claims = spec?.volumeClaimTemplates ?? []
+    const claim = claims.length === 1 ? claims[0] : claims.find(({ metadata }) => metadata?.name === 'data')
+    if (set === undefined || claim?.spec === undefined) return []
+    const labels = spec?.selector.matchLabels ?? {}
     const setName = parseResourceId(set.id).name
+    return {
+      component,
+      set,
+      setName,
+      replicas,
+      volume: claim.metadata?.name ?? '',
+      claim: { spec: claim.spec, labels },
+    }
+  })
+}
+
+export function dataSetOf({ rendered, component }: VolumeRequest): DataSet {
+  const found = dataSetsOf(rendered).find((dataSet) => dataSet.component === component)
+  if (found === undefined) throw new Error(`The release has no volumes of ${component}.`)
+  return found
+}
+
+/** The components of a release whose volumes can be restored. Of archives, Windlass reads only those of its node. */
+export function backedUpOf(rendered: Rendered): readonly BackedUp[] {
+  const { resources } = rendered
+  const bodyOf = (id: string) => resources.find((resource) => resource.id === id)?.body
+  return dataSetsOf(rendered).flatMap((dataSet) => {
+    const { component, setName } = dataSet
     const job = bodyOf(`batch/v1/CronJob/${setName}-backup`) as ICronJob | undefined
     const backup = job?.spec?.jobTemplate.spec?.template
-    const { spec } = set.body as IStatefulSet
-    const claim = spec?.volumeClaimTemplates?.find(({ metadata }) => metadata?.name === 'data')
     const method = backup && methodOf(backup)
-    if (backup === undefined || method === undefined || claim?.spec === undefined) return []
-    return [
-      {
-        component: workload.component,
-        set,
-        setName,
-        replicas: workload.replicas,
-        claim: { spec: claim.spec, labels: spec?.selector.matchLabels ?? {} },
-        backup,
-        method,
-        copies: (bodyOf(`v1/PodTemplate/${setName}-backup-copy`) as IPodTemplate | undefined)?.template,
-        companions: companionsOf(resources, workload.component, setName),
-      },
-    ]
+    if (backup === undefined || method === undefined) return []
+    const copies = (bodyOf(`v1/PodTemplate/${setName}-backup-copy`) as IPodTemplate | undefined)?.template
+    return { ...dataSet, backup, method, copies, companions: companionsOf(resources, component, setName) }
   })
 }
 
@@ -82,30 +101,31 @@ function methodOf({ spec }: IPodTemplateSpec): BackupPlace | undefined {
 }
 
 /** `data-shop-database-0` */
-export function claimOf({ setName }: BackedUp, ordinal: number): string {
-  return `data-${setName}-${ordinal}`
+export function claimOf({ volume, setName }: DataSet, ordinal: number): string {
+  return `${volume}-${setName}-${ordinal}`
 }
 
 /** `shop-database-0` of `data-shop-database-0` */
-export function replicaOf({ claim }: { readonly claim: string }): string {
-  return claim.replace('data-', '')
+export function replicaOf({ volume }: DataSet, claim: string): string {
+  return claim.slice(`${volume}-`.length)
 }
 
 /** Whether this is the claim of a replica of the StatefulSet. */
-export function isClaimOf(setName: string, claim: string): boolean {
-  return claim.replace(/-\d+$/, '') === `data-${setName}`
+export function isClaimOf({ volume, setName }: Pick<DataSet, 'volume' | 'setName'>, claim: string): boolean {
+  return claim.replace(/-\d+$/, '') === `${volume}-${setName}`
 }
 
-export function summaryOf(backedUp: BackedUp): BackedUpComponent {
-  const { component, set, method, copies, replicas } = backedUp
+export function summaryOf(dataSet: DataSet & Partial<BackedUp>): BackedUpComponent {
+  const { component, set, setName, method, copies, replicas } = dataSet
   return {
     component,
     resource: set.id,
-    places: method === 'snapshot' && copies ? [method, 'copy'] : [method],
-    replicas: Array.from({ length: replicas }, (_, ordinal) => {
-      const claim = claimOf(backedUp, ordinal)
-      return { ordinal, name: replicaOf({ claim }), claim }
-    }),
+    places: method === 'snapshot' && copies ? [method, 'copy'] : [method ?? []].flat(),
+    replicas: Array.from({ length: replicas }, (_, ordinal) => ({
+      ordinal,
+      name: `${setName}-${ordinal}`,
+      claim: claimOf(dataSet, ordinal),
+    })),
   }
 }
 

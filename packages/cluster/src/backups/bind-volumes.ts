@@ -1,4 +1,4 @@
-import type { IPersistentVolume, IPersistentVolumeClaim } from 'kubernetes-models/v1'
+import type { INodeSelector, IPersistentVolume, IPersistentVolumeClaim } from 'kubernetes-models/v1'
 import { createObject, patchObject, readObject, requestDeletion } from '../api/live/collection.ts'
 import { untilGone, untilObject } from '../api/live/informer.ts'
 import type { Live } from '../api/live/live-object.ts'
@@ -64,6 +64,34 @@ export async function bindVolumes(
 
 function volumePath(name: string): string {
   return `/api/v1/persistentvolumes/${name}`
+}
+
+export async function volumeOfClaim(place: Place, claim: string, signal: AbortSignal): Promise<LiveVolume | undefined> {
+  const { connection } = place
+  const name = (await readObject<LiveClaim>({ connection, path: claimsPath(place, claim), signal }))?.spec?.volumeName
+  return name ? readObject<LiveVolume>({ connection, path: volumePath(name), signal }) : undefined
+}
+
+/** The name of the claim that has a volume, if that claim exists. */
+export async function claimOfVolume(place: Place, volume: string, signal: AbortSignal): Promise<string | undefined> {
+  const claim = (await readObject<LiveVolume>({ ...place, path: volumePath(volume), signal }))?.spec?.claimRef?.name
+  return claim && (await volumeOfClaim(place, claim, signal))?.metadata.name === volume ? claim : undefined
+}
+
+/** The nodes that can mount a claim; `undefined` if all can. */
+export async function nodesOfClaim(
+  place: Place,
+  claim: string,
+  signal: AbortSignal,
+): Promise<INodeSelector | undefined> {
+  return (await volumeOfClaim(place, claim, signal))?.spec?.nodeAffinity?.required
+}
+
+/** Lets the volume of a temporary claim go with it, even if its class retains volumes. */
+export async function deleteWithClaim(place: Place, claim: string, signal: AbortSignal): Promise<void> {
+  const name = (await volumeOfClaim(place, claim, signal))?.metadata.name
+  const content = { spec: { persistentVolumeReclaimPolicy: 'Delete' } }
+  if (name !== undefined) await patchObject(place.connection, volumePath(name), content, { signal })
 }
 
 /** Whether a volume is gone, or is about to follow its deleted claim. */

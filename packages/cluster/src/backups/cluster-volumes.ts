@@ -5,10 +5,21 @@ import type { VolumeRequest } from '@windlass/target/volumes'
 import { patchObject } from '../api/live/collection.ts'
 import type { Place } from '../api/ownership.ts'
 import type { SecretData } from '../state/secrets/resolve-secrets.ts'
-import { accessOf, type BackedUp, backedUpOf, copiesOf, preparationOf, summaryOf } from './backed-up.ts'
+import {
+  accessOf,
+  type BackedUp,
+  backedUpOf,
+  copiesOf,
+  dataSetOf,
+  dataSetsOf,
+  preparationOf,
+  summaryOf,
+} from './backed-up.ts'
 import { isVolumeDeleted } from './bind-volumes.ts'
+import { snapshotClassOf } from './donor-snapshot.ts'
 import { endDrill, publishDrill, startDrill } from './drill.ts'
-import { exchangeVolumes } from './exchange-volumes.ts'
+import { checkExchange, exchangeVolumes } from './exchange-volumes.ts'
+import { deleteTransfer, fillFromSource } from './fill-from-source.ts'
 import { discardVolume, fillVolume } from './fill-volume.ts'
 import { listBackups } from './find-backups.ts'
 import { runAlone } from './run-alone.ts'
@@ -35,6 +46,7 @@ export function clusterVolumes(options: {
     drillLock,
     nowMs: () => connection.now(),
     backedUp: (rendered) => backedUpOf(rendered).map(summaryOf),
+    withData: (rendered) => dataSetsOf(rendered).map(summaryOf),
     preparation: preparationOf,
     changedAccess,
     listBackups: (request) => listBackups(place, chosen(request), { ...request, dataOf }),
@@ -45,9 +57,15 @@ export function clusterVolumes(options: {
     },
     takeBackup: (request) => takeBackup(place, chosen(request), request),
     fill: (request) => fillVolume(place, chosen(request), request),
+    fillFrom: (request) => fillFromSource(place, request),
+    canSnapshot: async ({ claim, signal }) => (await snapshotClassOf(place, claim, signal)) !== undefined,
     isDeleted: ({ volume, signal }) => isVolumeDeleted(place, volume, signal),
-    discard: ({ claim, signal }) => discardVolume(place, claim, signal),
-    exchange: (request) => exchangeVolumes(place, chosen(request), { ...request, apply }),
+    async discard({ claim, signal }) {
+      await deleteTransfer(place, claim, signal)
+      await discardVolume(place, claim, signal)
+    },
+    checkExchange: (request) => checkExchange(place, dataSetOf(request), request),
+    exchange: (request) => exchangeVolumes(place, dataSetOf(request), { ...request, apply }),
     startDrill: (request) => startDrill(place, chosen(request), { ...request, open }),
     endDrill: ({ signal }) => endDrill(place, signal),
     publishDrill: (request) => publishDrill(place, chosen(request), request),

@@ -1,49 +1,97 @@
 import type { Target } from '@windlass/target/target'
-import type { VolumeBinding, VolumeRequest } from '@windlass/target/volumes'
+import type { ExchangeRequest } from '@windlass/target/volumes'
 import { readObject } from '../api/live/collection.ts'
 import { untilGone } from '../api/live/informer.ts'
 import type { LiveObject } from '../api/live/live-object.ts'
 import { ServedKinds } from '../api/live/served-kinds.ts'
 import { claimOwnerLabel, type Place } from '../api/ownership.ts'
 import { deletePod, detachPods, listDetached } from '../change/remove/delete-exactly.ts'
+import { stopPods } from '../change/replace/stop-replicas.ts'
 import { podsPath } from '../pods/component-pods.ts'
-import type { LivePod } from '../pods/stateful-set.ts'
-import { isStoppedPod } from '../pods/stopped-pods.ts'
-import { type BackedUp, isClaimOf } from './backed-up.ts'
-import { bindVolumes, keepVolume } from './bind-volumes.ts'
+import { type LivePod, type LiveStatefulSet, ordinalOf } from '../pods/stateful-set.ts'
+import { isStoppedPod, stoppedCount } from '../pods/stopped-pods.ts'
+import { type DataSet, isClaimOf, replicaOf } from './backed-up.ts'
+import { bindVolumes, claimOfVolume, keepVolume, nodesOfClaim, volumeOfClaim } from './bind-volumes.ts'
+import { deleteTool, runTool } from './tool-pod.ts'
 
-interface ExchangeRequest extends VolumeRequest {
-  readonly bindings: readonly VolumeBinding[]
-  readonly restarted: readonly string[]
-  readonly apply: Target['apply']
+/** Proves that the pod which carries a vote to a restored volume can run. For a resync, such a pod has filled the volume. */
+export async function checkExchange(place: Place, like: DataSet, request: ExchangeRequest): Promise<void> {
+  const { bindings, carried, signal } = request
+  if (carried?.onto !== 'backup') return
+  for (const { claim, volume } of bindings.filter((binding) => isClaimOf(like, binding.claim))) {
+    const claims = { staged: (await claimOfVolume(place, volume, signal)) ?? '' }
+    const task = { kind: 'read-ownership', directories: ['/staged'] } as const
+    const nodes = await nodesOfClaim(place, claim, signal)
+    await runTool(place, { ...request, name: `${claim}-carry`, like, task, claims, nodes })
+  }
 }
 
-/** Stops replicas, gives claims other volumes, and starts the replicas again. */
-export async function exchangeVolumes(place: Place, backedUp: BackedUp, request: ExchangeRequest): Promise<void> {
+/** Stops replicas, gives claims other volumes, and starts the replicas again. Returns those that lack their last vote. */
+export async function exchangeVolumes(
+  place: Place,
+  dataSet: DataSet,
+  request: ExchangeRequest & { readonly apply: Target['apply'] },
+): Promise<readonly string[]> {
   const { restarted, apply, report, signal } = request
-  const { labels } = backedUp.claim
+  const { set, setName, claim } = dataSet
   const bindings = request.bindings.map((binding) => ({
     ...binding,
-    labels: isClaimOf(backedUp.setName, binding.claim) ? { ...labels, [claimOwnerLabel]: backedUp.setName } : labels,
+    labels: isClaimOf(dataSet, binding.claim) ? { ...claim.labels, [claimOwnerLabel]: setName } : claim.labels,
   }))
   // Fails here if a volume is gone or may not be changed, and not after the replicas were stopped.
   await Promise.all(bindings.map(({ volume }) => keepVolume(place, volume, signal)))
-  if (restarted.length > 0) await stopReplicas(place, backedUp, request)
-  report(`binding ${bindings.map(({ claim }) => claim).join(', ')}`)
+  let isDetached = restarted.length > 0 && (await stopReplicas(place, dataSet, request))
+  const held = await carryFiles(place, dataSet, request)
+  if (held.length > 0 && isDetached) {
+    // Only its StatefulSet can keep a replica stopped. That happens while the replica still has its present data.
+    await apply({ resource: set, replicas: 'hold', signal })
+    await stopPods(place, { id: set.id, ordinals: held.map((name) => ordinalOf({ metadata: { name } })), signal })
+    isDetached = await stopReplicas(place, dataSet, request)
+    // The other replicas may have voted meanwhile.
+    if (restarted.length > held.length)
+      await carryFiles(place, dataSet, { ...request, restarted: restarted.filter((name) => !held.includes(name)) })
+  }
+  report(`binding ${bindings.map((binding) => binding.claim).join(', ')}`)
   await bindVolumes(place, bindings, signal)
-  if (restarted.length > 0) await apply({ resource: backedUp.set, replicas: 'hold', signal })
+  if (isDetached) await apply({ resource: set, replicas: 'hold', signal })
+  return held
+}
+
+/** Copies what the stopped replicas take along. Returns those that must not start. */
+async function carryFiles(place: Place, like: DataSet, request: ExchangeRequest): Promise<readonly string[]> {
+  const { bindings, restarted, carried, report, signal } = request
+  if (carried === undefined) return []
+  const held: string[] = []
+  for (const { claim, volume } of bindings.filter((binding) => restarted.includes(replicaOf(like, binding.claim)))) {
+    const name = `${claim}-carry`
+    await deleteTool(place, name, signal)
+    const present = await volumeOfClaim(place, claim, signal)
+    const staged = await claimOfVolume(place, volume, signal)
+    const isGivenUp = present === undefined && bindings.some((other) => other.claim.startsWith(`${claim}-`))
+    // Claims are released only after their files were carried, so an earlier command has done that.
+    if (staged === undefined || staged === claim || isGivenUp) continue
+    report(`carrying the own files of ${replicaOf(like, claim)}`)
+    const task = { ...carried, kind: 'carry', directories: [{ from: '/present', to: '/staged' }] } as const
+    const claims = present ? { present: claim, staged } : { staged }
+    if ((await runTool(place, { ...request, name, like, task, claims })).lacksVote) held.push(replicaOf(like, claim))
+  }
+  return held
 }
 
 /**
  * Stops these replicas only. Their StatefulSet would start them again, and create empty volumes for them, so it is
- * deleted without its other pods, which it adopts when it is applied again.
+ * deleted without its other pods, which it adopts when it is applied again. Returns false for a set that is stopped as a whole:
+ * that stays, because a new one would start.
  */
 async function stopReplicas(
   place: Place,
-  { setName: name }: BackedUp,
+  { setName: name }: DataSet,
   { restarted, report, signal }: ExchangeRequest,
-): Promise<void> {
-  const { connection } = place
+): Promise<boolean> {
+  const { connection, namespace } = place
+  const path = `/apis/apps/v1/namespaces/${namespace}/statefulsets/${name}`
+  const live = await readObject<LiveStatefulSet>({ connection, path, signal })
+  if (live !== undefined && stoppedCount(live) !== undefined) return false
   report(`stopping ${restarted.join(', ')}`)
   const kinds = new ServedKinds(connection)
   const served = await kinds.require({ apiVersion: 'apps/v1', kind: 'StatefulSet', signal })
@@ -57,4 +105,5 @@ async function stopReplicas(
     await untilGone({ connection, path: podsPath(place), name: pod.metadata.name, uid: pod.metadata.uid, signal })
   }
   await Promise.all(detached.filter(({ metadata }) => restarted.includes(metadata.name)).map(stop))
+  return true
 }

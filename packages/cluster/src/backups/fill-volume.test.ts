@@ -8,7 +8,7 @@ const zone = 'topology.kubernetes.io/zone'
 const matchExpressions = [{ key: 'disks', operator: 'Exists' as const }]
 const nodeAffinity = { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions }] } }
 const backedUp: BackedUp = {
-  ...{ component: 'db', setName: 'shop-db', replicas: 3, method: 'snapshot', companions: [] },
+  ...{ component: 'db', volume: 'data', setName: 'shop-db', replicas: 3, method: 'snapshot', companions: [] },
   set: { id: 'apps/v1/StatefulSet/shop-db', component: 'db', phase: 'core', needs: [], digest: '1', body: {} },
   claim: { labels: {}, spec: { resources: { requests: { storage: '500Mi' } } } },
   backup: { spec: { affinity: { nodeAffinity }, containers: [{ name: 'backup' }] } },

@@ -1,12 +1,12 @@
 import { readFile } from 'node:fs/promises'
 import { quantityOf } from '@windlass/contract/quantities'
 import { CodedError } from '@windlass/errors/coded-error'
-import type { FoundBackup, VolumeRequest } from '@windlass/target/volumes'
+import type { FilledVolume, FoundBackup, VolumeRequest } from '@windlass/target/volumes'
 import { createObject, listObjects, readObject, requestDeletion } from '../api/live/collection.ts'
 import type { Place } from '../api/ownership.ts'
 import { podsPath } from '../pods/component-pods.ts'
 import { type LivePod, ordinalOf } from '../pods/stateful-set.ts'
-import { type BackedUp, copiesUnder, replicaOf } from './backed-up.ts'
+import { type BackedUp, copiesUnder, type DataSet, replicaOf } from './backed-up.ts'
 import { claimsPath, type LiveClaim } from './bind-volumes.ts'
 import { type PodRun, runPod } from './run-pod.ts'
 
@@ -17,35 +17,42 @@ interface FillRequest extends VolumeRequest {
 }
 
 /** Creates a claim with the data of a backup. Returns its volume, and the one that the replica has now. */
-export async function fillVolume(
-  place: Place,
-  backedUp: BackedUp,
-  request: FillRequest,
-): Promise<{ readonly restored: string; readonly replaced: string | undefined }> {
-  const { connection, stack } = place
+export function fillVolume(place: Place, backedUp: BackedUp, request: FillRequest): Promise<FilledVolume> {
   const { backup, claim: name, report, signal } = request
-  const live = await readObject<LiveClaim>({ connection, path: claimsPath(place, backup.claim), signal })
-  const described = backedUp.claim.spec?.resources?.requests?.['storage']
-  const dataSource = { apiGroup: 'snapshot.storage.k8s.io', kind: 'VolumeSnapshot', name: backup.id }
-  const spec = {
-    ...backedUp.claim.spec,
-    dataSource: backup.from === 'snapshot' ? dataSource : undefined,
-    resources: { requests: { storage: largest([described, live?.status?.capacity?.['storage'], backup.size]) } },
+  const fill = async () => {
+    const near = await placeOfReplica(place, replicaOf(backedUp, backup.claim), signal)
+    const data = { persistentVolumeClaim: { claimName: name } }
+    const reader = await readerOf(backedUp, backup, place.stack)
+    await runPod(place, { name, data, near, outlives: true, report, signal, ...reader })
   }
-  const metadata = { name, labels: backedUp.claim.labels }
+  return stageVolume(place, backedUp, { name, present: backup.claim, backup, fill, signal })
+}
+
+interface Staging {
+  readonly name: string
+  /** The claim of the replica. */
+  readonly present: string
+  readonly backup?: FoundBackup
+  readonly fill: () => Promise<unknown>
+  readonly signal: AbortSignal
+}
+
+/** Creates a claim that can take the place of that of a replica, and lets `fill` write it. */
+export async function stageVolume(place: Place, dataSet: DataSet, staging: Staging): Promise<FilledVolume> {
+  const { connection } = place
+  const { name, present, backup, signal } = staging
+  const live = await readObject<LiveClaim>({ connection, path: claimsPath(place, present), signal })
+  const described = dataSet.claim.spec?.resources?.requests?.['storage']
+  const dataSource = { apiGroup: 'snapshot.storage.k8s.io', kind: 'VolumeSnapshot', name: backup?.id }
+  const spec = {
+    ...dataSet.claim.spec,
+    dataSource: backup?.from === 'snapshot' ? dataSource : undefined,
+    resources: { requests: { storage: largest([described, live?.status?.capacity?.['storage'], backup?.size]) } },
+  }
+  const metadata = { name, labels: dataSet.claim.labels }
   const claim = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec }
   await createObject(connection, claimsPath(place), claim, { answers: [409], signal })
-  const near = await placeOfReplica(place, replicaOf(backup), signal)
-  const data = { persistentVolumeClaim: { claimName: name } }
-  await runPod(place, {
-    name,
-    data,
-    near,
-    outlives: true,
-    report,
-    signal,
-    ...(await readerOf(backedUp, backup, stack)),
-  })
+  await staging.fill()
   const filled = await readObject<LiveClaim>({ connection, path: claimsPath(place, name), signal })
   const restored = filled?.spec?.volumeName
   if (restored !== undefined) return { restored, replaced: live?.spec?.volumeName }

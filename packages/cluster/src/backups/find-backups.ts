@@ -13,7 +13,7 @@ type Listing = ListRequest & Pick<LoneRun, 'dataOf'>
 
 const incomplete = 'it is not complete'
 
-interface VolumeSnapshot extends LiveObject {
+export interface VolumeSnapshot extends LiveObject {
   readonly spec: { readonly source: { readonly persistentVolumeClaimName?: string } }
   readonly status?: {
     readonly readyToUse?: boolean
@@ -31,10 +31,10 @@ export async function listBackups(place: Place, backedUp: BackedUp, request: Lis
   // An archive is on a volume of the component, whatever its name was.
   const owner = from === 'archive' ? backedUp.setName : setName
   return (await list(place, backedUp, request))
-    .filter(({ claim }) => isClaimOf(owner, claim))
+    .filter(({ claim }) => isClaimOf({ ...backedUp, setName: owner }, claim))
     .map((backup) => ({
       ...backup,
-      claim: backup.claim.replace(`data-${owner}`, `data-${backedUp.setName}`),
+      claim: backup.claim.replace(`${backedUp.volume}-${owner}`, `${backedUp.volume}-${backedUp.setName}`),
       formerName,
     }))
     .toSorted((one, other) => other.atMs - one.atMs)

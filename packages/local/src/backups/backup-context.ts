@@ -35,6 +35,13 @@ export interface BackedUpSet {
   readonly repository: Repository
 }
 
+/** The processes of the component of a request. */
+export function setOf({ rendered, component }: VolumeRequest): Pick<BackedUpSet, 'resource' | 'set'> {
+  const resource = rendered.resources.find((one) => one.component === component)
+  if (resource === undefined) throw new Error(`The release has no component ${component}.`)
+  return { resource, set: processSetOf(resource) }
+}
+
 /** The component of a request, with the repository of its present or its former name. */
 export function backedUpSet(
   context: BackupContext,

@@ -1,21 +1,25 @@
-import { type ChildProcess, spawn } from 'node:child_process'
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
+import type { Mount } from '@windlass/contract/container-settings'
 import { configFileVariable, variableOfKey } from '@windlass/contract/process-environment'
 import { CodedError } from '@windlass/errors/coded-error'
 import { digestOf } from '@windlass/target/canonical-json'
+import { pathClaims } from '@windlass/target/claim'
 import { isInside } from '../code/file-facts.ts'
 import { maskSecrets } from '../code/mask-secrets.ts'
 import { dataDirectoryVariable } from '../files/home.ts'
 import { mountOptions } from '../processes/container-options.ts'
-import { askRuntime, commandRuntime } from '../processes/container-runtime.ts'
+import { askRuntime, type ContainerRuntime, commandRuntime } from '../processes/container-runtime.ts'
 import { withMounts } from '../processes/private-mounts.ts'
 import { volumeOf } from '../state/container-records.ts'
 import type { Launch } from '../state/desired-set.ts'
 import { isNodeProgram } from '../state/render-desired.ts'
 import { withSecretVariables } from '../state/secret-files.ts'
+import { createOrRun, prepareEngine } from '../supervisor/compose-command.ts'
 import { supervisorEntry } from '../supervisor-entry.ts'
 import type { BackupContext } from './backup-context.ts'
 import type { AgentRequest } from './closed-agent.ts'
+import type { DataMount } from './compose-mounts.ts'
 import { engineCommand } from './data-place.ts'
 
 /** A replica with restored data, in a network that has only loopback. */
@@ -86,12 +90,64 @@ async function startContainer(
     ...[launch.entry, ...firstWords, ...launch.arguments],
   ]
   await commandRuntime(runtime, words)
-  const pid = askRuntime(runtime, ['inspect', '--format', '{{.State.Pid}}', name]) ?? ''
-  const agent = startAgent(context, (own) => [...engineCommand(runtime), 'nsenter', '--target', pid, '--net', ...own])
+  return { ...(await joinContainer(context, runtime)), ports }
+}
+
+/** Options through which a container would reach the network, the devices or the data of live ones. */
+const sharingOption = /^--(network|volumes-from|pid|ipc|uts|link|dns|add-host|mac-address|device|privileged|restart)\b/
+
+/** Starts a compose service on restored directories. It can read its other mounts, except for sockets and paths of the system. */
+export async function startClosedService(
+  context: BackupContext,
+  launch: Launch,
+  restored: readonly DataMount[],
+): Promise<ClosedReplica> {
+  const { container } = launch
+  if (container?.compose === undefined) throw drillFailure('it is no longer a compose service')
+  const { runtime, compose } = container
+  const name = drillContainerOf(context)
+  const options = [...compose.options.filter((option) => !sharingOption.test(option)), '--network=none']
+  const closed = { ...compose, name, project: name, networks: [], published: [], options }
+  const start = { ...context, launch, container }
+  const prepared = await prepareEngine(start, compose)
+  const mounts = prepared.mounts.flatMap((mount): Mount[] => {
+    const { target } = mount
+    const source = restored.find((one) => one.target === target)?.directory
+    if (source !== undefined) return [{ kind: 'path', source, target, options: ['z'], isCreated: false }]
+    if (mount.kind === 'text') return [mount]
+    return mount.kind === 'path' && pathClaims(mount.source).length === 0 ? [] : [{ ...mount, options: ['ro'] }]
+  })
+  await createOrRun(start, closed, { ...prepared, mounts, gateway: undefined, labels: {}, mustCreate: true })
+  await commandRuntime(runtime, ['start', name])
+  // A service in the network of the host has the same ports inside.
+  return { ...(await joinContainer(context, runtime)), ports: { ...launch.ports, ...container.ports } }
+}
+
+/** Starts the agent in the network of the drill's container. */
+async function joinContainer(context: BackupContext, runtime: ContainerRuntime): Promise<Omit<ClosedReplica, 'ports'>> {
+  const name = drillContainerOf(context)
+  const readPid = () => askRuntime(runtime, ['inspect', '--format', '{{.State.Pid}}', name]) ?? '0'
+  const agent = startAgent(context, (own) => [
+    ...engineCommand(runtime),
+    'nsenter',
+    '--target',
+    readPid(),
+    '--net',
+    ...own,
+  ])
   // The agent ends with the output of the container.
-  const following = { command: [runtime, 'logs', '--follow', name], env: context.inherited, cwd: directory }
-  await agent.ask({ kind: 'start', ...following })
-  return { ...agent, ports, run: (check) => commandRuntime(runtime, ['exec', name, ...check]) }
+  const following = { command: [runtime, 'logs', '--follow', name], env: context.inherited, cwd: context.home.root }
+  await agent.ask({ kind: 'start', ...following }).catch((error: unknown) => {
+    if (readPid() !== '0') throw error
+    const { stdout, stderr } = spawnSync(runtime, ['logs', '--tail=5', name], { encoding: 'utf8' })
+    throw endedWith(context, `${stdout}${stderr}`)
+  })
+  return { ...agent, run: (check) => commandRuntime(runtime, ['exec', name, ...check]) }
+}
+
+function endedWith({ home }: Pick<BackupContext, 'home'>, output: string): CodedError {
+  const lines = maskSecrets(home, output.trim().split('\n').slice(-5).join(' | '))
+  return drillFailure(`it ended with the restored data: ${lines}`)
 }
 
 function startAgent(
@@ -110,10 +166,7 @@ function startAgent(
     output = `${output}${String(part)}`.slice(-1_000)
   }
   for (const stream of [child.stdout, child.stderr]) stream?.on('data', keep)
-  const end = () => {
-    const lines = maskSecrets(home, output.trim().split('\n').slice(-5).join(' | '))
-    ending.abort(drillFailure(`it ended with the restored data: ${lines}`))
-  }
+  const end = () => ending.abort(endedWith({ home }, output))
   child.on('error', keep).on('close', end)
   let asked = 0
   return {

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { userInfo } from 'node:os'
 import { CodedError } from '@windlass/errors/coded-error'
 import { askRuntime, type ContainerRuntime } from '../processes/container-runtime.ts'
@@ -23,6 +24,13 @@ export function dataPlaceOf(directory: string): DataPlace {
   // A restore has made it, or a version of Windlass that kept no such record.
   recordVolumeMade(directory)
   return { directory: path, prefix }
+}
+
+/** Like {@link dataPlaceOf}, but `undefined` if the data has vanished. */
+export function presentPlaceOf(directory: string): DataPlace | undefined {
+  const volume = volumeOf(directory)
+  const exists = volume ? askRuntime(volume.runtime, ['volume', 'inspect', volume.name]) : existsSync(directory)
+  return exists ? dataPlaceOf(directory) : undefined
 }
 
 /** What runs a program with the rights of the engine. Throws `LOCAL_BACKUP_FAILED` if nothing does. */

@@ -1,18 +1,34 @@
 import type { Rendered } from '@windlass/target/resource'
 import type { LeaseLock, Target, Volumes } from '@windlass/target/target'
+import type { BackedUpComponent } from '@windlass/target/volumes'
 import { setNameOf } from '../files/home.ts'
 import { processSetOf } from '../state/render-desired.ts'
 import { type BackupContext, backedUpSet } from './backup-context.ts'
 import { listCopies } from './copies.ts'
+import { checkExchange, exchangeData } from './exchange-data.ts'
+import { fillFromCopy, fillFromSource } from './fill-data.ts'
 import { refuseMissingDisk } from './refusals.ts'
-import { directoryOfVolume, discardDirectory, exchangeDirectories, fillDirectory } from './restored-directories.ts'
+import { discardStaged, partsOf } from './staged-data.ts'
 import { endDrill, startDrill } from './start-drill.ts'
 import { takeBackup } from './take-backup.ts'
 
 function backedUpSets({ resources }: Rendered) {
   return resources.flatMap((resource) => {
+    const { backup } = processSetOf(resource)
+    return backup ? [{ component: resource.component, backup }] : []
+  })
+}
+
+function withData({ resources }: Rendered): readonly BackedUpComponent[] {
+  return resources.map((resource) => {
     const { backup, replicas } = processSetOf(resource)
-    return backup ? [{ component: resource.component, resource: resource.id, backup, replicas }] : []
+    return {
+      component: resource.component,
+      resource: resource.id,
+      places: backup ? ['copy'] : [],
+      replicas: replicas.map(({ ordinal, name }) => ({ ordinal, name, claim: name })),
+      stopsReplicas: backup?.method === 'stop',
+    }
   })
 }
 
@@ -23,14 +39,8 @@ export function localVolumes(context: BackupContext, drillLock: LeaseLock, targe
     drillLock,
     nowMs: Date.now,
 
-    backedUp: (rendered) =>
-      backedUpSets(rendered).map(({ component, resource, backup, replicas }) => ({
-        component,
-        resource,
-        places: ['copy'],
-        replicas: replicas.map(({ ordinal, name }) => ({ ordinal, name, claim: name })),
-        stopsReplicas: backup.method === 'stop',
-      })),
+    withData,
+    backedUp: (rendered) => withData(rendered).filter(({ places }) => places.length > 0),
 
     preparation: () => ({ before: [], after: [] }),
 
@@ -64,10 +74,13 @@ export function localVolumes(context: BackupContext, drillLock: LeaseLock, targe
     },
 
     takeBackup: (request) => takeBackup(context, request),
-    fill: (request) => fillDirectory(context, request),
-    isDeleted: async ({ volume }) => directoryOfVolume(home, volume) === undefined,
-    discard: async ({ claim }) => discardDirectory(home, claim),
-    exchange: (request) => exchangeDirectories(context, request),
+    fill: (request) => fillFromCopy(context, request),
+    fillFrom: (request) => fillFromSource(context, request),
+    pathsOf: (volume) => partsOf(home, volume).flatMap(({ path }) => path ?? []),
+    isDeleted: async ({ volume }) => partsOf(home, volume).some(({ path }) => path === undefined),
+    discard: ({ claim }) => discardStaged(home, claim),
+    checkExchange: async (request) => checkExchange(home, request),
+    exchange: (request) => exchangeData(context, request),
     startDrill: (request) => startDrill(context, target(), request),
     endDrill: async () => endDrill(context),
     publishDrill: async () => undefined,

@@ -26,7 +26,7 @@ test.for(['.', 'rows'])('a link to %s on another disk is refused, other links ar
 test('a missing directory is refused once it has had copies, until it is there again', () => {
   const home = homeAt(join(scratch(), 'home'))
   ensureHome(home)
-  const repository = { address: join(scratch(), 'copies'), secrets: {}, inherited: {} }
+  const repository = { address: join(scratch(), 'copies'), home: home.root, secrets: {}, inherited: {} }
   refuseMissingDisk(home, repository)
   recordUsed(home, repository)
   expect(() => refuseMissingDisk(home, repository)).toThrow('had the earlier copies, and is gone')

@@ -11,6 +11,8 @@ import { lastWill } from './last-will.ts'
 /** A repository with what opens it. */
 export interface Repository {
   readonly address: string
+  /** The state directory of the project that uses it. */
+  readonly home: string
   /** The variables of restic, with the values of its secrets. */
   readonly secrets: Readonly<Record<string, string>>
   readonly sshKey?: string | undefined
@@ -24,6 +26,8 @@ export interface ResticRun {
   readonly directory?: string | undefined
   /** The command under which the files of a volume can be read. */
   readonly prefix?: readonly string[] | undefined
+  /** For a call that moves no data: the time after which restic is interrupted. */
+  readonly limitMs?: number
   readonly report: (wait: string) => void
   readonly signal: AbortSignal
 }
@@ -36,13 +40,20 @@ const reportMs = 15_000
 export async function restic(
   repository: Repository,
   words: readonly string[],
-  { allowed = [], directory, prefix = [], report, signal }: ResticRun,
+  { allowed = [], directory, prefix = [], limitMs, report, signal }: ResticRun,
 ): Promise<{ readonly code: number; readonly output: string }> {
   const { address, secrets, inherited } = repository
   const scratch = mkdtempSync(join(tmpdir(), 'windlass-restic-'))
   const startedMs = Date.now()
-  const say = () => report(`restic ${words[0]} has run for ${Math.round((Date.now() - startedMs) / 1_000)} s`)
+  let problems = ''
+  const lastProblems = (lines: number) =>
+    maskValues(problems.trim().split('\n').slice(-lines).join(' '), Object.values(secrets))
+  const say = () => {
+    const seconds = Math.round((Date.now() - startedMs) / 1_000)
+    report(`restic ${words[0]} has run for ${seconds} s${problems && `: ${lastProblems(1)}`}`)
+  }
   const timer = setInterval(say, reportMs)
+  let limit: NodeJS.Timeout | undefined
   try {
     const [file = '', ...rest] = [...prefix, 'restic', ...sshOptions(repository, scratch), '--retry-lock=2m', ...words]
     const env = { ...inherited, ...secrets, RESTIC_REPOSITORY: address }
@@ -54,6 +65,10 @@ export async function restic(
       signal,
       killSignal: 'SIGINT',
     })
+    if (limitMs !== undefined) limit = setTimeout(() => child.kill('SIGINT'), limitMs)
+    child.stderr.on('data', (text) => {
+      problems = `${problems}${text}`.slice(-65_536)
+    })
     // Left alone, it would finish a copy of files that are in use again.
     using _ =
       child.pid === undefined
@@ -62,10 +77,10 @@ export async function restic(
     const ended = new Promise<number>((resolve, reject) =>
       child.on('error', reject).on('close', (code) => resolve(code ?? 1)),
     )
-    const [code, output, problems] = await Promise.all([ended, textOf(child.stdout), textOf(child.stderr)])
+    const [code, output] = await Promise.all([ended, textOf(child.stdout)])
     if (code === 0 || allowed.includes(code)) return { code, output }
-    const reason = maskValues(problems.trim().split('\n').slice(-4).join(' '), Object.values(secrets))
-    throw new CodedError('LOCAL_BACKUP_FAILED', `restic ${words[0]} failed with exit code ${code}: ${reason}`, {
+    const ending = child.killed ? 'got no answer in time' : `failed with exit code ${code}`
+    throw new CodedError('LOCAL_BACKUP_FAILED', `restic ${words[0]} ${ending}: ${lastProblems(4)}`, {
       hint: `Check the destination, the password and the free space. ${resticSource}`,
     })
   } catch (cause) {
@@ -76,6 +91,7 @@ export async function restic(
     })
   } finally {
     clearInterval(timer)
+    clearTimeout(limit)
     deleteOwn(scratch)
   }
 }

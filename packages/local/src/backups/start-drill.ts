@@ -8,9 +8,15 @@ import type { DrillRequest } from '@windlass/target/volumes'
 import { askRuntime } from '../processes/container-runtime.ts'
 import { type Care, readDesiredSet, readDesiredSets } from '../state/desired-set.ts'
 import { type BackupContext, backedUpSet } from './backup-context.ts'
-import { type ClosedReplica, drillContainerOf, drillFailure, startClosed } from './closed-replica.ts'
+import {
+  type ClosedReplica,
+  drillContainerOf,
+  drillFailure,
+  startClosed,
+  startClosedService,
+} from './closed-replica.ts'
 import { dataPlaceOf } from './data-place.ts'
-import { directoryOfVolume } from './restored-directories.ts'
+import { partsOf } from './staged-data.ts'
 
 /** The keys that Windlass's node and CometBFT keep among their data. Both make new ones. */
 const keyFiles = ['peer-identity.key', '{.,*,*/*}/priv_validator_key.json']
@@ -22,11 +28,15 @@ const checkMs = 30_000
 export async function startDrill(context: BackupContext, live: Target, request: DrillRequest<Target>): Promise<string> {
   const { volume, check, judge, allowedMs, report } = request
   const [replica] = readDesiredSet(context.home, backedUpSet(context, request).resource.id)?.replicas ?? []
-  const directory = directoryOfVolume(context.home, volume)
+  const parts = partsOf(context.home, volume)
+  const directory = parts[0]?.path
   if (replica === undefined || directory === undefined) throw drillFailure(`${request.component} does not run`)
-  const files = dataPlaceOf(directory).directory
-  for (const key of globSync(keyFiles, { cwd: files })) deleteOwn(join(files, key))
-  using closed = await startClosed(context, replica.launch, directory)
+  const restored = parts.flatMap(({ mount, path }) => (mount && path ? { ...mount, directory: path } : []))
+  for (const { directory: files } of restored.length > 0 ? restored : [dataPlaceOf(directory)])
+    for (const key of globSync(keyFiles, { cwd: files })) deleteOwn(join(files, key))
+  using closed = await (restored.length > 0
+    ? startClosedService(context, replica.launch, restored)
+    : startClosed(context, replica.launch, directory))
   const signal = AbortSignal.any([request.signal, closed.ended, AbortSignal.timeout(allowedMs)])
   const timer = setInterval(() => report('waiting for the restored replica'), 15_000)
   try {

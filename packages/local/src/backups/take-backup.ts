@@ -15,8 +15,10 @@ import { endPause } from '../state/pauses.ts'
 import { withSecretVariables } from '../state/secret-files.ts'
 import { readSetStatus, type SetStatus } from '../state/set-status.ts'
 import { type BackedUpSet, type BackupContext, backedUpSet, pauseReplica } from './backup-context.ts'
+import { type DataMount, dataMountsOf } from './compose-mounts.ts'
 import { deleteOldCopies, openRepository, writeCopy } from './copies.ts'
-import { type DataPlace, dataPlaceOf } from './data-place.ts'
+import { dataPlaceOf } from './data-place.ts'
+import { dataTool } from './data-tool.ts'
 import { lastWill } from './last-will.ts'
 import { recordUsed, refuseLinkedData, refuseMissingDisk } from './refusals.ts'
 
@@ -62,15 +64,32 @@ function failed(message: string, hint: string): CodedError {
   return new CodedError('LOCAL_BACKUP_FAILED', message, { hint })
 }
 
-async function copy(work: Work, place: DataPlace = dataPlaceOf(work.replica.launch.dataDirectory)): Promise<void> {
+/** The data directory of a replica, or the mounts of a compose service. */
+function placesOf({ context, backup, replica: { name, launch } }: Work): readonly DataMount[] {
+  const compose = launch.container?.compose
+  if (compose) return dataMountsOf(context.home, { name, compose }, backup.paths)
+  return [{ ...dataPlaceOf(launch.dataDirectory), target: '' }]
+}
+
+async function copy(work: Work, places: readonly DataMount[] = placesOf(work)): Promise<void> {
   const { name } = work.replica
+  const paths = places.map(({ directory }) => directory)
+  const prefix = places[0]?.prefix ?? []
   // It would be the newest copy, and the first choice of a restore.
-  if (place.prefix.length === 0 && listFiles(place.directory).length === 0)
+  if (prefix.length === 0 && paths.every((path) => listFiles(path).length === 0))
     throw failed(
-      `${name} has no data in ${place.directory}.`,
+      `${name} has no data in ${paths.join(', ')}.`,
       'Restore it, or let the program keep its data in WINDLASS_DATA_DIR.',
     )
-  if (await writeCopy(work.repository, work.backup, name, { ...work, ...place })) return
+  const { ownerships = [] } = await dataTool({ kind: 'read-ownership', directories: paths }, { prefix })
+  const directories = places.map(({ target, directory }, index) => ({
+    target,
+    path: target === '' ? undefined : directory,
+    ownership: ownerships[index],
+  }))
+  const directory = places.find(({ target }) => target === '')?.directory
+  if (await writeCopy(work.repository, work.backup, { replica: name, directories }, { ...work, directory, prefix }))
+    return
   throw failed(
     `restic could not read every file of ${name}; that copy does not count.`,
     'Check who may read them, and `before`.',
@@ -126,7 +145,7 @@ async function copySnapshot(work: Work): Promise<void> {
     for (const name of listFiles(directory)) renameSync(join(directory, name), join(directory, nodeSnapshotFile))
     for (const { name } of entriesOf(dataDirectory).filter((entry) => entry.isFile()))
       copyFileSync(join(dataDirectory, name), join(directory, name))
-    await copy(work, { directory, prefix: [] })
+    await copy(work, [{ directory, prefix: [], target: '' }])
   } finally {
     deleteOwn(directory)
   }
@@ -143,13 +162,14 @@ async function copyStopped(work: Work): Promise<void> {
       `${name} is not stopped for its backup, because ${down.name} is not ready.`,
       'Run `windlass diagnose`.',
     )
+  const places = placesOf(work)
   try {
     await pauseReplica(
       context,
       { id: resource.id, name, ordinal },
       { why: 'is stopped for its backup', data: 'whole', signal },
     )
-    await copy(work)
+    await copy(work, places)
   } finally {
     endPause(context.home, name)
   }

@@ -61,6 +61,9 @@ export function recordSharedVolume(directory: string, runtime: ContainerRuntime)
 
 const volumeRecord = 'volume.json'
 
+/** The files by which a data directory names its container and its volume. */
+export const containerRecordNames = [containerRecord, volumeRecord]
+
 /** The volume with the data of a directory. It has the name of the container, unless a restore has exchanged it. */
 export function volumeOf(directory: string): z.infer<typeof containerSchema> | undefined {
   const path = join(directory, volumeRecord)

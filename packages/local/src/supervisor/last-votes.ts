@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { deleteOwn } from '@windlass/contract/own-files'
+import { isOlder, type Vote, voteIn } from '@windlass/contract/vote'
 import { z } from 'zod'
 import { ifReadable } from '../code/file-facts.ts'
 import { writeFileAtomic } from '../files/atomic-file.ts'
@@ -12,8 +13,6 @@ import { type DesiredReplica, type Launch, readDesiredSets } from '../state/desi
 /* The highest vote of each node with `lastVote`, kept outside its data. In a cluster, guard-last-vote.sh does the same. */
 
 const voteSchema = z.object({ height: z.number(), round: z.number(), step: z.number() })
-
-type Vote = z.infer<typeof voteSchema>
 
 const recordOf = (home: Home, replica: string) => join(home.volumes, `${replica}.vote`)
 
@@ -78,13 +77,7 @@ async function readVote(launch: Launch, file: string): Promise<Vote | undefined>
   const text = container
     ? await askRuntimeLater(container.runtime, ['cp', `${container.name}:${path}`, '-'])
     : ifReadable(() => readFileSync(path, 'utf8'))
-  const digitsOf = (field: string) => new RegExp(`"${field}"\\s*:\\s*"?(\\d+)`).exec(text ?? '')?.[1]
-  const [height, round = 0, step = 0] = ['height', 'round', 'step'].map(digitsOf)
-  return height === undefined ? undefined : { height: Number(height), round: Number(round), step: Number(step) }
-}
-
-function isOlder(vote: Vote, other: Vote): boolean {
-  return (vote.height - other.height || vote.round - other.round || vote.step - other.step) < 0
+  return voteIn(text ?? '')
 }
 
 function inWords({ height, round, step }: Vote): string {

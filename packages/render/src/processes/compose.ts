@@ -1,6 +1,6 @@
 import type { ComposeContainer } from '@windlass/contract/container-settings'
 import type { ComponentOf } from '@windlass/stack/component'
-import { nameFrom } from '@windlass/stack/compose-description'
+import { nameFrom } from '@windlass/stack/name'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { ProcessReplica, ProcessSet } from '@windlass/target/process-set'
 import type { Workload } from '@windlass/target/resource'

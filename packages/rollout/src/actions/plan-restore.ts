@@ -1,7 +1,7 @@
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered, Resource } from '@windlass/target/resource'
 import type { BackedUpComponent, BackedUpReplica } from '@windlass/target/volumes'
-import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
+import type { AnyOperation, KeptFiles, RunnablePlan } from '../plan/action-operation.ts'
 import { operationOn } from '../plan/plan-context.ts'
 import { membersOf, quorumWhileStopping } from '../plan/quorum.ts'
 import type { Restore } from '../plan/restore-record.ts'
@@ -11,6 +11,7 @@ import { noRestore } from '../run/volume-operations.ts'
 export interface ComponentRestore {
   readonly backedUp: BackedUpComponent
   readonly restore: Restore
+  readonly keeps?: KeptFiles | undefined
 }
 
 interface RestorePlanOptions {
@@ -29,8 +30,10 @@ export function planRestore(options: RestorePlanOptions & { readonly isBeside?: 
   const fills = restores
     .filter(({ restore }) => restore.state === 'filling')
     .map(({ backedUp, restore }): AnyOperation => {
-      const sources = restore.volumes.map(
-        ({ claim, from, atMs }) => `${claim}: restoring the ${from} of ${new Date(atMs).toISOString()}`,
+      const sources = restore.volumes.map(({ claim, from, id, atMs }) =>
+        restore.node
+          ? `${restore.node}: fetching the data of ${id}`
+          : `${claim}: restoring the ${from} of ${new Date(atMs).toISOString()}`,
       )
       const fields = operationOnVolumes(rendered, backedUp, 'fill-volumes')
       return { ...fields, reason: sources.join('; '), purpose: isBeside ? 'beside' : 'restore', restore }
@@ -58,7 +61,7 @@ export function planUndo(options: RestorePlanOptions): RunnablePlan {
 
 function exchange(
   { rendered, observation, acceptQuorumLoss }: RestorePlanOptions,
-  { backedUp, restore }: ComponentRestore,
+  { backedUp, restore, keeps }: ComponentRestore,
   direction: 'restore' | 'undo',
 ): AnyOperation {
   const { component, resource } = backedUp
@@ -79,6 +82,7 @@ function exchange(
     replicas: replicas.map(({ ordinal, name }) => ({ ordinal, name })),
     isDeployed,
     keepsQuorum,
+    keeps,
   }
 }
 

@@ -3,7 +3,7 @@ import type { Rendered } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import type { BackedUpComponent } from '@windlass/target/volumes'
 import type { RunnablePlan } from '../plan/action-operation.ts'
-import { readRestore } from '../plan/restore-record.ts'
+import { type Restore, readRestore } from '../plan/restore-record.ts'
 import {
   type BackupChoice,
   chooseBackedUp,
@@ -13,6 +13,7 @@ import {
   requireSnapshots,
 } from '../run/choose-backups.ts'
 import { deletedVolumes, noRestore, requireReplaced, volumesOf } from '../run/volume-operations.ts'
+import { type FilesOf, keptFilesOf } from './kept-files.ts'
 import { type ComponentRestore, planRestore, planUndo, replicasOf, withPreparation } from './plan-restore.ts'
 import { type ActionContext, type ActionFacts, type ActionResult, runAction, type WantedAction } from './run-action.ts'
 
@@ -33,6 +34,9 @@ export interface RestoreRequest extends BackupChoice, Pick<WantedAction, 'isDryR
   readonly name?: string | undefined
   readonly mode: 'restore' | 'beside' | 'undo'
   readonly acceptQuorumLoss?: boolean | undefined
+  /** Without it, no vote is carried, so the safety rules refuse a signer. */
+  readonly filesOf?: FilesOf | undefined
+  readonly toolImage?: string | undefined
   /** Asks the user whether these restores may be made, or undone. */
   readonly agrees?: (restores: readonly ComponentRestore[]) => Promise<boolean>
   /** Called with what the planning waits for. */
@@ -58,7 +62,8 @@ export async function restoreVolumes(
     const warnings: string[] = []
     for (const backedUp of chosen) {
       const step = { ...request, target, backedUp, warnings, signal: facts.signal }
-      restores.push(...(await (mode === 'undo' ? restoreToUndo(step) : restoreToMake(step))))
+      for (const one of await (mode === 'undo' ? restoreToUndo(step) : restoreToMake(step)))
+        restores.push({ ...one, keeps: await keptBySigners(context, step, facts) })
     }
     if (mode === 'undo' && restores.length === 0) throw noRestore(name ?? 'the release')
     const options = { ...request, rendered, observation: facts.observation, restores, isBeside: mode === 'beside' }
@@ -82,6 +87,16 @@ interface ComponentStep extends RestoreRequest {
   readonly backedUp: BackedUpComponent
   readonly warnings: string[]
   readonly signal: AbortSignal
+}
+
+/** A signer keeps its keys and its last vote. Any other replica gets all files of its backup. */
+async function keptBySigners(context: ActionContext, step: ComponentStep, facts: ActionFacts) {
+  const { release, backedUp, mode } = step
+  const files = step.filesOf?.(backedUp.component)
+  if (!files?.votes.length || mode === 'beside' || !release.isApplied) return undefined
+  const wanted = { rendered: release.rendered, description: release.description }
+  const { keeps } = await keptFilesOf(context, { ...facts, wanted }, { ...backedUp, files })
+  return keeps.needsVote ? keeps : undefined
 }
 
 /** A recorded restore may be of other replicas than those chosen now. */
@@ -112,10 +127,10 @@ async function restoreToMake(step: ComponentStep): Promise<readonly ComponentRes
   const { component } = backedUp
   const purpose = mode === 'beside' ? mode : 'restore'
   const last = await readRestore({ records: target.records, purpose, component, signal })
-  if (last?.state === 'undoing') throw openRestore(component, last.state)
+  if (last?.state === 'undoing' || (last?.node && last.state !== 'restored')) throw openRestore(component, last)
   if (last !== undefined && last.state !== 'restored') {
     report(`${component}: continuing the restore of ${new Date(last.startedAtMs).toISOString()}`)
-    return [{ backedUp: whole(step), restore: last }]
+    return [{ backedUp: whole(step), restore: { ...last, toolImage: step.toolImage ?? last.toolImage } }]
   }
   const volumes = volumesOf(target)
   const wanted = placesToSearch(backedUp, step)
@@ -141,17 +156,19 @@ async function restoreToMake(step: ComponentStep): Promise<readonly ComponentRes
     isDeployed: release.isApplied,
     volumes: [...newestBackups(found, claims, step)],
     previous: purpose === 'restore' ? last : undefined,
+    toolImage: step.toolImage,
   }
   return [{ backedUp: whole(step), restore }]
 }
 
-function openRestore(component: string, state: string): CodedError {
-  const command = `windlass restore ${component}`
-  return new CodedError('ROLLOUT_RESTORE_OPEN', `The restore of ${component} is not finished.`, {
+export function openRestore(component: string, { state, node }: Restore): CodedError {
+  const [verb, name] = node === undefined ? ['restore', component] : ['resync', node]
+  const command = `windlass ${verb} ${name}`
+  return new CodedError('ROLLOUT_RESTORE_OPEN', `The ${verb} of ${name} is not finished.`, {
     hint:
       state === 'undoing'
         ? `Finish it with \`${command} --undo\`.`
-        : `Finish it with \`${command}\`, or go back with \`${command} --undo\`.`,
+        : `Finish it with \`${command}${node ? ' --from …' : ''}\`, or go back with \`${command} --undo\`.`,
   })
 }
 
@@ -175,7 +192,7 @@ export async function openRestores(
   const components = (await records.list({ prefix, signal })).map((name) => name.slice(prefix.length))
   const open = components.filter(isWanted).map(async (component) => {
     const restore = await readRestore({ records, purpose: 'restore', component, signal })
-    return restore === undefined || restore.state === 'restored' ? [] : openRestore(component, restore.state)
+    return restore === undefined || restore.state === 'restored' ? [] : openRestore(component, restore)
   })
   return (await Promise.all(open)).flat()
 }

@@ -132,6 +132,7 @@ export async function runLockedAction(
 const failedFills: ReadonlySet<string | undefined> = new Set([
   'CLUSTER_BACKUP_POD_FAILED',
   'LOCAL_BACKUP_FAILED',
+  'LOCAL_DATA_FAILED',
   'LOCAL_NO_CONTAINERS',
   'LOCAL_PROGRAM_FAILED',
 ])

@@ -1,9 +1,14 @@
 import { z } from 'zod'
 import type { Clearance } from './clearance.ts'
 import { type Operation, operationFields, operationSchema, type Plan } from './plan.ts'
-import { purposeSchema, restoreSchema } from './restore-record.ts'
+import { nodeFilesSchema, purposeSchema, restoreSchema } from './restore-record.ts'
 
 const replicasSchema = z.array(z.strictObject({ ordinal: z.int(), name: z.string() }))
+
+const keptFilesSchema = nodeFilesSchema.extend({ needsVote: z.boolean() })
+
+/** What nodes take along to other data. With `needsVote`, one that has no last vote stays stopped. */
+export type KeptFiles = z.infer<typeof keptFilesSchema>
 
 /** Operations that only actions have. They never enter the record of a release, which older commands must read. */
 const actionOperationSchema = z.discriminatedUnion('kind', [
@@ -41,6 +46,7 @@ const actionOperationSchema = z.discriminatedUnion('kind', [
     /** Whether the replicas exist, so that they are stopped and started again. */
     isDeployed: z.boolean(),
     keepsQuorum: z.boolean(),
+    keeps: keptFilesSchema.optional(),
   }),
   /** Writes the name of the active cluster beside the copies. */
   z.strictObject({ kind: z.literal('mark-copies'), ...operationFields, cluster: z.string() }),
@@ -71,4 +77,6 @@ export interface RunnablePlan extends Pick<Plan, 'rendered' | 'warnings' | 'halt
   readonly operations: readonly AnyOperation[]
   /** Without it, the plan may only have gates. */
   readonly clearance?: Clearance
+  /** The whole URL of the archive of a resync. It may be secret, so it is no part of the operations, which are stored. */
+  readonly archiveUrl?: string | undefined
 }

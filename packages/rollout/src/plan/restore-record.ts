@@ -1,5 +1,6 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { RecordStore } from '@windlass/target/target'
+import { dataSourceSchema } from '@windlass/target/volumes'
 import { z } from 'zod'
 
 const volumeSchema = z.object({
@@ -15,6 +16,8 @@ const volumeSchema = z.object({
   replaced: z.string().optional(),
 })
 
+export const nodeFilesSchema = z.object({ own: z.array(z.string()), votes: z.array(z.string()) })
+
 /** A restore of one component, recorded so that it can be continued and undone. */
 export const restoreSchema = z.object({
   /** Version 1 had no number, no `undoing` and no `previous`. */
@@ -28,6 +31,14 @@ export const restoreSchema = z.object({
   volumes: z.array(volumeSchema),
   /** The finished restore before it, which can still be undone if this one is given up while it fills. */
   previous: z.unknown().optional(),
+  /** Set for a resync, which is a restore of this one node. Earlier versions read it as a restore from an archive. */
+  node: z.string().optional(),
+  /** Where a resync gets its data. A URL lacks the parts that may be secret. */
+  source: dataSourceSchema.optional(),
+  /** What a resync does not take from its source. */
+  files: nodeFilesSchema.optional(),
+  dataPath: z.string().optional(),
+  toolImage: z.string().optional(),
 })
 
 export type Restore = z.infer<typeof restoreSchema>

@@ -84,10 +84,11 @@ async function runOnVolumes(operation: VolumeOperation, context: OperationContex
     case 'back-up':
       return volumesOf(target).takeBackup(work)
     case 'fill-volumes':
-      return fillVolumes(operation, work)
+      return fillVolumes(operation, work, plan.archiveUrl)
     case 'discard-volumes':
       return discardVolumes('restore', work)
     case 'exchange-volumes':
+      if (operation.keeps && operation.direction === 'restore') await rememberIdentities(operation, context)
       return exchangeVolumes(operation, { ...work, signal: abandonSignal })
     case 'mark-copies':
       return volumesOf(target).markActive({ ...work, cluster: operation.cluster })
@@ -118,6 +119,16 @@ async function rememberNodes(
   const spec = chainGateOf(plan.rendered.workloads.find((workload) => workload.resource === resource))
   if (spec?.custom === undefined || earlierNodes === undefined || earlierNodes.has(resource)) return
   earlierNodes.set(resource, await askEarlierNodes({ target, clock, signal, component, spec }, resource))
+}
+
+/** A node with other data must have the same key and the same first block. Its later blocks may be what was wrong with it. */
+async function rememberIdentities(operation: AnyOperation, context: OperationContext): Promise<void> {
+  await rememberNodes(operation, context)
+  const nodes = [...(context.earlierNodes?.get(operation.resource) ?? [])].map(([ordinal, node]) => {
+    const hashes = Object.fromEntries(Object.entries(node.hashes).filter(([height]) => height === '1'))
+    return [ordinal, { ...node, hashes }] as const
+  })
+  if (nodes.length > 0) context.earlierNodes?.set(operation.resource, new Map(nodes))
 }
 
 async function runStopOrStart(

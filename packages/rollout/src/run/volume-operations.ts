@@ -1,3 +1,4 @@
+import type { Carried } from '@windlass/contract/data-task'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { Target, Volumes } from '@windlass/target/target'
 import type { VolumeRequest } from '@windlass/target/volumes'
@@ -45,14 +46,23 @@ export async function deletedVolumes(
 export async function fillVolumes(
   { restore, purpose }: Pick<AnyOperationOf<'fill-volumes'>, 'restore' | 'purpose'>,
   work: VolumeWork,
+  archiveUrl?: string,
 ): Promise<Restore> {
   const record = recordOf(work, purpose)
+  const volumes = volumesOf(work.target)
+  const { node: replica, files, dataPath, toolImage } = restore
+  const source =
+    restore.source?.kind === 'archive' && archiveUrl ? { ...restore.source, url: archiveUrl } : restore.source
   let current = restore
   await writeRestore(record, current)
   const deleted = await deletedVolumes(restore, work)
   for (const backup of restore.volumes.filter(({ restored }) => restored === undefined || deleted.has(restored))) {
     const claim = restoredName(backup.claim, restore.id)
-    const filled = { ...backup, ...(await volumesOf(work.target).fill({ ...work, backup, claim })) }
+    const filling =
+      source && replica && files
+        ? volumes.fillFrom({ ...work, replica, claim, source, files, dataPath, toolImage })
+        : volumes.fill({ ...work, backup, claim })
+    const filled = { ...backup, ...(await filling) }
     current = { ...current, volumes: current.volumes.map((other) => (other === backup ? filled : other)) }
     await writeRestore(record, current)
   }
@@ -87,7 +97,6 @@ export async function exchangeVolumes(operation: AnyOperationOf<'exchange-volume
       hint: `Go back with \`windlass restore ${work.component} --undo\`, then restore again.`,
     })
   const restore: Restore = { ...found, isDeployed, previous: undefined, state: isUndo ? 'undoing' : 'filled' }
-  await writeRestore(record, restore)
   const bindings = restore.volumes
     .flatMap(({ claim, restored, replaced }) => {
       // An undo that has begun must end, or nothing could be deployed again.
@@ -101,9 +110,32 @@ export async function exchangeVolumes(operation: AnyOperationOf<'exchange-volume
     })
     .flatMap(({ claim, volume }) => (volume === undefined || deleted.has(volume) ? [] : { claim, volume }))
   const restarted = isDeployed ? replicas.map(({ name }) => name) : []
-  await volumesOf(work.target).exchange({ ...work, bindings, restarted })
+  const request = { ...work, bindings, restarted, carried: carriedIn(operation, restore), toolImage: restore.toolImage }
+  if (!hasBegun) await volumesOf(work.target).checkExchange?.(request)
+  await writeRestore(record, restore)
+  const held = await volumesOf(work.target).exchange(request)
   await writeRestore(record, isUndo ? undefined : { ...restore, state: 'restored' })
   if (isUndo) requireReplaced(restore, deleted)
+  if (held.length > 0) throw voteMissing(held, operation.keeps?.votes[0] ?? '')
+}
+
+function carriedIn({ keeps, direction }: AnyOperationOf<'exchange-volumes'>, { source }: Restore): Carried | undefined {
+  if (keeps === undefined) return undefined
+  const { needsVote, ...files } = keeps
+  if (direction === 'undo')
+    return files.votes.length > 0 ? { files, needsVote, onto: 'former', checksLayout: false } : undefined
+  const checksLayout = source?.kind === 'archive' && source.into === undefined
+  return { files, needsVote, onto: source ? 'foreign' : 'backup', checksLayout }
+}
+
+function voteMissing(held: readonly string[], file: string): CodedError {
+  const message = `The data was exchanged, but the last vote of ${held.join(', ')} was not found. It stays stopped, because it could vote twice.`
+  const hint = [
+    `Put its newest ${file.replace(/^\//, '')} back. If that is lost, make sure that the key runs nowhere else, wait until the chain has made`,
+    'new blocks, and write {"height":"HEIGHT","round":0,"step":0} to the file, with the present height of the chain.',
+    `Check that the node has its key, and run \`windlass start ${held[0]}\`.`,
+  ]
+  return new CodedError('ROLLOUT_VOTE_MISSING', message, { hint: hint.join(' ') })
 }
 
 /** Throws `CLUSTER_NO_RESTORE` if a volume that an undo returns to is among the deleted ones. */

@@ -1,4 +1,4 @@
-import { type Holder, secretIdsOf } from '@windlass/target/claim'
+import { type Holder, secretIdsOf, sharedClaims } from '@windlass/target/claim'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { findHandovers, type Handover } from './handovers.ts'
 import type { Situation } from './situation.ts'
@@ -41,6 +41,24 @@ export class PlanEffects {
 
   restores(holder: Holder): boolean {
     return this.#on(holder).some(({ kind }) => kind === 'exchange-volumes')
+  }
+
+  /** Whether its replicas start only by exchanges that carry their last vote, and that leave them stopped without one. */
+  carriesVote(holder: Holder): boolean {
+    const carries = (one: AnyOperation) =>
+      one.kind === 'exchange-volumes' && one.isDeployed && one.keeps?.needsVote && one.keeps.votes.length > 0
+    return this.restores(holder) && this.#on(holder).every((one) => !startsReplicas[one.kind] || carries(one))
+  }
+
+  /** Another workload whose data is exchanged, and which writes to a place that `holder` writes to. */
+  restoredBeside(holder: Holder): Holder | undefined {
+    return this.#situation.wanted.find(
+      (other) =>
+        other.resource !== holder.resource &&
+        this.restores(other) &&
+        !this.carriesVote(other) &&
+        sharedClaims(other.data, holder.data).length > 0,
+    )
   }
 
   givesUpLost(holder: Holder): boolean {

@@ -12,7 +12,7 @@ export type Risk = {
   readonly isAccepted?: boolean
 } & (
   | { readonly kind: 'lost-machine' | 'overlap' | 'older-votes' | 'removed-key' | 'more-replicas' }
-  | { readonly kind: 'same-program'; readonly other: Holder }
+  | { readonly kind: 'same-program' | 'shared-votes'; readonly other: Holder }
   | { readonly kind: 'copied-state'; readonly original: string }
   | { readonly kind: 'still-running'; readonly other: Holder; readonly because: string }
   | { readonly kind: 'shared-key' | 'data-left'; readonly other: Holder; readonly claims: readonly Claim[] }
@@ -80,7 +80,13 @@ export function riskInWords(risk: Risk, situation: Situation): Words {
       return {
         code: 'WINDLASS_NODE_SIGNS',
         why: `${name} signs or may have voting power. With an older last vote, a validator can sign twice`,
-        hint: 'Restore with --beside, and copy all but the last vote. If no node has a key, or a remote signer keeps the vote, set `signs: false`.',
+        hint: 'A deployed node with `lastVote` takes its vote along. Otherwise restore with --beside, and copy all but the last vote. If no node has a key, or a remote signer keeps the vote, set `signs: false`.',
+      }
+    case 'shared-votes':
+      return {
+        code: 'WINDLASS_NODE_SIGNS',
+        why: `${name} signs, and writes to data that ${risk.other.name} has too. Its last vote could be replaced with that data`,
+        hint: `Mount what they share read-only in ${name}, or restore with --beside and copy the files that you need.`,
       }
     case 'lost-votes':
       return {

@@ -69,11 +69,14 @@ export const rules: Record<string, Rule> = {
 
   /** A key that has voted never starts on empty or older data, unless its history comes along. */
   *votesComeAlong(holder, plan, situation) {
+    const sharer = mayHaveVoted(holder) && plan.restoredBeside(holder)
+    if (sharer) yield { kind: 'shared-votes', holder, other: sharer }
     if (!plan.starts(holder) || !maySign(holder.signs) || !holder.keepsVotes) return
-    if (mayHaveVoted(holder) && plan.restores(holder)) yield { kind: 'older-votes', holder }
+    const isCarried = plan.carriesVote(holder)
+    if (mayHaveVoted(holder) && plan.restores(holder) && !isCarried) yield { kind: 'older-votes', holder }
     const isAccepted = situation.observation.atMs < (holder.newHistoryUntilMs ?? 0)
     const claims = mayHaveVoted(holder) && !holder.slashingHistory?.isRemote ? vanishedData(situation, holder) : []
-    if (claims.length > 0) yield { kind: 'lost-votes', holder, claims, isAccepted }
+    if (claims.length > 0 && !isCarried) yield { kind: 'lost-votes', holder, claims, isAccepted }
     for (const other of signersWithLaterVotes(situation, holder))
       yield { kind: 'votes-elsewhere', holder, other, isWarning: isMereSuccessor(other, holder) }
   },

@@ -3,6 +3,7 @@ import { z } from 'zod'
 import { type ChainPreset, chainPresets } from './chain-presets.ts'
 import { servingProgramFields } from './container.ts'
 import { containerPathSchema } from './name.ts'
+import { ownFilesSchema } from './own-files.ts'
 import { secretSourceSchema } from './secret.ts'
 import { metricsSchema } from './workload.ts'
 
@@ -65,6 +66,7 @@ export const customChainFields = {
     )
     .optional()
     .describe('File with the last vote, in the data of a node; the node does not start while it is missing or older'),
+  ownFiles: ownFilesSchema,
   metrics: metricsSchema.optional(),
   ...servingProgramFields,
   signs: z.boolean().optional().describe('Whether the nodes vote with a key; by default, they may'),

@@ -84,3 +84,10 @@ export const urlPathSchema = z
     /^\/(?!.*\/\/)(?!\/)[A-Za-z0-9_.~!$&'()*+,;=:@%?/-]*$/,
     'expected a URL path: one slash before each part, no spaces',
   )
+
+/** The nearest name that a stack or a component can have. */
+export function nameFrom(text: string): string {
+  const plain = text.toLowerCase().replaceAll(/[^a-z0-9]+/g, '-')
+  const name = /^[a-z]/.test(plain) ? plain : `compose-${plain.replace(/^-/, '')}`
+  return name.slice(0, 40).replace(/-$/, '')
+}

@@ -1,7 +1,8 @@
+import { nameFrom } from '../components/name.ts'
 import { hiddenValue } from '@windlass/contract/container-settings'
 import { expect, test } from 'vitest'
 import { composeContainers } from './compose-containers.ts'
-import { isComposeText, nameFrom } from './compose-description.ts'
+import { isComposeText } from './compose-description.ts'
 
 /** Translates what `docker compose config` prints for files with this `text`. */
 function translate(project: object, text = '', variables: Record<string, string> = {}) {

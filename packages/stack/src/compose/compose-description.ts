@@ -1,3 +1,4 @@
+import { nameFrom } from '../components/name.ts'
 import { basename } from 'node:path'
 
 /** What chooses the services of a compose project; compose finds the files itself if there are none. */
@@ -21,9 +22,3 @@ export function composeDescription(directory: string, choice: ComposeChoice): ob
   return { name: nameFrom(basename(directory)), components: { compose: { kind: 'compose', ...choice } } }
 }
 
-/** The nearest name that a stack or a component can have. */
-export function nameFrom(text: string): string {
-  const plain = text.toLowerCase().replaceAll(/[^a-z0-9]+/g, '-')
-  const name = /^[a-z]/.test(plain) ? plain : `compose-${plain.replace(/^-/, '')}`
-  return name.slice(0, 40).replace(/-$/, '')
-}

@@ -20,7 +20,7 @@ import { stepReporter } from '../reporters/step-reporter.ts'
 import { replicaSelection } from './restart.ts'
 import { verifyRunning } from './verify.ts'
 
-interface TaskFlags extends RunningFlags {
+export interface TaskFlags extends RunningFlags {
   readonly replica: string
   readonly arguments?: readonly string[]
   readonly acceptQuorumLoss: boolean
@@ -83,7 +83,10 @@ function chooseNode(kind: keyof typeof tasks, name: string, { releases, observat
   const replica = replicas.find((candidate) => candidate.ordinal === ordinal)
   const isAble = chain?.kind === 'chain' && clients.includes(chain.client)
   if (!release || !workload || !resource || !spec || !replica || !isAble)
-    throw usageError(`Cannot ${kind} ${name}.`, `Name one replica of a chain with ${clients.join(', ')}.`)
+    throw usageError(
+      `Cannot ${kind} ${name}.`,
+      `Name one replica of a chain with ${clients.join(', ')}.${kind === 'resync' ? ' Any other node needs --from.' : ''}`,
+    )
   const others = replicas.filter((other) => other !== replica)
   return { rendered: release.rendered, resource, workload, spec, replica, others }
 }

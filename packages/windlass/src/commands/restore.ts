@@ -1,9 +1,10 @@
-import { join } from 'node:path'
+import { basename, dirname } from 'node:path'
 import { chooseBackedUp } from '@windlass/rollout/choose-backups'
 import { readHistory } from '@windlass/rollout/history'
 import { type ComponentRestore, replicasOf } from '@windlass/rollout/plan-restore'
 import { type Restore, replacedName, restoredName } from '@windlass/rollout/restore-record'
 import { type BackedUpRelease, restoreVolumes } from '@windlass/rollout/restore-volumes'
+import { nodeFilesOf } from '@windlass/stack/node-files'
 import type { Rendered } from '@windlass/target/resource'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
 import { throwFailure, undoneResult } from '../release/action-result.ts'
@@ -27,6 +28,7 @@ interface RestoreFlags extends BackupFlags {
   readonly from?: 'snapshot' | 'copy' | undefined
   readonly formerName?: string | undefined
   readonly acceptQuorumLoss?: boolean | undefined
+  readonly toolImage?: string | undefined
   readonly beside: boolean
   readonly undo: boolean
   readonly dryRun: boolean
@@ -63,6 +65,8 @@ export async function restore(options: RestoreFlags, context: CommandContext): P
     from,
     formerName,
     acceptQuorumLoss,
+    filesOf: (component) => nodeFilesOf(opened.stack, component),
+    toolImage: options.toolImage,
     isDryRun: options.dryRun,
     report: reporter.step,
     async agrees(planned) {
@@ -119,9 +123,13 @@ async function finished(
   { options, context }: { readonly options: RestoreFlags; readonly context: CommandContext },
 ): Promise<CommandResult> {
   const volumes = restores.flatMap(({ id, state, volumes: all }) => all.map((volume) => ({ ...volume, id, state })))
+  const pathsOf = (volume: string | undefined) => (volume && target.volumes?.pathsOf?.(volume)) || []
   if (options.beside && !options.undo) {
-    const placeOf = (name: string) => (target.place ? `the claim ${name}` : join(context.home, 'data', name))
-    const lines = volumes.map(({ claim, id }) => `the data of ${claim} is in ${placeOf(restoredName(claim, id))}`)
+    const placeOf = (name: string, volume: string | undefined) =>
+      target.place ? `the claim ${name}` : pathsOf(volume).join(', ')
+    const lines = volumes.map(
+      ({ claim, id, restored }) => `the data of ${claim} is in ${placeOf(restoredName(claim, id), restored)}`,
+    )
     return done({ state: 'beside', restores }, lines)
   }
   const kept = volumes.flatMap(({ claim, id, state, replaced }) => {
@@ -131,13 +139,17 @@ async function finished(
   const undo = commandWords(options, undefined, context).windlass(
     `${`restore ${options.component ?? ''}`.trim()} --undo`,
   )
+  const keptPaths = volumes.flatMap(({ restored, replaced }) => pathsOf(options.undo ? restored : replaced))
+  const keptPlaces = [...Map.groupBy(keptPaths, (path) => dirname(path))].map(
+    ([parent, paths]) => `${parent}: ${paths.map((path) => basename(path)).join(', ')}`,
+  )
   const keptLines = [
     options.undo
       ? `the restored volumes are kept, with what was written to them: ${kept.join(', ')}`
       : `the replaced volumes are kept; to return to them: ${undo}`,
     target.place
       ? `to delete them: kubectl -n ${target.place.namespace} delete pvc ${kept.join(' ')}`
-      : `they are in ${join(context.home, 'data')}: ${kept.join(', ')}`,
+      : `they are in ${keptPlaces.join('; ')}`,
   ]
   const ended = !release.isApplied
     ? done({ state: 'restored', restores }, ['the data is restored; deploy the stack now'])

@@ -32,6 +32,7 @@ export function addBackupCommands(program: Command, run: Run): void {
     .addOption(new Option('--from <place>', 'where to restore from').choices(['snapshot', 'copy']))
     .option(...formerName)
     .option('--accept-quorum-loss', 'stop a node even if too few others serve', false)
+    .option('--tool-image <image>', 'in a cluster: image with Node.js 24 for the pod that carries a last vote')
     .option('--beside', 'only create volumes with the data; the release keeps its own', false)
     .option('--undo', 'return to the data before the last restore, or before one that was interrupted', false)
     .option('--dry-run', 'only show what would be restored', false)

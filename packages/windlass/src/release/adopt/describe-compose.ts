@@ -1,6 +1,7 @@
+import { nameFrom } from '@windlass/stack/name'
 import { statSync } from 'node:fs'
 import { basename, join, relative } from 'node:path'
-import { composeFileNames, isComposeText, nameFrom } from '@windlass/stack/compose-description'
+import { composeFileNames, isComposeText } from '@windlass/stack/compose-description'
 import { imageRepository } from '@windlass/stack/references'
 import type { CommandContext } from '../../command.ts'
 import { namedComposeStack } from '../compose-flags.ts'

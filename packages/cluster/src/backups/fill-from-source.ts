@@ -1,0 +1,120 @@
+import { randomUUID } from 'node:crypto'
+import type { UnpackTask } from '@windlass/contract/data-task'
+import type { DataSource, FilledVolume, SourceRequest } from '@windlass/target/volumes'
+import { createObject, readObject, requestDeletion } from '../api/live/collection.ts'
+import { untilObject } from '../api/live/informer.ts'
+import type { Place } from '../api/ownership.ts'
+import { startPods, stopPods } from '../change/replace/stop-replicas.ts'
+import { podsPath } from '../pods/component-pods.ts'
+import type { LivePod } from '../pods/stateful-set.ts'
+import { isStoppedPod } from '../pods/stopped-pods.ts'
+import { dataSetOf } from './backed-up.ts'
+import { claimsPath, deleteWithClaim, nodesOfClaim } from './bind-volumes.ts'
+import { cloneClaim, snapshotsPath } from './donor-snapshot.ts'
+import { stageVolume } from './fill-volume.ts'
+import { deleteNamed, deleteTool, runTool, toolLabels } from './tool-pod.ts'
+
+const donorPort = 8080
+/** Time to start a donor again and to delete what was temporary, also after an interruption. */
+const tidyMs = 120_000
+
+const policiesPath = ({ namespace }: Place) => `/apis/networking.k8s.io/v1/namespaces/${namespace}/networkpolicies`
+const donorName = (claim: string) => `${claim}-donor`
+
+type Receive = (source: Omit<UnpackTask, 'kind' | 'to' | 'files'>, signal: AbortSignal) => Promise<unknown>
+
+/** Fills a new claim from a sibling or an archive. Its volume is where that of the node is, so that one pod can mount both. */
+export async function fillFromSource(place: Place, request: SourceRequest): Promise<FilledVolume> {
+  const { claim, replica, source, files, signal } = request
+  const like = dataSetOf(request)
+  const present = `${like.volume}-${replica}`
+  await deleteTransfer(place, claim, signal)
+  await deleteNamed(place, { path: claimsPath(place), name: claim, signal })
+  const nodes = await nodesOfClaim(place, present, signal)
+  const receive: Receive = (archive, during) => {
+    const task = { ...archive, kind: 'unpack', to: '/staged', files } as const
+    return runTool(place, { ...request, name: claim, like, task, claims: { staged: claim }, nodes, signal: during })
+  }
+  try {
+    await allowTransfer(place, request)
+    return await stageVolume(place, like, {
+      name: claim,
+      present,
+      signal,
+      fill: () =>
+        source.kind === 'archive' ? receive(source, signal) : fromSibling(place, { ...request, source }, receive),
+    })
+  } finally {
+    await deleteTransfer(place, claim, AbortSignal.timeout(tidyMs))
+  }
+}
+
+/** The namespace may deny all traffic. The pods of the tool may call each other, or the server of an archive. */
+async function allowTransfer(place: Place, { claim: name, source, signal }: SourceRequest): Promise<void> {
+  const tools = { podSelector: { matchLabels: toolLabels } }
+  const egress = [source.kind === 'archive' ? {} : { to: [tools] }]
+  const spec = { ...tools, policyTypes: ['Ingress', 'Egress'], ingress: [{ from: [tools] }], egress }
+  await createObject(place.connection, policiesPath(place), { metadata: { name }, spec }, { signal })
+}
+
+type SiblingRequest = SourceRequest & { readonly source: Extract<DataSource, { kind: 'sibling' }> }
+
+async function fromSibling(place: Place, request: SiblingRequest, receive: Receive): Promise<void> {
+  const { source, claim, report, signal } = request
+  if (source.isSnapshot) {
+    report(`taking a snapshot of ${source.name}`)
+    await cloneClaim(place, { claim: source.claim, name: donorName(claim), signal })
+    return transfer(place, { ...request, donated: donorName(claim) }, receive)
+  }
+  const pod = await readObject<LivePod>({ ...place, path: `${podsPath(place)}/${source.name}`, signal })
+  const runs = pod !== undefined && !isStoppedPod(pod)
+  const donor = { id: dataSetOf({ ...request, component: source.component }).set.id, ordinals: [source.ordinal] }
+  try {
+    if (runs) report(`stopping ${source.name}; if this command is killed, run \`windlass start ${source.name}\``)
+    if (runs) await stopPods(place, { ...donor, signal })
+    await transfer(place, { ...request, donated: source.claim }, receive)
+  } finally {
+    if (runs) await startPods(place, { ...donor, signal: AbortSignal.timeout(tidyMs) })
+  }
+}
+
+/** One pod serves the claim `donated`, and another one receives it. The first failure ends both. */
+async function transfer(place: Place, request: SiblingRequest & { readonly donated: string }, receive: Receive) {
+  const { source, files, donated } = request
+  const name = donorName(request.claim)
+  const token = randomUUID()
+  const ended = new AbortController()
+  const signal = AbortSignal.any([request.signal, ended.signal])
+  const serving = runTool(place, {
+    ...request,
+    name,
+    like: dataSetOf({ ...request, component: source.component }),
+    task: { kind: 'serve', from: '/donor', port: donorPort, token, files },
+    claims: { donor: donated },
+    nodes: await nodesOfClaim(place, source.claim, signal),
+    signal,
+  })
+  const is = (pod: LivePod | undefined) => pod?.status?.phase === 'Running' && pod.status.podIP !== undefined
+  const receiving = untilObject<LivePod>({ ...place, path: podsPath(place), name, is, signal }).then((pod) => {
+    const address = pod?.status?.podIP ?? ''
+    return receive({ url: `http://${address.includes(':') ? `[${address}]` : address}:${donorPort}/${token}` }, signal)
+  })
+  try {
+    await Promise.race([serving, receiving])
+  } finally {
+    ended.abort()
+    await Promise.allSettled([serving, receiving])
+  }
+}
+
+/** Deletes what a transfer into `claim` has needed, if one was begun. Its network policy goes last, and so marks it. */
+export async function deleteTransfer(place: Place, claim: string, signal: AbortSignal): Promise<void> {
+  const policy = `${policiesPath(place)}/${claim}`
+  if ((await readObject({ ...place, path: policy, signal })) === undefined) return
+  const name = donorName(claim)
+  await Promise.all([claim, name].map((pod) => deleteTool(place, pod, signal)))
+  await deleteWithClaim(place, name, signal)
+  await deleteNamed(place, { path: claimsPath(place), name, signal })
+  await deleteNamed(place, { path: snapshotsPath(place), name, signal })
+  await requestDeletion(place.connection, policy, {}, { signal })
+}

@@ -1,0 +1,134 @@
+import {
+  chmodSync,
+  closeSync,
+  copyFileSync,
+  existsSync,
+  fsyncSync,
+  lstatSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  readlinkSync,
+  renameSync,
+  statSync,
+  symlinkSync,
+} from 'node:fs'
+import { dirname, join } from 'node:path'
+import { deleteStaged, filesBelow, giveTo, matcherOf, ownFileTest } from './node-files.ts'
+import { type CarryTask, DataProblem, type DataResult, type NodeFiles, type Ownership } from './task.ts'
+import { isOlder, type Vote, voteIn } from './vote.ts'
+
+type Directories = CarryTask['directories'][number]
+
+/** Copies the last vote and the own files of a stopped node to the data that it gets. It can be repeated. */
+export function carry({ directories, files, needsVote, onto, checksLayout }: CarryTask): DataResult {
+  const exchanged = directories.filter(({ from, to }) => from !== to)
+  const votes = directories.flatMap((pair) => votesOf(pair, files))
+  // A vote that is older than that of a backup was reset, so the last one is unknown.
+  const newest = votes.filter(({ present, staged }) => present && !(staged && isOlder(present, staged)))
+  const isLost = votes.some((vote) => !newest.includes(vote) && (vote.staged?.height ?? 0) > 0)
+  const lacksVote = needsVote && (newest.length === 0 || isLost)
+  for (const pair of exchanged) {
+    if (checksLayout) requireSameLayout(pair, files)
+    if (onto === 'foreign') adoptOwnership(pair)
+    // A node that has lost its data may have made new keys since. They must not replace the real ones.
+    if (onto === 'foreign' || (onto === 'backup' && !lacksVote)) copyOwnFiles(pair, files)
+  }
+  for (const vote of votes.filter(({ from, to }) => from !== to)) {
+    if (newest.includes(vote)) copyEntry(vote, vote.path)
+    else if (needsVote) setAside(join(vote.to, vote.path))
+  }
+  return { lacksVote }
+}
+
+/** A node must not take an outdated vote for its last one. */
+function setAside(file: string): void {
+  if (existsSync(file)) renameSync(file, `${file}.outdated`)
+}
+
+function votesOf({ from, to }: Directories, { votes }: NodeFiles) {
+  const isVote = matcherOf(votes)
+  const paths = new Set<string>()
+  for (const root of votes.length > 0 ? new Set([from, to]) : [])
+    for (const { path, stats } of filesBelow(root)) if (!stats.isDirectory() && isVote(path)) paths.add(path)
+  const read = (file: string): Vote | undefined =>
+    existsSync(file) && statSync(file).isFile() ? voteIn(readFileSync(file, 'utf8')) : undefined
+  return [...paths].map((path) => ({
+    from,
+    to,
+    path,
+    present: read(join(from, path)),
+    staged: read(join(to, path)) ?? read(join(to, `${path}.outdated`)),
+  }))
+}
+
+/** The node ends up with exactly its present files, so a key that was removed does not return with a backup. */
+function copyOwnFiles(pair: Directories, files: NodeFiles): void {
+  const ownPaths = (root: string) => {
+    const isOwn = ownFileTest(root, files)
+    const paths: string[] = []
+    for (const file of filesBelow(root)) if (isOwn(file)) paths.push(file.path)
+    return paths
+  }
+  for (const path of ownPaths(pair.to).toReversed()) deleteStaged(join(pair.to, path))
+  for (const path of ownPaths(pair.from)) copyEntry(pair, path)
+}
+
+/** Copies one entry and the directories above it to the disk. It replaces a link in its way, and never writes through one. */
+function copyEntry(pair: Directories, path: string): void {
+  if (path === '.') return
+  copyEntry(pair, dirname(path))
+  const [source, place] = [join(pair.from, path), join(pair.to, path)]
+  const stats = lstatSync(source)
+  if (stats.isDirectory() && lstatSync(place, { throwIfNoEntry: false })?.isDirectory()) return
+  deleteStaged(place)
+  if (stats.isDirectory()) mkdirSync(place, { mode: stats.mode | 0o700 })
+  else if (stats.isFile()) copyFileSync(source, place)
+  else symlinkSync(readlinkSync(source), place)
+  giveTo(place, stats)
+  if (stats.isFile()) flush(place)
+  flush(dirname(place))
+}
+
+function flush(path: string): void {
+  const descriptor = openSync(path, 'r')
+  try {
+    fsyncSync(descriptor)
+  } finally {
+    closeSync(descriptor)
+  }
+}
+
+/** Each new file gets the owner of the file that it replaces, or else that of its directory. */
+function adoptOwnership({ from, to }: Directories): void {
+  if (!existsSync(from)) return
+  setOwnership(to, statSync(from))
+  if (process.getuid?.() !== 0) return
+  for (const { path } of filesBelow(to)) {
+    const model = existsSync(join(from, path)) ? join(from, path) : join(to, dirname(path))
+    giveTo(join(to, path), lstatSync(model))
+  }
+}
+
+/** The top directory of a volume in a cluster may belong to root, and then stays as it is. */
+export function setOwnership(directory: string, ownership: Ownership): void {
+  giveTo(directory, ownership)
+  if ([0, statSync(directory).uid].includes(process.getuid?.() ?? 0)) chmodSync(directory, ownership.mode & 0o7777)
+}
+
+/** A node that does not find the new data would sync from the first block, and pass for repaired. */
+function requireSameLayout({ from, to }: Directories, { own }: NodeFiles): void {
+  const isOwn = matcherOf(own)
+  const topDirectories = (root: string) => {
+    const names: string[] = []
+    for (const { path, stats } of filesBelow(root))
+      if (stats.isDirectory() && dirname(path) === '.' && !isOwn(path)) names.push(path)
+    return names
+  }
+  const [present, staged] = [topDirectories(from), topDirectories(to)]
+  if (present.length === 0 || present.some((name) => staged.includes(name))) return
+  throw new DataProblem(
+    `The node keeps its data in ${present.join(', ')}, but the archive has ${staged.slice(0, 8).join(', ') || 'no directory'}.`,
+    'Place its entries with --into and --strip-components. If they are right as they are, pass `--into .`.',
+  )
+}

@@ -1,0 +1,105 @@
+/*
+ * The data tool works on the files of a node. It runs where these files are: with the rights of the container engine on one
+ * machine, and from its sources in a plain Node.js image in a cluster. So this folder imports no package.
+ */
+
+/**
+ * The files that belong to one node. A pattern matches the end of a path, or the whole path if it starts with a slash, and `*`
+ * stands for any part of a name.
+ */
+export interface NodeFiles {
+  /** Keys, identity and settings. A directory counts with all that it contains. */
+  readonly own: readonly string[]
+  /** The file with the last vote. */
+  readonly votes: readonly string[]
+}
+
+export interface Ownership {
+  readonly mode: number
+  readonly uid: number
+  readonly gid: number
+}
+
+export interface UnpackTask {
+  readonly kind: 'unpack'
+  readonly url: string
+  /** Omitted only for the stream of a {@link ServeTask}. */
+  readonly sha256?: string | undefined
+  readonly to: string
+  /** The directory below `to` that gets the entries. */
+  readonly into?: string | undefined
+  readonly stripComponents?: number | undefined
+  readonly files: NodeFiles
+}
+
+export interface CopyTask {
+  readonly kind: 'copy'
+  readonly from: string
+  readonly to: string
+  readonly files: NodeFiles
+}
+
+/** Serves a directory as a tar archive, at the path `/TOKEN`. */
+export interface ServeTask {
+  readonly kind: 'serve'
+  readonly from: string
+  readonly port: number
+  readonly token: string
+  readonly files: NodeFiles
+}
+
+/** What a node takes along when it gets other data. */
+export interface Carried {
+  readonly files: NodeFiles
+  /** Whether it must not start without its last vote. */
+  readonly needsVote: boolean
+  /** The data that it gets: that of another node, its own backup, or what it had before an exchange. */
+  readonly onto: 'foreign' | 'backup' | 'former'
+  /** Whether the new data must have one of the top directories of the present data. */
+  readonly checksLayout: boolean
+}
+
+export interface CarryTask extends Carried {
+  readonly kind: 'carry'
+  /** Each directory of the node, which may be missing, and its successor. Both are the same for one that stays. */
+  readonly directories: readonly { readonly from: string; readonly to: string }[]
+}
+
+export type DataTask =
+  | UnpackTask
+  | CopyTask
+  | ServeTask
+  | CarryTask
+  | { readonly kind: 'read-ownership'; readonly directories: readonly string[] }
+  | { readonly kind: 'set-ownership'; readonly directory: string; readonly ownership: Ownership }
+  | { readonly kind: 'delete'; readonly directory: string }
+
+/** The last line that the tool prints, as JSON. The lines before it are its progress. */
+export interface DataResult {
+  readonly problem?: { readonly message: string; readonly hint: string }
+  readonly lacksVote?: boolean
+  readonly ownerships?: readonly Ownership[]
+}
+
+export type Report = (progress: string) => void
+
+/** A failure with a remedy. The caller of the tool gives it a code. */
+export class DataProblem extends Error {
+  readonly hint: string
+
+  constructor(message: string, hint: string) {
+    super(message)
+    this.hint = hint
+  }
+}
+
+export function damagedArchive(reason: string): DataProblem {
+  return new DataProblem(
+    `The archive cannot be unpacked: ${reason}.`,
+    'Use a complete tar archive, plain or compressed with gzip, zstd or lz4.',
+  )
+}
+
+export function sizeText(bytes: number): string {
+  return bytes < 2 ** 30 ? `${Math.ceil(bytes / 2 ** 20)} MiB` : `${(bytes / 2 ** 30).toFixed(1)} GiB`
+}

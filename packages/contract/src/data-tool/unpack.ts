@@ -1,0 +1,47 @@
+import { closeSync, openSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { ByteReader } from './byte-reader.ts'
+import { decompress } from './decompress.ts'
+import { download } from './download.ts'
+import { confined, Staging } from './staging.ts'
+import { type TarEntry, tarEntries } from './tar.ts'
+import type { Report, UnpackTask } from './task.ts'
+
+/** Others write to the disk too, so the free space is checked again within a large file. */
+const checkedBytes = 64 * 2 ** 20
+
+/** Streams an archive into an empty directory. */
+export async function unpack(task: UnpackTask, report: Report): Promise<void> {
+  const staging = new Staging(task.to, task.files)
+  const received = new ByteReader(download({ ...task, report, onSize: (bytes) => staging.requireRoom(bytes) }))
+  const reader = new ByteReader(decompress(received))
+  for await (const entry of tarEntries(reader)) {
+    const path = stagedPath(entry.path, task)
+    if (path === undefined || staging.isOwn(path)) await reader.skip(entry.bytes)
+    else if (entry.kind === 'file') await writeFile({ ...entry, path }, reader, staging)
+    else if (entry.kind === 'directory') staging.addDirectory(path, entry.mode)
+    else if (entry.kind === 'link') staging.addLink(path, entry.link)
+    else staging.addHardLink(path, stagedPath(entry.link, task) ?? entry.link)
+  }
+  // The download checks the digest at its end.
+  await reader.skipRest()
+  staging.finish()
+}
+
+/** As with tar, a leading `.` counts as a component. Returns `undefined` if nothing is left of the path. */
+function stagedPath(path: string, { into = '', stripComponents = 0 }: UnpackTask): string | undefined {
+  const names = confined(path).split('/').filter(Boolean).slice(stripComponents)
+  return names.every((name) => name === '.') ? undefined : join(into, ...names)
+}
+
+async function writeFile({ path, mode, bytes }: TarEntry, reader: ByteReader, staging: Staging): Promise<void> {
+  const file = openSync(staging.placeOf(path), 'w', (mode & 0o777) | 0o600)
+  try {
+    for (let left = bytes; left > 0; left -= checkedBytes) {
+      staging.requireRoom(left)
+      for await (const piece of reader.pieces(Math.min(left, checkedBytes))) writeFileSync(file, piece)
+    }
+  } finally {
+    closeSync(file)
+  }
+}

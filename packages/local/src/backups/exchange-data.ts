@@ -1,0 +1,127 @@
+import { existsSync, renameSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import type { Carried } from '@windlass/contract/data-task'
+import { CodedError } from '@windlass/errors/coded-error'
+import type { ProcessReplica } from '@windlass/target/process-set'
+import type { ExchangeRequest } from '@windlass/target/volumes'
+import { syncDirectory } from '../files/atomic-file.ts'
+import type { Home } from '../files/home.ts'
+import { containerOf, recordContainer, recordVolume, volumeOf } from '../state/container-records.ts'
+import { readDesiredSet } from '../state/desired-set.ts'
+import { endPause } from '../state/pauses.ts'
+import { recordStop } from '../state/stops.ts'
+import { claimVolumes } from '../state/volumes.ts'
+import { type BackupContext, pauseReplica, setOf } from './backup-context.ts'
+import { dataMountsOf, refuseOtherUsers } from './compose-mounts.ts'
+import { dataPlaceOf, presentPlaceOf } from './data-place.ts'
+import { dataTool } from './data-tool.ts'
+import { partsOf, type VolumePart } from './staged-data.ts'
+
+interface Move extends VolumePart {
+  readonly replica: ProcessReplica
+  readonly to: string
+  /** Whether the replica gets this directory. Otherwise it gives it up. */
+  readonly isTaken: boolean
+}
+
+function movesOf(home: Home, request: ExchangeRequest): readonly Move[] {
+  return setOf(request).set.replicas.flatMap((replica) =>
+    request.bindings
+      .filter(({ claim }) => claim.replace(/-(restored|replaced)-\w{8,}$/, '') === replica.name)
+      .flatMap(({ claim, volume }) =>
+        partsOf(home, volume).map((part) => {
+          const suffix = claim.slice(replica.name.length)
+          const to = `${part.mount?.directory ?? join(home.data, replica.name)}${suffix}`
+          return { ...part, replica, to, isTaken: suffix === '' }
+        }),
+      ),
+  )
+}
+
+/** Throws `LOCAL_DATA_SHARED` if another container uses what an exchange would move. */
+export function checkExchange(home: Home, request: ExchangeRequest): void {
+  const directories = movesOf(home, request).flatMap(({ mount, isTaken }) => (isTaken && mount?.directory) || [])
+  if (directories.length > 0) refuseOtherUsers(home, request.restarted, directories)
+}
+
+/**
+ * Gives directories other names, and deletes none. If it is cut short, its replicas stay stopped until it is repeated. Returns
+ * the replicas that stay stopped because they lack their last vote.
+ */
+export async function exchangeData(context: BackupContext, request: ExchangeRequest): Promise<readonly string[]> {
+  const { home } = context
+  const { bindings, restarted, carried, signal } = request
+  const { id } = setOf(request).resource
+  const replicas = readDesiredSet(home, id)?.replicas.filter(({ name }) => restarted.includes(name)) ?? []
+  const why =
+    'is stopped while its data is exchanged; if that was interrupted, run `windlass restore` or `resync` again'
+  await Promise.all(
+    replicas.map((replica) => pauseReplica(context, { ...replica, id }, { why, data: 'unfinished', signal })),
+  )
+  claimVolumes(
+    home,
+    id,
+    bindings.map(({ claim }) => join(home.data, claim)),
+  )
+  const moves = movesOf(home, request)
+  const deleted = moves.find(({ path, isTaken, replica }) => !path && isTaken && restarted.includes(replica.name))
+  if (deleted) {
+    for (const { name } of replicas) endPause(home, name)
+    throw new CodedError('LOCAL_BACKUP_FAILED', `The data that ${deleted.to} is to get has been deleted.`, {
+      hint: 'Restore a backup.',
+    })
+  }
+  const held: string[] = []
+  for (const [replica, own] of Map.groupBy(moves, (move) => move.replica)) {
+    if (carried === undefined || (await carryFiles(home, { replica, moves: own, carried, signal }))) continue
+    recordStop(home, replica.name)
+    held.push(replica.name)
+  }
+  // The directories that the replicas give up make room for the others.
+  for (const one of moves.toSorted((a, b) => Number(a.isTaken) - Number(b.isTaken))) move(one)
+  for (const { launch } of replicas) if (launch.container) recordContainer(launch.dataDirectory, launch.container)
+  for (const name of restarted) endPause(home, name)
+  return held
+}
+
+interface Carrying extends Pick<ExchangeRequest, 'signal'> {
+  readonly replica: ProcessReplica
+  readonly moves: readonly Move[]
+  readonly carried: Carried
+}
+
+/** Copies what a stopped node takes along. Returns whether it may start. */
+async function carryFiles(home: Home, { replica: { name, compose }, moves, carried, signal }: Carrying) {
+  // A node that has its new data may have voted with it, so nothing is carried to that again.
+  const pending = moves.filter(({ isTaken, path, to }) => isTaken && path !== to)
+  if (pending.length === 0) return true
+  const exchanged = pending.map(({ path = '', to, mount }) => {
+    const givenUp = moves.find((other) => !other.isTaken && other.mount?.target === mount?.target)
+    const present = existsSync(to) ? to : (givenUp?.path ?? to)
+    if (mount) return { from: present, to: path, prefix: mount.prefix }
+    const { directory, prefix } = dataPlaceOf(path)
+    return { from: presentPlaceOf(present)?.directory ?? '', to: directory, prefix }
+  })
+  // The vote may be on a mount that stays.
+  const staying = (compose && carried.needsVote ? dataMountsOf(home, { name, compose }) : [])
+    .filter(({ directory }) => !pending.some(({ to }) => to === directory))
+    .map(({ directory }) => ({ from: directory, to: directory }))
+  const task = { ...carried, kind: 'carry', directories: [...exchanged, ...staying] } as const
+  return !(await dataTool(task, { prefix: exchanged[0]?.prefix ?? [], signal })).lacksVote
+}
+
+function move({ path, to, mount }: Move): void {
+  if (path === undefined || path === to) return
+  const rename = mount ? renameSync : renameDataDirectory
+  // A replica that had lost its directory has made a new one meanwhile.
+  if (existsSync(to)) rename(to, `${to}-found-${Date.now().toString(36)}`)
+  rename(path, to)
+  syncDirectory(dirname(to))
+}
+
+/** The volume of a container has the name of the container until it is moved. */
+function renameDataDirectory(from: string, to: string): void {
+  const container = containerOf(from)
+  if (container) recordVolume(from, volumeOf(from) ?? container)
+  renameSync(from, to)
+}

@@ -1,0 +1,103 @@
+import { chmodSync, existsSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { deleteOwn } from '@windlass/contract/own-files'
+import { CodedError } from '@windlass/errors/coded-error'
+import type { DataSource, FilledVolume, FoundBackup, SourceRequest, VolumeRequest } from '@windlass/target/volumes'
+import { containerRecordNames } from '../state/container-records.ts'
+import { endPause } from '../state/pauses.ts'
+import { type BackupContext, backedUpSet, pauseReplica, setOf } from './backup-context.ts'
+import { type DataMount, dataMountsOf, refuseOtherUsers } from './compose-mounts.ts'
+import { bytesOfCopy, directoriesOfCopy } from './copies.ts'
+import { type DataPlace, dataPlaceOf, presentPlaceOf } from './data-place.ts'
+import { dataTool } from './data-tool.ts'
+import { refuseTooLarge } from './refusals.ts'
+import { restic } from './restic.ts'
+import { stageData } from './staged-data.ts'
+import { nodeSnapshotFile } from './take-backup.ts'
+
+/** Restores a copy as `claim`, beside the data of its replica. */
+export async function fillFromCopy(
+  context: BackupContext,
+  request: VolumeRequest & { readonly backup: FoundBackup; readonly claim: string },
+): Promise<FilledVolume> {
+  const { backup, claim, signal } = request
+  const { repository } = backedUpSet(context, { ...request, formerName: backup.formerName })
+  const copied = await directoriesOfCopy(repository, backup.id, request)
+  const targets = copied?.map(({ target }) => target) ?? ['']
+  return stageData(context, { ...request, replica: backup.claim, targets }, async (places) => {
+    const bytes = await bytesOfCopy(repository, backup.id, request)
+    // Of several disks, each needs room for an unknown part only.
+    if (new Set(places.map(({ directory }) => statSync(directory).dev)).size === 1)
+      refuseTooLarge(places[0]?.directory ?? '', bytes)
+    for (const { target, directory, prefix } of places) {
+      const original = copied?.find((one) => one.target === target)
+      const source = original?.path ? `${backup.id}:${original.path}` : backup.id
+      await restic(repository, ['restore', '--quiet', '--sparse', source, '--target', directory], {
+        ...request,
+        prefix,
+      })
+      const ownership = original?.ownership ?? (await presentOwnership(join(context.home.data, backup.claim)))
+      const isContainer = directory !== join(context.home.data, claim)
+      if (ownership && isContainer) await dataTool({ kind: 'set-ownership', directory, ownership }, { prefix })
+      else if (ownership) chmodSync(directory, ownership.mode)
+    }
+    const dataDir = join(context.home.data, claim)
+    const file = join(dataDir, nodeSnapshotFile)
+    if (existsSync(file)) await context.nodeSnapshots?.restore({ file, dataDir, signal })
+    deleteOwn(file)
+  })
+}
+
+/** The copies of earlier versions do not know the mode of their top directory. */
+async function presentOwnership(dataDirectory: string) {
+  const place = presentPlaceOf(dataDirectory)
+  return place && (await dataTool({ kind: 'read-ownership', directories: [place.directory] }, place)).ownerships?.[0]
+}
+
+/** Fills `claim` from a sibling or an archive, beside the data of its node. */
+export function fillFromSource(context: BackupContext, request: SourceRequest): Promise<FilledVolume> {
+  const { source, replica, dataPath } = request
+  // In a data directory, files of these names would pass for Windlass's own records.
+  const records = setOf(request).set.container ? [] : containerRecordNames.map((name) => `/${name}`)
+  const files = { ...request.files, own: [...request.files.own, ...records] }
+  return stageData(context, { ...request, targets: dataPath ? [dataPath] : undefined }, async (places) => {
+    const { directory: to, prefix, target } = onlyMount(replica, places)
+    // The exchange would find this too, but only after the download.
+    const suffix = request.claim.slice(replica.length)
+    if (target !== '') refuseOtherUsers(context.home, [replica], [to.slice(0, -suffix.length)])
+    if (source.kind === 'sibling') await copySibling(context, { ...request, files, source }, { directory: to, prefix })
+    else await dataTool({ ...source, kind: 'unpack', to, files }, { ...request, prefix })
+  })
+}
+
+/** The pause of the donor ends with this process, even if that is killed. */
+async function copySibling(
+  context: BackupContext,
+  request: SourceRequest & { readonly source: Extract<DataSource, { kind: 'sibling' }> },
+  to: DataPlace,
+): Promise<void> {
+  const { home } = context
+  const { source, files, dataPath, signal } = request
+  const { name, ordinal, component } = source
+  const { resource, set } = setOf({ ...request, component })
+  const compose = set.replicas.find((replica) => replica.name === name)?.compose
+  const from = compose
+    ? onlyMount(name, dataMountsOf(home, { name, compose }, dataPath ? [dataPath] : undefined))
+    : dataPlaceOf(join(home.data, name))
+  try {
+    const why = `is stopped while ${request.replica} gets its data`
+    await pauseReplica(context, { id: resource.id, name, ordinal }, { why, data: 'whole', signal })
+    const prefix = from.prefix.length > 0 ? from.prefix : to.prefix
+    await dataTool({ kind: 'copy', from: from.directory, to: to.directory, files }, { ...request, prefix })
+  } finally {
+    endPause(home, name)
+  }
+}
+
+function onlyMount(replica: string, mounts: readonly DataMount[]): DataMount {
+  const [only, other] = mounts
+  if (only !== undefined && other === undefined) return only
+  throw new CodedError('LOCAL_DATA_FAILED', `${replica} writes to ${mounts.map(({ target }) => target).join(', ')}.`, {
+    hint: 'Name the one that has the chain with --data-path.',
+  })
+}

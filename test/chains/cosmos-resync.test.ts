@@ -1,0 +1,57 @@
+import { execFileSync } from 'node:child_process'
+import { readdirSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { serveArchive } from '../../packages/contract/testing/archive-server.ts'
+import { CosmosNetwork, minidWith } from '../harness/cosmos-network.ts'
+import { healthText, needsNode, outcomeOf } from '../harness/other-chains.ts'
+import { Place } from '../harness/place.ts'
+
+const voteFile = 'home/data/validator-0/data/priv_validator_state.json'
+
+test('a validator that a patch has led off the chain is repaired from a sentry, and never loses its last vote', async (context) => {
+  needsNode(context, 'minid')
+  await using network = await CosmosNetwork.start()
+  await using place = await Place.make()
+  const { sentry, validator } = network.components(place)
+  const describe = (change: object) => {
+    const components = { sentry, validator: { ...validator, ...change } }
+    place.write('windlass.yaml', JSON.stringify({ name: 'cosmos', components }))
+  }
+  const keys = () => ['priv_validator_key', 'node_key'].map((name) => place.read(`home/data/validator-0/config/${name}.json`))
+  const lastVote = () => Number(JSON.parse(place.read(voteFile)).height)
+  const resync = (...words: string[]) => outcomeOf(place, ['resync', 'validator', '--yes', ...words])
+  describe({})
+  await place.done(['up', '--detach'])
+  const ownKeys = keys()
+
+  describe({ run: minidWith(['MINID_DIVERGE_FROM=1']) })
+  await place.done(['deploy', '--no-wait'])
+  await expect.poll(async () => (await place.run(['logs', 'validator'])).stdout).toContain('wrong Block.Header.AppHash')
+  describe({})
+  await place.done(['deploy', '--no-wait', '--accept-stalled-network'])
+  const height = await network.height()
+  expect(await resync('--from', 'sentry-1')).toEqual([0, expect.stringContaining('has passed its gates')])
+  await expect.poll(lastVote).toBeGreaterThan(height)
+  expect(keys()).toEqual(ownKeys)
+
+  // The node cannot open this database.
+  place.write('application.db', 'no database')
+  using archive = await serveArchive(execFileSync('tar', ['-cz', 'application.db'], { cwd: place.directory }))
+  const from = ['--from', `${archive.url}?token=not-for-history`, '--into', 'data', '--sha256']
+  const directories = readdirSync(join(place.home, 'data'))
+  expect(await resync(...from, '0'.repeat(64))).toEqual([1, expect.stringContaining('has the SHA-256 digest')])
+  expect(readdirSync(join(place.home, 'data'))).toEqual(directories)
+  expect(await resync(...from, archive.sha256)).toEqual([1, expect.stringContaining('has its old data again')])
+  await expect.poll(lastVote).toBeGreaterThan(await network.height())
+  expect((await place.done(['history', '--action', '3', '--json'])).stdout).not.toContain('not-for-history')
+
+  await place.done(['stop', 'validator'])
+  const vote = place.read(voteFile)
+  rmSync(join(place.directory, voteFile))
+  expect(await resync('--from', 'sentry-0')).toEqual([1, expect.stringContaining('ROLLOUT_VOTE_MISSING')])
+  place.write(voteFile, vote)
+  await place.done(['start', 'validator'])
+  expect(await healthText(place)).toContain(' healthy: release')
+  expect([keys(), await network.doubleVotes()]).toEqual([ownKeys, []])
+})
