@@ -18,7 +18,8 @@ test('a validator that a patch has led off the chain is repaired from a sentry, 
     const components = { sentry, validator: { ...validator, ...change } }
     place.write('windlass.yaml', JSON.stringify({ name: 'cosmos', components }))
   }
-  const keys = () => ['priv_validator_key', 'node_key'].map((name) => place.read(`home/data/validator-0/config/${name}.json`))
+  const keys = () =>
+    ['priv_validator_key', 'node_key'].map((name) => place.read(`home/data/validator-0/config/${name}.json`))
   const lastVote = () => Number(JSON.parse(place.read(voteFile)).height)
   const resync = (...words: string[]) => outcomeOf(place, ['resync', 'validator', '--yes', ...words])
   describe({})
@@ -26,10 +27,8 @@ test('a validator that a patch has led off the chain is repaired from a sentry, 
   const ownKeys = keys()
 
   describe({ run: minidWith(['MINID_DIVERGE_FROM=1']) })
-  await place.done(['deploy', '--no-wait'])
-  await expect.poll(async () => (await place.run(['logs', 'validator'])).stdout).toContain('wrong Block.Header.AppHash')
-  describe({})
-  await place.done(['deploy', '--no-wait', '--accept-stalled-network'])
+  // The rollback brings back the old program, but not the state from before the patch.
+  expect((await outcomeOf(place, ['deploy']))[0]).toBe(4)
   const height = await network.height()
   expect(await resync('--from', 'sentry-1')).toEqual([0, expect.stringContaining('has passed its gates')])
   await expect.poll(lastVote).toBeGreaterThan(height)
