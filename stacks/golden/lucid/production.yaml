@@ -429,7 +429,7 @@ spec:
             port: mongodb
           periodSeconds: 1
           timeoutSeconds: 3
-          failureThreshold: 300
+          failureThreshold: 604800
         readinessProbe:
           tcpSocket:
             port: mongodb

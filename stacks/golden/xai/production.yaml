@@ -634,7 +634,7 @@ spec:
             port: metrics
           periodSeconds: 1
           timeoutSeconds: 3
-          failureThreshold: 300
+          failureThreshold: 604800
         readinessProbe:
           httpGet:
             path: /health/ready

@@ -85,7 +85,12 @@ export const podSchema = z
         'Time to serve on while proxies learn that the pod stops; defaults to 5, behind an ingress outside tests to 20',
       ),
     drainSeconds: z.int().min(1).max(daySeconds).default(30).describe('Time to shut down before the process is killed'),
-    startupSeconds: z.int().min(1).max(daySeconds).default(300).describe('Time to start before the process is killed'),
+    startupSeconds: z
+      .int()
+      .min(1)
+      .max(daySeconds)
+      .default(300)
+      .describe('Time to start before the process is killed; a chain or a database only fails its release'),
     spread: z
       .enum(['preferred', 'required'])
       .default('preferred')

@@ -25,7 +25,7 @@ import { clusterService } from '../objects/services.ts'
 import type { ComponentStorage } from '../objects/storage.ts'
 import { type MainContainer, mainContainer, plainVariables } from '../pods/main-container.ts'
 import { podTemplate } from '../pods/pod-template.ts'
-import { probeActions } from '../pods/probes.ts'
+import { migrationSeconds, probeActions } from '../pods/probes.ts'
 import { askSync, startOf } from './ethereum-scripts.ts'
 
 const taskDirectory = '/etc/windlass/tasks'
@@ -98,7 +98,11 @@ export function ethereumPods(context: ComponentContext<'chain'>, chain: Ethereum
   const { initContainers = [], containers } = template.spec
   const mounts = containers[0]?.volumeMounts ?? []
   const beside = (container: Omit<MainContainer, 'resources'> & Partial<MainContainer>, command?: string[]) =>
-    mainContainer({ resources: helperResources, ...container }, { ...pod, command }, mounts)
+    mainContainer(
+      { resources: helperResources, ...container },
+      { ...pod, command, startupSeconds: migrationSeconds },
+      mounts,
+    )
   const files = [dataDirectory, `${taskDirectory}/$(${ordinalVariable})`, '/dev/termination-log']
   const prune = [...(pod.command ?? execution.entry ?? []), ...execution.prune]
   const prepare = [

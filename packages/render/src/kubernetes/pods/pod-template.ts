@@ -23,6 +23,7 @@ import {
 import { meshJobAnnotations, meshPodMetadata } from './mesh.ts'
 import { type PodVolumes, scratchVolumes } from './pod-volumes.ts'
 import { priorityClassName } from './priority-classes.ts'
+import { migrationSeconds } from './probes.ts'
 
 const host = 'kubernetes.io/hostname'
 const zone = 'topology.kubernetes.io/zone'
@@ -43,7 +44,14 @@ export interface PodOptions {
 /** The pods of a component, with everything that all kinds have in common. Scratch directories become volumes. */
 export function podTemplate(options: PodOptions): IPodTemplateSpec & { readonly spec: IPodSpec } {
   const { context, container, companions = [], storage, volumes, restartPolicy } = options
-  const pod = { ...options.pod, preStopSeconds: options.pod.preStopSeconds ?? usualPreStopSeconds(context) }
+  const { kind } = context.stack.components[context.name] ?? {}
+  const startupSeconds =
+    storage && (kind === 'chain' || kind === 'database') ? migrationSeconds : options.pod.startupSeconds
+  const pod = {
+    ...options.pod,
+    startupSeconds,
+    preStopSeconds: options.pod.preStopSeconds ?? usualPreStopSeconds(context),
+  }
   const mesh = meshPodMetadata(context.stack.mesh)
   const jobAnnotations = restartPolicy && meshJobAnnotations(context.stack.mesh)
   const annotations = {

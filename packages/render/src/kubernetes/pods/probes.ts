@@ -15,6 +15,9 @@ export interface ProbeActions {
 /** Components start one level of `needs` after the other, so a late detection of a start costs time at every level. */
 const startupPeriodSeconds = 1
 
+/** A chain or a database may migrate its data for hours before it answers, and a kill could ruin the data. */
+export const migrationSeconds = 7 * 86_400
+
 /**
  * Probes of a container. The startup probe delays the others, so that a slow start does not count as a failure.
  * Readiness removes a pod from its Service after 15 s. Liveness restarts the container only after a minute, since a
