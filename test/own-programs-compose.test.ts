@@ -457,3 +457,50 @@ test('after a takeover, a stop by compose lasts, and a signer never gets a secon
   expect(running()).toBe('')
   await place.done(['down', '--volumes', '--yes'])
 })
+
+test('the volume and the directory of a service get backups without a restart, and are drilled and restored', async (context) => {
+  requireCompose(context)
+  if (spawnSync('restic', ['version']).status !== 0) context.skip('restic is not installed')
+  await using place = await Place.make()
+  const { project, docker } = engineOf(place)
+  place.write(
+    'compose.yaml',
+    `services:
+  store: { ${sleeper(node)}, volumes: ["rows:/rows", "./files:/files"] }
+  cache: { ${sleeper(node)}, volumes: ["pages:/pages", "rows:/rows:ro"] }
+volumes: { rows: {}, pages: {} }`,
+  )
+  const describe = (backups?: object) => {
+    const watcher = { kind: 'watcher', ports: { api: place.ports.api }, notify: [] }
+    place.write(
+      'windlass.yaml',
+      JSON.stringify({ name: 'shop', components: { shop: { kind: 'compose', backups }, watcher } }),
+    )
+  }
+  const inStore = (script: string) => docker('exec', `${project}-store-1`, 'sh', '-c', script)
+  const startedAt = () => docker('inspect', '--format', '{{.State.StartedAt}}', `${project}-store-1`)
+  const state = () => inStore('cat /rows/a /files/b; stat -c %a:%u /rows').split('\n')
+  describe()
+  await place.done(['up', '--detach'])
+  inStore('echo old | tee /rows/a /files/b; chmod 710 /rows; chown 999 /rows')
+  const before = startedAt()
+
+  place.write('password', 'for-tests')
+  const copies = { to: join(place.directory, 'copies'), password: { from: 'file', path: 'password' } }
+  describe({ store: { method: 'copy', copies, before: ['true'], check: ['grep', '-q', 'old', '/rows/a'] } })
+  await place.done(['deploy'])
+  await place.done(['backup'])
+  inStore('echo new | tee /rows/a /files/b; chmod 755 /rows')
+  expect((await place.done(['drill'])).stdout).toContain('its check passes')
+  expect(startedAt()).toBe(before)
+  expect((await place.run(['go-live'])).stdout.match(/no backup holds .*/g)).toEqual([
+    `no backup holds the volume ${project}_pages`,
+  ])
+
+  expect((await place.run(['restore', 'store', '--yes'])).stderr).toContain('cache-0 also uses the volume')
+  await place.done(['stop', 'cache'])
+  await place.done(['restore', 'store', '--yes'])
+  expect(state()).toEqual(['old', 'old', '710:999'])
+  await place.done(['restore', 'store', '--undo'])
+  expect(state()).toEqual(['new', 'new', '755:999'])
+})

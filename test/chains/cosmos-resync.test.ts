@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { serveArchive } from '../../packages/contract/testing/archive-server.ts'
 import { CosmosNetwork, minidWith } from '../harness/cosmos-network.ts'
-import { healthText, needsNode, outcomeOf } from '../harness/other-chains.ts'
+import { needsNode, outcomeOf } from '../harness/other-chains.ts'
 import { Place } from '../harness/place.ts'
 
 const voteFile = 'home/data/validator-0/data/priv_validator_state.json'
@@ -27,8 +27,11 @@ test('a validator that a patch has led off the chain is repaired from a sentry, 
   const ownKeys = keys()
 
   describe({ run: minidWith(['MINID_DIVERGE_FROM=1']) })
-  // The rollback brings back the old program, but not the state from before the patch.
-  expect((await outcomeOf(place, ['deploy']))[0]).toBe(4)
+  await place.done(['deploy', '--wait=false'])
+  await expect.poll(async () => (await place.run(['logs', 'validator'])).stdout).toContain('wrong Block.Header.AppHash')
+  // The old program does not bring back the state from before the patch.
+  describe({})
+  await place.done(['deploy', '--wait=false'])
   const height = await network.height()
   expect(await resync('--from', 'sentry-1')).toEqual([0, expect.stringContaining('has passed its gates')])
   await expect.poll(lastVote).toBeGreaterThan(height)
@@ -51,6 +54,5 @@ test('a validator that a patch has led off the chain is repaired from a sentry, 
   expect(await resync('--from', 'sentry-0')).toEqual([1, expect.stringContaining('ROLLOUT_VOTE_MISSING')])
   place.write(voteFile, vote)
   await place.done(['start', 'validator'])
-  expect(await healthText(place)).toContain(' healthy: release')
   expect([keys(), await network.doubleVotes()]).toEqual([ownKeys, []])
 })

@@ -101,7 +101,9 @@ async function backedUpAtMs(place: Place, component: string, signal: AbortSignal
   const jobs = await listObjects<Live<ICronJob>>({ connection, path, labelSelector: stackSelector(place), signal })
   // After a rename, only the annotation has the present name.
   const found = jobs.find(
-    ({ metadata }) => metadata.annotations?.[componentAnnotation] === component && metadata.name.endsWith('-backup'),
+    ({ metadata }) =>
+      [component, `${component}-backup`].includes(metadata.annotations?.[componentAnnotation] ?? '') &&
+      metadata.name.endsWith('-backup'),
   )
   return found && timeMs(found.status?.lastSuccessfulTime ?? found.metadata.creationTimestamp)
 }

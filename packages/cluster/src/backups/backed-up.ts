@@ -31,25 +31,31 @@ export interface BackedUp extends DataSet {
   readonly companions: readonly Resource[]
 }
 
-/** The workloads of a release with a claim template that is their only one, or is called `data`. */
+/** The StatefulSets of a release with a claim template that their backup names, that is their only one, or is called `data`. */
 export function dataSetsOf({ resources, workloads }: Rendered): readonly DataSet[] {
-  return workloads.flatMap(({ component, resource, replicas }) => {
-    const set = resources.find(({ id }) => id === resource)
-    const { spec } = (set?.body ?? {}) as IStatefulSet
-    const claims = spec?.volumeClaimTemplates ?? []
-    const claim = claims.length === 1 ? claims[0] : claims.find(({ metadata }) => metadata?.name === 'data')
-    if (set === undefined || claim?.spec === undefined) return []
-    const labels = spec?.selector.matchLabels ?? {}
+  return resources.flatMap((set) => {
+    if (!set.id.startsWith('apps/v1/StatefulSet/')) return []
     const setName = parseResourceId(set.id).name
-    return {
-      component,
-      set,
-      setName,
-      replicas,
-      volume: claim.metadata?.name ?? '',
-      claim: { spec: claim.spec, labels },
-    }
+    const { spec } = set.body as IStatefulSet
+    const claims = spec?.volumeClaimTemplates ?? []
+    const variables = backupJobOf(resources, setName)?.template.spec?.containers[0]?.env
+    const adopted = variables?.find(({ name }) => name === 'BACKUP_VOLUME')?.value
+    const volume = adopted ?? (claims.length === 1 ? claims[0]?.metadata?.name : 'data') ?? ''
+    const claim = claims.find(({ metadata }) => metadata?.name === volume)
+    const workload = workloads.find(({ resource }) => resource === set.id)
+    const component = adopted === undefined ? workload?.component : setName
+    if (component === undefined || claim?.spec === undefined) return []
+    const labels = spec?.selector.matchLabels ?? {}
+    const replicas = workload?.replicas ?? spec?.replicas ?? 1
+    return { component, set, setName, replicas, volume, claim: { spec: claim.spec, labels } }
   })
+}
+
+/** Adopted files may have a CronJob of this name, which is not Windlass's. */
+function backupJobOf(resources: readonly Resource[], setName: string) {
+  const job = resources.find(({ id, isGuest }) => id === `batch/v1/CronJob/${setName}-backup` && !isGuest)
+  const template = (job?.body as ICronJob | undefined)?.spec?.jobTemplate.spec?.template
+  return job && template && { component: job.component, template }
 }
 
 export function dataSetOf({ rendered, component }: VolumeRequest): DataSet {
@@ -63,9 +69,8 @@ export function backedUpOf(rendered: Rendered): readonly BackedUp[] {
   const { resources } = rendered
   const bodyOf = (id: string) => resources.find((resource) => resource.id === id)?.body
   return dataSetsOf(rendered).flatMap((dataSet) => {
-    const { component, setName } = dataSet
-    const job = bodyOf(`batch/v1/CronJob/${setName}-backup`) as ICronJob | undefined
-    const backup = job?.spec?.jobTemplate.spec?.template
+    const { setName } = dataSet
+    const { component = '', template: backup } = backupJobOf(resources, setName) ?? {}
     const method = backup && methodOf(backup)
     if (backup === undefined || method === undefined) return []
     const copies = (bodyOf(`v1/PodTemplate/${setName}-backup-copy`) as IPodTemplate | undefined)?.template

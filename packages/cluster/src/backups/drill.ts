@@ -2,6 +2,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import type { Target } from '@windlass/target/target'
 import type { DrillRequest, VolumeRequest } from '@windlass/target/volumes'
 import type { IStatefulSet } from 'kubernetes-models/apps/v1'
+import type { IPodSpec } from 'kubernetes-models/v1'
 import { createObject, patchObject, readObject, requestDeletion } from '../api/live/collection.ts'
 import { untilGone, untilObject } from '../api/live/informer.ts'
 import type { Place } from '../api/ownership.ts'
@@ -33,6 +34,7 @@ export async function startDrill(
   const { volume, allowedMs, judge, report, signal } = request
   const options = { ...request, place, backedUp }
   const there = drillPlace(place)
+  refuseOpenPod(backedUp)
   await createNamespace(options, there)
   await bindVolumes(there, [{ claim: claimOf(backedUp, 0), volume, labels: backedUp.claim.labels }], signal, 'Delete')
   report(`starting it in ${there.namespace}`)
@@ -70,8 +72,23 @@ export async function endDrill(place: Place, signal: AbortSignal): Promise<void>
   await untilGone({ connection, path, name: namespace, uid: found.metadata.uid, signal })
 }
 
-async function createNamespace({ place, signal }: DrillOptions, { connection, namespace: name }: Place): Promise<void> {
-  const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' }
+/** No network policy closes the network of a machine, and the namespace of a drill has no other claims. */
+function refuseOpenPod({ set, setName }: BackedUp): void {
+  const { hostNetwork, containers = [], volumes = [] } = (set.body as IStatefulSet).spec?.template.spec ?? {}
+  const usesHost = hostNetwork || containers.some(({ ports }) => ports?.some(({ hostPort }) => hostPort))
+  const shared = volumes.find(({ hostPath, persistentVolumeClaim }) => hostPath ?? persistentVolumeClaim)
+  if (!usesHost && shared === undefined) return
+  const what = shared ? `the shared volume ${shared.name}` : 'the network of its machine'
+  throw new CodedError('CLUSTER_BACKUP_POD_FAILED', `${setName} cannot run closed off, because it uses ${what}`, {
+    hint: 'Restore it with --beside, and look at the data.',
+  })
+}
+
+async function createNamespace(
+  { place, backedUp, signal }: DrillOptions,
+  { connection, namespace: name }: Place,
+): Promise<void> {
+  const labels = { 'pod-security.kubernetes.io/enforce': backedUp.set.isGuest ? 'baseline' : 'restricted' }
   const metadata = { name, labels, annotations: { [drillAnnotation]: place.namespace } }
   await createObject(connection, '/api/v1/namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata }, { signal })
   const policy = {
@@ -92,7 +109,7 @@ async function start({ place, backedUp, check, isIdle, signal }: DrillOptions, t
   const pod = template?.spec ?? { containers: [] }
   const needed = [
     ['serviceaccounts', [pod.serviceAccountName]],
-    ['configmaps', (pod.volumes ?? []).map(({ configMap }) => configMap?.name)],
+    ['configmaps', configMapsOf(pod)],
     ['secrets', secretsOfPods([{ spec: pod }])],
   ] as const
   for (const [kind, names] of needed)
@@ -124,6 +141,15 @@ async function start({ place, backedUp, check, isIdle, signal }: DrillOptions, t
     },
   }
   await createObject(connection, `/apis/apps/v1/namespaces/${there.namespace}/statefulsets`, set, { signal })
+}
+
+function configMapsOf({ volumes = [], containers, initContainers = [] }: IPodSpec): readonly (string | undefined)[] {
+  const mounted = volumes.flatMap((volume) => [volume, ...(volume.projected?.sources ?? [])])
+  const read = [...containers, ...initContainers].flatMap(({ env = [], envFrom = [] }) => [
+    ...env.map(({ valueFrom }) => valueFrom?.configMapKeyRef?.name),
+    ...envFrom.map(({ configMapRef }) => configMapRef?.name),
+  ])
+  return [...mounted.map(({ configMap }) => configMap?.name), ...read]
 }
 
 /** The kubelet turns `$$` into `$`, which breaks SQL and shell scripts. `$(NAME)` and `$$(NAME)` keep their meaning. */

@@ -1,3 +1,4 @@
+import { CodedError } from '@windlass/errors/coded-error'
 import type { Target } from '@windlass/target/target'
 import type { ExchangeRequest } from '@windlass/target/volumes'
 import { readObject } from '../api/live/collection.ts'
@@ -14,9 +15,24 @@ import { type DataSet, isClaimOf, replicaOf } from './backed-up.ts'
 import { bindVolumes, claimOfVolume, keepVolume, nodesOfClaim, volumeOfClaim } from './bind-volumes.ts'
 import { deleteTool, runTool } from './tool-pod.ts'
 
-/** Proves that the pod which carries a vote to a restored volume can run. For a resync, such a pod has filled the volume. */
+function readSet({ connection, namespace }: Place, name: string, signal: AbortSignal) {
+  const path = `/apis/apps/v1/namespaces/${namespace}/statefulsets/${name}`
+  return readObject<LiveStatefulSet>({ connection, path, signal })
+}
+
+/** Throws if the StatefulSet would return with fewer replicas, or if no pod can carry a vote to a restored volume. */
 export async function checkExchange(place: Place, like: DataSet, request: ExchangeRequest): Promise<void> {
   const { bindings, carried, signal } = request
+  const live = like.set.isGuest ? (await readSet(place, like.setName, signal))?.spec?.replicas : undefined
+  if (live !== undefined && live > like.replicas)
+    throw new CodedError(
+      'CLUSTER_DATA_FAILED',
+      `${like.setName} has ${live} replicas, and would return with the ${like.replicas} of its files.`,
+      {
+        hint: 'Give up with --undo, and deploy it with its number of `replicas` first.',
+      },
+    )
+  // In a resync, such a pod has filled the volume.
   if (carried?.onto !== 'backup') return
   for (const { claim, volume } of bindings.filter((binding) => isClaimOf(like, binding.claim))) {
     const claims = { staged: (await claimOfVolume(place, volume, signal)) ?? '' }
@@ -88,9 +104,8 @@ async function stopReplicas(
   { setName: name }: DataSet,
   { restarted, report, signal }: ExchangeRequest,
 ): Promise<boolean> {
-  const { connection, namespace } = place
-  const path = `/apis/apps/v1/namespaces/${namespace}/statefulsets/${name}`
-  const live = await readObject<LiveStatefulSet>({ connection, path, signal })
+  const { connection } = place
+  const live = await readSet(place, name, signal)
   if (live !== undefined && stoppedCount(live) !== undefined) return false
   report(`stopping ${restarted.join(', ')}`)
   const kinds = new ServedKinds(connection)

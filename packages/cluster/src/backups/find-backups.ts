@@ -53,8 +53,8 @@ function read(
 
 async function listSnapshots(place: Place, backedUp: BackedUp, { formerName, signal }: Listing) {
   const { connection, namespace, stack } = place
-  const component = formerName ?? backedUp.setName.slice(`${stack}-`.length)
-  const labelSelector = `app.kubernetes.io/name=${component}-backup,app.kubernetes.io/instance=${stack}`
+  const name = formerName ? `${formerName}-backup` : backedUp.backup.metadata?.labels?.['app.kubernetes.io/name']
+  const labelSelector = `app.kubernetes.io/name=${name},app.kubernetes.io/instance=${stack}`
   const path = `/apis/snapshot.storage.k8s.io/v1/namespaces/${namespace}/volumesnapshots`
   const { objects } = await listCollection({
     connection,

@@ -4,8 +4,9 @@ import type { ProcessSet } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
 import type { VolumeRequest } from '@windlass/target/volumes'
 import { type Home, setNameOf } from '../files/home.ts'
+import { readDesiredSet } from '../state/desired-set.ts'
 import type { HiddenValues } from '../state/hidden-values.ts'
-import { beginPause } from '../state/pauses.ts'
+import { beginPause, endPause } from '../state/pauses.ts'
 import { processSetOf } from '../state/render-desired.ts'
 import type { SetStatus } from '../state/set-status.ts'
 import { wantReplaced } from '../state/want.ts'
@@ -74,4 +75,17 @@ export async function pauseReplica(
   const isPaused = ({ replicas }: SetStatus) =>
     replicas.some((one) => one.name === name && one.readiness.reason === 'Paused')
   await context.until(id, (status) => status.generation >= generation && isPaused(status), signal)
+}
+
+/** Ends the pause of replicas, and waits until the supervisor has turned to them. */
+export async function resumeReplicas(
+  context: BackupContext,
+  { id, names }: { readonly id: string; readonly names: readonly string[] },
+  signal: AbortSignal,
+): Promise<void> {
+  for (const name of names) endPause(context.home, name)
+  const isPaused = ({ replicas }: SetStatus) =>
+    replicas.some(({ name, readiness }) => names.includes(name) && readiness.reason === 'Paused')
+  if (names.length > 0 && readDesiredSet(context.home, id) && !signal.aborted)
+    await context.until(id, (status) => !isPaused(status), signal)
 }

@@ -11,7 +11,7 @@ import { readDesiredSet } from '../state/desired-set.ts'
 import { endPause } from '../state/pauses.ts'
 import { recordStop } from '../state/stops.ts'
 import { claimVolumes } from '../state/volumes.ts'
-import { type BackupContext, pauseReplica, setOf } from './backup-context.ts'
+import { type BackupContext, pauseReplica, resumeReplicas, setOf } from './backup-context.ts'
 import { dataMountsOf, refuseOtherUsers } from './compose-mounts.ts'
 import { dataPlaceOf, presentPlaceOf } from './data-place.ts'
 import { dataTool } from './data-tool.ts'
@@ -80,7 +80,7 @@ export async function exchangeData(context: BackupContext, request: ExchangeRequ
   // The directories that the replicas give up make room for the others.
   for (const one of moves.toSorted((a, b) => Number(a.isTaken) - Number(b.isTaken))) move(one)
   for (const { launch } of replicas) if (launch.container) recordContainer(launch.dataDirectory, launch.container)
-  for (const name of restarted) endPause(home, name)
+  await resumeReplicas(context, { id, names: restarted }, signal)
   return held
 }
 

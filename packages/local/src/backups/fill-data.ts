@@ -4,8 +4,7 @@ import { deleteOwn } from '@windlass/contract/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { DataSource, FilledVolume, FoundBackup, SourceRequest, VolumeRequest } from '@windlass/target/volumes'
 import { containerRecordNames } from '../state/container-records.ts'
-import { endPause } from '../state/pauses.ts'
-import { type BackupContext, backedUpSet, pauseReplica, setOf } from './backup-context.ts'
+import { type BackupContext, backedUpSet, pauseReplica, resumeReplicas, setOf } from './backup-context.ts'
 import { type DataMount, dataMountsOf, refuseOtherUsers } from './compose-mounts.ts'
 import { bytesOfCopy, directoriesOfCopy } from './copies.ts'
 import { type DataPlace, dataPlaceOf, presentPlaceOf } from './data-place.ts'
@@ -90,7 +89,7 @@ async function copySibling(
     const prefix = from.prefix.length > 0 ? from.prefix : to.prefix
     await dataTool({ kind: 'copy', from: from.directory, to: to.directory, files }, { ...request, prefix })
   } finally {
-    endPause(home, name)
+    await resumeReplicas(context, { id: resource.id, names: [name] }, signal)
   }
 }
 

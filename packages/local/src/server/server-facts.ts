@@ -1,6 +1,8 @@
 import { spawnSync } from 'node:child_process'
 import { existsSync, statfsSync, statSync } from 'node:fs'
+import { join } from 'node:path'
 import { upFrom } from '../code/file-facts.ts'
+import { mountedAnonymous, readVolumeRecord } from '../compose/compose-volumes.ts'
 import type { Home } from '../files/home.ts'
 import { hasSystemd, startsAtBoot } from './systemd-unit.ts'
 
@@ -14,6 +16,8 @@ export interface ServerFacts {
   versionOf(program: 'restic' | 'caddy'): readonly number[] | undefined
   /** Whether a path, which need not exist, is on the disk with the data. */
   isOnSameDisk(path: string): boolean
+  /** The paths at which a container of a compose project has a volume without a name, such as one that its image asks for. */
+  anonymousMounts(replica: string): readonly string[]
 }
 
 export function serverFacts(home: Home, inherited: Readonly<Record<string, string>>): ServerFacts {
@@ -26,6 +30,13 @@ export function serverFacts(home: Home, inherited: Readonly<Record<string, strin
     versionOf(program) {
       const { status, stdout } = spawnSync(program, ['version'], { env: inherited, encoding: 'utf8' })
       return status === 0 ? (/(\d+)\.(\d+)/.exec(stdout)?.slice(1).map(Number) ?? []) : undefined
+    },
+    anonymousMounts(replica) {
+      const directory = join(home.data, replica)
+      const mounted = mountedAnonymous(directory)
+      return Object.entries(readVolumeRecord(directory).anonymous).flatMap(([path, name]) =>
+        mounted.includes(name) ? path : [],
+      )
     },
     isOnSameDisk: (path) => statSync(existing(path)).dev === statSync(existing(home.data)).dev,
   }

@@ -1,14 +1,19 @@
 import type { IExternalSecret } from '@kubernetes-models/external-secrets/external-secrets.io/v1'
 import { keepsData } from '@windlass/contract/keeps-data'
+import type { Backup } from '@windlass/stack/backup'
+import { backupsIn } from '@windlass/stack/backups'
 import type { Component } from '@windlass/stack/component'
 import { rulesOf } from '@windlass/stack/namespace-rules'
 import { secretsOf } from '@windlass/stack/references'
 import { nodeKeyNames } from '@windlass/stack/replicas'
 import type { Stack } from '@windlass/stack/stack'
+import { claimsInWords } from '@windlass/target/claim'
 import type { GoLiveCheck, GoLiveFact } from '@windlass/target/go-live-check'
+import { objectClaims } from '@windlass/target/object-claims'
 import type { Resource } from '@windlass/target/resource'
 import type { IRole } from 'kubernetes-models/rbac.authorization.k8s.io/v1'
 import { objectNameOf } from '../object/context.ts'
+import { resourceId } from '../object/object.ts'
 import { portsOf } from '../object/ports.ts'
 import { serviceOf } from '../object/service-names.ts'
 import { withWatcher } from '../object/with-watcher.ts'
@@ -35,7 +40,7 @@ export function goLiveChecks(stack: Stack): readonly GoLiveCheck[] {
     ...named.flatMap(([name, component]) => [
       ...answering(stack, name, component),
       ...watched(stack, name, component),
-      ...backedUp(stack, name, component),
+      ...backedUp({ tier: stack.tier, resources }, name, component),
       ...wayIn(name, component),
       ...secrets(resources, name, component),
       ...(component.kind === 'watcher'
@@ -83,10 +88,32 @@ function watched(stack: Stack, name: string, component: Component): readonly GoL
   return [check(name, `the metrics of ${name} are scraped`, { kind: 'metrics-read', service, ...endpoint })]
 }
 
-function backedUp({ tier }: Stack, name: string, component: Component): readonly GoLiveCheck[] {
-  const backup = 'backup' in component ? component.backup : undefined
-  const waived = check(name, `the data of ${name} may be lost`, { kind: 'backup-waived' })
-  if (backup === undefined) return tier !== 'test' && keepsData(component) ? [waived] : []
+function backedUp(
+  { tier, resources }: Pick<Stack, 'tier'> & { readonly resources: readonly Resource[] },
+  name: string,
+  component: Component,
+): readonly GoLiveCheck[] {
+  const backups = backupsIn(component)
+  const checks = backups.flatMap(({ part = name, backup }) => backupChecks(part, backup))
+  if (tier === 'test') return checks
+  const waived = (subject: string, what: string) => check(subject, `${what} may be lost`, { kind: 'backup-waived' })
+  if (component.kind !== 'manifests' && component.kind !== 'chart')
+    return backups.length === 0 && keepsData(component) ? [waived(name, `the data of ${name}`)] : checks
+  const unsaved = (component.objects ?? []).flatMap((object) => {
+    const { name: workload } = object.metadata
+    const resource = resources.find(({ id }) => id === resourceId(object))
+    const saved = backups.find(({ part }) => part === workload && object.kind === 'StatefulSet')?.backup
+    const isSaved = (claim: string) =>
+      saved && claim.replace(/-\d+(\/.*)?$/, '').endsWith(`${saved.volume ?? ''}-${workload}`)
+    const claims = (resource ? objectClaims(resource, true) : [])
+      .flatMap(({ data }) => data)
+      .filter((claim) => !isSaved(claim.name))
+    return claims.length > 0 ? waived(workload, `the data of ${workload} in ${claimsInWords(claims)}`) : []
+  })
+  return [...checks, ...unsaved]
+}
+
+function backupChecks(name: string, backup: Backup): readonly GoLiveCheck[] {
   const { recoveryPointHours: maxAgeHours, recoveryTimeMinutes: maxMinutes } = backup
   return [
     check(name, `the last backup of ${name} is at most ${maxAgeHours} hours old`, {

@@ -21,6 +21,7 @@ import { withDuties, withValidators } from '../object/with-validators.ts'
 import { withWatcher } from '../object/with-watcher.ts'
 import { withJobs } from '../with-jobs.ts'
 import { adjustObjects } from './adjust-objects.ts'
+import { adoptedBackups } from './adopted-backups.ts'
 import { withAdoptedChains } from './adopted-chains.ts'
 import { brokerObjects } from './components/broker/broker.ts'
 import { cacheObjects } from './components/cache/cache.ts'
@@ -147,6 +148,15 @@ function renderedComponents(described: Stack): readonly RenderedComponent[] {
         },
       }
     })
+    .flatMap((owner): RenderedComponent[] => [
+      owner,
+      ...adoptedBackups(stack, owner).map(({ name, objects }) => ({
+        name,
+        phase: owner.phase,
+        needs: [],
+        objects: [...policiesOf(name), ...objects],
+      })),
+    ])
   const objects = components.flatMap((component) => component.objects)
   const shared: RenderedComponent = {
     name: namespaceComponent,

@@ -1,5 +1,6 @@
 import { healthPaths } from '@windlass/contract/health'
 import { loginSource, type ReceiverConfig, type WatcherConfig } from '@windlass/contract/watcher-config'
+import { backupsOf } from '@windlass/stack/backups'
 import type { Component, ComponentOf } from '@windlass/stack/component'
 import { bytes } from '@windlass/stack/quantity'
 import { secretsOf } from '@windlass/stack/references'
@@ -65,15 +66,11 @@ function serviceOf(stack: Stack, watcher: Watcher): ComponentOf<'service'> {
       source,
       secretFile: fileOf(`login-${index}`, secret),
     })),
-    backups: components.flatMap(([component, one]) =>
-      'backup' in one && one.backup
-        ? {
-            component,
-            recoveryPointHours: one.backup.recoveryPointHours,
-            schedule: target === 'local' ? one.backup.schedule : undefined,
-          }
-        : [],
-    ),
+    backups: [...backupsOf({ components: Object.fromEntries(components) })].map(([component, backup]) => ({
+      component,
+      recoveryPointHours: backup.recoveryPointHours,
+      schedule: target === 'local' ? backup.schedule : undefined,
+    })),
     certificates: components.flatMap(([component, one]) =>
       one.kind === 'ingress' && one.tls
         ? { component, host: one.host, port: (target === 'local' && one.listen?.https) || 443 }

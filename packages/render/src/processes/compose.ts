@@ -38,6 +38,7 @@ export function composeParts(component: string, compose: Compose, calls: readonl
   const names = [...new Set(containers.map(({ service }) => service))]
   refuseUnknownSigners(component, compose, names)
   const groups = groupsOf(component, compose.chains, names)
+  refuseUnknownBackups(component, compose, groups)
   return groups.map(({ name, services, chain }) => {
     const own = services.flatMap((service) => containers.filter((container) => container.service === service))
     const needed = new Set(own.flatMap(({ needs }) => needs))
@@ -57,6 +58,16 @@ export function composeParts(component: string, compose: Compose, calls: readonl
       workload: { ...workload, turnoverMs: Math.max(...own.map(turnoverMsOf)) },
     }
   })
+}
+
+function refuseUnknownBackups(component: string, { backups = {} }: Compose, groups: readonly Group[]): void {
+  const unknown = Object.keys(backups).find((key) => !groups.some(({ name }) => name === nameFrom(key)))
+  if (unknown === undefined) return
+  const chain = groups.find(({ services }) => services.includes(unknown))
+  const reason = chain
+    ? `the nodes of a chain are backed up together: name \`${chain.name}\``
+    : `its services and chains are ${groups.map(({ name }) => name).join(', ')}`
+  throw unrenderable(component, `\`backups\` names \`${unknown}\`, but ${reason}`)
 }
 
 /** Entries without `services` that are alike are one chain: as chains of their own, all its nodes would stop at once. */

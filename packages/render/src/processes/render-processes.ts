@@ -1,3 +1,4 @@
+import { backupsIn } from '@windlass/stack/backups'
 import type { Component } from '@windlass/stack/component'
 import { originalNameOf } from '@windlass/stack/former-name'
 import { isBuiltinProgram } from '@windlass/stack/program'
@@ -19,7 +20,7 @@ import { withPublishedPorts } from './container-settings.ts'
 import { detectorProcesses, detectorWorkload } from './detector.ts'
 import { ethereumProcesses } from './ethereum.ts'
 import { callablePorts, calledBy, programProcesses, programWorkload } from './program.ts'
-import { watchedWorkOf } from './watched-work.ts'
+import { localBackupOf, watchedWorkOf } from './watched-work.ts'
 
 /**
  * Renders a stack to processes of one host: one resource and one workload for each component, by phase and then by
@@ -54,8 +55,13 @@ export function renderProcesses(options: { readonly stack: Stack }): Rendered {
 
 /** A compose project has a part for each service; any other component is one part. */
 function partsOf(name: string, component: Component, stack: Stack, described: Stack): readonly ComposePart[] {
-  if (component.kind === 'compose')
-    return composeParts(name, component, callablePorts(calledBy(component.needs, withPublishedPorts(stack.components))))
+  if (component.kind === 'compose') {
+    const calls = callablePorts(calledBy(component.needs, withPublishedPorts(stack.components)))
+    return composeParts(name, component, calls).map((part) => {
+      const { backup } = backupsIn(component).find((one) => one.part === part.name) ?? {}
+      return backup ? { ...part, body: { ...part.body, backup: localBackupOf(described, name, backup) } } : part
+    })
+  }
   if (component.kind === 'ingress') {
     const caddy = caddyProcesses(name, withPublishedPorts(stack.components))
     const workload = { replicas: 1, rolling: { kind: 'together' }, gates: [{ kind: 'replicas-ready' }] } as const

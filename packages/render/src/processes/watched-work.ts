@@ -1,4 +1,4 @@
-import type { Component } from '@windlass/stack/component'
+import { backupsIn, type DescribedBackup } from '@windlass/stack/backups'
 import type { SecretSource } from '@windlass/stack/secret'
 import type { Stack } from '@windlass/stack/stack'
 import type { LocalBackup } from '@windlass/target/local-backup'
@@ -12,12 +12,17 @@ export function watchedWorkOf(stack: Stack, name: string): Pick<ProcessSet, 'sch
   if (component === undefined || !Object.values(stack.components).some(({ kind }) => kind === 'watcher')) return {}
   return {
     schedule: component.kind === 'job' ? component.schedule : undefined,
-    backup: backupOf(stack, name, component),
+    backup: localBackupOf(stack, name, backupsIn(component)[0]?.backup),
   }
 }
 
-function backupOf(stack: Stack, name: string, component: Component): LocalBackup | undefined {
-  const backup = 'backup' in component ? component.backup : undefined
+/** How a backup of the component `name` is taken on one machine. */
+export function localBackupOf(
+  stack: Stack,
+  name: string,
+  backup: DescribedBackup['backup'] | undefined,
+): LocalBackup | undefined {
+  const component = stack.components[name]
   if (backup === undefined || backup.method === 'archive' || backup.copies === undefined) return undefined
   const { before, after, stop, copies } = backup
   const { to, password, secrets, hostKey, keep, appendOnly } = copies
@@ -30,7 +35,7 @@ function backupOf(stack: Stack, name: string, component: Component): LocalBackup
     key === 'ssh-key' ? key : environmentName(key),
     local(source),
   ])
-  const isOwnNode = component.kind === 'chain' && component.client === 'windlass'
+  const isOwnNode = component?.kind === 'chain' && component.client === 'windlass'
   const method = stop ? 'stop' : before ? 'commands' : isOwnNode ? 'node' : 'stop'
   return {
     to,
@@ -40,6 +45,7 @@ function backupOf(stack: Stack, name: string, component: Component): LocalBackup
     hostKey,
     keep: appendOnly ? undefined : keep,
     method,
+    paths: backup.paths,
     before: method === 'commands' ? before : undefined,
     after: method === 'commands' ? after : undefined,
   }

@@ -124,8 +124,9 @@ copy_snapshot() {
 # A volume that is in use can only be mounted on the node of its replica.
 copy_volume() {
   beside=$(printf '{"labelSelector":{"matchLabels":{"statefulset.kubernetes.io/pod-name":"%s"}},"topologyKey":"kubernetes.io/hostname"}' "$1")
-  copy "data-$1" "$(date -u '+%F %T')" \
-    "$(printf '"volumes":[{"name":"data","persistentVolumeClaim":{"claimName":"data-%s"}}],"affinity":{"podAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":[%s]}}' "$1" "$beside")"
+  claim=${BACKUP_VOLUME:-data}-$1
+  copy "$claim" "$(date -u '+%F %T')" \
+    "$(printf '"volumes":[{"name":"data","persistentVolumeClaim":{"claimName":"%s"}}],"affinity":{"podAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":[%s]}}' "$claim" "$beside")"
 }
 
 trap release EXIT

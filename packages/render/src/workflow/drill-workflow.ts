@@ -1,4 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import { backupsOf } from '@windlass/stack/backups'
 import type { Stack } from '@windlass/stack/stack'
 
 const crons = { drill: '17 4 1 * *', standby: '17 5 * * *' }
@@ -12,8 +13,7 @@ export function drillWorkflow(
   file: string,
   steps: readonly { name: string; env?: object }[],
 ) {
-  const isBackedUp = ({ components }: Stack) =>
-    Object.values(components).some((one) => 'backup' in one && one.backup && one.backup.method !== 'archive')
+  const isBackedUp = (stack: Stack) => [...backupsOf(stack).values()].some(({ method }) => method !== 'archive')
   const wanted = { drill: stacks.filter(isBackedUp), standby: stacks.filter(({ failover }) => failover) }
   const commands = (['drill', 'standby'] as const).filter((command) => wanted[command].length > 0)
   if (commands.length === 0)

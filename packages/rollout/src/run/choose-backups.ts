@@ -22,7 +22,9 @@ export function chooseBackedUp(
   const whole = all.filter(({ component }) => name === undefined || component === name)
   if (whole.length > 0) return whole
   for (const backedUp of all) {
-    const replicas = backedUp.replicas.filter(({ ordinal }) => `${backedUp.component}-${ordinal}` === name)
+    const replicas = backedUp.replicas.filter(
+      (one) => `${backedUp.component}-${one.ordinal}` === name || one.name === name,
+    )
     if (replicas.length > 0) return [{ ...backedUp, replicas }]
   }
   const owner = all.find(({ component }) => component === /^(.+)-\d+$/.exec(name ?? '')?.[1])
@@ -35,7 +37,7 @@ export function chooseBackedUp(
   const known = all.map(({ component }) => component).join(', ')
   const remedy =
     known === ''
-      ? 'Add `backup` to a component with a volume, and deploy it. In a standby, name the active cluster with --env.'
+      ? 'Add `backup` to a component with a volume, or `backups` to a compose project, manifests or a chart, and deploy it. In a standby, name the active cluster with --env.'
       : `Choose one of ${known}.`
   throw new CodedError('CLUSTER_NO_BACKUP', `${name ?? 'The release'} has no backups that Windlass can read.`, {
     hint: `${remedy} Archives of other programs are restored with these programs.`,

@@ -110,10 +110,9 @@ class PlanRun {
     this.#phases = new PhaseTracker(options)
     // A rollback may have to undo a change of keys or blocks.
     const isDeploy = options.stage === 'release' && options.plan.intent?.kind !== 'rollback'
-    const isRestart = options.plan.operations.every(
-      ({ kind }) => kind === 'restart-replica' || kind === 'exchange-volumes' || kind === 'gate',
-    )
-    if (isDeploy || isRestart) this.#earlierNodes = new Map()
+    const isRestart = options.plan.operations.every(({ kind }) => kind === 'restart-replica' || kind === 'gate')
+    const isExchange = options.plan.operations.some(({ kind }) => kind === 'exchange-volumes')
+    if (isDeploy || isRestart || isExchange) this.#earlierNodes = new Map()
   }
 
   async run(): Promise<RunResult> {

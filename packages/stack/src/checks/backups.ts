@@ -1,3 +1,4 @@
+import { backupsIn, type DescribedBackup } from '../backups.ts'
 import { hasPassword } from '../copies-address.ts'
 import type { Draft } from '../draft.ts'
 import type { StackFinding } from '../finding.ts'
@@ -6,13 +7,14 @@ import { parseSchedule } from '../schedule.ts'
 import { eachComponent, type Findings } from './system.ts'
 
 /** Reports backups of nothing, and schedules with longer gaps than the recovery point objective allows. */
-export const checkBackups = eachComponent(({ draft }) => {
-  const backup = 'backup' in draft ? draft.backup : undefined
-  if (backup === undefined) return []
-  return [checkVolume(draft), checkCopies(backup), checkDestination(draft, backup), checkPause(backup)]
-})
-
-type DraftBackup = NonNullable<Extract<Draft, { readonly kind: 'database' }>['backup']>
+export const checkBackups = eachComponent(({ draft }) =>
+  backupsIn(draft).map((one) => [
+    one.part ? [] : checkVolume(draft),
+    checkCopies(one),
+    checkDestination(draft, one),
+    checkPause(one),
+  ]),
+)
 
 function checkVolume(draft: Draft): Findings {
   const isForeign = draft.kind === 'broker' && draft.form !== 'brokers'
@@ -23,7 +25,7 @@ function checkVolume(draft: Draft): Findings {
 }
 
 /** Paths of secrets are only made absolute where a component has its own. */
-function checkCopies(backup: DraftBackup): Findings {
+function checkCopies({ backup, path: place }: DescribedBackup): Findings {
   const copies = 'copies' in backup ? backup.copies : undefined
   if (copies === undefined) return []
   const secrets = [
@@ -32,18 +34,18 @@ function checkCopies(backup: DraftBackup): Findings {
   ]
   return secrets.map(({ path, source }): Findings => {
     if (source?.from !== 'file') return []
-    const at = ['backup', 'copies', ...path, 'from']
+    const at = [...place, 'copies', ...path, 'from']
     const allowed = ['env', 'existing', 'external']
     return { path: at, message: 'is not supported for copies', hint: 'Read the value from a variable.', allowed }
   })
 }
 
 /** Warnings only: a release that runs with such copies can still be deployed and restored. */
-function checkDestination(draft: Draft, backup: DraftBackup): Findings {
+function checkDestination(draft: Draft, { backup, path }: DescribedBackup): Findings {
   const copies = 'copies' in backup ? backup.copies : undefined
   if (copies?.to === undefined) return []
   const warning = (message: string, hint: string): StackFinding => ({
-    path: ['backup', 'copies', 'to'],
+    path: [...path, 'copies', 'to'],
     at: 'key',
     severity: 'warning',
     message,
@@ -70,12 +72,12 @@ function checkDestination(draft: Draft, backup: DraftBackup): Findings {
   ]
 }
 
-function checkPause({ schedule: text, recoveryPointHours }: DraftBackup): Findings {
+function checkPause({ backup: { schedule: text, recoveryPointHours }, path }: DescribedBackup): Findings {
   const schedule = parseSchedule(text)
   if (schedule === undefined || schedule.longestPauseHours <= recoveryPointHours) return []
   const pause = Number(schedule.longestPauseHours.toFixed(1))
   return {
-    path: ['backup', 'schedule'],
+    path: [...path, 'schedule'],
     message: `leaves up to ${pause} hours between two backups, but recoveryPointHours allows a loss of only ${recoveryPointHours}`,
     hint: 'Back up more often, or raise recoveryPointHours.',
   }
@@ -83,8 +85,9 @@ function checkPause({ schedule: text, recoveryPointHours }: DraftBackup): Findin
 
 /** Reports invalid cron expressions, and scheduled jobs that are also to run before or after other components. */
 export const checkSchedules = eachComponent(({ draft }) => {
-  if ('backup' in draft) return checkSchedule(['backup', 'schedule'], draft.backup?.schedule)
-  if (draft.kind !== 'job' || draft.schedule === undefined) return []
+  if (draft.kind !== 'job')
+    return backupsIn(draft).map(({ path, backup }) => checkSchedule([...path, 'schedule'], backup.schedule))
+  if (draft.schedule === undefined) return []
   if (!draft.before?.length && !draft.after?.length) return checkSchedule(['schedule'], draft.schedule)
   const message = 'a job that runs before or after other components cannot have a schedule'
   return { path: ['schedule'], message, hint: 'Split it into two jobs.' }

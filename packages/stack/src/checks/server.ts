@@ -1,5 +1,6 @@
 import { leastQuorum } from '@windlass/contract/chain-requests'
 import { maySign, signingOf } from '@windlass/contract/signing'
+import { backupsIn, copiesIn, type DescribedBackup } from '../backups.ts'
 import type { Backup } from '../components/backup.ts'
 import { hasPassword } from '../copies-address.ts'
 import type { Draft } from '../draft.ts'
@@ -13,12 +14,18 @@ const refusal = (path: Path, message: string, hint: string): StackFinding => ({ 
 
 /** Backups on one machine are made by the watcher. Without one they have no effect, which is reported elsewhere. */
 export const checkLocalBackups = eachComponent(({ draft, system }) => {
-  const backup = 'backup' in draft ? draft.backup : undefined
-  if (backup === undefined || ![...system.drafts.values()].some(({ kind }) => kind === 'watcher')) return []
+  if ([...system.drafts.values()].some(({ kind }) => kind === 'watcher'))
+    return backupsIn(draft).map((one) => checkLocalBackup(draft, one))
+  return draft.kind === 'compose' && backupsIn(draft).length > 0
+    ? refusal(['backups'], 'needs a watcher, which takes the backups', 'Add a component of kind watcher.')
+    : []
+})
+
+function checkLocalBackup(draft: Draft, { backup, path }: DescribedBackup): Findings {
   if (backup.method === 'archive' || backup.copies === undefined)
-    return refusal(['backup'], 'needs `copies`: one machine has no snapshots', 'Set `method: copy` with `copies`.')
+    return refusal(path, 'needs `copies`: one machine has no snapshots', 'Set `method: copy` with `copies`.')
   const { to, password, secrets } = backup.copies
-  const at = ['backup', 'copies']
+  const at = [...path, 'copies']
   const ofCluster = [password, ...Object.values(secrets)].some(({ from }) => from === 'existing' || from === 'external')
   const dataPath = ('dataPath' in draft && draft.dataPath) || '/data'
   return [
@@ -28,28 +35,28 @@ export const checkLocalBackups = eachComponent(({ draft, system }) => {
     hasPassword(to) ? refusal([...at, 'to'], 'contains a password', 'Set restic-rest-password under `secrets`.') : [],
     ofCluster ? refusal(at, 'refers to a secret in a cluster', 'Read it from a variable or a file.') : [],
     'mounts' in draft && draft.mounts?.[dataPath]
-      ? refusal(
-          ['backup'],
-          `would not copy the directory at ${dataPath}`,
-          'Use the volume, or copy that directory yourself.',
-        )
+      ? refusal(path, `would not copy the directory at ${dataPath}`, 'Use the volume, or copy that directory yourself.')
       : [],
-    checkConsistency(draft, backup),
+    checkConsistency(draft, backup, path),
   ]
-})
+}
 
-function checkConsistency(draft: Draft, { before, stop }: Exclude<Backup, { method: 'archive' }>): Findings {
+function checkConsistency(
+  draft: Draft,
+  { before, stop }: Exclude<Backup, { method: 'archive' }>,
+  path: Path,
+): Findings {
   if (before !== undefined || stop) return []
   const hint =
     'Set `before` and `after`, which make it write its data and pause, or accept an interruption with `stop: true`.'
-  if (draft.kind !== 'chain') return refusal(['backup'], 'would copy files while they are written', hint)
+  if (draft.kind !== 'chain') return refusal(path, 'would copy files while they are written', hint)
   if (draft.client === 'windlass') return []
   const { replicas = 1, quorum = 'majority' } = draft
   if (replicas - 1 < Math.max(1, leastQuorum(quorum, replicas)))
-    return refusal(['backup'], 'would stop a node without which too few others serve', hint)
+    return refusal(path, 'would stop a node without which too few others serve', hint)
   // One node may have any share of the voting power.
   return quorum === 'two-thirds' && maySign(signingOf(draft))
-    ? refusal(['backup'], 'would stop a node that may be needed for blocks', hint)
+    ? refusal(path, 'would stop a node that may be needed for blocks', hint)
     : []
 }
 
@@ -105,7 +112,9 @@ function checkRoute(
 export const checkClusterForms = eachComponent(({ draft }) => {
   if (draft.kind === 'ingress' && draft.tls !== undefined && 'acme' in draft.tls)
     return refusal(['tls', 'acme'], 'is for one machine', 'Set {issuer: …} for cert-manager, or {secret: …}.')
-  const backup = 'backup' in draft ? draft.backup : undefined
-  if (backup === undefined || backup.method === 'archive' || !backup.copies?.to.startsWith('/')) return []
-  return refusal(['backup', 'copies', 'to'], 'is a directory of one machine', 'Name a server, or claim:NAME/PATH.')
+  return backupsIn(draft)
+    .filter(({ backup }) => copiesIn(backup)?.to.startsWith('/'))
+    .map(({ path }) =>
+      refusal([...path, 'copies', 'to'], 'is a directory of one machine', 'Name a server, or claim:NAME/PATH.'),
+    )
 })

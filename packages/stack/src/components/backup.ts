@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { objectNameSchema, secretNameSchema } from './name.ts'
+import { containerPathSchema, objectNameSchema, secretNameSchema } from './name.ts'
 import { secretSourceSchema } from './secret.ts'
 
 const fields = {
@@ -108,6 +108,40 @@ export const backupSchema = z
     }),
   ])
   .meta({ id: 'backup', description: 'Scheduled backups, with their recovery objectives' })
+
+const [bySnapshot, byCopy] = backupSchema.options
+
+/** `backups` of a compose project. */
+export const serviceBackupsSchema = z
+  .record(
+    z.string().min(1),
+    byCopy
+      .extend({
+        paths: z
+          .array(containerPathSchema)
+          .min(1)
+          .optional()
+          .describe(
+            'The mounts to copy, by their paths in the container; by default all volumes and directories that it writes to',
+          ),
+      })
+      .meta({ id: 'serviceBackup' }),
+  )
+  .optional()
+  .describe('By the name of a service, or of an entry under `chains`: its `backup`')
+
+const volume = z.string().min(1).optional().describe('Name of the volumeClaimTemplate, if the StatefulSet has several')
+
+/** `backups` of manifests and charts. */
+export const statefulSetBackupsSchema = z
+  .record(
+    z.string().min(1),
+    z
+      .discriminatedUnion('method', [bySnapshot.extend({ volume }), byCopy.extend({ volume })])
+      .meta({ id: 'statefulSetBackup' }),
+  )
+  .optional()
+  .describe('By the name of a StatefulSet: its `backup`')
 
 export type Backup = z.infer<typeof backupSchema>
 export type Copies = z.infer<typeof copiesSchema>

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { adoptedSignsSchema, statefulSetChainsSchema } from './adopted-chain.ts'
+import { statefulSetBackupsSchema } from './backup.ts'
 import { kubernetesObjectSchema } from './manifests.ts'
 import { dnsLabelSchema } from './name.ts'
 import { placementFields } from './placement.ts'
@@ -33,6 +34,7 @@ export const chartSchema = z
     talksTo: z.array(z.string()).default([]).describe('Components that its pods call'),
     signs: adoptedSignsSchema,
     chains: statefulSetChainsSchema,
+    backups: statefulSetBackupsSchema,
     isGuest: z.boolean().optional().describe('Set by Windlass: whether its objects are applied without added labels'),
     objects: z
       .array(kubernetesObjectSchema)

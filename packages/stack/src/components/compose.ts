@@ -2,6 +2,7 @@ import { composeContainerSchema } from '@windlass/contract/container-settings'
 import { tcpPortSchema } from '@windlass/contract/quantities'
 import { z } from 'zod'
 import { adoptedChainSchema, adoptedSignsSchema } from './adopted-chain.ts'
+import { serviceBackupsSchema } from './backup.ts'
 import { containerPathSchema } from './name.ts'
 import { placementFields } from './placement.ts'
 
@@ -34,6 +35,7 @@ export const composeSchema = z
     directory: z.string().min(1).default('.').describe('Where compose is called; that of the stack file by default'),
     signs: adoptedSignsSchema,
     chains: z.record(z.string().min(1), composeChainSchema).default({}).describe('Gates for services that are nodes'),
+    backups: serviceBackupsSchema,
     containers: z
       .array(composeContainerSchema)
       .optional()

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { adoptedSignsSchema, statefulSetChainsSchema } from './adopted-chain.ts'
+import { statefulSetBackupsSchema } from './backup.ts'
 import { placementFields } from './placement.ts'
 
 /** One Kubernetes object, with whatever fields its kind has. */
@@ -19,6 +20,7 @@ export const manifestsSchema = z
       .describe('A file, a folder or a kustomize tree, or a list of them; read at each deploy'),
     signs: adoptedSignsSchema,
     chains: statefulSetChainsSchema,
+    backups: statefulSetBackupsSchema,
     objects: z
       .array(kubernetesObjectSchema)
       .min(1, 'expected at least one object')

@@ -1,4 +1,5 @@
 import { resolve } from 'node:path'
+import { backupsIn, copiesIn } from '../backups.ts'
 import { checkSystem } from '../checks/check-system.ts'
 import type { System } from '../checks/system.ts'
 import {
@@ -13,7 +14,6 @@ import { customChainDefaults } from '../components/custom-chain.ts'
 import { ethereumDefaults } from '../components/ethereum.ts'
 import { type Draft, draftOf } from '../draft.ts'
 import type { StackTarget } from '../environment.ts'
-import { copiesOf } from '../failover.ts'
 import { alternatives, type StackFinding } from '../finding.ts'
 import { jobsUsedBy } from '../job-outputs.ts'
 import { isRecord, valueAt } from '../path.ts'
@@ -122,6 +122,9 @@ function settle(name: string, draft: Draft, { disabled, exists, target }: System
     needs: [...new Set(needs)].filter(isEnabled),
     ...callees,
   })
+  for (const copies of backupsIn(component).flatMap(({ backup }) => copiesIn(backup) ?? []))
+    for (const source of [copies.password, ...Object.values(copies.secrets)])
+      if (source.from === 'file') source.path = resolve(directory, source.path)
   if (component.kind === 'manifests' && component.path !== undefined)
     return { ...component, path: [component.path].flat().map((path) => resolve(directory, path)) }
   if (component.kind === 'chart') {
@@ -139,9 +142,6 @@ function settle(name: string, draft: Draft, { disabled, exists, target }: System
   if (component.kind === 'ingress' && component.tls !== undefined && 'acme' in component.tls)
     component.tls.acme.roots &&= resolve(directory, component.tls.acme.roots)
   if (!('image' in component)) return component
-  const copies = copiesOf(component)
-  for (const source of copies ? [copies.password, ...Object.values(copies.secrets)] : [])
-    if (source.from === 'file') source.path = resolve(directory, source.path)
   for (const mount of Object.values(('mounts' in component && component.mounts) || {}))
     mount.directory &&= resolve(directory, mount.directory)
   const image = isProgramFile(component.image) ? resolve(directory, component.image) : component.image
@@ -182,10 +182,13 @@ function withDefaults(kind: ComponentKind, written: Fields, target: StackTarget 
 
 /** A replacement of the default image counts as a choice. */
 function withBackupImage(written: Fields, images: Readonly<Record<string, string>>): Fields {
+  if (replacementOf(defaultBackupImage, images) !== defaultBackupImage) return written
+  const built = { image: imageOfBackups }
+  const { backups } = written
+  if (isRecord(backups))
+    return fillIn(written, { backups: Object.fromEntries(Object.keys(backups).map((key) => [key, built])) })
   const method = valueAt(written, ['backup', 'method'])
-  const isOpen =
-    (method === 'snapshot' || method === 'copy') && replacementOf(defaultBackupImage, images) === defaultBackupImage
-  return isOpen ? fillIn(written, { backup: { image: imageOfBackups } }) : written
+  return method === 'snapshot' || method === 'copy' ? fillIn(written, { backup: built }) : written
 }
 
 type Fields = Readonly<Record<string, unknown>>

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { backUp } from '@windlass/rollout/back-up'
 import { chooseBackedUp } from '@windlass/rollout/choose-backups'
-import { copiesOf } from '@windlass/stack/failover'
+import { backupsOf, copiesIn } from '@windlass/stack/backups'
 import type { FoundBackup } from '@windlass/target/volumes'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { errorLines } from '../error-report.ts'
@@ -91,8 +91,8 @@ export async function backupPassword(options: BackupFlags, context: CommandConte
   const { target, volumes, stack } = opened
   const signal = context.interruption.drain
   const lines: string[] = []
-  for (const [name, component] of Object.entries(stack.components)) {
-    const source = copiesOf(component)?.password
+  for (const [name, described] of backupsOf(stack)) {
+    const source = copiesIn(described)?.password
     if (source?.from !== 'existing' || (options.component ?? name) !== name) continue
     await applyMissing(opened, /^v1\/Namespace\//, signal)
     const password = randomBytes(24).toString('base64url')

@@ -2,6 +2,7 @@ import { chooseBackedUp } from '@windlass/rollout/choose-backups'
 import { planDrills, type WantedDrill } from '@windlass/rollout/plan-drill'
 import { withPreparation } from '@windlass/rollout/plan-restore'
 import { runAction } from '@windlass/rollout/run-action'
+import { backupsOf } from '@windlass/stack/backups'
 import type { Stack } from '@windlass/stack/stack'
 import { type Drill, isGoodDrill } from '@windlass/target/drill'
 import type { BackedUpComponent } from '@windlass/target/volumes'
@@ -62,9 +63,9 @@ function resultLine(done: Drill): string {
 
 function wantedDrill({ components }: Stack, backedUp: BackedUpComponent): readonly WantedDrill[] {
   const component = components[backedUp.component]
-  const backup = component && 'backup' in component ? component.backup : undefined
-  if (component === undefined || backup === undefined) return []
-  const isIdle = component.kind === 'broker'
+  const backup = backupsOf({ components }).get(backedUp.component)
+  if (backup === undefined) return []
+  const isIdle = component?.kind === 'broker'
   const check =
     ('check' in backup && backup.check) || (isIdle ? ['test', '-s', '/data/kafka/meta.properties'] : undefined)
   const allowedTookMs = backup.recoveryTimeMinutes * 60_000

@@ -1,6 +1,7 @@
 import type { CheckResult } from '@windlass/cluster/check-result'
 import type { PreflightOptions } from '@windlass/cluster/preflight'
 import { keepsData } from '@windlass/contract/keeps-data'
+import { backupsIn } from '@windlass/stack/backups'
 import type { Stack } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
 import { withImages } from '../images/with-images.ts'
@@ -90,6 +91,8 @@ export function mirrorOf(text: string): { readonly host: string; readonly url: s
 /** Components whose data cannot be recreated, each with its backup. */
 export function keptData({ components }: Stack): PreflightOptions['keptData'] {
   return Object.entries(components).flatMap(([name, component]) =>
-    keepsData(component) ? [{ component: name, backup: 'backup' in component ? component.backup : undefined }] : [],
+    keepsData(component)
+      ? [{ component: name, backup: 'backup' in component ? component.backup : undefined }]
+      : backupsIn(component).flatMap(({ part, backup }) => (part ? { component: part, backup } : [])),
   )
 }

@@ -1,22 +1,27 @@
 import { maySign, signingOf } from '@windlass/contract/signing'
 import type { Release } from '@windlass/rollout/release'
+import { backupsIn, backupsOf } from '@windlass/stack/backups'
 import type { Stack } from '@windlass/stack/stack'
 import type { BackedUpComponent } from '@windlass/target/volumes'
 
 /** What the backups of a stack leave out, or may copy in a state that cannot be restored. */
 export function backupWarnings({ target, components }: Stack): readonly string[] {
-  const hasBackups = Object.values(components).some((one) => 'backup' in one && one.backup !== undefined)
+  const hasBackups = backupsOf({ components }).size > 0
   return Object.entries(components).flatMap(([name, component]) => {
+    const backups = backupsIn(component)
     if (component.kind === 'compose')
-      return hasBackups ? `No backup contains the data of the compose project ${name}.` : []
-    const backup = 'backup' in component ? component.backup : undefined
-    if (backup === undefined) return []
+      return hasBackups && backups.length === 0 ? `No backup contains the data of the compose project ${name}.` : []
+    if (backups.length === 0) return []
     if (target === 'local') {
       const mounts = Object.keys(('mounts' in component && component.mounts) || {})
       return mounts.length > 0 ? `The backups of ${name} do not contain its mounts: ${mounts.join(', ')}.` : []
     }
-    if (backup.method !== 'copy' || backup.before !== undefined) return []
-    return `The backups of ${name} copy its files while it writes them, so a copy may be unusable. Set \`before\` and \`after\`, or \`method: snapshot\`.`
+    return backups
+      .filter(({ backup }) => backup.method === 'copy' && backup.before === undefined)
+      .map(
+        ({ part = name }) =>
+          `The backups of ${part} copy its files while it writes them, so a copy may be unusable. Set \`before\` and \`after\`, or \`method: snapshot\`.`,
+      )
   })
 }
 

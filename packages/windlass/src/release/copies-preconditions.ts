@@ -1,8 +1,8 @@
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import type { Precondition } from '@windlass/rollout/release-context'
 import { refuseOpenRestores } from '@windlass/rollout/restore-volumes'
+import { backupsOf, copiesIn } from '@windlass/stack/backups'
 import { hasPassword } from '@windlass/stack/copies-address'
-import { copiesOf } from '@windlass/stack/failover'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
 import type { Target } from '@windlass/target/target'
 
@@ -24,9 +24,9 @@ export function restorePrecondition(target: Target, signal: AbortSignal, warn?: 
 
 /** Throws `WINDLASS_PASSWORD_IN_ADDRESS` for such a destination of copies, unless the `running` stack has it already. */
 export function refusePasswordInAddress({ components }: Stack, running?: Stack): void {
-  for (const [name, component] of Object.entries(components)) {
-    const to = copiesOf(component)?.to
-    if (to === undefined || !hasPassword(to) || copiesOf(running?.components[name])?.to === to) continue
+  for (const [name, backup] of backupsOf({ components })) {
+    const to = copiesIn(backup)?.to
+    if (to === undefined || !hasPassword(to) || copiesIn(running && backupsOf(running).get(name))?.to === to) continue
     throw new CodedError(
       'WINDLASS_PASSWORD_IN_ADDRESS',
       `The destination of the copies of ${name} contains a password.`,

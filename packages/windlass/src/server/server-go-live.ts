@@ -8,9 +8,11 @@ import { describeError } from '@windlass/errors/describe-error'
 import type { LocalTarget } from '@windlass/local/local-target'
 import { expectedRelease, readRecentReleases } from '@windlass/rollout/history'
 import type { Backup } from '@windlass/stack/backup'
+import { backupsOf } from '@windlass/stack/backups'
 import type { ComponentOf } from '@windlass/stack/component'
 import type { Stack } from '@windlass/stack/stack'
 import type { Rendered } from '@windlass/target/resource'
+import { unsavedMounts } from './unsaved-mounts.ts'
 
 const hourMs = 3_600_000
 
@@ -43,21 +45,29 @@ export async function serverGoLive(
     },
     { id: 'alert-delivered', title: 'A message reaches a person', ...watcherOutcome(watcher) },
   ]
-  for (const [name, component] of Object.entries(stack.components)) {
-    const backup = 'backup' in component ? component.backup : undefined
+  const backups = backupsOf(watcher ? stack : { components: {} })
+  const unsaved = rendered && unsavedMounts(rendered, target.serverFacts().anonymousMounts)
+  for (const name of new Set([...Object.keys(stack.components), ...backups.keys(), ...(unsaved?.keys() ?? [])])) {
+    const [component, backup, mounts] = [stack.components[name], backups.get(name), unsaved?.get(name)]
     const add = (kind: string, title: string, outcome: Outcome) =>
       results.push({ id: `${kind}/${name}/data`, title: `${name}: ${title}`, component: name, ...outcome })
-    if (component.kind === 'ingress')
+    if (component?.kind === 'ingress')
       add('certificate-valid', 'its certificate is trusted', await certificateOutcome(component, signal))
-    if (backup === undefined || watcher === undefined) {
-      if (keepsData(component))
-        add(
-          'backup-waived',
-          'it needs no backup',
-          confirms('it has none', 'Add `backup`, or confirm that it can be lost.'),
-        )
-      continue
+    if (backup === undefined && component !== undefined && keepsData(component))
+      add(
+        'backup-waived',
+        'it needs no backup',
+        confirms('it has none', 'Add `backup`, or confirm that it can be lost.'),
+      )
+    else if (mounts !== undefined) {
+      const remedy = component && component.kind !== 'compose' ? 'Copy that yourself' : 'List it under `backups`'
+      add(
+        'backup-waived',
+        'its mounts need no backup',
+        confirms(`no backup holds ${mounts.join(', ')}`, `${remedy}, or confirm that it can be lost.`),
+      )
     }
+    if (backup === undefined) continue
     add(
       'backup-recent',
       'its backup is recent',

@@ -42,7 +42,10 @@ export function checkByPerson(
         `Run \`windlass drill ${check.component}\`: it must restore the last backup within ${check.maxMinutes} minutes.`,
       )
     case 'backup-waived':
-      return confirms('its volumes have no backup', 'Add `backup` to it, or confirm that its data is not needed.')
+      return confirms(
+        'its volumes have no backup',
+        'Add `backup` to it, list it under `backups` if it is adopted, or confirm that its data is not needed.',
+      )
     case 'password-kept':
       return confirms(
         'the copies cannot be read without it, and the one in the cluster is lost with the cluster',

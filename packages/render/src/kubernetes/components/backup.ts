@@ -15,7 +15,7 @@ import { cronJob } from '../objects/workloads.ts'
 import { plainVariables } from '../pods/main-container.ts'
 import { podTemplate } from '../pods/pod-template.ts'
 import { copyObjects } from './copy-job.ts'
-import { type ScriptedBackup, scriptInput, scriptRights } from './snapshot-files.ts'
+import { type BackedUpReplicas, type ScriptedBackup, scriptInput, scriptRights } from './snapshot-files.ts'
 
 const resources = { requests: { cpu: '50m', memory: '64Mi' }, limits: { cpu: '1', memory: '512Mi' } } as const
 
@@ -28,9 +28,8 @@ const podIdentity = [
 /** Directory that archives are written to. */
 const archiveDirectory = '/backup'
 
-interface BackedUp {
+interface BackedUp extends BackedUpReplicas {
   readonly pod: Pod
-  readonly replicas: number
   readonly backup?: Backup | undefined
   readonly secrets: Readonly<Record<string, SecretSource>>
   readonly storage?: Storage | undefined

@@ -10,6 +10,12 @@ import { copyTemplateName } from './copy-job.ts'
 
 type Texts = Readonly<Record<string, string>>
 
+export interface BackedUpReplicas {
+  readonly replicas: number
+  /** For an adopted StatefulSet: its claim template, and the container that runs `before` and `after`. */
+  readonly adopted?: { readonly volume: string; readonly container: string }
+}
+
 /** A backup that the script makes. */
 export type ScriptedBackup = Exclude<Backup, { method: 'archive' }>
 
@@ -36,20 +42,21 @@ export function scriptRights({ method, copies, before, after }: ScriptedBackup):
  * one for each word, so that nothing interprets them.
  */
 export function scriptInput(options: {
-  readonly context: ObjectContext & { readonly component: { readonly replicas: number } }
+  readonly context: ObjectContext & { readonly component: BackedUpReplicas }
   readonly companion: ObjectContext
   readonly backup: ScriptedBackup
 }): { readonly script: string; readonly files: Texts; readonly variables: Texts } {
   const { context, companion, backup } = options
-  const { replicas } = context.component
+  const { replicas, adopted } = context.component
+  const volume = adopted?.volume ?? 'data'
   const pods = Array.from({ length: replicas }, (_, ordinal) => `${context.objectName}-${ordinal}`)
   const items = pods.map((pod) => ({
     apiVersion: 'snapshot.storage.k8s.io/v1',
     kind: 'VolumeSnapshot',
-    metadata: { generateName: `data-${pod}-`, namespace: context.namespace, labels: companion.labels },
+    metadata: { generateName: `${volume}-${pod}-`, namespace: context.namespace, labels: companion.labels },
     spec: {
       volumeSnapshotClassName: backup.method === 'snapshot' ? backup.snapshotClass : undefined,
-      source: { persistentVolumeClaimName: `data-${pod}` },
+      source: { persistentVolumeClaimName: `${volume}-${pod}` },
     },
   }))
   // Commands tell the method of a release by this name.
@@ -63,7 +70,8 @@ export function scriptInput(options: {
   const variables = omitEmpty<Texts>({
     HOME: '/tmp',
     BACKUP_REPLICAS: pods.join(' '),
-    BACKUP_CONTAINER: originalNameOf(context.stack, context.name),
+    BACKUP_VOLUME: adopted?.volume,
+    BACKUP_CONTAINER: adopted?.container ?? originalNameOf(context.stack, context.name),
     BACKUP_LIMIT_SECONDS: String(Math.max(900, Math.ceil(backup.recoveryPointHours * 3600))),
     BACKUP_SELECTOR: Object.entries(companion.selector)
       .map((pair) => pair.join('='))

@@ -1,3 +1,4 @@
+import { backupsIn, copiesIn } from '@windlass/stack/backups'
 import type { Component, ComponentOf } from '@windlass/stack/component'
 import { moves } from '@windlass/stack/failover'
 import type { Stack } from '@windlass/stack/stack'
@@ -58,6 +59,7 @@ export function edgesOf(stack: Stack): readonly Edge[] {
     ...meshEdges(stack),
     ...named.flatMap(([name, component]) => [
       ...componentEdges(stack, name, component),
+      ...adoptedBackupEdges(stack, component),
       ...(component.kind === 'ingress' ? ingressEdges(stack, name, component) : []),
       ...(component.kind === 'monitoring' ? metricsEdges(stack, component) : []),
     ]),
@@ -178,6 +180,15 @@ function backupEdges(stack: Stack, name: string, component: PodComponent): reado
   const snapshots = component.kind === 'chain' ? tcp(component.ports.metrics) : []
   const ports = [...portsFor(component, 'clients'), ...snapshots]
   return ports.length === 0 ? [] : [{ from, to: podsOf(stack, name), ports, why: `backs up ${name}` }]
+}
+
+function adoptedBackupEdges(stack: Stack, component: Component): readonly Edge[] {
+  return backupsIn(component).flatMap(({ part, backup }) => {
+    if (part === undefined) return []
+    const from = { ...companionPodsOf(stack, part, 'backup'), component: `${part}-backup`, policy: `${part}-backup` }
+    const copies = copiesIn(backup)
+    return [anyKubernetesApiEdge(from), ...(copies ? copiesEdges(from, copies.to) : [])]
+  })
 }
 
 /** Callers of a component may also call its sidecars. */

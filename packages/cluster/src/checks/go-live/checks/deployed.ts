@@ -36,7 +36,8 @@ export async function checkBackup(look: GoLiveLook, check: CheckOf<'backup-recen
   const jobs = await facts.inNamespace<Live<ICronJob>>('cronjobs', 'apis/batch/v1')
   const own = jobs.filter(
     ({ metadata }) =>
-      metadata.annotations?.[componentAnnotation] === check.component && metadata.name.endsWith('-backup'),
+      [check.component, `${check.component}-backup`].includes(metadata.annotations?.[componentAnnotation] ?? '') &&
+      metadata.name.endsWith('-backup'),
   )
   if (own.length === 0) return fails('there is no CronJob for backups', 'Deploy it.')
   const [last] = own.map(({ status }) => timeMs(status?.lastSuccessfulTime)).toSorted((a, b) => b - a)

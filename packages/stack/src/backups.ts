@@ -1,0 +1,36 @@
+import type { Backup } from './components/backup.ts'
+import { nameFrom } from './components/name.ts'
+import type { Draft } from './draft.ts'
+import type { Path } from './path.ts'
+import type { Stack } from './stack.ts'
+
+/** A `backup`, or an entry under `backups`. */
+export interface DescribedBackup {
+  /** Where it is in its component. */
+  readonly path: Path
+  /** The name that commands have for the compose service or the StatefulSet of an entry. */
+  readonly part?: string
+  readonly backup: Backup & { readonly paths?: string[] | undefined; readonly volume?: string | undefined }
+}
+
+export function backupsIn(component: Draft): readonly DescribedBackup[] {
+  if ('backup' in component) return component.backup ? [{ path: ['backup'], backup: component.backup }] : []
+  return Object.entries(('backups' in component && component.backups) || {}).map(([key, backup]) => ({
+    path: ['backups', key],
+    part: component.kind === 'compose' ? nameFrom(key) : key,
+    backup,
+  }))
+}
+
+/** All backups of a stack, by the name that `backup`, `restore` and `drill` take. */
+export function backupsOf({ components }: Pick<Stack, 'components'>): ReadonlyMap<string, DescribedBackup['backup']> {
+  return new Map(
+    Object.entries(components).flatMap(([name, component]) =>
+      backupsIn(component).map(({ part = name, backup }) => [part, backup] as const),
+    ),
+  )
+}
+
+export function copiesIn(backup: Backup | undefined) {
+  return backup?.method === 'archive' ? undefined : backup?.copies
+}
