@@ -1,5 +1,6 @@
 import { basename } from 'node:path'
 import { deleteOwn } from '@windlass/contract/own-files'
+import { stagedRecordOf } from './backups/staged-data.ts'
 import { deleteComposeVolumes } from './compose/compose-volumes.ts'
 import { recordedPredecessors } from './compose/predecessors.ts'
 import type { Home } from './files/home.ts'
@@ -21,6 +22,7 @@ export function deleteVolumes(home: Home, id: string): void {
     endPause(home, basename(directory))
     forgetHeldData(home, basename(directory))
     forgetVote(home, basename(directory))
+    deleteOwn(stagedRecordOf(home, basename(directory)))
     deleteOwn(directory)
   }
   const replicas = new Set(directories.map((directory) => basename(directory)))

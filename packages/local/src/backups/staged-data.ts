@@ -99,7 +99,7 @@ export async function stageData(
 }
 
 /** It is outside the staged data, which may come from anywhere. */
-const stagedRecordOf = (home: Home, claim: string) => join(home.volumes, `${claim}.staged`)
+export const stagedRecordOf = (home: Home, claim: string) => join(home.volumes, `${claim}.staged`)
 
 async function stageMounts(
   context: BackupContext,
