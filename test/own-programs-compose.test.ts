@@ -493,7 +493,7 @@ volumes: { rows: {}, pages: {} }`,
   inStore('echo new | tee /rows/a /files/b; chmod 755 /rows')
   expect((await place.done(['drill'])).stdout).toContain('its check passes')
   expect(startedAt()).toBe(before)
-  expect((await place.run(['go-live'])).stdout.match(/no backup holds .*/g)).toEqual([
+  expect((await place.run(['go-live'])).stdout.match(/no backup holds .*?(?= +\()/g)).toEqual([
     `no backup holds the volume ${project}_pages`,
   ])
 

@@ -123,7 +123,7 @@ describe.each(['local', 'kubernetes'] as const)('on the target %s', (target) => 
     }
     expect([...wrong]).toEqual([])
     // These are only valid beside nodes that the forms do not have.
-    const ofForm = fields.filter(({ name }) => !/^(chains|facts)\./.test(name))
+    const ofForm = fields.filter(({ name }) => !/^(backups|chains|facts)\./.test(name))
     expect(judged).toBeGreaterThan(ofForm.length / 4)
   })
 })

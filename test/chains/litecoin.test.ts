@@ -1,5 +1,7 @@
+import { execFileSync } from 'node:child_process'
 import { globSync, readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
+import { serveArchive } from '../../packages/contract/testing/archive-server.ts'
 import { healthText, needsNode, outcomeOf } from '../harness/other-chains.ts'
 import { Place } from '../harness/place.ts'
 
@@ -119,4 +121,25 @@ test('health names the cause of each state of Litecoin Core', async (context) =>
 
   await mine(2, 4)
   expect(await healthText(place)).toContain('node-2 has other blocks than the other nodes')
+})
+
+test('a node of Litecoin Core on a wrong branch is rebuilt from a sibling, and an archive of that branch is rejected', async (context) => {
+  needsNode(context, 'litecoind')
+  await using place = await Place.make()
+  const { call, mine, reach } = await startedChain(place)
+  await mine(0, 5)
+  await reach(10)
+  await call(2, 'invalidateblock', await call(2, 'getblockhash', 1))
+  await mine(2, 9)
+  place.write('home/data/node-2/regtest/wallet.dat', 'mine')
+  await place.done(['resync', 'node-2', '--from', 'node-0', '--yes'])
+  await reach(10)
+  expect(place.read('home/data/node-2/regtest/wallet.dat')).toBe('mine')
+
+  const [cwd] = globSync(`${place.home}/data/node-2-replaced-*`)
+  using archive = await serveArchive(execFileSync('tar', ['-cz', '.'], { cwd }), { cutsAt: [2_000] })
+  expect(
+    await outcomeOf(place, ['resync', 'node-1', '--from', archive.url, '--sha256', archive.sha256, '--yes']),
+  ).toEqual([1, expect.stringContaining('node-1 has its old data again')])
+  await expect.poll(() => call(1, 'getblockcount').catch(String)).toBe(10)
 })

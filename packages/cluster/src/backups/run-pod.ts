@@ -93,7 +93,7 @@ async function reportProgress(place: Place, { name, report, signal }: PodRun): P
 
 /** JSON is the result of a pod, not its progress. A long line has lost its beginning, so its end decides. */
 export function progressLine(name: string, state: string): string {
-  return `pod ${name}: ${/(\}\]|["\d]\}|^\[\])$/.test(state) ? 'it is running' : state}`
+  return `pod ${name}: ${/(\}\]|["\d]\}|^\[\]|^\{.*\})$/.test(state) ? 'it is running' : state}`
 }
 
 interface LogRequest {

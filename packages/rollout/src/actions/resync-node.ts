@@ -164,6 +164,12 @@ async function siblingSource(planning: Planning, node: DataNode, donor: DataNode
       `Name another node. To use this one anyway, run \`windlass stop ${name}\` first.`,
     )
   const isSnapshot = state === 'ready' && (await volumesOf(context.target).canSnapshot?.({ claim, signal })) === true
+  const observed = observation.resources.find(({ id }) => id === donor.backedUp.resource)
+  if (!isSnapshot && observed?.replicas.some((one) => one.name === name && one.digest !== observed.digest))
+    throw cannotResync(
+      `${name} would start again with the revision of an unfinished release.`,
+      'Deploy again or roll back first.',
+    )
   return { kind: 'sibling', component: donor.backedUp.component, name, ordinal, claim, isSnapshot }
 }
 

@@ -79,7 +79,8 @@ function stall({ failure, chains }: DiagnosisInput): Explanation | undefined {
   return { cause: 'stalled-network', facts }
 }
 
-const mayNeedRepair = 'If it has computed a wrong state, its data must be rebuilt: a rollback returns only the program'
+const mayNeedRepair =
+  'If it has computed a wrong state, its data must be rebuilt with `windlass resync NODE --from SIBLING`: a rollback returns only the program'
 const hadPeers = 'It had peers before. If it is meant to run alone, deploy with --accept-stalled-network'
 
 function explanationIn(input: DiagnosisInput): Explanation | undefined {

@@ -1,6 +1,7 @@
 import type { FilesOf } from '@windlass/rollout/kept-files'
 import { replacedName, restoredName } from '@windlass/rollout/restore-record'
 import { type ResyncOutcome, type ResyncRequest, resyncNode } from '@windlass/rollout/resync-node'
+import { unverifiedIn } from '@windlass/rollout/unverified'
 import { nodeFilesOf } from '@windlass/stack/node-files'
 import { ownFileSchema } from '@windlass/stack/own-files'
 import { parseStack } from '@windlass/stack/stack'
@@ -8,6 +9,7 @@ import { type CommandContext, type CommandResult, done, usageError } from '../co
 import { throwFailure, undoneResult } from '../release/action-result.ts'
 import { agrees } from '../release/agrees.ts'
 import { commandWords } from '../release/command-words.ts'
+import { withOutcome } from '../release/outcome.ts'
 import { procedureOf } from '../release/procedure.ts'
 import { openRunningTarget } from '../release/running-release.ts'
 import { stepReporter } from '../reporters/step-reporter.ts'
@@ -93,7 +95,12 @@ function resultOf(
   const [volume] = restore?.volumes ?? []
   const data = { target: target.description, state: result.state, node }
   if (restore === undefined || volume === undefined)
-    return unfinished ?? done(data, [`${node} has the data from before the resync`])
+    return (
+      unfinished ??
+      withOutcome(done(data, [`${node} has the data from before the resync`]), [
+        { what: 'an undo runs no gates', command: windlass('verify') },
+      ])
+    )
 
   const placeOf = (id = '', claim = '') => target.volumes?.pathsOf?.(id).join(', ') ?? `the claim ${claim}`
   if (unfinished && undone) {
@@ -110,13 +117,11 @@ function resultOf(
 
   const replaced = volume.replaced && placeOf(volume.replaced, replacedName(volume.claim, restore.id))
   const kept = replaced ? [`its old data stays in ${replaced} until you delete it; to return to it: ${undo}`] : []
-  const summary = `${node} has the data of ${volume.id}`
-  if (unfinished) return { ...unfinished, lines: [`${summary}, but is not verified: ${windlass('verify')}`, ...kept] }
-  const { operations } = result.plan
-  const isVerified = operations.some((one) => one.kind === 'gate' && one.gate.kind === 'chain')
-  const verdict = isVerified
-    ? 'and has passed its gates'
-    : `but is stopped and not verified: ${windlass(`start ${node}`)}`
-  const unverified = result.state === 'done' ? (result.action.paragraph ?? []) : []
-  return done({ ...data, from: volume.id, isVerified, replaced }, [`${summary}, ${verdict}`, unverified, kept].flat())
+  const unverified = [...unverifiedIn('action' in result ? result.action.paragraph : undefined)]
+  const hasGates = result.plan.operations.some((one) => one.kind === 'gate' && one.gate.kind === 'chain')
+  if (unfinished) unverified.push({ what: 'its gates were interrupted', command: windlass('verify') })
+  else if (!hasGates) unverified.push({ what: 'it is stopped', command: windlass(`start ${node}`) })
+  const summary = `${node} has the data of ${volume.id}${unverified.length === 0 ? ', and has passed its gates' : ''}`
+  const ended = done({ ...data, from: volume.id, replaced }, [summary, ...kept])
+  return withOutcome({ ...ended, exitCode: (unfinished ?? ended).exitCode }, unverified)
 }
