@@ -922,7 +922,7 @@ subjects:
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: anomaly-detection-redis-backup-config-3d1a467b
+  name: anomaly-detection-redis-backup-config-cf46fd32
   namespace: blockchain-anomaly-detection
   labels:
     app.kubernetes.io/name: redis-backup
@@ -1041,8 +1041,9 @@ data:
 
     copy_volume() {
       beside=$(printf '{"labelSelector":{"matchLabels":{"statefulset.kubernetes.io/pod-name":"%s"}},"topologyKey":"kubernetes.io/hostname"}' "$1")
-      copy "data-$1" "$(date -u '+%F %T')" \
-        "$(printf '"volumes":[{"name":"data","persistentVolumeClaim":{"claimName":"data-%s"}}],"affinity":{"podAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":[%s]}}' "$1" "$beside")"
+      claim=${BACKUP_VOLUME:-data}-$1
+      copy "$claim" "$(date -u '+%F %T')" \
+        "$(printf '"volumes":[{"name":"data","persistentVolumeClaim":{"claimName":"%s"}}],"affinity":{"podAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":[%s]}}' "$claim" "$beside")"
     }
 
     trap release EXIT
@@ -1234,7 +1235,7 @@ spec:
               sizeLimit: 256Mi
           - name: config
             configMap:
-              name: anomaly-detection-redis-backup-config-3d1a467b
+              name: anomaly-detection-redis-backup-config-cf46fd32
 ---
 apiVersion: external-secrets.io/v1
 kind: ExternalSecret

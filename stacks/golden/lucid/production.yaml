@@ -606,7 +606,7 @@ subjects:
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: lucid-mongodb-backup-config-3ba26450
+  name: lucid-mongodb-backup-config-19afedd5
   namespace: lucid
   labels:
     app.kubernetes.io/name: mongodb-backup
@@ -725,8 +725,9 @@ data:
 
     copy_volume() {
       beside=$(printf '{"labelSelector":{"matchLabels":{"statefulset.kubernetes.io/pod-name":"%s"}},"topologyKey":"kubernetes.io/hostname"}' "$1")
-      copy "data-$1" "$(date -u '+%F %T')" \
-        "$(printf '"volumes":[{"name":"data","persistentVolumeClaim":{"claimName":"data-%s"}}],"affinity":{"podAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":[%s]}}' "$1" "$beside")"
+      claim=${BACKUP_VOLUME:-data}-$1
+      copy "$claim" "$(date -u '+%F %T')" \
+        "$(printf '"volumes":[{"name":"data","persistentVolumeClaim":{"claimName":"%s"}}],"affinity":{"podAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":[%s]}}' "$claim" "$beside")"
     }
 
     trap release EXIT
@@ -878,7 +879,7 @@ spec:
               sizeLimit: 256Mi
           - name: config
             configMap:
-              name: lucid-mongodb-backup-config-3ba26450
+              name: lucid-mongodb-backup-config-19afedd5
 ---
 apiVersion: external-secrets.io/v1
 kind: ExternalSecret

@@ -839,7 +839,7 @@ subjects:
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: xai-blockchain-node-backup-config-7fb6c760
+  name: xai-blockchain-node-backup-config-6fc88ec3
   namespace: xai-blockchain
   labels:
     app.kubernetes.io/name: node-backup
@@ -958,8 +958,9 @@ data:
 
     copy_volume() {
       beside=$(printf '{"labelSelector":{"matchLabels":{"statefulset.kubernetes.io/pod-name":"%s"}},"topologyKey":"kubernetes.io/hostname"}' "$1")
-      copy "data-$1" "$(date -u '+%F %T')" \
-        "$(printf '"volumes":[{"name":"data","persistentVolumeClaim":{"claimName":"data-%s"}}],"affinity":{"podAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":[%s]}}' "$1" "$beside")"
+      claim=${BACKUP_VOLUME:-data}-$1
+      copy "$claim" "$(date -u '+%F %T')" \
+        "$(printf '"volumes":[{"name":"data","persistentVolumeClaim":{"claimName":"%s"}}],"affinity":{"podAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":[%s]}}' "$claim" "$beside")"
     }
 
     trap release EXIT
@@ -1151,7 +1152,7 @@ spec:
               sizeLimit: 256Mi
           - name: config
             configMap:
-              name: xai-blockchain-node-backup-config-7fb6c760
+              name: xai-blockchain-node-backup-config-6fc88ec3
 ---
 apiVersion: external-secrets.io/v1
 kind: ExternalSecret

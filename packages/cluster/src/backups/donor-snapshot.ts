@@ -16,7 +16,8 @@ export const snapshotsPath = ({ namespace }: Place) => `${snapshotApi}/namespace
 
 /** A VolumeSnapshotClass for the storage of a claim, if there is one whose snapshots are deleted with their objects. */
 export async function snapshotClassOf(place: Place, claim: string, signal: AbortSignal): Promise<string | undefined> {
-  const driver = (await volumeOfClaim(place, claim, signal))?.spec?.csi?.driver
+  const volume = await volumeOfClaim(place, claim, signal)
+  const driver = volume?.spec?.csi?.driver ?? volume?.metadata.annotations?.['pv.kubernetes.io/provisioned-by']
   if (driver === undefined) return undefined
   const path = `${snapshotApi}/volumesnapshotclasses`
   const classes = await listObjects<SnapshotClass>({ connection: place.connection, path, ifAllowed: true, signal })
