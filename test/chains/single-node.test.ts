@@ -1,3 +1,5 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { stringify } from 'yaml'
 import { outcomeOf } from '../harness/other-chains.ts'
@@ -27,4 +29,28 @@ test('the only node of a chain may fetch its blocks again and spell their hashes
     3,
     expect.stringMatching(/its block 1 was abc1 and is def1.*rolled back to release 2/),
   ])
+})
+
+test('a node that migrates is left running, and its last line is quoted without secrets', async () => {
+  await using place = await Place.make()
+  const change = (prelude: string) => {
+    const facts = { head: { get: '/', height: 'height' }, hash: { get: '/{height}', value: 'hash' } }
+    const run = ['sh', '-ec', `${prelude}; exec "$0" -e "$1"`, process.execPath, program]
+    const ports = { rpc: place.ports.rpc, p2p: place.ports.p2p }
+    const secrets = { token: { from: 'file', path: 'token' } }
+    const node = { kind: 'chain', client: 'custom', replicas: 1, blockSeconds: 1, facts, run, ports, secrets }
+    const environments = { local: { target: 'local' } }
+    place.write('windlass.yaml', stringify({ name: 'single', components: { node }, environments }))
+  }
+  place.write('token', 'correct-horse-battery')
+  change('true')
+  await place.done(['up', '--detach'])
+  // A second start fails, because the directory exists.
+  change(`cd "$WINDLASS_DATA_DIR"; mkdir half; echo "converting with $(cat "$TOKEN_FILE")"
+    until [ -e converted ]; do sleep 0.1; done`)
+  const [exitCode, report] = await outcomeOf(place, ['deploy', '--timeout', '10'])
+  expect([exitCode, report]).toEqual([1, expect.stringMatching(/nothing was stopped.*converting with \S/s)])
+  expect(report).not.toContain('correct-horse-battery')
+  writeFileSync(join(place.home, 'data/node-0/converted'), '')
+  await place.done(['deploy'])
 })

@@ -6,9 +6,9 @@ const seeds = Number(process.env['SIMULATION_SEEDS'] ?? 200)
 const firstSeed = Number(process.env['SIMULATION_FIRST_SEED'] ?? 1)
 
 /** Updates one to three validators for each seed, and returns how the releases have ended. */
-async function play(count: number, flaw?: Version['flaw']) {
+async function play(first: number, count: number, flaw?: Version['flaw']) {
   const ends = []
-  for (let seed = firstSeed; seed < firstSeed + count; seed++) {
+  for (let seed = first; seed < first + count; seed++) {
     const validators = new SimulatedValidators(seed)
     const common = { replicas: 1 + (seed % 3), readyAfterMs: Math.ceil(15_000 * validators.chance('start')) }
     await validators.deploy({ node: { ...common, image: 'old' } })
@@ -23,13 +23,14 @@ async function play(count: number, flaw?: Version['flaw']) {
 }
 
 test.each(flaws)('no version that %s within the time of observation is verified', async (flaw) => {
-  const ends = await play(Math.max(3, seeds / 200), flaw)
+  const ends = await play(firstSeed, Math.max(3, seeds / 200), flaw)
   expect(ends.filter(({ isVerified }) => isVerified)).toEqual([])
 })
 
-test('at most 1 of 1,000 good releases fails', { timeout: 600_000 }, async () => {
-  const ends = await play(seeds / 10)
-  expect(ends.filter(({ state }) => state !== 'deployed').slice(Math.floor(ends.length / 1_000))).toEqual([])
-  // A judge that verifies nothing would pass the other tests too.
-  expect(ends.filter(({ isVerified }) => isVerified).length).toBeGreaterThan(0.99 * ends.length)
+const seedsPerTest = 20
+const firstSeeds = Array.from({ length: Math.ceil(seeds / 200) }, (_, part) => firstSeed + part * seedsPerTest)
+
+test.each(firstSeeds)('from seed %i on, good versions are verified', async (first) => {
+  const ends = await play(first, seedsPerTest)
+  expect(ends.filter(({ isVerified }) => !isVerified)).toEqual([])
 })
