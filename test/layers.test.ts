@@ -66,7 +66,19 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   service: ['.'],
   stack: ['change', 'load', 'compose', 'checks', '.', 'components'],
   target: ['target.ts', 'claims', '.'],
-  windlass: ['main.ts', 'program', 'commands', 'server', 'release', 'images', 'watcher', 'reporters', 'target', '.'],
+  windlass: [
+    'main.ts',
+    'program',
+    'commands',
+    'server',
+    'release',
+    'images',
+    'watcher',
+    'migrations',
+    'reporters',
+    'target',
+    '.',
+  ],
 }
 
 const isProduct = (file: string) => !/\.test\.tsx?$|(^|\/)(fixtures|testing)\//.test(file)

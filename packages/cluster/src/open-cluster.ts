@@ -1,3 +1,4 @@
+import type { Rendered } from '@windlass/target/resource'
 import { type Capabilities, readCapabilities } from './api/capabilities.ts'
 import { type ConnectionOptions, openConnection } from './api/connection.ts'
 import type { Architectures } from './architectures.ts'
@@ -21,6 +22,8 @@ export interface ClusterQuestions {
   preflight(options: Omit<PreflightOptions, 'place'>): Promise<readonly CheckResult[]>
   /** See `runGoLive`. */
   goLive(options: Omit<GoLiveOptions, 'place' | 'observe'>): Promise<readonly CheckResult[]>
+  /** See `fetchImages`. */
+  fetchImages(rendered: Rendered, signal: AbortSignal): Promise<readonly string[]>
   /** See `runCommand`. */
   runCommand(command: ContainerCommand, signal: AbortSignal): Promise<string>
 }
@@ -63,6 +66,10 @@ export async function openCluster({ namespace, stack, limits, ...access }: Clust
       async goLive(options) {
         const { runGoLive } = await import('./checks/go-live/run-go-live.ts')
         return runGoLive({ ...options, place, observe: (request) => target.observe(request) })
+      },
+      async fetchImages(rendered, signal) {
+        const { fetchImages } = await import('./checks/fetch-images.ts')
+        return fetchImages(place, rendered, signal)
       },
       async runCommand(command, signal) {
         const { runCommand } = await import('./pods/call/run-command.ts')

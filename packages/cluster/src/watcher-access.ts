@@ -19,7 +19,7 @@ type VolumeUsage = 'none' | 'verified' | 'unverified'
 
 const accountDirectory = '/var/run/secrets/kubernetes.io/serviceaccount'
 const kubeletPort = 10_250
-/** What a watcher may never read. It does not try: an audit log would show that as an attack. */
+/** What a watcher may not read unless it makes releases. It does not try: an audit log would show that as an attack. */
 const neverRead = /\/namespaces\/[^/]+\/(secrets(\/[^/]+)?|pods\/[^/]+\/log)$/
 const volumeStats = /^\/api\/v1\/nodes\/([^/]+)\/proxy\/stats\/summary$/
 /** How long a refusal of objects outside the namespace is believed. */
@@ -30,11 +30,13 @@ export async function openAsWatcher(options: {
   readonly namespace: string
   readonly stack: string
   readonly volumeUsage: VolumeUsage
+  /** Whether it may read the history, which is in Secrets, and the logs of nodes. */
+  readonly makesReleases?: boolean | undefined
   readonly environment: NodeJS.ProcessEnv
 }) {
-  const { namespace, stack, volumeUsage, environment } = options
+  const { namespace, stack, environment } = options
   const opened = await openConnection({ kubeconfigs: [], context: 'in-cluster', environment })
-  const place = { connection: watcherConnection(opened, namespace, volumeUsage), namespace, stack, isWatcher: true }
+  const place = { connection: watcherConnection(opened, options), namespace, stack, isWatcher: true }
   const target = createClusterTarget(place)
   return {
     target,
@@ -51,7 +53,10 @@ export async function openAsWatcher(options: {
  * The connection of a watcher. It refuses by itself what the API server would refuse, and asks kubelets directly: their
  * statistics have a right of their own, while `nodes/proxy` would also open a shell in every pod.
  */
-function watcherConnection(connection: Connection, namespace: string, usage: VolumeUsage): Connection {
+function watcherConnection(
+  connection: Connection,
+  { namespace, volumeUsage: usage, makesReleases }: Parameters<typeof openAsWatcher>[0],
+): Connection {
   const refused = new Map<string, number>()
   const refusal: ApiReply = { status: 403, body: {}, warnings: [], serverTimeMs: Number.NaN }
   const request = async (asked: ApiRequest): Promise<ApiReply> => {
@@ -59,8 +64,9 @@ function watcherConnection(connection: Connection, namespace: string, usage: Vol
     const [, node] = volumeStats.exec(path) ?? []
     if (node !== undefined) return askKubelet({ connection, namespace }, { node, usage, signal })
     const expectsRefusal = answers.includes(403)
-    if (neverRead.test(path) && !expectsRefusal) throw forbidden('a watcher reads neither Secrets nor logs')
-    if (expectsRefusal && (neverRead.test(path) || (refused.get(path) ?? 0) > performance.now())) return refusal
+    const isClosed = !makesReleases && neverRead.test(path)
+    if (isClosed && !expectsRefusal) throw forbidden('a watcher reads neither Secrets nor logs')
+    if (expectsRefusal && (isClosed || (refused.get(path) ?? 0) > performance.now())) return refusal
     const reply = await connection.request(asked)
     if (reply.status === 403 && !path.includes('/namespaces/')) refused.set(path, performance.now() + refusedMs)
     return reply

@@ -23,7 +23,12 @@ export const watcherConfigSchema = z.strictObject({
   environment: z.string(),
   /** Omitted on a local target. */
   cluster: z
-    .strictObject({ namespace: z.string(), volumeUsage: z.enum(['none', 'verified', 'unverified']) })
+    .strictObject({
+      namespace: z.string(),
+      volumeUsage: z.enum(['none', 'verified', 'unverified']),
+      /** Whether it has the rights to perform prepared upgrades. */
+      makesReleases: z.boolean().optional(),
+    })
     .optional(),
   receivers: z.array(receiverSchema),
   heartbeatFile: z.string().optional(),

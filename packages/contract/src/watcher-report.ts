@@ -1,7 +1,7 @@
 import { z } from 'zod'
 
 /** Routes on the port `api` of a watcher. The report takes `?hours=`. */
-export const watcherPaths = { report: '/api/v1/report', test: '/api/v1/test' } as const
+export const watcherPaths = { report: '/api/v1/report', test: '/api/v1/test', upgrades: '/api/v1/upgrades' } as const
 
 /** How long a watcher keeps figures. */
 export const keptHours = 7 * 24

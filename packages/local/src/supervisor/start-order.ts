@@ -13,12 +13,18 @@ export function awaitedSet(
   runners: ReadonlyMap<string, SetRunner>,
 ): string | undefined {
   if (order === undefined) return undefined
+  // A set that needs a failed one never starts. It must not hold up later phases, such as the watcher.
+  const isStuck = (id: string, through: readonly string[] = []): boolean =>
+    runners.get(id)?.replicas.some(({ status }) => status.readiness.state === 'failed') ||
+    (all.find((set) => set.id === id)?.order?.needs ?? []).some(
+      (need) => !through.includes(need) && isStuck(need, [...through, id]),
+    )
   return all.find(({ id, order: other, replicas }) => {
     const found = runners.get(id)?.replicas.map(({ status }) => status.readiness) ?? []
     if (found.length > 0 && found.every(({ reason }) => reason === stoppedReason)) return false
     const states = found.map(({ state }) => state)
     if (replicas.length === 0 || states.includes('ready')) return false
     const isEarlier = other !== undefined && phases.indexOf(other.phase) < phases.indexOf(order.phase)
-    return order.needs.includes(id) || (isEarlier && !states.includes('failed'))
+    return order.needs.includes(id) || (isEarlier && !isStuck(id))
   })?.component
 }

@@ -20,13 +20,13 @@ type Kind = Pick<KubernetesObject, 'apiVersion' | 'kind'>
 
 /**
  * Gives the watcher the rights that follow from the objects of the release: to read their kinds, except Secrets, and to change
- * the objects that a strategy or a repair names.
+ * the objects that a strategy, a repair or `upgrades` names.
  */
 export function withWatcherRights<C extends Rendered>(stack: Stack, components: readonly C[]): readonly C[] {
   return components.map((component) => {
     const watcher = stack.components[component.name]
     if (watcher?.kind !== 'watcher') return component
-    const changes = changeRules(stack, watcher, components)
+    const changes = [...changeRules(stack, watcher, components), ...releaseRules(stack, watcher)]
     const rules = [...readRules(stack, components), ...changes, ...(changes.length > 0 ? planRules(stack) : [])]
     const objects = component.objects.map((object) =>
       object.kind === 'Role' ? { ...object, rules: [...((object as IRole).rules ?? []), ...rules] } : object,
@@ -72,13 +72,36 @@ function planRules({ name }: Stack): readonly IPolicyRule[] {
   ]
 }
 
+/** An upgrade is a release. The history is in Secrets whose names are not known before, and a backup runs in a new pod. */
+function releaseRules({ name, components }: Stack, { upgrades = [] }: Watcher): readonly IPolicyRule[] {
+  const chains = upgrades.flatMap((chain) => components[chain] ?? [])
+  if (chains.length === 0) return []
+  const backups = [
+    { apiGroups: [''], resources: ['pods'], verbs: ['create', 'delete'] },
+    { apiGroups: ['snapshot.storage.k8s.io'], resources: ['volumesnapshots'], verbs: ['list', 'patch'] },
+  ]
+  return [
+    { apiGroups: [''], resources: ['secrets'], verbs: ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete'] },
+    { apiGroups: [''], resources: ['pods/log'], verbs: ['get'] },
+    named('', 'configmaps', ['patch'], [`windlass-${name}-summary`]),
+    ...(chains.some((chain) => 'backup' in chain && chain.backup) ? backups : []),
+  ]
+}
+
 const neverRestored = /^(Secret|ServiceAccount|Role|RoleBinding|Job|PersistentVolumeClaim)$/
 
-function changeRules(stack: Stack, { repairs }: Watcher, components: readonly Rendered[]): readonly IPolicyRule[] {
+function changeRules(
+  stack: Stack,
+  { repairs, upgrades = [] }: Watcher,
+  components: readonly Rendered[],
+): readonly IPolicyRule[] {
   const all = components.flatMap(({ objects }) => objects)
   const objectsOf = (names: readonly string[]) =>
     components.flatMap(({ name, objects }) => (names.includes(name) ? objects : []))
-  const restored = objectsOf(repairs.revert).filter((one) => !neverRestored.test(one.kind) && isNamespaced(one))
+  const restored = [
+    ...objectsOf(repairs.revert).filter((one) => !neverRestored.test(one.kind) && isNamespaced(one)),
+    ...objectsOf(upgrades).filter(({ kind }) => kind === 'StatefulSet'),
+  ]
   const replicasOf = (names: readonly string[]) =>
     components.flatMap(({ name, objects }) =>
       names.includes(name) ? objects.flatMap((one) => podsOf(stack, name, one)) : [],
@@ -86,7 +109,7 @@ function changeRules(stack: Stack, { repairs }: Watcher, components: readonly Re
   const claims = replicasOf(Object.keys(repairs.grow)).flatMap(({ pod, volumes }) =>
     volumes.map((one) => `${one}-${pod}`),
   )
-  const pods = replicasOf([...repairs.restart, ...repairs.revert]).map(({ pod }) => pod)
+  const pods = replicasOf([...repairs.restart, ...repairs.revert, ...upgrades]).map(({ pod }) => pod)
   const rules = [
     named('gateway.networking.k8s.io', 'httproutes', ['patch'], triedRoutes(stack)),
     named('', 'pods', ['delete'], pods),

@@ -38,7 +38,7 @@ export function watcherOf(component: Component): Origin | undefined {
 }
 
 function serviceOf(stack: Stack, watcher: Watcher): ComponentOf<'service'> {
-  const { notify, heartbeat, afterSeconds, alerts, repairs, volumeUsage, pod, ...shared } = watcher
+  const { notify, heartbeat, afterSeconds, alerts, repairs, upgrades, volumeUsage, pod, ...shared } = watcher
   const { target, environment, cluster } = stack
   const secrets: Record<string, SecretSource> = {}
   const fileOf = (name: string, source: SecretSource) => {
@@ -51,7 +51,10 @@ function serviceOf(stack: Stack, watcher: Watcher): ComponentOf<'service'> {
   const config = {
     stack: stack.name,
     environment: cluster === undefined ? environment : `${environment}/${cluster}`,
-    cluster: target === 'local' ? undefined : { namespace: target.kubernetes.namespace, volumeUsage },
+    cluster:
+      target === 'local'
+        ? undefined
+        : { namespace: target.kubernetes.namespace, volumeUsage, makesReleases: upgrades?.some(runs) || undefined },
     receivers: notify.map((receiver, index): ReceiverConfig => {
       const secretFile = fileOf(`notify-${index}`, secretOfReceiver(receiver).source)
       if (receiver.kind === 'telegram')

@@ -26,8 +26,8 @@ type AskedNodes = Awaited<ReturnType<typeof askHeads>>
 export class HaltWatch {
   /** The highest block of any node so far. */
   bestHeight: number | undefined
-  /** Whether the chain's governance has been seen to plan an upgrade at this height. */
-  isPlanned = false
+  /** The height for which the chain's governance was last seen to plan an upgrade. */
+  plannedHeight: number | undefined
   /** How long the next look can wait. */
   pauseMs = 1_000
   readonly #halt: Halt
@@ -35,6 +35,10 @@ export class HaltWatch {
 
   constructor(halt: Halt) {
     this.#halt = halt
+  }
+
+  get isPlanned(): boolean {
+    return this.plannedHeight === this.#halt.height
   }
 
   /** Passes at the halt, and fails if the chain cannot stop there. It is `unknown` until a node has answered. */
@@ -47,7 +51,7 @@ export class HaltWatch {
       this.bestHeight = best.height
       this.#advancedAtMs = context.clock.nowMs()
       const plan = await askUpgradePlan(best)
-      if (plan !== undefined) this.isPlanned = plan?.height === height
+      if (plan !== undefined) this.plannedHeight = plan?.height
       const leftMs = (height - best.height) * best.spec.blockTimeSeconds * 1_000
       this.pauseMs = Math.max(sampleIntervalMs(best.spec), Math.min(longestPauseMs, leftMs / 20))
     }

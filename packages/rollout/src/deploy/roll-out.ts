@@ -303,6 +303,8 @@ export async function takenBackWarnings(options: {
     const fields = fieldDifference({ from: before.description, to: release.description })
       .filter(({ path, from }) => changes.has(path) && changes.get(path)?.to === from && from !== masked)
       .map(({ path }) => path)
+      // An upgrade is meant to be removed once it is done.
+      .filter((path) => !/^components\.[^.]+\.upgrade\b/.test(path))
     for (const path of fields) changes.delete(path)
     if (fields.length === 0) return []
     const more = fields.length > shownFields ? ` and ${fields.length - shownFields} more` : ''

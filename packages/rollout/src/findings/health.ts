@@ -10,6 +10,7 @@ import { findProblems, unseenParts } from './find-problems.ts'
 import { type Finding, worstState } from './finding.ts'
 import type { EndpointsSeen } from './network-findings.ts'
 import { type ReleaseSnapshot, type SnapshotOptions, takeSnapshot } from './snapshot.ts'
+import { outlookOf } from './upgrade-findings.ts'
 
 /** One problem of a release, as `health` reports it. */
 export interface HealthReason {
@@ -102,6 +103,7 @@ export function judgeHealth(snapshot: ReleaseSnapshot, history: readonly Release
             notedCauses.has(cause) || (['not-seen', 'duties-missed'].includes(cause) && state === 'healthy'),
         )
         .map(({ facts }) => facts),
+      ...(snapshot.upgrades?.notices ?? []).map((notice) => [`${notice.facts}.`, ...outlookOf(notice)].join(' ')),
       ...stoppedNotes(snapshot.observation?.resources ?? []),
       ...(expected ? unseenParts(snapshot) : []),
     ],

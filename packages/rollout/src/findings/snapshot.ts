@@ -12,6 +12,7 @@ import { askDetectors } from './detector-findings.ts'
 import { askDuties } from './duty-findings.ts'
 import type { Finding } from './finding.ts'
 import { type AskedRelease, askEndpoints, type EndpointsSeen } from './network-findings.ts'
+import { askUpgrades, type UpgradesSeen } from './upgrade-findings.ts'
 
 /** A snapshot of a release. A part is `undefined` if it could not be read, or was not requested. */
 export interface ReleaseSnapshot {
@@ -25,6 +26,7 @@ export interface ReleaseSnapshot {
   readonly detectors?: readonly Finding[] | undefined
   /** Attestations that validators have missed. */
   readonly duties?: readonly Finding[] | undefined
+  readonly upgrades?: UpgradesSeen | undefined
   readonly survey: Survey | undefined
   /** What was true of its nodes and disks before. */
   readonly baseline?: Baseline | undefined
@@ -102,19 +104,28 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
     const callMs = withinMs * callShare
     return attempt(what, (limited) => task({ target, clock, signal: limited, rendered: release, observation, callMs }))
   }
-  const [releases, baseline, observation, holder, survey, chains, endpoints, detectors, duties] = await Promise.all([
-    history,
-    recorded,
-    observed,
-    attempt('the lock', async (limited) => (await target.lock.inspect({ signal: limited })) ?? ('free' as const)),
-    isWhole ? measure(options, withinMs) : undefined,
-    ask('the chain', observeRunningChains),
-    isWhole ? ask('endpoints', askEndpoints) : undefined,
-    isWhole ? ask('detectors', askDetectors) : undefined,
-    isWhole ? ask('validators', askDuties) : undefined,
-  ])
+  const running = ask('the chain', observeRunningChains)
+  const askAhead = async () => {
+    const [releases = [], chains] = await Promise.all([history, running])
+    if (!chains?.some(({ spec }) => spec.custom ?? spec.source)) return undefined
+    return ask('upgrades', (asked) => askUpgrades({ ...asked, releases, chains }))
+  }
+  const [releases, baseline, observation, holder, survey, chains, endpoints, detectors, duties, upgrades] =
+    await Promise.all([
+      history,
+      recorded,
+      observed,
+      attempt('the lock', async (limited) => (await target.lock.inspect({ signal: limited })) ?? ('free' as const)),
+      isWhole ? measure(options, withinMs) : undefined,
+      running,
+      isWhole ? ask('endpoints', askEndpoints) : undefined,
+      isWhole ? ask('detectors', askDetectors) : undefined,
+      isWhole ? ask('validators', askDuties) : undefined,
+      isWhole ? askAhead() : undefined,
+    ])
   return {
     atMs: clock.nowMs(),
+    upgrades,
     releases,
     observation,
     chains,

@@ -13,7 +13,7 @@ export const checkWatcher = eachComponent(({ draft, name, system }) => {
   const [first] = [...system.drafts].filter(([, { kind }]) => kind === 'watcher').map(([other]) => other)
   if (first !== name)
     return { path: ['kind'], message: `\`${first}\` already watches this stack`, hint: 'Add the receivers to it.' }
-  return [checkAlerts(draft, system), checkRepairs(draft, system)]
+  return [checkAlerts(draft, system), checkRepairs(draft, system), checkUpgrades(draft, system)]
 })
 
 function checkAlerts({ alerts = [] }: WatcherDraft, system: System): Findings {
@@ -24,6 +24,14 @@ function checkAlerts({ alerts = [] }: WatcherDraft, system: System): Findings {
       const lacksKey = apiKey === undefined && (detector.apiKeys ?? []).length > 0
       return lacksKey ? ['requires an API key', 'Set `apiKey` here to the source of one of its keys.'] : undefined
     }),
+  )
+}
+
+function checkUpgrades({ upgrades = [] }: WatcherDraft, system: System): Findings {
+  return upgrades.map((name, index) =>
+    named(system, ['upgrades', index], name, (other) =>
+      other.kind === 'chain' && other.facts ? undefined : ['has no halt height', 'Name a chain with `facts`.'],
+    ),
   )
 }
 

@@ -60,6 +60,10 @@ export const watcherSchema = z
     afterSeconds: z.int().min(5).max(3600).default(30).describe('How long a problem must last before it is reported'),
     alerts: z.array(alertsSchema).default([]).describe('Detectors whose alerts go to the same receivers'),
     repairs: repairsSchema.prefault({}),
+    upgrades: z
+      .array(z.string())
+      .optional()
+      .describe('In a cluster: chains whose prepared upgrades it may perform; this gives it access to Secrets'),
     volumeUsage: z
       .enum(['none', 'verified', 'unverified'])
       .default('none')

@@ -3,13 +3,14 @@ import { refuseObstacles } from '@windlass/rollout/plan'
 import { nameIn } from '@windlass/stack/former-name'
 import { parseStack } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, usageError } from '../command.ts'
+import { backupsFor, restoreOffer } from '../migrations/release-backups.ts'
 import { commandWords } from '../release/command-words.ts'
 import { consensusPrecondition } from '../release/consensus-rules.ts'
 import { deployResult } from '../release/deploy-result.ts'
 import { deployRendered } from '../release/deploy-stack.ts'
+import { cancelUpgrade, keepsPreparedUpgrade } from '../release/deploy-upgrade.ts'
 import { onEveryCluster } from '../release/every-cluster.ts'
 import { rollbackClusters } from '../release/joint-history.ts'
-import { backupsFor, restoreOffer } from '../release/release-backups.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 import { runningStack } from '../release/wanted-stack.ts'
 import { chooseReporter } from '../reporters/choose-reporter.ts'
@@ -29,6 +30,7 @@ export async function rollBackTarget(
     readonly restore?: boolean
     /** Whether to back up data that the rollback may migrate. */
     readonly backup?: boolean
+    readonly cancelUpgrade?: boolean
     readonly acceptConsensusRisk: boolean
     readonly acceptDoubleSigning?: boolean
     readonly forceConflicts: boolean
@@ -61,12 +63,15 @@ export async function rollBackTarget(
       conflicts: options.forceConflicts,
       doubleSigning: options.acceptDoubleSigning,
     },
-    preconditions:
-      acceptConsensusRisk || destination.description === null
+    preconditions: [
+      ...(options.cancelUpgrade ? [] : [keepsPreparedUpgrade({ records: target.records, signal }, destination)]),
+      ...(acceptConsensusRisk || destination.description === null
         ? []
-        : [consensusPrecondition(parseStack(destination.description))],
+        : [consensusPrecondition(parseStack(destination.description))]),
+    ],
   } as const
   const { rendered } = destination
+  if (options.cancelUpgrade && !options.dryRun) await cancelUpgrade(wanted)
   const restored: string[] = []
   if (options.restore) {
     // The data is only replaced if the rollback is not going to be refused.

@@ -10,6 +10,7 @@ import { parse } from 'yaml'
 import { type CommandContext, type CommandResult, type Execute, exitCode, usageError } from '../command.ts'
 import { deployResult } from '../release/deploy-result.ts'
 import { type DeployFlags, deployStack } from '../release/deploy-stack.ts'
+import { deployAroundUpgrade } from '../release/deploy-upgrade.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 import { stackFileHere } from '../release/stack-file.ts'
 import { decodeText, stackFiles } from '../release/text-file.ts'
@@ -58,7 +59,10 @@ export async function set(options: SetOptions, context: CommandContext): Promise
   const words = changes.map(changeText).join(', ')
   sayTarget(target, context, 'set', words)
   const intent = { kind: 'set' as const, change: words }
-  const result = await deployStack({ stack, target, command: 'set', intent, flags: options, context })
+  const result = await deployAroundUpgrade(
+    { stack, target, command: 'set', intent, flags: options, context },
+    deployStack,
+  )
   const shown = deployResult(result, target)
   if (write === undefined || written === undefined) return shown
   // Write the file only after success: a failed change must not return with the next deploy of the file.

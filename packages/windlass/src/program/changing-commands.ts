@@ -23,6 +23,8 @@ export function addChangingCommands(program: Command, run: Run): void {
   verifying(forcing(choosing(deploying(program.command('deploy')))))
     .description('deploy a stack: plan, apply, verify, and roll back on failure')
     .option('--dry-run', 'only show the plan', false)
+    .option('--at-halt', 'prepare `upgrade` for the watcher to perform; other components change now', false)
+    .option('--cancel-upgrade', 'cancel the prepared upgrade first', false)
     .option('--build-only', 'only build and push the images that the registry lacks', false)
     .option('--yes', 'take over running containers of compose without asking', false)
     .option('--wait <boolean>', 'false: return after applying, without verification', trueOrFalse, true)
@@ -89,6 +91,7 @@ export function addChangingCommands(program: Command, run: Run): void {
     .option('--dry-run', 'only show the plan', false)
     .option('--restore', 'also restore the backups from before later migrations; newer data is set aside', false)
     .option('--no-backup', 'do not back up data that the rollback may migrate')
+    .option('--cancel-upgrade', 'cancel the prepared upgrade first', false)
     .option('--emergency', 'delete and recreate all workloads; nothing serves meanwhile', false)
     // Scripts pass it to every command that changes something. A rollback asks nothing.
     .addOption(new Option('--yes').hideHelp())

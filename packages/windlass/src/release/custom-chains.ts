@@ -15,21 +15,46 @@ export function loginPrecondition(target: Target): Precondition {
 }
 
 /** Refuses an upgrade whose program is missing or not executable, long before the chain halts. Throws `WINDLASS_NEW_PROGRAM`. */
-export function newProgramPrecondition({ components }: Stack): Precondition {
-  return () => {
-    for (const [name, chain] of Object.entries(components)) {
-      if (chain.kind !== 'chain' || chain.directory === undefined) continue
-      const [file] = chain.upgrade?.run ?? []
-      const path = chain.env['PATH'] ?? process.env['PATH']
-      // Variables get their values only at the start.
-      if (file === undefined || `${file} ${path}`.includes('$(')) continue
-      const why = whyUnusable({ file, directory: chain.directory, path })
-      if (why === undefined) continue
-      throw new CodedError('WINDLASS_NEW_PROGRAM', `The new program of ${name} could not be started: ${why}.`, {
-        hint: 'Nothing was changed. Install the program, or correct `upgrade.run`.',
-      })
-    }
+export function checkNewPrograms({ components }: Stack): void {
+  for (const [name, chain] of Object.entries(components)) {
+    const why = chain.kind === 'chain' ? whyUpgradeCannotStart(chain) : undefined
+    if (why === undefined) continue
+    throw new CodedError('WINDLASS_NEW_PROGRAM', `The new program of ${name} could not be started: ${why}.`, {
+      hint: 'Nothing was changed. Install the program, or correct `upgrade.run`.',
+    })
   }
+}
+
+function whyUpgradeCannotStart({
+  directory,
+  env,
+  run = [],
+  args = [],
+  upgrade,
+}: ComponentOf<'chain'>): string | undefined {
+  const command = [...(upgrade?.run ?? run), ...(upgrade?.args ?? args)].join(' ')
+  if (upgrade && new RegExp(`--halt-height[ =]${upgrade.height}\\b`).test(command))
+    return `it gets --halt-height ${upgrade.height} too, and would stop there; leave that out in \`upgrade.args\``
+  const path = env['PATH'] ?? process.env['PATH']
+  // Variables get their values only at the start.
+  if (directory === undefined || path?.includes('$(')) return undefined
+  const whyNot = (file: string) => whyUnusable({ file, directory, path })
+  // A start script often gets the program as an argument, in the same place as the old one.
+  const isProgram = (word: string, index: number) => {
+    const old = run[index] ?? ''
+    return (
+      index === 0 ||
+      (run[0] === upgrade?.run?.[0] &&
+        run.length === upgrade?.run?.length &&
+        old.includes('/') &&
+        word.includes('/') &&
+        whyNot(old) === undefined)
+    )
+  }
+  return upgrade?.run
+    ?.filter((word, index) => isProgram(word, index) && !word.includes('$('))
+    .map(whyNot)
+    .find(Boolean)
 }
 
 /** Refuses a description that returns to the program from before an upgrade. Throws `WINDLASS_OLD_PROGRAM`. */

@@ -10,6 +10,7 @@ import { jobsUsedBy, outputNamesOf, usedOutputs, withOutputs } from '@windlass/s
 import { parseStack, type Stack } from '@windlass/stack/stack'
 import { takeComponents } from '@windlass/stack/with-components'
 import { type DeployOptions, deployStack } from './deploy-stack.ts'
+import { deployAroundUpgrade, type UpgradingResult } from './deploy-upgrade.ts'
 import { readJobRuns } from './kept-outputs.ts'
 import { runsJob } from './loss-warnings.ts'
 import { runningStack } from './wanted-stack.ts'
@@ -21,7 +22,11 @@ type Outputs = NonNullable<Stack['outputs']>
  * Deploys a stack whose components may use the outputs of jobs. A release is rendered before it runs, so a job that runs again
  * gets a release of its own, in which those that use its outputs stay as they are. The next release gives them the new outputs.
  */
-export async function deployWithOutputs(options: DeployOptions): Promise<DeployResult> {
+export function deployWithOutputs(options: DeployOptions): Promise<UpgradingResult> {
+  return deployAroundUpgrade(options, deployInStages)
+}
+
+async function deployInStages(options: DeployOptions): Promise<DeployResult> {
   const { stack, target, flags, context } = options
   const { components } = stack
   const usedBy = (name: string) => jobsUsedBy(components[name] ?? {}, (job) => components[job])

@@ -6,6 +6,7 @@ import { unverifiedIn, withUnverified } from '@windlass/rollout/unverified'
 import { type CommandResult, type ExitCode, exitCode } from '../command.ts'
 import { durationText } from '../reporters/duration-text.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
+import type { UpgradingResult } from './deploy-upgrade.ts'
 import { passedLine } from './held-pods.ts'
 import { withOutcome } from './outcome.ts'
 
@@ -22,7 +23,7 @@ const exitCodes: Readonly<Record<DeployResult['state'], ExitCode>> = {
 
 /** Converts the result of a deploy into that of a command. */
 export function deployResult(
-  result: DeployResult,
+  result: UpgradingResult,
   target: Pick<OpenedTarget, 'description' | 'apiRequests'>,
 ): CommandResult {
   const shown = {
@@ -33,15 +34,26 @@ export function deployResult(
       state: result.state,
       plan: describePlan(result.plan),
       heldPods: result.plan.heldPods,
+      preparedUpgrade: result.prepared,
       ...releaseData(result),
       apiRequests: target.apiRequests?.(),
     },
-    lines: resultLines(result, target.description),
+    lines: [...resultLines(result, target.description), ...preparedLines(result)],
   }
   if (result.state === 'planned') return shown
   if (result.state !== 'applied') return withOutcome(shown, unverifiedIn(result.release.paragraph))
   // Its lines say this already.
   return { ...withOutcome(shown, [{ what: 'no gate was awaited', command: 'windlass verify' }]), lines: shown.lines }
+}
+
+function preparedLines({ state, prepared }: UpgradingResult): readonly string[] {
+  if (prepared === undefined) return []
+  const { components, height, notes } = prepared
+  const verb = state === 'planned' ? 'would be' : 'is'
+  return [
+    `the upgrade of ${components.join(', ')} ${verb} prepared: the watcher performs it at height ${height}`,
+    ...notes.map((note) => `  ${note}`),
+  ]
 }
 
 function releaseData(result: DeployResult): object {

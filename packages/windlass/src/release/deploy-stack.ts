@@ -9,6 +9,7 @@ import { type RollOutOptions, rollOut, type WantedRelease } from '@windlass/roll
 import { parseStack, type Stack, stackSchema } from '@windlass/stack/stack'
 import type { Rendered } from '@windlass/target/resource'
 import type { CommandContext } from '../command.ts'
+import { backupFirst, backupsFor, restoreOffer } from '../migrations/release-backups.ts'
 import { chooseReporter } from '../reporters/choose-reporter.ts'
 import type { RolloutReporter } from '../reporters/rollout-reporter.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
@@ -24,13 +25,12 @@ import { readComposeProjects } from './compose-projects.ts'
 import { confirmTakeover, sayLines } from './compose-takeover.ts'
 import { consensusPrecondition, keepRules } from './consensus-rules.ts'
 import { accessPrecondition, addressPrecondition, restorePrecondition } from './copies-preconditions.ts'
-import { loginPrecondition, newProgramPrecondition, upgradedProgramPrecondition } from './custom-chains.ts'
+import { checkNewPrograms, loginPrecondition, upgradedProgramPrecondition } from './custom-chains.ts'
 import { fundingBeforeJobs } from './fund-before-jobs.ts'
 import { heldPodsInWords, heldPodsOf } from './held-pods.ts'
 import { keepingOutputs } from './kept-outputs.ts'
 import { lossWarnings, sayWarningLines } from './loss-warnings.ts'
 import { procedureOf } from './procedure.ts'
-import { backupFirst, backupsFor, restoreOffer } from './release-backups.ts'
 import { renamePrecondition } from './renames.ts'
 import { dependsOnRunning, renderStack } from './render-stack.ts'
 import { stackFileHere } from './stack-file.ts'
@@ -41,6 +41,9 @@ export interface DeployFlags {
   readonly file?: string | undefined
   readonly env?: string | undefined
   readonly dryRun?: boolean
+  /** Whether to leave an upgrade at a halt height to the watcher. */
+  readonly atHalt?: boolean
+  readonly cancelUpgrade?: boolean
   /** Agrees to take over the containers of compose. */
   readonly yes?: boolean
   /** Whether to back up data that the release may migrate. */
@@ -137,7 +140,7 @@ export async function deployStack(options: DeployOptions): Promise<DeployResult>
       sameStackPrecondition(stack),
       renamePrecondition(stack),
       ...(acceptConsensusRisk ? [] : [consensusPrecondition(stack), upgradedProgramPrecondition(stack)]),
-      newProgramPrecondition(stack),
+      () => checkNewPrograms(stack),
       addressPrecondition(stack),
     ],
   })

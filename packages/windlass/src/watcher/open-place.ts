@@ -1,7 +1,7 @@
 import { dirname } from 'node:path'
 import { loginSource, type WatcherConfig } from '@windlass/contract/watcher-config'
 import type { Deadlines } from '@windlass/rollout/deadlines'
-import { watcherRecords } from '@windlass/rollout/release-summary'
+import { summarizedRecords, watcherRecords } from '@windlass/rollout/release-summary'
 import type { CommandSecret } from '@windlass/target/gate-spec'
 import type { Resource } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
@@ -44,9 +44,12 @@ async function openNamespace(stack: string, cluster: NonNullable<WatcherConfig['
   const { clusterDeadlines } = await import('../target/open-kubernetes.ts')
   const opened = await openAsWatcher({ ...cluster, stack, environment: process.env })
   const { target, backedUpAtMs, withVolumeSize } = opened
+  const records = cluster.makesReleases
+    ? summarizedRecords(target.records, target.shared)
+    : watcherRecords(target.shared)
   const close = async () => opened[Symbol.dispose]()
   return {
-    target: { ...target, records: watcherRecords(target.shared), [Symbol.asyncDispose]: close },
+    target: { ...target, records, [Symbol.asyncDispose]: close },
     deadlines: clusterDeadlines,
     backedUpAtMs,
     withVolumeSize,

@@ -20,6 +20,7 @@ import { Outbox } from './outbox.ts'
 import { type Receiver, receiverOf } from './receivers.ts'
 import { abandonedTrials, repairs } from './repair-duties.ts'
 import { readStoredWatch } from './stored-watch.ts'
+import { preparedUpgrades, upgradeWarnings } from './upgrade-duties.ts'
 
 const minuteMs = 60_000
 /** A watcher that has not finished a look for this long hangs. */
@@ -83,6 +84,8 @@ export async function startWatcher(options: {
     ...(await heartbeat(watching, () => isLooking() && !outbox.isStuck)),
     abandonedTrials(watching),
     repairs(watching),
+    upgradeWarnings(watching),
+    preparedUpgrades(watching),
     scheduledBackups(watching),
     backupAges(watching),
     certificateAges(watching),
@@ -164,6 +167,7 @@ function serverOf(
     const report = watch.report(spanSchema.parse(query).hours)
     return { ...report, notes: [...outbox.notes, ...report.notes] }
   })
+  server.app.get(watcherPaths.upgrades, () => ({ notices: watch.latest?.upgrades?.notices ?? [] }))
   server.app.post(watcherPaths.test, async () => {
     const text = 'Messages about problems will arrive here.'
     const message = watch.record({ type: 'test', severity: 'info', title: 'This is a test of the watcher.', text })

@@ -55,6 +55,7 @@ export class SharedRecords implements RecordStore {
 
   /** Creates the ConfigMap unless it exists: a right to create cannot be limited to a name. */
   async create(signal: AbortSignal): Promise<void> {
+    if (this.#place.isWatcher) return
     const metadata = { name: this.#name, labels: { 'app.kubernetes.io/managed-by': 'windlass' } }
     const content = { apiVersion: 'v1', kind: 'ConfigMap', metadata }
     await createObject(this.#place.connection, this.#collection, content, { answers: [409], signal })

@@ -1,7 +1,8 @@
 import { z } from 'zod'
 import { callReplica, callRpc, jsonBody } from '../replica-call.ts'
 import { slotTimesSchema } from './attestations.ts'
-import type { AskNode } from './node-report.ts'
+import { askerOf } from './described-request.ts'
+import type { AskedNode, AskNode } from './node-report.ts'
 
 /** The next change of rules that an execution client knows (EIP-7910); null if there is none. */
 const configSchema = z.object({ next: z.object({ activationTime: z.number() }).nullable() })
@@ -10,6 +11,7 @@ const scheduleSchema = z.object({ data: z.array(z.object({ epoch: number })) })
 const specSchema = z.object({
   data: slotTimesSchema.and(z.object({ BLOB_SCHEDULE: z.array(z.object({ EPOCH: number })).catch([]) })),
 })
+const methodNotFound = -32_601
 const never = Number.POSITIVE_INFINITY
 const genesisSchema = z.object({ data: z.object({ genesis_time: number }) })
 
@@ -55,4 +57,16 @@ export async function unknownFork(options: Parameters<AskNode>[0], nowMs: number
   const [old, other] = consensusSeconds < executionSeconds ? ['execution', 'consensus'] : ['consensus', 'execution']
   const lacks = config ? 'does not know' : 'is too old to say whether it knows'
   return `the ${old} client of ${options.name} ${lacks} the fork of ${date} UTC, which its ${other} client knows`
+}
+
+/**
+ * The time of the next fork that an execution client knows, in milliseconds since the epoch. It is infinite if the client knows
+ * none or is too old for `eth_config`, and undefined if it does not answer.
+ */
+export async function askNextFork(node: AskedNode): Promise<number | undefined> {
+  const answer = await askerOf(node)({ rpc: 'eth_config' })
+  if (answer.state === 'silent') return undefined
+  const config = configSchema.safeParse(answer.values('result')[0]).data
+  if (config === undefined) return answer.values('error.code')[0] === methodNotFound ? never : undefined
+  return (config.next?.activationTime ?? never) * 1_000
 }

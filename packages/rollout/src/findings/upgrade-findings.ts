@@ -1,0 +1,138 @@
+import { answeringNodes } from '../gates/chain-facts.ts'
+import { askBlockSeconds, askUpgradePlan, type UpgradePlan } from '../gates/nodes/cosmos-upgrade.ts'
+import { askNextFork } from '../gates/nodes/next-fork.ts'
+import type { AskedNode } from '../gates/nodes/node-report.ts'
+import { haltHeightIn } from '../plan/chain-gate.ts'
+import type { TargetContext } from '../plan/clock.ts'
+import {
+  baseRelease,
+  fitsRelease,
+  hasBegun,
+  type PreparedUpgrade,
+  readPreparedUpgrade,
+} from '../releases/prepared-upgrade.ts'
+import type { Release } from '../releases/release.ts'
+import type { ObservedChain } from './chain-findings.ts'
+import { listed } from './finding.ts'
+
+/** An upgrade or a fork that lies ahead. It does not affect the health of a release yet. */
+export interface UpgradeNotice {
+  /** A sentence without its full stop, which stays the same while the upgrade comes closer. */
+  readonly facts: string
+  /** The estimated time; undefined if no node answers. */
+  readonly dueAtMs: number | undefined
+  /** What a person has to do before then; undefined if everything is prepared. */
+  readonly remedy?: string | undefined
+}
+
+export interface UpgradesSeen {
+  readonly prepared: PreparedUpgrade | undefined
+  readonly notices: readonly UpgradeNotice[]
+}
+
+interface Asked extends TargetContext {
+  readonly releases: readonly Release[]
+  readonly chains: readonly ObservedChain[]
+  readonly callMs: number
+}
+
+/** Asks the chains which upgrades lie ahead, and compares them with what is prepared. */
+export async function askUpgrades(asked: Asked): Promise<UpgradesSeen> {
+  const { target, signal, chains, releases } = asked
+  const custom = chains.filter(({ spec }) => spec.custom !== undefined)
+  const prepared = custom.length > 0 ? await readPreparedUpgrade({ records: target.records, signal }) : undefined
+  const waiting = prepared && !hasBegun(prepared, releases) ? prepared : undefined
+  const [halts, forks] = await Promise.all([
+    Promise.all(custom.map((chain) => haltNotices(asked, chain, waiting))),
+    forkNotices(asked),
+  ])
+  // A validator and its sentries share one notice.
+  const merged = [...Map.groupBy(halts.flat(), ({ facts }) => facts)].map(([facts, same]) => ({
+    facts: `${listed(same.map(({ component }) => component))}: ${facts}`,
+    dueAtMs: same[0]?.dueAtMs,
+    remedy: same[0]?.remedy,
+  }))
+  return { prepared, notices: [...merged, ...forks] }
+}
+
+/** What follows the facts of a notice: its time and its remedy, as sentences. */
+export function outlookOf({ dueAtMs, remedy }: UpgradeNotice): readonly string[] {
+  const time = new Date(dueAtMs ?? Number.NaN).toJSON()?.slice(0, 16).replace('T', ' ')
+  return [...(time ? [`It is due at about ${time} UTC.`] : []), ...(remedy ? [remedy] : [])]
+}
+
+async function haltNotices(asked: Asked, chain: ObservedChain, waiting: PreparedUpgrade | undefined) {
+  const { component, spec, facts } = chain
+  const [best] = answeringNodes(facts).toSorted((one, other) => other.status.height - one.status.height)
+  const node: AskedNode = { ...asked, component, spec, ordinal: best?.ordinal ?? 0 }
+  const plan = best && (await askUpgradePlan(node))
+  const prepared = waiting && Object.hasOwn(waiting.settings, component) ? waiting : undefined
+  const height = plan?.height ?? prepared?.height
+  if (height === undefined || asked.releases.some(({ rendered }) => haltHeightIn(rendered, component) === height))
+    return []
+  const head = best && { height: best.status.height, timeSeconds: best.status.headTimestampSeconds }
+  const dueAtMs = head && facts.atMs + (height - head.height) * (await askBlockSeconds(node, head)) * 1_000
+  const judged = prepared
+    ? judgePrepared(prepared, { plan, headHeight: head?.height ?? 0, base: baseRelease(asked.releases) })
+    : {
+        facts: `no release is prepared for the upgrade "${plan?.name}" at height ${height}`,
+        remedy: 'Add `upgrade` to the stack file, and deploy with --at-halt.',
+      }
+  return [{ ...judged, component, dueAtMs }]
+}
+
+function judgePrepared(
+  prepared: PreparedUpgrade,
+  seen: {
+    readonly plan: UpgradePlan | null | undefined
+    readonly headHeight: number
+    readonly base: Release | undefined
+  },
+): Omit<UpgradeNotice, 'dueAtMs'> {
+  const { plan, headHeight, base } = seen
+  const facts = `an upgrade is prepared for height ${prepared.height}`
+  const cancel = 'Remove `upgrade` from the stack file, and deploy with --cancel-upgrade.'
+  if (plan && plan.height !== prepared.height)
+    return {
+      facts: `${facts}, but the chain plans "${plan.name}" for height ${plan.height}`,
+      remedy: 'Correct `upgrade.height`, and deploy with --at-halt.',
+    }
+  if (headHeight > prepared.height) return { facts: `${facts}, but the chain did not halt there`, remedy: cancel }
+  if (plan === null && prepared.wasPlanned) return { facts: `${facts}, but the chain has cancelled it`, remedy: cancel }
+  if (base && !fitsRelease(prepared, base.rendered))
+    return {
+      facts: `${facts}, but the watcher will not perform it, because it would revert release ${base.number}`,
+      remedy: 'Deploy with --at-halt again.',
+    }
+  return { facts }
+}
+
+/** Names the nodes of Ethereum that lack the next fork which another node of their chain, or its reference, knows. */
+async function forkNotices(asked: Asked): Promise<readonly UpgradeNotice[]> {
+  const nodes = asked.chains
+    .filter(({ spec }) => spec.source === 'ethereum' || spec.custom?.requests.head.rpc === 'eth_getBlockByNumber')
+    .flatMap(({ component, spec, facts }) => {
+      const own = answeringNodes(facts).map(({ name, ordinal, status }) => ({
+        name,
+        network: Number(status.chainId ?? status.network),
+        node: { ...asked, component, spec, ordinal } as AskedNode,
+      }))
+      const [first] = own
+      if (first === undefined || spec.reference === undefined || facts.uncompared !== undefined) return own
+      return [...own, { ...first, name: 'the reference node', node: { ...first.node, reference: spec.reference } }]
+    })
+  if (nodes.length < 2) return []
+  const answers = await Promise.all(nodes.map(async (one) => ({ ...one, forkAtMs: await askNextFork(one.node) })))
+  return [...Map.groupBy(answers, ({ network }) => network).values()].flatMap((peers) => {
+    // For a node that still syncs, the next fork lies in the past.
+    const current = peers.filter(({ forkAtMs = 0 }) => forkAtMs > asked.clock.nowMs())
+    const [first] = current.toSorted((one, other) => Number(one.forkAtMs) - Number(other.forkAtMs))
+    const lacking = current.filter(({ forkAtMs, node }) => forkAtMs !== first?.forkAtMs && !node.reference)
+    if (first === undefined || lacking.length === 0) return []
+    return {
+      facts: `${first.name} knows a fork that is unknown to ${listed(lacking.map(({ name }) => name))}`,
+      dueAtMs: first.forkAtMs,
+      remedy: 'Deploy newer clients before then, or these nodes leave the chain.',
+    }
+  })
+}

@@ -1,0 +1,106 @@
+import { CodedError } from '@windlass/errors/coded-error'
+import { digestOf } from '@windlass/target/canonical-json'
+import type { Rendered } from '@windlass/target/resource'
+import type { RecordStore } from '@windlass/target/target'
+import { z } from 'zod'
+import { haltHeightIn } from '../plan/chain-gate.ts'
+import { renderedSchema } from '../plan/rendered-schema.ts'
+import { brokenOffRelease, expectedRelease } from './history.ts'
+import type { Release } from './release.ts'
+
+const name = 'prepared-upgrade'
+
+/** It holds only the upgraded components, so that it reverts no later release of the others. */
+const preparedUpgradeSchema = z.object({
+  version: z.literal(1),
+  height: z.int(),
+  /** Whether the chain's governance had planned an upgrade at this height. */
+  wasPlanned: z.boolean(),
+  backsUp: z.boolean(),
+  /** The command that prepared it. */
+  by: z.string(),
+  /** The setting `upgrade` of each component. */
+  settings: z.record(z.string(), z.unknown()),
+  /** These components from the height on. */
+  rendered: renderedSchema,
+  /** The digest of these components before the height. */
+  replaces: z.string(),
+})
+
+/** What a person has deployed for the watcher to perform at a halt height. */
+export type PreparedUpgrade = z.infer<typeof preparedUpgradeSchema>
+
+interface Stored {
+  readonly records: RecordStore
+  readonly signal: AbortSignal
+}
+
+/** Throws `ROLLOUT_RECORD_INVALID`. */
+export async function readPreparedUpgrade({ records, signal }: Stored): Promise<PreparedUpgrade | undefined> {
+  const { data, error } = preparedUpgradeSchema.optional().safeParse(await records.read({ name, signal }))
+  if (error === undefined) return data
+  throw new CodedError('ROLLOUT_RECORD_INVALID', `The record ${name} cannot be read: ${z.prettifyError(error)}`, {
+    hint: 'Prepare the upgrade again with `windlass deploy --cancel-upgrade --at-halt`.',
+    cause: error,
+  })
+}
+
+export function writePreparedUpgrade({ records, signal }: Stored, value: PreparedUpgrade): Promise<void> {
+  return records.write({ name, value, signal })
+}
+
+export function removePreparedUpgrade({ records, signal }: Stored): Promise<void> {
+  return records.remove({ name, signal })
+}
+
+/** The resources and workloads of some components. */
+export function partOf({ resources, workloads }: Rendered, components: readonly string[]): Rendered {
+  return {
+    resources: resources.filter(({ component }) => components.includes(component)),
+    workloads: workloads.filter(({ component }) => components.includes(component)),
+  }
+}
+
+/** Whether a release has the upgraded components as they were when the upgrade was prepared. */
+export function fitsRelease({ settings, replaces }: PreparedUpgrade, rendered: Rendered): boolean {
+  return digestOf(partOf(rendered, Object.keys(settings))) === replaces
+}
+
+/** Whether one of these releases is the upgrade. A release is recorded only once its chain has halted. */
+export function hasBegun({ settings, height }: PreparedUpgrade, releases: readonly Release[]): boolean {
+  return releases.some(({ rendered }) => Object.keys(settings).some((one) => haltHeightIn(rendered, one) === height))
+}
+
+/** The release on which an upgrade builds: what a person has asked for last, even if it is unfinished. */
+export function baseRelease(releases: readonly Release[]): Release | undefined {
+  const unfinished = brokenOffRelease(releases)
+  return unfinished && !unfinished.rollback && unfinished.intent.kind !== 'remove'
+    ? unfinished
+    : expectedRelease(releases)
+}
+
+/** A description in which each of these components has the given `upgrade`, or none if that is undefined. */
+export function withUpgrades<Description>(
+  description: Description,
+  settings: PreparedUpgrade['settings'],
+): Description {
+  const components = Object.entries<object>(Object(description).components).map(([name, component]) => [
+    name,
+    Object.hasOwn(settings, name) ? { ...component, upgrade: settings[name] } : component,
+  ])
+  return { ...description, components: Object.fromEntries(components) }
+}
+
+/** The release `base` with the upgraded components in the place of its own. */
+export function upgradedRelease({ settings, rendered }: PreparedUpgrade, base: Release) {
+  const isKept = ({ component }: { readonly component: string }) => !Object.hasOwn(settings, component)
+  return {
+    description: withUpgrades(base.description, settings),
+    rendered: {
+      resources: [...base.rendered.resources.filter(isKept), ...rendered.resources],
+      workloads: base.rendered.workloads.map(
+        (old) => rendered.workloads.find(({ component }) => component === old.component) ?? old,
+      ),
+    },
+  }
+}

@@ -1,0 +1,40 @@
+import type { ObservedChain } from '../findings/chain-findings.ts'
+import { answeringNodes } from '../gates/chain-facts.ts'
+import { askerOf } from '../gates/nodes/described-request.ts'
+import type { AskedNode } from '../gates/nodes/node-report.ts'
+import { sourceOf } from '../gates/nodes/node-source.ts'
+import { powerOf } from '../gates/voting-power.ts'
+import type { TargetContext } from '../plan/clock.ts'
+
+/** A validator that has caught up gets this many block times to vote. */
+const awaitedBlocks = 20
+
+/** For each node with voting power, the first block above `height` that has its vote; undefined if none does. */
+export function firstVotes(context: TargetContext, chains: readonly ObservedChain[], height: number) {
+  const votes = chains.flatMap(({ component, spec, facts }) =>
+    answeringNodes(facts)
+      .filter((node) => powerOf(node) && spec.custom?.requests.signers)
+      .map(async ({ name, ordinal, status }) => ({
+        name,
+        height: await firstVote({ ...context, component, spec, ordinal }, status.custom?.id, height + 1),
+      })),
+  )
+  return Promise.all(votes)
+}
+
+async function firstVote(node: AskedNode, id: string | undefined, fromHeight: number): Promise<number | undefined> {
+  const { clock, signal, spec } = node
+  const signers = spec.custom?.requests.signers
+  let height = fromHeight
+  for (let waited = 0; signers && waited < awaitedBlocks; waited++) {
+    const head = await sourceOf(spec).head(node)
+    // The signatures of the newest block are not final.
+    for (; head.state === 'answered' && height < head.height; height++) {
+      const answer = await askerOf(node)(signers, { height })
+      if (answer.state === 'silent') break
+      if (answer.values(signers.value).includes(id)) return height
+    }
+    await clock.sleep({ ms: spec.blockTimeSeconds * 1_000, signal })
+  }
+  return undefined
+}

@@ -1,0 +1,121 @@
+import { isDeepStrictEqual } from 'node:util'
+import { CodedError } from '@windlass/errors/coded-error'
+import { describeError } from '@windlass/errors/describe-error'
+import { observeChains } from '@windlass/rollout/chain-findings'
+import { firstVotes } from '@windlass/rollout/first-votes'
+import { readRecentReleases } from '@windlass/rollout/history'
+import {
+  baseRelease,
+  fitsRelease,
+  hasBegun,
+  type PreparedUpgrade,
+  readPreparedUpgrade,
+  removePreparedUpgrade,
+  upgradedRelease,
+} from '@windlass/rollout/prepared-upgrade'
+import type { Release } from '@windlass/rollout/release'
+import type { Precondition } from '@windlass/rollout/release-context'
+import { openRestores } from '@windlass/rollout/restore-volumes'
+import { rollOut } from '@windlass/rollout/roll-out'
+import { firstLine } from '@windlass/rollout/troubles'
+import { parseStack, type Stack } from '@windlass/stack/stack'
+import { backupFirst } from '../migrations/release-backups.ts'
+import type { Watching } from './duty.ts'
+import { actionContext } from './repair-duties.ts'
+
+/**
+ * Makes the release of an upgrade whose chain has halted, and reports its end. The prepared upgrade is removed last, so a
+ * watcher that is killed at any point continues. A failed release is left to a person.
+ */
+export async function performUpgrade(
+  watching: Watching,
+  prepared: PreparedUpgrade,
+  signal: AbortSignal,
+): Promise<void> {
+  const stored = { records: watching.target.records, signal }
+  if (!(await isStillPrepared(watching, prepared, signal))) return
+  const releases = await readRecentReleases(stored)
+  let release = baseRelease(releases)
+  if (release === undefined) return
+  const { holder } = actionContext(watching, signal)
+  const isCutOff = ({ by, status }: Release) => by === holder && (status === 'running' || status === 'interrupted')
+  const isBegun = hasBegun(prepared, releases)
+  if (!isBegun && !fitsRelease(prepared, release.rendered)) return
+  if (!isBegun || isCutOff(release)) release = await deployUpgrade(watching, { prepared, base: release }, signal)
+  if (isCutOff(release)) return
+  if (release.by === holder) await reportEnd(watching, { prepared, release }, signal)
+  if (await isStillPrepared(watching, prepared, signal)) await removePreparedUpgrade(stored)
+}
+
+async function isStillPrepared({ target }: Watching, prepared: PreparedUpgrade, signal: AbortSignal): Promise<boolean> {
+  return isDeepStrictEqual(await readPreparedUpgrade({ records: target.records, signal }), prepared)
+}
+
+async function deployUpgrade(
+  watching: Watching,
+  { prepared, base }: { readonly prepared: PreparedUpgrade; readonly base: Release },
+  signal: AbortSignal,
+): Promise<Release> {
+  const { target, watch } = watching
+  const { description, rendered } = upgradedRelease(prepared, base)
+  const stack = parseStack(description)
+  // Only under the lock is it certain that no command has come in between.
+  const confirm: Precondition = async ({ releases }) => {
+    if (baseRelease(releases)?.number !== base.number || !(await isStillPrepared(watching, prepared, signal)))
+      throw new CodedError('ROLLOUT_LOCKED', 'A command has just changed the release.', { hint: 'Try again.' })
+    if ((await openRestores(target, signal)).length > 0)
+      throw new CodedError('ROLLOUT_RESTORE_OPEN', 'A restore is unfinished.', { hint: 'Finish or undo it.' })
+  }
+  const announce: Precondition = ({ plan }) => {
+    const title = `The chain has halted at height ${prepared.height}, and the watcher upgrades ${Object.keys(prepared.settings).join(', ')}.`
+    if (plan.obstacles.length === 0)
+      watch.announce({ type: 'release', severity: 'info', title, text: `It was prepared by ${prepared.by}.` })
+  }
+  const backups = prepared.backsUp ? [backupIfPossible(watching, stack, signal)] : []
+  const result = await rollOut(
+    { ...actionContext(watching, signal), environment: base.environment, observe: { defaultMs: 20_000 } },
+    { description: stack, rendered, intent: { kind: 'deploy' } },
+    { preconditions: hasBegun(prepared, [base]) ? [confirm] : [confirm, announce, ...backups] },
+  )
+  return 'release' in result ? result.release : base
+}
+
+/** Nobody is there to correct a backup, and a validator that stays behind is punished. So the upgrade goes on without it. */
+function backupIfPossible({ target, watch, logger }: Watching, stack: Stack, signal: AbortSignal): Precondition {
+  return async (facts) => {
+    try {
+      await backupFirst({ stack, target, isPlanned: false, say: (line) => logger.info(line), signal })(facts)
+    } catch (error) {
+      signal.throwIfAborted()
+      const text = firstLine(describeError(Object(error).cause ?? error).message)
+      watch.announce({ type: 'release', severity: 'warning', title: 'The upgrade goes on without its backup.', text })
+    }
+  }
+}
+
+async function reportEnd(
+  { target, clock, watch, words }: Watching,
+  { prepared, release }: { readonly prepared: PreparedUpgrade; readonly release: Release },
+  signal: AbortSignal,
+): Promise<void> {
+  const { height, rendered } = prepared
+  const subject = `The upgrade at height ${height}`
+  if (release.status !== 'deployed') {
+    const text = `${firstLine(release.paragraph ?? '')}\nNext: ${words.windlass(`history ${release.number}`)}`
+    return watch.announce({ type: 'release', severity: 'critical', title: `${subject} has failed.`, text })
+  }
+  const context = { target, clock, signal }
+  const chains = await observeChains({ ...context, rendered, observation: await target.observe({ signal }) })
+  const votes = await firstVotes(context, chains, height)
+  const isVoting = votes.every((vote) => vote.height !== undefined)
+  const lines = votes.map(({ name, height }) =>
+    height === undefined ? `${name} has not voted since.` : `The first vote of ${name} is in block ${height}.`,
+  )
+  const next = isVoting ? 'move the new program to its component, and remove `upgrade`' : words.windlass('diagnose')
+  watch.announce({
+    type: 'release',
+    severity: isVoting ? 'info' : 'critical',
+    title: `${subject} is done${isVoting ? '' : ', but a validator does not vote'}.`,
+    text: [...lines, `Next: ${next}`].join('\n'),
+  })
+}

@@ -1,0 +1,95 @@
+import { isCodedError } from '@windlass/errors/coded-error'
+import { describeError } from '@windlass/errors/describe-error'
+import { HaltWatch } from '@windlass/rollout/halt-watch'
+import { baseRelease, fitsRelease, hasBegun, type PreparedUpgrade } from '@windlass/rollout/prepared-upgrade'
+import { firstLine } from '@windlass/rollout/troubles'
+import { outlookOf } from '@windlass/rollout/upgrade-findings'
+import type { NewEvent } from '@windlass/rollout/watch'
+import type { Duty, Watching } from './duty.ts'
+
+const hourMs = 3_600_000
+
+/** Sends a message, unless the same one was sent within a day. */
+function remind({ watch, clock }: Watching, message: NewEvent): void {
+  const last = watch.state.events.findLast(
+    ({ title, severity }) => title === message.title && severity === message.severity,
+  )
+  if (last === undefined || clock.nowMs() - last.atMs > 24 * hourMs) watch.announce(message)
+}
+
+/** Warns of upgrades that need a person: every day, and as critical in the last three hours. */
+export function upgradeWarnings(watching: Watching): Duty {
+  const { watch, clock } = watching
+  return {
+    name: 'upgrade warnings',
+    everyMs: watch.everyMs,
+    async run() {
+      // The command at work may be a deploy that waits for the halt.
+      if (watch.latest?.holder !== 'free') return
+      for (const notice of watch.latest.upgrades?.notices ?? []) {
+        if (notice.remedy === undefined) continue
+        const isClose = notice.dueAtMs !== undefined && notice.dueAtMs - clock.nowMs() < 3 * hourMs
+        const text = outlookOf(notice).join('\n')
+        remind(watching, {
+          type: 'release',
+          severity: isClose ? 'critical' : 'warning',
+          title: `${notice.facts}.`,
+          text,
+        })
+      }
+    },
+  }
+}
+
+/** Performs the prepared upgrade at its halt, and continues one that it was cut off from. */
+export function preparedUpgrades(watching: Watching): Duty {
+  const { watch, words } = watching
+  let followed: { readonly key: string; readonly halt: HaltWatch } | undefined
+  return {
+    name: 'prepared upgrade',
+    everyMs: 2_000,
+    async run(signal) {
+      const prepared = watch.latest?.upgrades?.prepared
+      if (prepared === undefined) return
+      const { height, rendered } = prepared
+      const key = JSON.stringify(prepared)
+      // Nodes that exit at the halt cannot be asked again, so a second attempt must remember their height.
+      if (followed?.key !== key) followed = { key, halt: new HaltWatch({ height, workloads: rendered.workloads }) }
+      // Most watchers never need the code of a deploy, and this one must not load it while the chain waits.
+      const { performUpgrade } = await import('./perform-upgrade.ts')
+      if (!(await untilHalt(watching, { prepared, halt: followed.halt }, signal))) return
+      try {
+        await performUpgrade(watching, prepared, signal)
+      } catch (error) {
+        signal.throwIfAborted()
+        const isLocked = isCodedError(error, 'ROLLOUT_LOCKED')
+        remind(watching, {
+          type: 'release',
+          severity: isLocked ? 'warning' : 'critical',
+          title: `The upgrade at height ${height} ${isLocked ? 'waits for the lock' : 'cannot be performed'}.`,
+          text: `${firstLine(describeError(error).message)}\nThe watcher keeps trying.\nNext: ${words.windlass('deploy')}`,
+        })
+      }
+    },
+  }
+}
+
+/** Returns false if the upgrade is changed or cancelled meanwhile, or cannot take place. `upgradeWarnings` says why. */
+async function untilHalt(
+  { watch, target, clock }: Watching,
+  { prepared, halt }: { readonly prepared: PreparedUpgrade; readonly halt: HaltWatch },
+  signal: AbortSignal,
+): Promise<boolean> {
+  const key = JSON.stringify(prepared)
+  // A signal remembers all that were derived from it, so a run does not last for days.
+  for (let looks = 0; looks < 1_000; looks++) {
+    const { upgrades, releases = [], observation } = watch.latest ?? {}
+    if (observation === undefined || JSON.stringify(upgrades?.prepared) !== key) return false
+    if (hasBegun(prepared, releases)) return true
+    const base = baseRelease(releases)
+    if (base === undefined || !fitsRelease(prepared, base.rendered)) return false
+    if ((await halt.look({ target, clock, signal }, observation)).state === 'pass') return true
+    await clock.sleep({ ms: halt.pauseMs, signal })
+  }
+  return false
+}

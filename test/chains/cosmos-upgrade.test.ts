@@ -1,0 +1,68 @@
+import { expect, test } from 'vitest'
+import { openLocal } from '../../packages/windlass/src/target/open-local.ts'
+import { CosmosNetwork, minidWith, versions } from '../harness/cosmos-network.ts'
+import { processesIn, replicaProcesses } from '../harness/home-processes.ts'
+import { messageReceiver } from '../harness/message-receiver.ts'
+import { healthText, needsNode, outcomeOf } from '../harness/other-chains.ts'
+import { Place } from '../harness/place.ts'
+
+const patiently = { timeout: 240_000 }
+const environments = { local: { target: 'local', timeouts: { observeSeconds: 1 } } }
+
+/** Kills every process of a place, and starts its supervisor as a boot does. */
+async function reboot({ directory, home }: Place, signal: AbortSignal): Promise<void> {
+  await using target = openLocal({ home, directory, environment: process.env })
+  target.kill()
+  await expect.poll(() => processesIn(directory)).toEqual([])
+  await target.supervise({ signal })
+}
+
+test('the watcher upgrades a validator and its sentries, despite a reboot at the halt and a network that resumes late', async (context) => {
+  needsNode(context, 'minid')
+  await using network = await CosmosNetwork.start()
+  await using place = await Place.make()
+  using receiver = await messageReceiver()
+  const messages = () => receiver.messages.map(({ title, text }) => `${title} ${text}`).join('\n')
+  const { sentry, validator } = network.components(place)
+  const notify = [{ kind: 'webhook', url: { from: 'literal', value: receiver.url, test: true } }]
+  const describe = (upgrade?: object, afterSeconds = 5) => {
+    const watcher = { kind: 'watcher', notify, afterSeconds, ports: { api: place.ports.api } }
+    const components = { sentry: { ...sentry, upgrade }, validator: { ...validator, upgrade }, watcher }
+    place.write('windlass.yaml', JSON.stringify({ name: 'cosmos', components, environments }))
+  }
+  describe()
+  await place.done(['up', '--detach'])
+
+  const height = (await network.height()) + 50
+  await network.proposeUpgrade(height)
+  const warning = `sentry and validator: no release is prepared for the upgrade "v2" at height ${height}. It is due at about`
+  await expect.poll(messages, patiently).toContain(warning)
+  expect(await healthText(place)).toContain(warning)
+
+  const upgrade = { height, run: minidWith(versions.v2) }
+  describe({ ...upgrade, height: height + 1 })
+  expect((await outcomeOf(place, ['deploy', '--at-halt']))[1]).toContain(`plans its upgrade for height ${height}`)
+  describe(upgrade)
+  await place.done(['deploy', '--at-halt'])
+  describe()
+  expect((await outcomeOf(place, ['deploy']))[1]).toContain('or pass --cancel-upgrade')
+  describe(upgrade, 6)
+  expect((await outcomeOf(place, ['deploy']))[1]).toMatch(/release 2 runs.*the watcher performs it/)
+
+  const signalWatcher = (signal: NodeJS.Signals) =>
+    process.kill(Number(replicaProcesses(place.home)['watcher-0']), signal)
+  const logOfValidator = async () => (await place.done(['logs', 'validator', '--tail', '1000'])).stdout
+  await expect.poll(() => network.height(), patiently).toBeGreaterThan(height - 3)
+  signalWatcher('SIGSTOP')
+  await expect.poll(logOfValidator, patiently).toContain(`NEEDED at height: ${height}`)
+  await reboot(place, context.signal)
+
+  // The validator has the new program while the rest of the network still stands.
+  await expect.poll(logOfValidator, { ...patiently, interval: 2_000 }).toContain('applying upgrade')
+  signalWatcher('SIGKILL')
+  await network.startOthers(versions.v2)
+  await expect.poll(messages, patiently).toMatch(/The upgrade at height \d+ (is done|has failed)/)
+  expect(messages()).toMatch(/is done\. The first vote of validator-0 is in block \d+/)
+  expect(await network.doubleVotes()).toEqual([])
+  expect((await outcomeOf(place, ['deploy']))[1]).toContain('nothing to do')
+})
