@@ -12,8 +12,8 @@ const environments = { local: { target: 'local', timeouts: { observeSeconds: 1 }
 /** Kills every process of a place, and starts its supervisor as a boot does. */
 async function reboot({ directory, home }: Place, signal: AbortSignal): Promise<void> {
   await using target = openLocal({ home, directory, environment: process.env })
-  target.kill()
-  await expect.poll(() => processesIn(directory)).toEqual([])
+  const killAll = () => processesIn(directory).map((pid) => process.kill(pid, 'SIGKILL'))
+  await expect.poll(killAll).toEqual([])
   await target.supervise({ signal })
 }
 

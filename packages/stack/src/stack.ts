@@ -46,7 +46,7 @@ export const stackSchema = z.strictObject({
   timeouts: timeoutsSchema.optional(),
   /** By how much `up --free-ports` has moved the ports of the components. */
   portOffset: z.int().optional(),
-  /** On a local target, by component: the settings of `pod` that the file sets. */
+  /** By component: the settings of `pod` that the file sets. In a cluster, only custom chains have them. */
   localPods: z.record(nameSchema, localPodSchema).optional(),
   /** Settings that the file leaves to their defaults, which running clients keep. It is never stored. */
   unwritten: z.array(z.array(z.string())).optional(),

@@ -51,6 +51,26 @@ export interface VolumeRequest {
   readonly signal: AbortSignal
 }
 
+export interface BackupRequest extends VolumeRequest {
+  /** Leaves out the copies if there are snapshots. */
+  readonly isQuick?: boolean
+  /** Whether the chain stands at a halt height, where its old program does not become ready again. */
+  readonly isHalted?: boolean
+}
+
+export interface HoldRequest extends VolumeRequest {
+  /** They are all in one place. */
+  readonly backups: readonly FoundBackup[]
+  /** The release that a rollback needs them for. */
+  readonly release: number
+  readonly isHeld: boolean
+}
+
+/** The arguments of restic for a hold. It applies `keep` to each set of tags apart, and always keeps the newest copy of a set. */
+export function holdArguments({ backups, release, isHeld }: HoldRequest): string[] {
+  return ['tag', isHeld ? '--add' : '--remove', `held=${release}`, ...backups.map(({ id }) => id)]
+}
+
 export interface ListRequest extends VolumeRequest {
   readonly from: BackupPlace
   readonly formerName?: string | undefined
@@ -148,8 +168,10 @@ export interface VolumeOperations<Restored> {
   listBackups(request: ListRequest): Promise<readonly FoundBackup[]>
   /** Opens the copies with the secrets of a release that is not applied yet, and throws if that fails. */
   tryAccess(request: VolumeRequest): Promise<void>
-  /** Takes a backup as the schedule does. `isQuick` leaves out the copies if there are snapshots. */
-  takeBackup(request: VolumeRequest & { readonly isQuick?: boolean }): Promise<void>
+  /** Takes a backup as the schedule does. */
+  takeBackup(request: BackupRequest): Promise<void>
+  /** Exempts backups from `keep`, or ends that. Their ids may change. */
+  setHeld?(request: HoldRequest): Promise<void>
 
   /**
    * Creates the claim `claim` with the data of a backup. Returns its volume, and the one that the replica has now. Throws

@@ -1,7 +1,7 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { Rendered } from '@windlass/target/resource'
 import type { LeaseLock, Target, Volumes } from '@windlass/target/target'
-import type { VolumeRequest } from '@windlass/target/volumes'
+import { holdArguments, type VolumeRequest } from '@windlass/target/volumes'
 import { patchObject } from '../api/live/collection.ts'
 import type { Place } from '../api/ownership.ts'
 import type { SecretData } from '../state/secrets/resolve-secrets.ts'
@@ -21,7 +21,7 @@ import { endDrill, publishDrill, startDrill } from './drill.ts'
 import { checkExchange, exchangeVolumes } from './exchange-volumes.ts'
 import { deleteTransfer, fillFromSource } from './fill-from-source.ts'
 import { discardVolume, fillVolume } from './fill-volume.ts'
-import { listBackups } from './find-backups.ts'
+import { holdSnapshots, listBackups } from './find-backups.ts'
 import { runAlone } from './run-alone.ts'
 import { runPod } from './run-pod.ts'
 
@@ -54,6 +54,11 @@ export function clusterVolumes(options: {
       const { setName, template, companions } = copiesOf(request.rendered, request.component)
       const name = `${setName}-access-${Date.now().toString(36)}`
       await runAlone(place, { ...request, name, template, args: ['list'], companions, dataOf })
+    },
+    async setHeld(request) {
+      const from = request.backups[0]?.from
+      if (from === 'snapshot') await holdSnapshots(place, chosen(request), request)
+      if (from === 'copy') await withCopies(request, holdArguments(request))
     },
     takeBackup: (request) => takeBackup(place, chosen(request), request),
     fill: (request) => fillVolume(place, chosen(request), request),

@@ -1,8 +1,8 @@
 import { jsonIn } from '@windlass/contract/json-text'
 import { CodedError } from '@windlass/errors/coded-error'
-import { type FoundBackup, type ListRequest, newerFormat } from '@windlass/target/volumes'
+import { type FoundBackup, type HoldRequest, type ListRequest, newerFormat } from '@windlass/target/volumes'
 import { z } from 'zod'
-import { listCollection } from '../api/live/collection.ts'
+import { listCollection, patchObject } from '../api/live/collection.ts'
 import { type LiveObject, timeMs } from '../api/live/live-object.ts'
 import type { Place } from '../api/ownership.ts'
 import { type BackedUp, claimOf, copiesUnder, isClaimOf } from './backed-up.ts'
@@ -51,10 +51,26 @@ function read(
   return runPod(place, run)
 }
 
+/** The script of a backup counts and deletes only the snapshots with its own name in their label. */
+function snapshotNames({ backup }: BackedUp, formerName?: string) {
+  const usual = formerName ? `${formerName}-backup` : backup.metadata?.labels?.['app.kubernetes.io/name']
+  return { usual, held: usual?.replace(/(-backup)?$/, '-held') }
+}
+
+export async function holdSnapshots(
+  { connection, namespace }: Place,
+  backedUp: BackedUp,
+  { backups, isHeld, signal }: HoldRequest,
+): Promise<void> {
+  const labels = { 'app.kubernetes.io/name': snapshotNames(backedUp)[isHeld ? 'held' : 'usual'] }
+  const path = `/apis/snapshot.storage.k8s.io/v1/namespaces/${namespace}/volumesnapshots`
+  for (const { id } of backups) await patchObject(connection, `${path}/${id}`, { metadata: { labels } }, { signal })
+}
+
 async function listSnapshots(place: Place, backedUp: BackedUp, { formerName, signal }: Listing) {
   const { connection, namespace, stack } = place
-  const name = formerName ? `${formerName}-backup` : backedUp.backup.metadata?.labels?.['app.kubernetes.io/name']
-  const labelSelector = `app.kubernetes.io/name=${name},app.kubernetes.io/instance=${stack}`
+  const { usual, held } = snapshotNames(backedUp, formerName)
+  const labelSelector = `app.kubernetes.io/name in (${usual},${held}),app.kubernetes.io/instance=${stack}`
   const path = `/apis/snapshot.storage.k8s.io/v1/namespaces/${namespace}/volumesnapshots`
   const { objects } = await listCollection({
     connection,

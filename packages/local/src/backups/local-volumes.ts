@@ -1,6 +1,7 @@
 import type { Rendered } from '@windlass/target/resource'
 import type { LeaseLock, Target, Volumes } from '@windlass/target/target'
 import type { BackedUpComponent } from '@windlass/target/volumes'
+import { holdArguments } from '@windlass/target/volumes'
 import { setNameOf } from '../files/home.ts'
 import { processSetOf } from '../state/render-desired.ts'
 import { type BackupContext, backedUpSet } from './backup-context.ts'
@@ -8,6 +9,7 @@ import { listCopies } from './copies.ts'
 import { checkExchange, exchangeData } from './exchange-data.ts'
 import { fillFromCopy, fillFromSource } from './fill-data.ts'
 import { refuseMissingDisk } from './refusals.ts'
+import { restic } from './restic.ts'
 import { discardStaged, partsOf } from './staged-data.ts'
 import { endDrill, startDrill } from './start-drill.ts'
 import { takeBackup } from './take-backup.ts'
@@ -71,6 +73,11 @@ export function localVolumes(context: BackupContext, drillLock: LeaseLock, targe
     async tryAccess(request) {
       const { repository, backup } = backedUpSet(context, request)
       await listCopies(repository, backup, request)
+    },
+
+    async setHeld(request) {
+      const { repository, backup } = backedUpSet(context, request)
+      if (backup.keep !== undefined) await restic(repository, holdArguments(request), request)
     },
 
     takeBackup: (request) => takeBackup(context, request),

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { deleteOwn } from '@windlass/contract/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
 import { stoppedReason } from '@windlass/target/observation'
-import type { VolumeRequest } from '@windlass/target/volumes'
+import type { BackupRequest } from '@windlass/target/volumes'
 import { entriesOf } from '../code/file-facts.ts'
 import { maskSecrets } from '../code/mask-secrets.ts'
 import { listFiles } from '../files/atomic-file.ts'
@@ -28,13 +28,13 @@ export const nodeSnapshotFile = 'windlass-node.snapshot'
 const commandMs = 3_600_000
 const returnMs = 1_800_000
 
-interface Work extends BackedUpSet, VolumeRequest {
+interface Work extends BackedUpSet, BackupRequest {
   readonly context: BackupContext
   readonly replica: DesiredReplica
 }
 
 /** Copies each replica in turn, then deletes old copies. Throws `LOCAL_BACKUP_FAILED`. */
-export async function takeBackup(context: BackupContext, request: VolumeRequest): Promise<void> {
+export async function takeBackup(context: BackupContext, request: BackupRequest): Promise<void> {
   const backedUp = backedUpSet(context, request)
   const { resource, repository, backup } = backedUp
   const replicas = readDesiredSet(context.home, resource.id)?.replicas ?? []
@@ -157,7 +157,7 @@ async function copyStopped(work: Work): Promise<void> {
   const { name, ordinal } = replica
   const others = readSetStatus(context.home, resource.id)?.replicas.filter((one) => one.name !== name) ?? []
   const down = others.find(({ readiness }) => readiness.state !== 'ready')
-  if (down)
+  if (down && !work.isHalted)
     throw failed(
       `${name} is not stopped for its backup, because ${down.name} is not ready.`,
       'Run `windlass diagnose`.',
@@ -173,6 +173,7 @@ async function copyStopped(work: Work): Promise<void> {
   } finally {
     endPause(context.home, name)
   }
+  if (work.isHalted) return
   const readinessIn = ({ replicas }: SetStatus) => replicas.find((one) => one.name === name)?.readiness
   const hasSettled = (status: SetStatus) => ['ready', 'failed'].includes(readinessIn(status)?.state ?? '')
   const timer = setInterval(() => report(`waiting until ${name} is ready again`), 15_000)

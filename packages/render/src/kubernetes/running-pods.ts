@@ -5,6 +5,7 @@ import type { Rendered } from '@windlass/target/resource'
 import type { IStatefulSet } from 'kubernetes-models/apps/v1'
 import type { IService } from 'kubernetes-models/v1'
 import { withoutStoredDefaults } from '../defaults.ts'
+import { changesDrainSeconds } from '../drain-seconds.ts'
 import { type KubernetesObject, resourceId } from '../object/object.ts'
 
 /** A release of the history: its stored description, and what was rendered from it. */
@@ -47,7 +48,7 @@ export function withRunningPods<C extends RenderedComponent>(
   )
   const resources = Map.groupBy(running.rendered.resources, ({ component }) => component)
   return components.map((component) =>
-    unchanged.has(component.name)
+    unchanged.has(component.name) && !changesDrainSeconds(stored.data, stack, component.name)
       ? keepPods(component, asRendered(resources.get(runningName(component.name)) ?? []))
       : component,
   )

@@ -6,6 +6,7 @@ import { localPort } from '@windlass/stack/replicas'
 import type { Stack } from '@windlass/stack/stack'
 import type { Workload } from '@windlass/target/resource'
 import { chainWorkload } from '../chain-workload.ts'
+import { nodeDrainSeconds } from '../drain-seconds.ts'
 import { objectNameOf } from './context.ts'
 import { headlessServiceOf } from './service-names.ts'
 
@@ -56,6 +57,7 @@ function databaseOf(stack: Stack, name: string, chain: ComponentOf<'chain'>): Co
     run: isLocal ? (upgrade?.run ?? chain.run) : undefined,
     args: upgrade?.args ?? chain.args ?? [],
     env: { ...env, ...chain.env },
+    pod: { ...chain.pod, drainSeconds: nodeDrainSeconds(stack, name) ?? chain.pod.drainSeconds },
     ports,
     dataPath,
     patches: [{ kind: 'StatefulSet', merge: named }, ...chain.patches],

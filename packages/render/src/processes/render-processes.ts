@@ -7,6 +7,7 @@ import { digestOf } from '@windlass/target/canonical-json'
 import type { ProcessSet } from '@windlass/target/process-set'
 import { phases, type Rendered, type Workload } from '@windlass/target/resource'
 import { chainWorkload } from '../chain-workload.ts'
+import { nodeDrainSeconds } from '../drain-seconds.ts'
 import { isEthereum } from '../ethereum-commands.ts'
 import { customChainWorkload, lastVoteOf, withCustomChains } from '../object/with-custom-chains.ts'
 import { withDuties, withValidators } from '../object/with-validators.ts'
@@ -73,7 +74,10 @@ function partsOf(name: string, component: Component, stack: Stack, described: St
       name,
       needs: [],
       body: {
-        ...withOwnSettings(body, component, stack.localPods?.[name]),
+        ...withOwnSettings(body, component, {
+          drainSeconds: nodeDrainSeconds(described, name),
+          ...stack.localPods?.[name],
+        }),
         ...watchedWorkOf(described, name),
         lastVote: lastVoteOf(described, name),
       },

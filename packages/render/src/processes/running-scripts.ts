@@ -4,17 +4,18 @@ import { type Stack, stackSchema } from '@windlass/stack/stack'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { ProcessSet } from '@windlass/target/process-set'
 import type { Rendered } from '@windlass/target/resource'
+import { changesDrainSeconds } from '../drain-seconds.ts'
 import { renderProcesses } from './render-processes.ts'
 
-/** The components that start through scripts of Windlass: Ethereum nodes and validators. */
+/** The components whose scripts or time to stop depend on the version of Windlass: nodes of other programs, and validators. */
 function scriptedComponents({ components }: Stack): readonly string[] {
   return Object.entries(components).flatMap(([name, component]) =>
-    component.kind === 'validator' || (component.kind === 'chain' && component.beacon) ? name : [],
+    component.kind === 'validator' || (component.kind === 'chain' && (component.beacon || component.facts)) ? name : [],
   )
 }
 
 /**
- * Renders a stack to processes. Those that the description has not changed keep the scripts that they run with: an update
+ * Renders a stack to processes. Those that the description has not changed keep the scripts and limits that they run with: an update
  * of Windlass restarts no node and no validator.
  */
 export function renderWithRunningScripts(
@@ -25,13 +26,14 @@ export function renderWithRunningScripts(
   const scripted = scriptedComponents(stack)
   const stored = running && scripted.length > 0 ? stackSchema.safeParse(running.description).data : undefined
   if (running === undefined || stored?.target !== 'local') return rendered
-  const before = new Set(renderProcesses({ stack: stored }).resources.map(({ digest }) => digest))
+  const before = new Set(renderProcesses({ stack: withOutputs(stored) }).resources.map(({ digest }) => digest))
   const resources = rendered.resources.map((resource) => {
     const former = running.rendered.resources.find(({ id }) => id === resource.id)?.body as ProcessSet | undefined
     const set = resource.body as ProcessSet
     if (!scripted.includes(resource.component) || !before.has(resource.digest) || former?.program !== set.program)
       return resource
-    const body = { ...set, arguments: former.arguments, environment: former.environment }
+    const { stopGraceMs } = changesDrainSeconds(stored, stack, resource.component) ? set : former
+    const body = { ...set, arguments: former.arguments, environment: former.environment, stopGraceMs }
     return { ...resource, body, digest: digestOf(body) }
   })
   return { ...rendered, resources }

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Runs restic for the copies of one component:
-#   backup CLAIM TIME | list | restore ID | mark CLUSTER | active | guard CLUSTER NAMESPACE
+#   backup CLAIM TIME | list | tag ARGUMENT... | restore ID | mark CLUSTER | active | guard CLUSTER NAMESPACE
 set -eu
 
 data=${COPIES_DATA:-/data}
@@ -147,6 +147,8 @@ guard() {
 case $1 in
 backup) backup "$2" "$3" ;;
 list) snapshots --tag windlass ;;
+# A tag exempts a copy from `keep`, so it is not needed where nothing is deleted.
+tag) [ -z "${COPIES_KEEP_DAYS-}" ] || restic "$@" ;;
 # The data is at the root of each copy, so that restoring it does not touch the mount point, which belongs to root.
 restore)
   open_repository

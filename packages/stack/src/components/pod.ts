@@ -84,7 +84,12 @@ export const podSchema = z
       .describe(
         'Time to serve on while proxies learn that the pod stops; defaults to 5, behind an ingress outside tests to 20',
       ),
-    drainSeconds: z.int().min(1).max(daySeconds).default(30).describe('Time to shut down before the process is killed'),
+    drainSeconds: z
+      .int()
+      .min(1)
+      .max(daySeconds)
+      .default(30)
+      .describe('Time to shut down before the process is killed; 300 for a custom chain'),
     startupSeconds: z
       .int()
       .min(1)

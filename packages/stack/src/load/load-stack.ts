@@ -223,7 +223,7 @@ function assemble(source: Source, placeName: string, options: LoadOptions) {
     const { mesh, quota, preflight, timeouts } = settings
     stack = { name, environment, target, tier, mesh, quota, preflight, timeouts, components }
     if (settings.rules !== undefined) stack = { ...stack, rules: settings.rules }
-    const localPods = target === 'local' ? writtenPods(merged.components, components) : {}
+    const localPods = writtenPods(merged.components, components, target === 'local')
     if (Object.keys(localPods).length > 0) stack = { ...stack, localPods }
     const unwritten = unwrittenSettings(merged.components, components)
     if (unwritten.length > 0) stack = { ...stack, unwritten }
@@ -247,12 +247,19 @@ function assemble(source: Source, placeName: string, options: LoadOptions) {
   return { stack: problems.some(isError) ? undefined : stack, problems, notes: unused?.notes ?? [] }
 }
 
-/** What the file sets of the pods of its enabled components, as far as a local target uses it. */
-function writtenPods(written: Readonly<Record<string, unknown>>, components: Stack['components']) {
+/**
+ * What the file sets of the pods of its enabled components, where the default differs from that of the schema: on a local
+ * target, and for the time that a custom chain gets to stop.
+ */
+function writtenPods(written: Readonly<Record<string, unknown>>, components: Stack['components'], isLocal: boolean) {
   const pods = Object.keys(components).map(
     (name) => [name, localPodSchema.parse(recordAt(written, [name, 'pod']))] as const,
   )
-  return Object.fromEntries(pods.filter(([, pod]) => Object.keys(pod).length > 0))
+  const isUsed = ([name, pod]: (typeof pods)[number]) =>
+    isLocal
+      ? Object.keys(pod).length > 0
+      : Object(components[name]).facts !== undefined && pod.drainSeconds !== undefined
+  return Object.fromEntries(pods.filter(isUsed))
 }
 
 /** Reports components at the top of the description. */

@@ -1,17 +1,30 @@
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
+import { describeError } from '@windlass/errors/describe-error'
+import { haltsAhead } from '@windlass/rollout/halt-height'
+import { unfinishedReleases } from '@windlass/rollout/history'
 import type { Plan } from '@windlass/rollout/plan'
 import { hasData } from '@windlass/rollout/read-situation'
+import { recordPrefixes, releaseNumber } from '@windlass/rollout/release'
 import type { Precondition } from '@windlass/rollout/release-context'
 import { nameIn, originalNameOf } from '@windlass/stack/former-name'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
-import type { RecordStore, Target } from '@windlass/target/target'
+import type { RecordStore, Target, Volumes } from '@windlass/target/target'
+import type { BackedUpComponent, VolumeRequest } from '@windlass/target/volumes'
 import { z } from 'zod'
+import { changedNodes } from './changed-nodes.ts'
 
 const name = 'backups-before-releases'
 const keptBackups = 50
 
 /** `component` is its first name. `release` ran while it was taken, from the first replica at `sinceMs` to the last one at `atMs`. */
-const backupSchema = z.object({ component: z.string(), release: z.int(), sinceMs: z.number(), atMs: z.number() })
+const backupSchema = z.object({
+  component: z.string(),
+  release: z.int(),
+  sinceMs: z.number(),
+  atMs: z.number(),
+  /** Whether `keep` leaves it alone. */
+  isHeld: z.boolean().optional(),
+})
 const recordSchema = z.object({ version: z.literal(1), backups: z.array(backupSchema) })
 
 async function readBackups(records: RecordStore, signal: AbortSignal) {
@@ -57,47 +70,91 @@ export function backupFirst(options: {
 }): Precondition {
   const { stack, target, isPlanned, say, signal } = options
   const { volumes, records } = target
-  return async ({ plan, current }) => {
+  return async ({ plan, current, releases }) => {
     if (volumes === undefined || current === undefined || plan.obstacles.length > 0) return
     const { rendered } = current
     const all = volumes.backedUp(rendered)
     const running = stackSchema.safeParse(current.description).data ?? stack
-    for (const [wanted, why] of changedData(stack, plan)) {
+    const migrated = changedData(stack, plan)
+    const nodes = changedNodes(running, stack, plan).map((node) => [node, otherProgram] as const)
+    for (const [wanted, why] of new Map([...nodes, ...migrated])) {
       const component = nameIn(running, stack, wanted) ?? wanted
       const backedUp = all.find((found) => found.component === component)
-      if (backedUp || (await hasData({ target, signal }, current, component)))
-        say(`${component} ${backedUp ? 'is backed up first' : 'has no `backup` to return to'}: ${why}.`)
-      if (backedUp === undefined || isPlanned) continue
+      // A copy may stop a node for hours, so it is taken unasked only where a migration is likely.
+      if (backedUp === undefined || !(migrated.has(wanted) || backedUp.places[0] === 'snapshot')) {
+        const command = `\`windlass backup ${component}\``
+        if (backedUp) say(`${component} is not backed up first: ${why}. ${command} takes a backup.`)
+        else if (await hasData({ target, signal }, current, component))
+          say(`${component} has no \`backup\` to return to: ${why}. With that setting, ${command} takes one.`)
+        continue
+      }
+      say(`${component} is backed up first: ${why}.`)
+      if (isPlanned) continue
       const request = { rendered, component, report: say, signal }
-      await volumes.takeBackup({ ...request, isQuick: true }).catch((cause: unknown) => {
+      const isHalted = haltUpgrades(plan, current).includes(wanted)
+      await volumes.takeBackup({ ...request, isQuick: true, isHalted }).catch((cause: unknown) => {
         if (!isCodedError(cause)) throw cause
-        throw new CodedError(
-          'WINDLASS_BACKUP_FAILED',
-          `Nothing was changed: ${component} could not be backed up. ${cause.message}`,
-          {
-            hint: 'Correct the cause, or pass --no-backup to go on without a backup.',
-            cause,
-          },
-        )
+        const message = `Nothing was changed: ${component} could not be backed up. ${cause.message}`
+        const hint = 'Correct the cause, or pass --no-backup to go on without a backup.'
+        throw new CodedError('WINDLASS_BACKUP_FAILED', message, { hint, cause })
       })
-      say(`\`keep\` deletes this backup of ${component} like any other, and \`rollback --restore\` needs it.`)
       // A failed release may have migrated this data. Its backup must not replace the one from before that.
       if (plan.intent.kind === 'rollback' && plan.intent.to === current.number) continue
-      const found = await volumes.listBackups({ ...request, from: backedUp.places[0] ?? 'snapshot', isApplied: true })
-      const times = found
-        .filter(({ problem }) => problem === undefined)
-        .slice(0, backedUp.replicas.length)
-        .map(({ atMs }) => atMs)
-      const taken = {
-        component: originalNameOf(running, component),
-        release: current.number,
-        sinceMs: Math.min(...times),
-        atMs: Math.max(...times),
-      }
-      const backups = [...(await readBackups(records, signal)), taken].slice(-keptBackups)
-      await records.write({ name, value: { version: 1, backups }, signal })
+      const owner = { component: originalNameOf(running, component), release: current.number }
+      const isRetry = unfinishedReleases(releases).length > 0
+      await recordBackup({ volumes, records, backedUp, request }, owner, isRetry)
     }
   }
+}
+
+const otherProgram = 'another image, command or variable may change its data'
+
+/** The components that a plan upgrades while their chain stands at its halt height. */
+function haltUpgrades({ rendered, intent }: Plan, current: Pick<Plan, 'rendered'>): readonly string[] {
+  const halts = intent.kind === 'rollback' ? [] : haltsAhead(rendered, [current])
+  return halts.flatMap(({ workloads }) => workloads.map(({ component }) => component))
+}
+
+type RecordedBackup = z.infer<typeof backupSchema>
+
+/** Records the newest backup and exempts it from `keep`. Those of releases that have left the history lose that exemption. */
+async function recordBackup(
+  place: {
+    readonly volumes: Volumes
+    readonly records: RecordStore
+    readonly backedUp: BackedUpComponent
+    readonly request: VolumeRequest
+  },
+  owner: Pick<RecordedBackup, 'component' | 'release'>,
+  isRetry: boolean,
+): Promise<void> {
+  const { volumes, records, backedUp, request } = place
+  const { component, report, signal } = request
+  const backups = await readBackups(records, signal)
+  const earlier = backups.filter((backup) => backup.component === owner.component)
+  if (isRetry && earlier.some(({ release }) => release === owner.release)) return
+  const listed = await volumes.listBackups({ ...request, from: backedUp.places[0] ?? 'snapshot', isApplied: true })
+  const usable = listed.filter(({ problem }) => problem === undefined)
+  const setHeld = async (backup: RecordedBackup, isHeld: boolean) => {
+    const found = usable.filter(({ atMs }) => atMs >= backup.sinceMs && atMs <= backup.atMs)
+    try {
+      if (found.length > 0) await volumes.setHeld?.({ ...request, backups: found, release: backup.release, isHeld })
+      backup.isHeld = isHeld
+    } catch (error) {
+      signal.throwIfAborted()
+      const effect = isHeld
+        ? `\`keep\` deletes this backup of ${component} like any other, and \`rollback --restore\` needs it`
+        : `The backup of ${component} for release ${backup.release} stays exempt from \`keep\``
+      report(`${effect}: ${describeError(error).message}`)
+    }
+  }
+  const times = usable.slice(0, backedUp.replicas.length).map(({ atMs }) => atMs)
+  const taken: RecordedBackup = { ...owner, sinceMs: Math.min(...times), atMs: Math.max(...times) }
+  await setHeld(taken, true)
+  const oldest = Math.min(...(await records.list({ prefix: recordPrefixes.release, signal })).map(releaseNumber))
+  for (const backup of earlier) if (backup.isHeld && backup.release < oldest) await setHeld(backup, false)
+  const kept = [...backups, taken].filter(({ isHeld }, index, all) => isHeld || index >= all.length - keptBackups)
+  await records.write({ name, value: { version: 1, backups: kept }, signal })
 }
 
 /** Says which data is newer than a release, and how `windlass` returns to its backups; empty if there are none. */

@@ -18,10 +18,12 @@ export async function renderStack(described: Stack, running?: RunningRelease, la
   return renderKubernetes({ stack, running })
 }
 
-/** Whether the running release can affect how a stack is rendered. On this machine, it does for jobs and Ethereum's clients. */
+/** Whether the running release can affect how a stack is rendered. On this machine, it does for jobs and other programs' nodes. */
 export function dependsOnRunning({ target, components }: Stack): boolean {
   return (
     target !== 'local' ||
-    Object.values(components).some((one) => one.kind === 'job' || (one.kind === 'chain' && one.beacon !== undefined))
+    Object.values(components).some(
+      (one) => one.kind === 'job' || (one.kind === 'chain' && (one.beacon ?? one.facts) !== undefined),
+    )
   )
 }

@@ -23,7 +23,7 @@ export async function deleteAndWait(
 export async function deletePod(
   { connection, namespace, signal }: NamespaceRequest,
   { metadata: { name, uid } }: LiveObject,
-  gracePeriodSeconds?: 0,
+  gracePeriodSeconds?: number,
 ): Promise<void> {
   const path = `${podsPath({ namespace })}/${name}`
   await requestDeletion(connection, path, { preconditions: { uid }, gracePeriodSeconds }, { signal })

@@ -184,8 +184,11 @@ async function replaceInStatefulSet(request: ReplaceRequest): Promise<void> {
       return
     }
     const partition = holding.rollingUpdate?.partition ?? 0
-    await setStrategy(request, set, partition <= request.ordinal ? holding : { type: 'OnDelete' })
-    if (pod !== undefined) await deletePod(request, pod)
+    // A release that gives replicas more time to stop applies to this stop too. The controller would use the old limit.
+    const wantedSeconds = set.spec?.template.spec?.terminationGracePeriodSeconds ?? 0
+    const isRaised = wantedSeconds > (pod?.spec?.terminationGracePeriodSeconds ?? wantedSeconds)
+    await setStrategy(request, set, partition <= request.ordinal && !isRaised ? holding : { type: 'OnDelete' })
+    if (pod !== undefined) await deletePod(request, pod, isRaised ? wantedSeconds : undefined)
     await untilReplaced(request, pod, updateRevision)
   }
 }
