@@ -6,7 +6,7 @@ import { messageReceiver } from '../harness/message-receiver.ts'
 import { healthText, needsNode, outcomeOf } from '../harness/other-chains.ts'
 import { Place } from '../harness/place.ts'
 
-const patiently = { timeout: 240_000 }
+const patiently = { timeout: 240_000, interval: 1_000 }
 const environments = { local: { target: 'local', timeouts: { observeSeconds: 1 } } }
 
 /** Kills every process of a place, and starts its supervisor as a boot does. */
@@ -33,10 +33,12 @@ test('the watcher upgrades a validator and its sentries, despite a reboot at the
   describe()
   await place.done(['up', '--detach'])
 
-  const height = (await network.height()) + 50
+  const height = (await network.height()) + 35
   await network.proposeUpgrade(height)
   const warning = `sentry and validator: no release is prepared for the upgrade "v2" at height ${height}. It is due at about`
   await expect.poll(messages, patiently).toContain(warning)
+  // The chain pauses, so that it does not reach the height during the commands.
+  await network.stopOthers()
   expect(await healthText(place)).toContain(warning)
 
   const upgrade = { height, run: minidWith(versions.v2) }
@@ -52,13 +54,13 @@ test('the watcher upgrades a validator and its sentries, despite a reboot at the
   const signalWatcher = (signal: NodeJS.Signals) =>
     process.kill(Number(replicaProcesses(place.home)['watcher-0']), signal)
   const logOfValidator = async () => (await place.done(['logs', 'validator', '--tail', '1000'])).stdout
-  await expect.poll(() => network.height(), patiently).toBeGreaterThan(height - 3)
   signalWatcher('SIGSTOP')
+  await network.startOthers(versions.v1)
   await expect.poll(logOfValidator, patiently).toContain(`NEEDED at height: ${height}`)
   await reboot(place, context.signal)
 
   // The validator has the new program while the rest of the network still stands.
-  await expect.poll(logOfValidator, { ...patiently, interval: 2_000 }).toContain('applying upgrade')
+  await expect.poll(logOfValidator, patiently).toContain('applying upgrade')
   signalWatcher('SIGKILL')
   await network.startOthers(versions.v2)
   await expect.poll(messages, patiently).toMatch(/The upgrade at height \d+ (is done|has failed)/)

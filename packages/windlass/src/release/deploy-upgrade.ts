@@ -13,14 +13,12 @@ import {
 } from '@windlass/rollout/prepared-upgrade'
 import type { Release } from '@windlass/rollout/release'
 import type { DeployResult, Precondition } from '@windlass/rollout/release-context'
-import { withLock } from '@windlass/rollout/with-lock'
 import { parseStack, type Stack } from '@windlass/stack/stack'
 import { usageError } from '../command.ts'
 import { sayLines } from './compose-takeover.ts'
 import { checkNewPrograms } from './custom-chains.ts'
 import type { DeployOptions } from './deploy-stack.ts'
 import { cannotPrepare, mayUpgrade, preparableHeight, prepareUpgrade, type Upgrades } from './prepare-upgrade.ts'
-import { procedureOf } from './procedure.ts'
 import { stackFileHere } from './stack-file.ts'
 
 type Deploy = (options: DeployOptions) => Promise<DeployResult>
@@ -47,6 +45,10 @@ export async function deployAroundUpgrade(options: DeployOptions, deploy: Deploy
   if (found === undefined && !flags.atHalt) return deploy(options)
   const { releases } = await readUsableReleases(stored)
   const waiting = found && !hasBegun(found, releases) ? found : undefined
+  if (found && !waiting && !flags.dryRun && (await isLockedByWatcher(options)))
+    throw new CodedError('ROLLOUT_LOCKED', `The watcher is performing the upgrade at height ${found.height}.`, {
+      hint: 'Wait for its message, or take over with `windlass deploy --cancel-upgrade`.',
+    })
   const described = upgradesAhead(stack, releases)
   if (flags.atHalt || (waiting && !(await isDue(options, waiting, described))))
     return deployAndPrepare(options, deploy, { described, waiting })
@@ -166,15 +168,17 @@ function wouldCancel({ settings, height }: PreparedUpgrade, why: string, remedy:
   })
 }
 
-/** Takes the lock, so that the watcher has either begun the upgrade or never will. */
-export async function cancelUpgrade({
-  command,
-  target,
-  context,
-}: Pick<DeployOptions, 'command' | 'target' | 'context'>): Promise<void> {
-  await withLock({
-    ...procedureOf(command, target, context, { emit: () => undefined }),
-    task: (signal) => removePreparedUpgrade({ records: target.records, signal }),
-  })
+async function isLockedByWatcher({ target, context }: Pick<DeployOptions, 'target' | 'context'>): Promise<boolean> {
+  const lease = await target.lock.inspect({ signal: context.interruption.drain })
+  return lease?.holder.startsWith('the watcher ') === true
+}
+
+/** Removes the prepared upgrade. A watcher that is performing it notices that, and is waited for until it has stopped in order. */
+export async function cancelUpgrade(options: Pick<DeployOptions, 'target' | 'context'>): Promise<void> {
+  const { target, context } = options
+  const signal = context.interruption.drain
+  await removePreparedUpgrade({ records: target.records, signal })
   sayLines(['no upgrade is prepared any more'], context)
+  if (await isLockedByWatcher(options)) sayLines(['waiting until the watcher releases the lock'], context)
+  while (await isLockedByWatcher(options)) await clock.sleep({ ms: 1_000, signal })
 }

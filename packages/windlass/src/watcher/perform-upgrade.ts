@@ -71,13 +71,27 @@ async function deployUpgrade(
     if (plan.obstacles.length === 0)
       watch.announce({ type: 'release', severity: 'info', title, text: `It was prepared by ${prepared.by}.` })
   }
-  const backups = prepared.backsUp ? [backupIfPossible(watching, stack, signal)] : []
+  using handover = untilCancelled(watching, prepared, signal)
+  const backups = prepared.backsUp ? [backupIfPossible(watching, stack, handover.signal)] : []
   const result = await rollOut(
-    { ...actionContext(watching, signal), environment: base.environment, observe: { defaultMs: 20_000 } },
+    { ...actionContext(watching, handover.signal), environment: base.environment, observe: { defaultMs: 20_000 } },
     { description: stack, rendered, intent: { kind: 'deploy' } },
     { preconditions: hasBegun(prepared, [base]) ? [confirm] : [confirm, announce, ...backups] },
   )
   return 'release' in result ? result.release : base
+}
+
+/** The release may wait for its network without a limit. A person who needs the lock interrupts it by cancelling the upgrade. */
+function untilCancelled(watching: Watching, prepared: PreparedUpgrade, stop: AbortSignal) {
+  const ended = new AbortController()
+  const signal = AbortSignal.any([stop, ended.signal])
+  const follow = async () => {
+    while (await isStillPrepared(watching, prepared, signal).catch(() => true))
+      await watching.clock.sleep({ ms: 2_000, signal })
+    ended.abort()
+  }
+  follow().catch(() => undefined)
+  return { signal, [Symbol.dispose]: () => ended.abort() }
 }
 
 /** Nobody is there to correct a backup, and a validator that stays behind is punished. So the upgrade goes on without it. */

@@ -1,0 +1,33 @@
+import { spawnSync } from 'node:child_process'
+import { mkdtempDisposableSync } from 'node:fs'
+import { hostname, tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { LocalBackup } from '@windlass/target/local-backup'
+import { holdArguments } from '@windlass/target/volumes'
+import { expect, test } from 'vitest'
+import { deleteOldCopies, listCopies, openRepository } from './copies.ts'
+import { restic } from './restic.ts'
+
+test('a held copy outlives `keep` until its hold ends', { timeout: 120_000 }, async ({ signal, skip }) => {
+  skip(spawnSync('restic', ['version']).status !== 0, 'needs restic on the PATH')
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'windlass-copies-'))
+  const inherited = { PATH: process.env['PATH'] ?? '', HOME: directory.path }
+  const repository = { address: join(directory.path, 'copies'), secrets: { RESTIC_PASSWORD: 'for-tests' }, inherited }
+  const backup = { environment: 'local', keep: { days: 1, weeks: 0, months: 0 } } as LocalBackup
+  const run = { signal, report: () => undefined, component: 'node', rendered: { resources: [], workloads: [] } }
+  await openRepository(repository, run)
+  const tags = `format=1,windlass-local,environment=local,machine=${hostname()}`
+  for (const month of ['01', '03'])
+    await restic(
+      repository,
+      ['backup', '--tag', tags, '--time', `2020-${month}-01 12:00:00`, import.meta.filename],
+      run,
+    )
+  let copies = await listCopies(repository, backup, run)
+  for (const isHeld of [true, false]) {
+    await restic(repository, holdArguments({ ...run, backups: copies.slice(-1), release: 1, isHeld }), run)
+    await deleteOldCopies(repository, backup, run)
+    copies = await listCopies(repository, backup, run)
+    expect(copies).toHaveLength(isHeld ? 2 : 1)
+  }
+})
