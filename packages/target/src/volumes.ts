@@ -61,14 +61,12 @@ export interface BackupRequest extends VolumeRequest {
 export interface HoldRequest extends VolumeRequest {
   /** They are all in one place. */
   readonly backups: readonly FoundBackup[]
-  /** The release that a rollback needs them for. */
-  readonly release: number
   readonly isHeld: boolean
 }
 
-/** The arguments of restic for a hold. It applies `keep` to each set of tags apart, and always keeps the newest copy of a set. */
-export function holdArguments({ backups, release, isHeld }: HoldRequest): string[] {
-  return ['tag', isHeld ? '--add' : '--remove', `held=${release}`, ...backups.map(({ id }) => id)]
+/** The arguments of restic for a hold. Old copies are deleted with `--keep-tag held`. */
+export function holdArguments({ backups, isHeld }: HoldRequest): string[] {
+  return ['tag', isHeld ? '--add' : '--remove', 'held', ...backups.map(({ id }) => id)]
 }
 
 export interface ListRequest extends VolumeRequest {

@@ -25,7 +25,7 @@ test('a held copy outlives `keep` until its hold ends', { timeout: 120_000 }, as
     )
   let copies = await listCopies(repository, backup, run)
   for (const isHeld of [true, false]) {
-    await restic(repository, holdArguments({ ...run, backups: copies.slice(-1), release: 1, isHeld }), run)
+    await restic(repository, holdArguments({ ...run, backups: copies.slice(-1), isHeld }), run)
     await deleteOldCopies(repository, backup, run)
     copies = await listCopies(repository, backup, run)
     expect(copies).toHaveLength(isHeld ? 2 : 1)

@@ -157,7 +157,7 @@ export async function deleteOldCopies(repository: Repository, backup: LocalBacku
   const kept = ['--keep-within=2d', `--keep-daily=${days}`, `--keep-weekly=${weeks}`, `--keep-monthly=${months}`]
   await restic(
     repository,
-    ['forget', '--quiet', '--tag', ownTags(backup), '--group-by', 'host', ...kept, '--prune'],
+    ['forget', '--quiet', '--tag', ownTags(backup), '--group-by', 'host', ...kept, '--keep-tag=held', '--prune'],
     run,
   )
 }

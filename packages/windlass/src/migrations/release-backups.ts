@@ -138,7 +138,7 @@ async function recordBackup(
   const setHeld = async (backup: RecordedBackup, isHeld: boolean) => {
     const found = usable.filter(({ atMs }) => atMs >= backup.sinceMs && atMs <= backup.atMs)
     try {
-      if (found.length > 0) await volumes.setHeld?.({ ...request, backups: found, release: backup.release, isHeld })
+      if (found.length > 0) await volumes.setHeld?.({ ...request, backups: found, isHeld })
       backup.isHeld = isHeld
     } catch (error) {
       signal.throwIfAborted()
