@@ -1,3 +1,4 @@
+import { canonicalJson } from '@windlass/target/canonical-json'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
 import type { RecordStore } from '@windlass/target/target'
@@ -117,7 +118,7 @@ async function rollOutLocked(
   refuseObstacles({ obstacles: plan.obstacles.filter((obstacle) => !plan.refusals.includes(obstacle)) })
   const running = recovered ? undefined : expectedRelease(releases)
   const unfinished = unfinishedReleases(releases)
-  const same = running && JSON.stringify(running.description) === JSON.stringify(description)
+  const same = running && canonicalJson(running.description) === canonicalJson(description)
   if (same && plan.operations.length === 0 && unfinished.length === 0) {
     const warnings = [...plan.warnings, (await completeAdoption(context.target, running, lost)) ?? []].flat()
     await recordBaseline({ ...context, signal: lost }, running, 'unchanged').catch(() => undefined)
