@@ -1427,7 +1427,7 @@ template:
         delete_old() {
           status=0
           restic forget --host "$1" --tag "windlass,$own_tags" --group-by host,tags --keep-within 2d --keep-daily "$COPIES_KEEP_DAYS" \
-            --keep-weekly "$COPIES_KEEP_WEEKS" --keep-monthly "$COPIES_KEEP_MONTHS" --prune || status=$?
+            --keep-weekly "$COPIES_KEEP_WEEKS" --keep-monthly "$COPIES_KEEP_MONTHS" --keep-tag held --prune || status=$?
           [ "$status" = "$locked" ] || return "$status"
           echo 'The copy is complete. Old copies are deleted next time, because another machine holds a lock.'
         }
@@ -1445,6 +1445,7 @@ template:
         case $1 in
         backup) backup "$2" "$3" ;;
         list) snapshots --tag windlass ;;
+        tag) [ -z "${COPIES_KEEP_DAYS-}" ] || restic "$@" ;;
         restore)
           open_repository
           sparse=

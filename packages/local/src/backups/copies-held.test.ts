@@ -12,7 +12,12 @@ test('a held copy outlives `keep` until its hold ends', { timeout: 120_000 }, as
   skip(spawnSync('restic', ['version']).status !== 0, 'needs restic on the PATH')
   using directory = mkdtempDisposableSync(join(tmpdir(), 'windlass-copies-'))
   const inherited = { PATH: process.env['PATH'] ?? '', HOME: directory.path }
-  const repository = { address: join(directory.path, 'copies'), secrets: { RESTIC_PASSWORD: 'for-tests' }, inherited }
+  const repository = {
+    address: join(directory.path, 'copies'),
+    secrets: { RESTIC_PASSWORD: 'for-tests' },
+    inherited,
+    home: directory.path,
+  }
   const backup = { environment: 'local', keep: { days: 1, weeks: 0, months: 0 } } as LocalBackup
   const run = { signal, report: () => undefined, component: 'node', rendered: { resources: [], workloads: [] } }
   await openRepository(repository, run)

@@ -312,7 +312,8 @@ export class ReplicaRunner {
   async #stop(run: Run, cause: ProcessExit['cause']): Promise<void> {
     run.watch.abort()
     const { home, writes } = this.#context
-    const { name, stopGraceMs: graceMs } = this.#status
+    const { name, stopGraceMs } = this.#status
+    const graceMs = Math.max(stopGraceMs, this.#wanted?.care.stopGraceMs ?? 0)
     this.#draining = true
     const detail =
       cause === 'exited'

@@ -40,7 +40,7 @@ describe.each(Object.entries(targets))('a custom chain on the %s target', (name,
     [{ pod: { drainSeconds: 60 } }, []],
   ])('that gets %j may change the data of %j', async (change, changed) => {
     const wanted = await stackWith(change)
-    const observation = { atMs: 0, resources: [] }
+    const observation = { atMs: 0, resources: [], warnings: [] }
     const plan = planRelease({ rendered: await renderStack(wanted), observation, intent: { kind: 'deploy' } })
     expect(changedNodes(await stackWith({}), wanted, plan)).toEqual(changed)
   })
