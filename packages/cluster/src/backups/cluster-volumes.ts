@@ -24,6 +24,7 @@ import { discardVolume, fillVolume } from './fill-volume.ts'
 import { holdSnapshots, listBackups } from './find-backups.ts'
 import { runAlone } from './run-alone.ts'
 import { runPod } from './run-pod.ts'
+import { makeRoomForTransfer } from './tool-room.ts'
 
 /** The volumes of a release in a namespace: claims, VolumeSnapshots, and pods that run restic. */
 export function clusterVolumes(options: {
@@ -62,7 +63,10 @@ export function clusterVolumes(options: {
     },
     takeBackup: (request) => takeBackup(place, chosen(request), request),
     fill: (request) => fillVolume(place, chosen(request), request),
-    fillFrom: (request) => fillFromSource(place, request),
+    async fillFrom(request) {
+      await using _ = await makeRoomForTransfer(place, { ...request, apply })
+      return await fillFromSource(place, request)
+    },
     canSnapshot: async ({ claim, signal }) => (await snapshotClassOf(place, claim, signal)) !== undefined,
     isDeleted: ({ volume, signal }) => isVolumeDeleted(place, volume, signal),
     async discard({ claim, signal }) {

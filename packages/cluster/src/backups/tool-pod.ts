@@ -11,10 +11,10 @@ import type { Place } from '../api/ownership.ts'
 import { podsPath } from '../pods/component-pods.ts'
 import type { DataSet } from './backed-up.ts'
 import { cleanUpMs, runPod } from './run-pod.ts'
+import { toolResources } from './tool-room.ts'
 
 /** The base of Windlass's own images. */
 const defaultImage = 'docker.io/library/node:24-bookworm-slim'
-const resources = { requests: { cpu: '50m', memory: '128Mi' }, limits: { cpu: '1', memory: '512Mi' } }
 const program = `import task from './task.json' with { type: 'json' }
 import { runDataTool } from './data-tool/run-task.ts'
 process.on('SIGTERM', () => process.exit(1))
@@ -24,7 +24,7 @@ await runDataTool(task)
 /** Label of the pods that run the data tool. */
 export const toolLabels = { 'windlass.dev/data-tool': 'true' }
 
-export interface ToolRun extends Pick<VolumeRequest, 'report' | 'signal'> {
+export interface ToolRun extends Pick<VolumeRequest, 'rendered' | 'report' | 'signal'> {
   readonly name: string
   /** The pod has the user and the tolerations of these replicas. */
   readonly like: DataSet
@@ -79,7 +79,10 @@ function keyOf(path: string): string {
   return path.replace('/', '.')
 }
 
-function templateOf({ name, like, claims, nodes, toolImage }: ToolRun, paths: readonly string[]): IPodTemplateSpec {
+function templateOf(
+  { name, like, claims, nodes, toolImage, rendered }: ToolRun,
+  paths: readonly string[],
+): IPodTemplateSpec {
   const { containers = [], ...pod } = (like.set.body as IStatefulSet).spec?.template.spec ?? { containers: [] }
   const writer = containers.find(({ volumeMounts }) => volumeMounts?.some((mount) => mount.name === like.volume))
   const volumes = [
@@ -94,7 +97,7 @@ function templateOf({ name, like, claims, nodes, toolImage }: ToolRun, paths: re
     name: 'data-tool',
     image: toolImage ?? defaultImage,
     command: ['node', '/tool/main.mjs'],
-    resources,
+    resources: toolResources(rendered),
     securityContext: writer?.securityContext ?? {},
     volumeMounts: volumes.map((volume) => ({ name: volume.name, mountPath: `/${volume.name}` })),
   }
