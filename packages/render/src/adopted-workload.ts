@@ -1,6 +1,7 @@
 import { leastQuorum } from '@windlass/contract/chain-requests'
 import type { AdoptedChain } from '@windlass/stack/adopted-chain'
 import { presetOf, requestsOf, slowBlockSeconds } from '@windlass/stack/custom-chain'
+import type { ChainGateSpec, CustomChain } from '@windlass/target/gate-spec'
 import type { Workload } from '@windlass/target/resource'
 import { slotSeconds } from './chain-workload.ts'
 
@@ -18,6 +19,20 @@ export function adoptedWorkload(
   replicas: number,
   callPort: (port: string | number) => string,
 ): Pick<Workload, 'replicas' | 'rolling' | 'gates'> {
+  const gate = adoptedGate(chain, replicas, callPort)
+  return {
+    replicas,
+    rolling: { kind: 'one-at-a-time', quorum: gate.quorum },
+    gates: [{ kind: 'replicas-ready' }, gate],
+  }
+}
+
+/** The gate for nodes that Windlass does not describe itself, with the defaults of their preset. */
+export function adoptedGate(
+  chain: AdoptedChain,
+  replicas: number,
+  callPort: (port: string | number) => string,
+): ChainGateSpec & { readonly custom: CustomChain } {
   const { facts, reference } = chain
   const preset = presetOf(facts)
   const written = requestsOf(facts)
@@ -39,7 +54,7 @@ export function adoptedWorkload(
   // Voting power is asked of the running nodes, before a release and before each replacement.
   const quorum = requests.power ? 1 : leastQuorum(rule, replicas)
   const rpcPort = callPort(rpcPortOf(chain))
-  const gate = {
+  return {
     kind: 'chain',
     custom: { requests, auth: typeof facts === 'string' ? undefined : facts.auth, quorum: rule, signs: chain.signs },
     reference,
@@ -51,6 +66,5 @@ export function adoptedWorkload(
     blockTimeSeconds: blockSeconds,
     observeBlocks,
     upgradeHeights: [],
-  } as const
-  return { replicas, rolling: { kind: 'one-at-a-time', quorum }, gates: [{ kind: 'replicas-ready' }, gate] }
+  }
 }

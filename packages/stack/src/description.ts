@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { ciSchema } from './ci.ts'
 import { componentSchema } from './component.ts'
+import { externalChainSchema } from './components/external-chain.ts'
 import { nameSchema } from './components/name.ts'
 import { environmentSchema } from './environment.ts'
 
@@ -11,7 +12,7 @@ export const defaultEnvironment = 'local'
 export const descriptionSchema = z
   .strictObject({
     name: nameSchema.describe('Name of the stack'),
-    components: z.record(nameSchema, componentSchema).describe('Components by name'),
+    components: z.record(nameSchema, z.union([componentSchema, externalChainSchema])).describe('Components by name'),
     environments: z
       .record(nameSchema, environmentSchema)
       .default({ [defaultEnvironment]: environmentSchema.parse({ target: 'local' }) })

@@ -1,6 +1,7 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { z } from 'zod'
 import { componentSchema } from './component.ts'
+import { externalChainSchema } from './components/external-chain.ts'
 import { nameSchema } from './components/name.ts'
 import { localPodSchema } from './components/pod.ts'
 import {
@@ -54,6 +55,8 @@ export const stackSchema = z.strictObject({
   builds: buildsSchema.optional(),
   /** By job: the outputs that the components of this release have. */
   outputs: z.record(nameSchema, z.record(z.string(), z.string())).optional(),
+  /** The chains with `client: external`, which are not among the components. */
+  externalChains: z.record(nameSchema, externalChainSchema).optional(),
   components: z.record(nameSchema, componentSchema),
 })
 

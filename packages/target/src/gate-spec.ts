@@ -45,6 +45,13 @@ export interface CustomChain {
   readonly halt?: { readonly height: number; readonly resumeMs: number } | undefined
 }
 
+/** A node that Windlass does not run. */
+export interface ExternalNode {
+  readonly name: string
+  /** By the name of a port: `rpc`, `beacon`. */
+  readonly addresses: Readonly<Record<string, ReferenceAddress>>
+}
+
 export interface ChainGateSpec {
   readonly kind: 'chain'
   /** Whom to ask for the state of a node: both clients of an Ethereum node, or Windlass's own node if omitted. */
@@ -53,6 +60,8 @@ export interface ChainGateSpec {
   readonly custom?: CustomChain
   /** A node of another operator, with which the nodes are compared. */
   readonly reference?: ReferenceAddress | undefined
+  /** If set, the nodes are these, by ordinal, and no replicas of a target. */
+  readonly external?: readonly ExternalNode[]
   /** Named port that answers JSON-RPC. */
   readonly rpcPort: string
   /** Port of the beacon API, if it is not named `beacon`. */

@@ -1,5 +1,6 @@
 import { systemClock } from '@windlass/rollout/clock'
 import { blockCall } from '@windlass/rollout/evm-blocks'
+import { externalNodes } from '@windlass/rollout/external-chain'
 import type { Release } from '@windlass/rollout/release'
 import { callReplica, callRpc, jsonBody } from '@windlass/rollout/replica-call'
 import type { ChainGateSpec } from '@windlass/target/gate-spec'
@@ -28,7 +29,7 @@ export async function findNodes(
   const { resources } = await target.observe({ signal })
   return new Map(
     chains.map(({ component, resource, spec }) => {
-      const replicas = resources.find(({ id }) => id === resource)?.replicas ?? []
+      const replicas = resources.find(({ id }) => id === resource)?.replicas ?? externalNodes(spec)
       const nodes = replicas
         .toSorted((one, other) => one.ordinal - other.ordinal)
         .map(({ name, ordinal }) => ({ component, name, ordinal, spec }))
@@ -45,7 +46,16 @@ export type Ask = (...calls: readonly Call[]) => Promise<readonly unknown[]>
 export function askerOf(target: Target, { component, ordinal, spec }: NodePlace, signal: AbortSignal): Ask {
   return async (...asked) => {
     const calls = asked.map(([method, ...params]) => ({ method, params }))
-    const answers = await callRpc({ target, clock: systemClock, signal, component, ordinal, port: spec.rpcPort, calls })
+    const answers = await callRpc({
+      target,
+      clock: systemClock,
+      signal,
+      component,
+      ordinal,
+      spec,
+      port: spec.rpcPort,
+      calls,
+    })
     return answers.state === 'answered' ? answers.results : []
   }
 }
@@ -71,6 +81,7 @@ export function refusalAskerOf(
       signal,
       component,
       ordinal,
+      spec,
       port: spec.rpcPort,
       request,
     })

@@ -38,11 +38,12 @@ export function presentComponents(options: {
   const running = Map.groupBy(status?.replicas ?? [], ({ component }) => component)
   const resources = made.toReversed().flatMap(({ rendered }) => rendered.resources)
   const phaseOf = new Map(resources.map(({ component, phase }) => [component, phase]))
+  const external = describedStack(release)?.externalChains ?? {}
   const tried = new Set(next?.rendered.workloads.map(({ trial }) => trial?.component))
   const used = usesOf(status?.health)
   return inOrder(
     [...new Set([...phaseOf.keys(), ...running.keys()])].map((name) => {
-      const kind = described[name]?.kind
+      const kind = (described[name] ?? external[name])?.kind
       const present = running.get(name) ?? []
       const newest = Math.max(...present.map(({ release: number = 0 }) => number))
       // Earlier runs of a job are over.
@@ -52,7 +53,10 @@ export function presentComponents(options: {
       return {
         name,
         kind,
-        phase: phaseOf.get(name) ?? (made.length === 0 ? 'running' : tried.has(name) ? 'new version' : 'left over'),
+        phase:
+          phaseOf.get(name) ??
+          external[name]?.client ??
+          (made.length === 0 ? 'running' : tried.has(name) ? 'new version' : 'left over'),
         runs: workloads.length > 0 || replicas.length > 0,
         wanted: wantedReplicas(workloads, replicas.length),
         replicas: replicas.map((replica) => replicaOf(replica, used.get(replica.replica) ?? {})),

@@ -2,6 +2,7 @@ import { healthPaths } from '@windlass/contract/health'
 import { loginSource, type ReceiverConfig, type WatcherConfig } from '@windlass/contract/watcher-config'
 import { backupsOf } from '@windlass/stack/backups'
 import type { Component, ComponentOf } from '@windlass/stack/component'
+import { loginsOfChain } from '@windlass/stack/external-chain'
 import { bytes } from '@windlass/stack/quantity'
 import { secretsOf } from '@windlass/stack/references'
 import type { SecretSource } from '@windlass/stack/secret'
@@ -114,12 +115,13 @@ function usedBy(component: Component): string[] {
 }
 
 /** The secrets that the gates of chains read on the machine of a command. */
-function loginsOf({ components }: Stack): ReadonlyMap<string, SecretSource> {
+function loginsOf({ components, externalChains = {} }: Stack): ReadonlyMap<string, SecretSource> {
   const sources = Object.values(components)
     .flatMap(secretsOf)
     .filter(({ path }) => path.at(-1) === 'reference' || path.at(-1) === 'auth')
     .filter(({ path }) => path[0] !== 'secrets')
     .map(({ source }) => source)
+    .concat(Object.values(externalChains).flatMap(loginsOfChain))
   return new Map(
     sources.flatMap((source) =>
       source.from === 'env' || source.from === 'file' ? [[loginSource(source), source] as const] : [],

@@ -24,9 +24,15 @@ export interface Advice {
   readonly runbook?: string | undefined
 }
 
+const externalSteps: readonly StepTemplate[] = [
+  ['Read the log of the node, and repair it with the tool that deploys {component}.'],
+  ['Then compare it with the other nodes.', 'windlass status'],
+]
+
 /** The likely reason of a finding and what to do about it. */
 export function adviceOn(finding: Finding, words: CommandWords): Advice {
-  const { likely, steps } = causes[finding.cause]
+  const { likely } = causes[finding.cause]
+  const steps = finding.isDeployedByOthers ? externalSteps : causes[finding.cause].steps
   return {
     likely: finding.likely ?? likely,
     steps: steps.flatMap((step) => stepFor(step, finding, words)),

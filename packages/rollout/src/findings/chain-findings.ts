@@ -22,10 +22,10 @@ import { keepingPeers, type NodeBaseline, whyPowerLost } from '../gates/node-bas
 import { describeOldHead, hasOldHead, type NodeView, networkHeightOf, phaseOf } from '../gates/node-phase.ts'
 import { unknownFork } from '../gates/nodes/next-fork.ts'
 import { sourceOf } from '../gates/nodes/node-source.ts'
+import type { NodeContext } from '../gates/replica-call.ts'
 import { bestHeightOf, compareChains } from '../gates/same-hash.ts'
 import { whySharingKey } from '../gates/shared-keys.ts'
 import { lackOfPower, powerOf, whyNotSigning } from '../gates/voting-power.ts'
-import type { TargetContext } from '../plan/clock.ts'
 import { type Finding, listed } from './finding.ts'
 
 /** A chain that produces no blocks although its nodes answer. Only valid for one that should have been running all along. */
@@ -294,9 +294,9 @@ function idleNodes({ facts, spec }: ObservedChain) {
 
 /** Queries all observed nodes of every chain of a release, once. */
 export async function observeChains(
-  options: TargetContext & {
+  options: NodeContext & {
     readonly rendered: Rendered
-    readonly observation: Observation
+    readonly observation: Pick<Observation, 'resources'>
     /** Time limit for each request, if it differs from the default. */
     readonly callMs?: number
   },
@@ -305,11 +305,12 @@ export async function observeChains(
   const chains = rendered.workloads.flatMap((workload) => {
     const spec = workload.gates.find((gate) => gate.kind === 'chain')
     const observed = observation.resources.find((resource) => resource.id === workload.resource)
-    return spec && observed && observed.replicas.length > 0 ? [{ workload, spec, observed }] : []
+    const nodes = spec?.external?.map(({ name }, ordinal) => ({ name, ordinal })) ?? observed?.replicas ?? []
+    return spec && nodes.length > 0 ? [{ workload, spec, nodes }] : []
   })
   return Promise.all(
-    chains.map(async ({ workload: { component, resource }, spec, observed }) => {
-      const replicas = observed.replicas.toSorted((a, b) => a.ordinal - b.ordinal)
+    chains.map(async ({ workload: { component, resource }, spec, nodes }) => {
+      const replicas = nodes.toSorted((a, b) => a.ordinal - b.ordinal)
       const forks = replicas.map(async ({ name, ordinal }) =>
         spec.source === 'ethereum'
           ? unknownFork({ ...look, component, spec, name, ordinal }, look.clock.nowMs())

@@ -1,6 +1,6 @@
 import { serves } from '../plan/replica-state.ts'
 import { brokenOffRelease, expectedRelease } from '../releases/history.ts'
-import { keysSharedBetween, nodeFindings, stallFindings } from './chain-findings.ts'
+import { keysSharedBetween, nodeFindings, type ObservedChain, stallFindings } from './chain-findings.ts'
 import { crashFindings } from './crash-findings.ts'
 import type { Finding } from './finding.ts'
 import { endpointFindings } from './network-findings.ts'
@@ -23,15 +23,21 @@ export function findProblems(snapshot: ReleaseSnapshot): readonly Finding[] {
     ...releaseFindings(snapshot),
     ...(observation ? resourceFindings({ rendered, observation, isUnfinished, keepsFormer }) : []),
     ...(observation ? crashFindings(observation) : []),
-    ...chains
-      .map((chain) => ({ before: snapshot.baseline?.nodes, ...chain }))
-      .flatMap((chain) => [...stallFindings(chain), ...nodeFindings(chain)]),
+    ...chains.map((chain) => ({ before: snapshot.baseline?.nodes, ...chain })).flatMap(chainFindings),
     ...keysSharedBetween(chains),
     ...(endpoints ? endpointFindings(endpoints) : []),
     ...detectors,
     ...(snapshot.duties ?? []),
     ...(survey ? usageFindings(survey, snapshot.baseline?.disks) : []),
   ]
+}
+
+function chainFindings(chain: ObservedChain): readonly Finding[] {
+  const findings = [...stallFindings(chain), ...nodeFindings(chain)]
+  if (!chain.spec.external) return findings
+  // No replica shows that such a chain has lost all of its nodes.
+  const isDown = chain.facts.nodes.every((node) => node.state === 'silent' && !node.isUnseen)
+  return findings.map((one) => ({ ...one, state: isDown ? 'unhealthy' : one.state, isDeployedByOthers: true }))
 }
 
 /**

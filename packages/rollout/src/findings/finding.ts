@@ -11,6 +11,8 @@ export interface Finding {
   /** Omitted if the problem concerns the release as a whole. */
   readonly component?: string | undefined
   readonly replica?: string | undefined
+  /** Whether others deploy the node, so that no command of Windlass can show its log or repair it. */
+  readonly isDeployedByOthers?: boolean
   /** Name of the affected claim, container, cache or source. */
   readonly subject?: string
   /** The observed facts, as a sentence without its full stop; log lines may follow on lines of their own. */

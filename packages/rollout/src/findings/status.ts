@@ -1,5 +1,6 @@
 import type { ObservedReplica, Readiness } from '@windlass/target/observation'
 import { answeringNodes } from '../gates/chain-facts.ts'
+import { whyNotServing } from '../gates/chain-problems.ts'
 import type { TargetContext } from '../plan/clock.ts'
 import { expectedRelease, readHistory } from '../releases/history.ts'
 import type { Release } from '../releases/release.ts'
@@ -40,17 +41,37 @@ export async function statusOf(
 ): Promise<ReleaseStatusReport> {
   const seen = await takeSnapshot({ depth: 'replicas', ...options })
   const recent = seen.releases ?? []
-  const { health, replicas } = statusIn(seen)
-  if (replicas.every(({ release }) => release !== undefined)) return { health, replicas }
+  if (replicaRows(seen, recent).every(({ release }) => release !== undefined)) return statusIn(seen)
   // If old releases cannot be read, report the status without their numbers.
   const { target, signal } = options
   const all = await readHistory({ records: target.records, signal, known: recent }).catch(() => signal.throwIfAborted())
-  return { health, replicas: replicaRows(seen, all?.releases ?? recent) }
+  return statusIn(seen, all?.releases)
 }
 
 /** The status as far as one snapshot shows it. */
-export function statusIn(seen: ReleaseSnapshot): ReleaseStatusReport {
-  return { health: judgeHealth(seen), replicas: replicaRows(seen, seen.releases ?? []) }
+export function statusIn(seen: ReleaseSnapshot, releases = seen.releases ?? []): ReleaseStatusReport {
+  return { health: judgeHealth(seen), replicas: [...replicaRows(seen, releases), ...externalRows(seen)] }
+}
+
+/** Only the answers of an external node are known, not its process. */
+function externalRows({ chains = [], atMs }: ReleaseSnapshot): ReplicaStatus[] {
+  return chains.flatMap(({ component, spec, facts }) =>
+    (spec.external ? facts.nodes : []).map((node): ReplicaStatus => {
+      const detail = whyNotServing(node, facts, spec)
+      const status = node.state === 'answers' ? node.status : undefined
+      return {
+        component,
+        replica: node.name,
+        ordinal: node.ordinal,
+        readiness: { state: detail ? 'failed' : 'ready', reason: 'External', detail: detail ?? '', sinceMs: atMs },
+        restarts: 0,
+        ageMs: 0,
+        height: status?.height,
+        peers: status?.peers.length,
+        addresses: {},
+      }
+    }),
+  )
 }
 
 function replicaRows(seen: ReleaseSnapshot, releases: readonly Release[]): ReplicaStatus[] {

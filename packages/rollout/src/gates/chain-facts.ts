@@ -1,9 +1,9 @@
 import type { AnyNodeStatus } from '@windlass/contract/node-status'
 import type { ChainGateSpec } from '@windlass/target/gate-spec'
-import type { TargetContext } from '../plan/clock.ts'
 import { askVoters, type Voter } from './nodes/described-node.ts'
 import type { NodeReport } from './nodes/node-report.ts'
 import { sourceOf } from './nodes/node-source.ts'
+import type { NodeContext } from './replica-call.ts'
 
 /** Number of blocks below each head whose hashes are compared: more than the depth of ordinary proof-of-work forks. */
 export const comparedDepthBlocks = 3
@@ -34,7 +34,7 @@ export interface ChainFacts {
   readonly voters?: readonly Voter[] | undefined
 }
 
-interface ChainFactsOptions extends TargetContext {
+interface ChainFactsOptions extends NodeContext {
   readonly component: string
   readonly spec: ChainGateSpec
   readonly replicas: readonly { readonly ordinal: number; readonly name: string }[]

@@ -3,6 +3,7 @@ import type { TargetContext } from '../plan/clock.ts'
 import { type AnsweringNode, comparedDepthBlocks } from './chain-facts.ts'
 import { baselineOf, type NodeBaseline } from './node-baseline.ts'
 import { sourceOf } from './nodes/node-source.ts'
+import type { NodeContext } from './replica-call.ts'
 
 /** A node of a custom chain before a release. A comparison with other nodes misses what a release does to all of them. */
 interface EarlierNode extends NodeBaseline {
@@ -17,13 +18,13 @@ export const harmCondition = 'KeyOrHistoryChanged'
 /** By ordinal. */
 export type EarlierNodes = ReadonlyMap<number, EarlierNode>
 
-interface Chain extends TargetContext {
+interface Chain extends NodeContext {
   readonly component: string
   readonly spec: ChainGateSpec
 }
 
 /** Asks the nodes of a resource that are ready for their keys and their history. */
-export async function askEarlierNodes(chain: Chain, resource: string): Promise<EarlierNodes> {
+export async function askEarlierNodes(chain: Chain & TargetContext, resource: string): Promise<EarlierNodes> {
   const { target, signal, spec } = chain
   const source = sourceOf(spec)
   const { resources } = await target.observe({ signal })

@@ -63,9 +63,14 @@ export function isInFirstRun({ readiness, restarts }: ObservedReplica): boolean 
   return restarts === 0 && /^(Ready|Starting|NotReady|Unhealthy|Adopted|Unsupervised)$/.test(readiness.reason)
 }
 
+/** Every node is compared with this height, and finding it compares all nodes. */
+const networkHeights = new WeakMap<ChainFacts, number>()
+
 /** The highest head of the nodes and their reference node. */
 export function networkHeightOf(facts: ChainFacts): number {
-  return Math.max(bestHeightOf(answeringNodes(facts)), facts.referenceHeight ?? 0)
+  const height = networkHeights.get(facts) ?? Math.max(bestHeightOf(answeringNodes(facts)), facts.referenceHeight ?? 0)
+  networkHeights.set(facts, height)
+  return height
 }
 
 /** How far a node is from its network, in blocks; for a consensus client of Ethereum, in slots. */

@@ -1,10 +1,10 @@
 import { isCodedError } from '@windlass/errors/coded-error'
-import type { ReferenceAddress } from '@windlass/target/gate-spec'
-import type { CallReply, CallRequest } from '@windlass/target/target'
+import type { GateSpec, ReferenceAddress } from '@windlass/target/gate-spec'
+import type { CallReply, CallRequest, Target } from '@windlass/target/target'
 import { z } from 'zod'
 import { type TargetContext, withDeadline } from '../plan/clock.ts'
 
-const callTimeoutMs = 4_000
+export const callTimeoutMs = 4_000
 
 /** Error codes of a target that cannot connect to a replica, which says nothing about the replica itself. */
 const unseenCodes: ReadonlySet<string> = new Set([
@@ -14,7 +14,13 @@ const unseenCodes: ReadonlySet<string> = new Set([
   'CLUSTER_UNAUTHENTICATED',
   'CLUSTER_UNAVAILABLE',
   'CLUSTER_UNREACHABLE',
+  'WINDLASS_LOGIN_MISSING',
 ])
+
+/** What it takes to ask nodes. External ones need no target that runs anything. */
+export interface NodeContext extends Omit<TargetContext, 'target'> {
+  readonly target: Pick<Target, 'call' | 'callReference'> & { readonly readSecret?: Target['readSecret'] }
+}
 
 export type ReplicaReply =
   | { readonly state: 'answered'; readonly reply: CallReply }
@@ -26,18 +32,21 @@ export type ReplicaReply =
  * error.
  */
 export async function callReplica(
-  options: TargetContext & {
+  options: NodeContext & {
     readonly component: string
     readonly ordinal: number
     readonly port: string
     readonly request: CallRequest
     /** Calls this node of another operator instead. */
     readonly reference?: ReferenceAddress | undefined
+    readonly spec?: GateSpec | undefined
     /** Time limit, if it differs from the default. */
     readonly callMs?: number | undefined
   },
 ): Promise<ReplicaReply> {
-  const { target, clock, signal, component, ordinal, port, request, reference, callMs: ms = callTimeoutMs } = options
+  const { target, clock, signal, component, ordinal, port, request, callMs: ms = callTimeoutMs } = options
+  const external = options.spec?.kind === 'chain' ? options.spec.external : undefined
+  const address = options.reference ?? external?.[ordinal]?.addresses[port]
   let isConnecting = false
   const onConnecting = (is: boolean) => {
     isConnecting = is
@@ -50,9 +59,9 @@ export async function callReplica(
       ms,
       signal,
       task: (callSignal) =>
-        reference === undefined
+        address === undefined
           ? target.call({ component, replica: ordinal, port, request, onConnecting, signal: callSignal })
-          : (target.callReference?.(reference, request, callSignal) ?? Promise.reject('this target cannot call it')),
+          : (target.callReference?.(address, request, callSignal) ?? Promise.reject('this target cannot call it')),
     })
     if (result.state === 'expired')
       return silent(`no ${isConnecting ? 'connection' : 'answer'} within ${ms / 1000} s`, isConnecting)

@@ -66,8 +66,9 @@ export function compareChains(
 
 /** The highest head. On a custom chain, a node on a branch of its own does not put the others behind. */
 export function bestHeightOf(nodes: readonly AnsweringNode[]): number {
-  const together = nodes.filter((node) => !node.status.custom || compareChains(node, nodes) !== 'diverges')
-  return Math.max(0, ...(together.length > 0 ? together : nodes).map(({ status }) => status.height))
+  const highest = nodes.toSorted((one, other) => other.status.height - one.status.height)
+  const best = highest.find((node) => !node.status.custom || compareChains(node, nodes) !== 'diverges') ?? highest[0]
+  return best?.status.height ?? 0
 }
 
 /**

@@ -1,4 +1,4 @@
-import type { CustomChain, GateSpec, ReferenceAddress } from '@windlass/target/gate-spec'
+import type { CustomChain, ExternalNode, GateSpec, ReferenceAddress } from '@windlass/target/gate-spec'
 import { phases, type Rendered, type Trial } from '@windlass/target/resource'
 import { z } from 'zod'
 
@@ -7,6 +7,7 @@ const chainGateSchema = z.strictObject({
   source: z.literal('ethereum').exactOptional(),
   custom: z.custom<CustomChain>().exactOptional(),
   reference: z.custom<ReferenceAddress>().optional(),
+  external: z.custom<readonly ExternalNode[]>().exactOptional(),
   rpcPort: z.string(),
   beaconPort: z.string().exactOptional(),
   metricsPort: z.string(),

@@ -1,8 +1,7 @@
 import type { Observation, ObservedReplica } from '@windlass/target/observation'
-import { collectChainFacts, type NodeFacts } from '../gates/chain-facts.ts'
-import { whyNotServing } from '../gates/chain-problems.ts'
+import { collectChainFacts } from '../gates/chain-facts.ts'
 import { sourceOf } from '../gates/nodes/node-source.ts'
-import { lackOfPower, powerOf } from '../gates/voting-power.ts'
+import { whyNeeded } from '../gates/spare-node.ts'
 import type { AnyOperationOf, RunnablePlan } from '../plan/action-operation.ts'
 import { countsPower } from '../plan/chain-gate.ts'
 import type { TargetContext } from '../plan/clock.ts'
@@ -127,23 +126,5 @@ async function silenceAmong(
     .filter((one) => !replicas.some((replica) => replica.ordinal === one))
     .map((one) => ({ ordinal: one, name: `${component}-${one}` }))
   const facts = await collectChainFacts({ ...options, component, spec: chain, replicas: [...replicas, ...further] })
-  const isOwn = (node: NodeFacts) => node.ordinal === ordinal
-  // Most programs count as ready on a wrong chain. Replacing such a node interrupts nothing, and may be the remedy.
-  if (facts.nodes.some((node) => isOwn(node) && node.state === 'answers' && whyNotServing(node, facts, chain)))
-    return undefined
-  if (byPower) {
-    if (facts.nodes.some((node) => isOwn(node) && powerOf(node) === 0)) return undefined
-    const lack = lackOfPower({ facts, spec: chain }, [ordinal])
-    const state = lackOfPower({ facts, spec: chain }, [ordinal], true) === undefined ? 'waiting' : 'fail'
-    return lack === undefined
-      ? undefined
-      : { state, reason: `the chain would halt without ${component}-${ordinal}: ${lack}` }
-  }
-  const silent = facts.nodes.flatMap((node) => (isOwn(node) ? [] : (whyNotServing(node, facts, chain) ?? [])))
-  const answering = replicas.length - silent.length
-  if (answering >= quorum) return undefined
-  return {
-    state: 'waiting',
-    reason: `${answering} of ${quorum} other replicas that must serve answer; ${silent.join('; ')}`,
-  }
+  return whyNeeded({ facts, spec: chain }, { ordinal, name: `${component}-${ordinal}`, quorum })
 }

@@ -175,8 +175,13 @@ export function servingText(snapshot: ReleaseSnapshot): string {
   if (observation === undefined) return 'It is not known what still serves.'
   const counted = workloads
     .filter(({ rolling }) => rolling.kind !== 'once')
-    .map(({ component, resource, replicas }) => {
-      const serving = observation.resources.find(({ id }) => id === resource)?.replicas.filter(answers).length ?? 0
+    .map(({ component, resource, replicas: wanted }) => {
+      const external = snapshot.chains?.find((chain) => chain.resource === resource && chain.spec.external)?.facts.nodes
+      const replicas = external?.length ?? wanted
+      const serving =
+        external?.filter(({ state }) => state === 'answers').length ??
+        observation.resources.find(({ id }) => id === resource)?.replicas.filter(answers).length ??
+        0
       return { component, serving, isPartial: serving < replicas, replicas }
     })
     .toSorted((a, b) => Number(b.isPartial) - Number(a.isPartial))

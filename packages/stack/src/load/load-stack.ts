@@ -19,6 +19,7 @@ import type { Stack } from '../stack.ts'
 import { namesRegistry, withBuilds, writtenRegistry } from './builds.ts'
 import { clusterFindings, inCluster, nodesElsewhere } from './clusters.ts'
 import { environmentComponents } from './environment-components.ts'
+import { separateExternalChains } from './external-chains.ts'
 import { withSignatures } from './monitors.ts'
 import { withMountedFiles } from './mounted-files.ts'
 import { clustersOf, type EnvironmentChoice, overridePaths, parsePlace, placeOf } from './place.ts'
@@ -198,6 +199,7 @@ function assemble(source: Source, placeName: string, options: LoadOptions) {
     ? (valueAt(source.value, ['environments', environment]) ?? { target: 'local' })
     : undefined
   const merged = environmentComponents(source.value, place)
+  const external = separateExternalChains(merged.components, dirname(options.path))
   const elsewhere = nodesElsewhere(source.value, place)
   const built = builtRepositories(source.value)
   const { settings, target } = parsePlace(written, place)
@@ -214,7 +216,7 @@ function assemble(source: Source, placeName: string, options: LoadOptions) {
     mayLackDigest: (image) => built.has(imageRepository(image)),
     hasRegistry: writtenRegistry(source.value, place) !== undefined,
     buildsBackupImage: target !== 'local' && namesRegistry(source.value, place),
-    components: merged.components,
+    components: external.components,
     directory: dirname(options.path),
     exists: options.exists ?? (() => true),
   })
@@ -224,6 +226,7 @@ function assemble(source: Source, placeName: string, options: LoadOptions) {
     stack = { name, environment, target, tier, mesh, quota, preflight, timeouts, components }
     if (settings.rules !== undefined) stack = { ...stack, rules: settings.rules }
     const localPods = writtenPods(merged.components, components, target === 'local')
+    if (Object.keys(external.chains).length > 0) stack = { ...stack, externalChains: external.chains }
     if (Object.keys(localPods).length > 0) stack = { ...stack, localPods }
     const unwritten = unwrittenSettings(merged.components, components)
     if (unwritten.length > 0) stack = { ...stack, unwritten }
@@ -239,7 +242,7 @@ function assemble(source: Source, placeName: string, options: LoadOptions) {
       ...frame,
       ...environmentFindings(source.value, placeName),
       ...overridePaths(place).flatMap((path) => overrideFindings(source.value, path)),
-      ...[...findings, ...(stack ? clusterFindings(source.value, stack) : [])].map((finding) =>
+      ...[...external.findings, ...findings, ...(stack ? clusterFindings(source.value, stack) : [])].map((finding) =>
         finding.path[0] === 'components' ? { ...finding, path: merged.placeOf(finding.path) } : finding,
       ),
     ].map((finding) => problemOf(finding, source)),

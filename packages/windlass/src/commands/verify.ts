@@ -1,3 +1,4 @@
+import { externalProblems } from '@windlass/rollout/answers'
 import { systemClock } from '@windlass/rollout/clock'
 import { verifyRelease } from '@windlass/rollout/verify-release'
 import { type CommandContext, type CommandResult, done, exitCode } from '../command.ts'
@@ -37,7 +38,11 @@ export async function verifyRunning(
   const took = durationText(systemClock.nowMs() - startedMs)
   switch (result.state) {
     case 'completed': {
-      const held = await heldPodsOf(release.rendered, target, context.interruption.drain)
+      const signal = context.interruption.drain
+      const problems = await externalProblems({ target, clock: systemClock, signal }, release.rendered)
+      if (problems.length > 0)
+        return withOutcome({ exitCode: exitCode.failed, data: { ...data, problems }, lines: problems })
+      const held = await heldPodsOf(release.rendered, target, signal)
       const line = passedLine(`release ${number} runs on ${target.description}`, took, held)
       return withOutcome(done({ ...data, heldPods: held.length > 0 ? held : undefined }, [line]), unverified)
     }

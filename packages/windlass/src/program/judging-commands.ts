@@ -1,6 +1,7 @@
 import { type Command, Option } from 'commander'
 import { exitCode } from '../command.ts'
 import { onEveryCluster } from '../release/every-cluster.ts'
+import { judgingNodes } from './node-options.ts'
 import {
   collect,
   describing,
@@ -22,10 +23,18 @@ export function addJudgingCommands(program: Command, run: Run): void {
     .description('explain what is wrong, the likely cause, and what to do')
     .action(run(async () => onEveryCluster((await import('../commands/diagnose.ts')).diagnose)))
 
-  verifying(running(program.command('verify')))
-    .option('--timeout <seconds>', 'time limit for all gates together', seconds)
-    .description('verify the running release: run all of its gates again')
-    .action(run(async () => onEveryCluster((await import('../commands/verify.ts')).verify, { apart: exitCode.failed })))
+  const verify: Command = judgingNodes(verifying(running(program.command('verify'))))
+    .option(
+      '--timeout <seconds>',
+      'time limit for all gates together; with --node, how long to wait for a yes',
+      seconds,
+    )
+    .description('run all gates of the running release again, or judge nodes that others deploy')
+  const ofRelease = run(async () =>
+    onEveryCluster((await import('../commands/verify.ts')).verify, { apart: exitCode.failed }),
+  )
+  const ofNodes = run(async () => (await import('../commands/verify-nodes.ts')).verifyNodes)
+  verify.action((...called) => (verify.getOptionValue('node') ? ofNodes : ofRelease)(...called))
 
   running(program.command('capacity'))
     .addOption(

@@ -8,7 +8,13 @@ import type { Rendered } from '@windlass/target/resource'
  * they are. `latest` is the release that ran last, even if it was stopped.
  */
 export async function renderStack(described: Stack, running?: RunningRelease, latest = running): Promise<Rendered> {
-  const stack = withOutputs(described)
+  const rendered = await renderComponents(withOutputs(described), running, latest)
+  if (described.externalChains === undefined) return rendered
+  const { withExternalChains } = await import('@windlass/render/external-chain')
+  return withExternalChains(rendered, described)
+}
+
+async function renderComponents(stack: Stack, running?: RunningRelease, latest?: RunningRelease): Promise<Rendered> {
   if (stack.target === 'local') {
     const { renderWithRunningScripts, withUnchangedJobs } = await import('@windlass/render/processes/running-scripts')
     const rendered = renderWithRunningScripts(stack, running)

@@ -1,22 +1,13 @@
 import { readFile } from 'node:fs/promises'
 import { CodedError } from '@windlass/errors/coded-error'
 import { systemCode } from '@windlass/errors/describe-error'
+import type { ReferenceAddress } from '@windlass/target/gate-spec'
 import type { Target } from '@windlass/target/target'
 
-/** Calls reference nodes from this host. Their addresses may contain keys, so errors have no cause, and quote none. */
+/** Calls reference nodes and external nodes from this host. Their addresses may contain keys, so errors have no cause, and quote none. */
 export function referenceCaller(environment: NodeJS.ProcessEnv): NonNullable<Target['callReference']> {
   return async (address, { method, path, headers, body = null }, signal) => {
-    const [written, source] =
-      typeof address === 'string'
-        ? [address, '`reference`']
-        : address.from === 'env'
-          ? [environment[address.variable], `the variable ${address.variable}`]
-          : [await readFile(address.path, 'utf8').catch(() => undefined), `the file ${address.path}`]
-    const failed = (message: string) =>
-      new CodedError('WINDLASS_REFERENCE_SILENT', message, { hint: `Check the URL in ${source}.` })
-    const parsed = URL.parse(written ?? '')
-    if (parsed === null) throw failed(`${source} holds no URL`)
-    const { url, headers: login } = withoutLogin(parsed)
+    const { url, headers: login } = withoutLogin(await urlOf(address, environment))
     const all = { ...headers, ...login }
     if (path !== '/') {
       const asked = new URL(path, 'http://path.invalid')
@@ -24,10 +15,28 @@ export function referenceCaller(environment: NodeJS.ProcessEnv): NonNullable<Tar
       for (const [key, value] of asked.searchParams) url.searchParams.append(key, value)
     }
     const reply = await fetch(url, { method, headers: all, body, signal }).catch((error: Error) => {
-      throw failed(`no connection (${systemCode(error.cause) ?? 'unknown reason'})`)
+      throw new CodedError(
+        'WINDLASS_REFERENCE_SILENT',
+        `no connection (${systemCode(error.cause) ?? 'unknown reason'})`,
+        { hint: 'Check its address.' },
+      )
     })
     return { status: reply.status, body: await reply.text() }
   }
+}
+
+/** Reads an address. Throws `WINDLASS_LOGIN_MISSING` if its variable or file holds none. */
+export async function urlOf(address: ReferenceAddress, environment: NodeJS.ProcessEnv): Promise<URL> {
+  if (typeof address === 'string') return new URL(address)
+  const [written, source] =
+    address.from === 'env'
+      ? [environment[address.variable], `the variable ${address.variable}`]
+      : [await readFile(address.path, 'utf8').catch(() => undefined), `the file ${address.path}`]
+  const url = URL.parse(written?.trim() ?? '')
+  if (url !== null && /^https?:$/.test(url.protocol)) return url
+  throw new CodedError('WINDLASS_LOGIN_MISSING', `${source} holds no URL`, {
+    hint: 'Put the address of the node there, with http:// or https://.',
+  })
 }
 
 /** Moves the user and the password of an address to a header: fetch refuses addresses that have them. */

@@ -1,4 +1,5 @@
 import type { Component } from '@windlass/stack/component'
+import { addressesOf } from '@windlass/stack/external-chain'
 import type { Stack } from '@windlass/stack/stack'
 import { namespaceOf } from '../../object/context.ts'
 import { portsOf } from '../../object/ports.ts'
@@ -20,6 +21,12 @@ export function watcherEdges(stack: Stack, name: string, component: Component): 
   const addresses = [
     ...watcher.notify.flatMap((receiver) => ('api' in receiver ? receiver.api : [])),
     ...others.flatMap(([, one]) => (one.kind === 'chain' && typeof one.reference === 'string' ? one.reference : [])),
+    ...Object.values(stack.externalChains ?? {})
+      .flatMap(({ nodes, reference }) => [
+        reference,
+        ...Object.values(nodes).flatMap((node) => Object.values(addressesOf(node))),
+      ])
+      .filter((address) => typeof address === 'string'),
   ]
   const anywhere = { kind: 'addresses', cidr: everyAddress, except: [linkLocalBlock] } as const
   const neighbours = { kind: 'foreign', title: 'adopted nodes', namespace: namespaceOf(stack), labels: {} } as const

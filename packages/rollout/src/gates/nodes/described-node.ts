@@ -83,6 +83,9 @@ const mostPeers = 10_000
 
 async function askStatus(ask: Ask, requests: ChainRequests, name: string): Promise<NodeReport> {
   // Asked before the head, so that a block that arrives in between does not count as missing.
+  const first = requests.target && (await ask(requests.target))
+  // A node that hangs must cost the time of one call, not of two.
+  if (first?.state === 'silent' && !first.isUnseen && requests.target?.port === requests.head.port) return first
   const [target] = await optional(ask, requests.target)
   const head = await askHead(ask, requests)
   if (head.state === 'silent') return head

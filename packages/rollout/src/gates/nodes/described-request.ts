@@ -64,6 +64,10 @@ async function send(node: AskedNode, request: ChainRequest, call: CallRequest): 
   const answer = await callReplica({ ...node, port: request.port ?? spec.rpcPort, request: { ...call, headers } })
   if (answer.state === 'silent') return answer
   const { status, body } = answer.reply
+  if (spec.external && !reference && [401, 403, 429].includes(status)) {
+    const reason = status === 429 ? 'it limits the requests' : 'it refuses the login or the host name'
+    return { state: 'silent', reason: `${reason} (HTTP ${status})`, isUnseen: true }
+  }
   if (status === 401) {
     const reason = auth ? 'it refuses the secret of `facts.auth`' : 'it wants a login, which `facts.auth` names'
     return {
@@ -79,7 +83,10 @@ async function send(node: AskedNode, request: ChainRequest, call: CallRequest): 
     lacks(what, value) {
       const place = `no ${what} at ${typeof value === 'string' ? value : value.path}`
       // Another operator's error may repeat the key in its address.
-      const shown = reference === undefined ? `: ${body.replaceAll(/\s+/g, ' ').trim().slice(0, shownCharacters)}` : ''
+      const shown =
+        reference === undefined && !spec.external
+          ? `: ${body.replaceAll(/\s+/g, ' ').trim().slice(0, shownCharacters)}`
+          : ''
       return {
         state: 'silent',
         reason: `its answer to ${request.rpc ?? call.path} has ${place} (HTTP ${status}${shown})`,

@@ -1,0 +1,32 @@
+import { addressesOf, type ExternalChain } from '@windlass/stack/external-chain'
+import type { Stack } from '@windlass/stack/stack'
+import type { ChainGateSpec } from '@windlass/target/gate-spec'
+import type { Rendered, Workload } from '@windlass/target/resource'
+import { adoptedGate } from './adopted-workload.ts'
+
+/** The gate for nodes that are only addresses. */
+export function externalGate(chain: ExternalChain): ChainGateSpec {
+  const external = Object.entries(chain.nodes).map(([name, node]) => ({ name, addresses: addressesOf(node) }))
+  const hasBeacons = external.some(({ addresses }) => addresses['beacon'])
+  // Validators make the blocks of Ethereum, however many nodes run.
+  const rule = chain.quorum ?? (hasBeacons ? 'none' : undefined)
+  const { custom, ...gate } = adoptedGate({ ...chain, quorum: rule, port: 'rpc' }, external.length, String)
+  const quorum = custom.quorum === 'none' ? Math.min(gate.quorum, external.length - 1) : gate.quorum
+  return hasBeacons
+    ? { ...gate, quorum, external, source: 'ethereum', minPeers: chain.minPeers ?? 1 }
+    : { ...gate, quorum, external, custom }
+}
+
+/** Adds a workload for each external chain. It has no resource, so no plan has an operation for it. */
+export function withExternalChains(rendered: Rendered, { externalChains = {} }: Stack): Rendered {
+  const added = Object.entries(externalChains).map(
+    ([component, chain]): Workload => ({
+      component,
+      resource: `external/${component}`,
+      replicas: 0,
+      rolling: { kind: 'together' },
+      gates: [externalGate(chain)],
+    }),
+  )
+  return { ...rendered, workloads: [...rendered.workloads, ...added] }
+}

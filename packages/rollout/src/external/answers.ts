@@ -1,0 +1,137 @@
+import type { Rendered } from '@windlass/target/resource'
+import { nodeFindings, type ObservedChain, observeRunningChains, stallFindings } from '../findings/chain-findings.ts'
+import type { Finding } from '../findings/finding.ts'
+import { answeringNodes, type ChainFacts, type ChainProgress, collectChainFacts } from '../gates/chain-facts.ts'
+import { whyNotServing } from '../gates/chain-problems.ts'
+import { sampleIntervalMs } from '../gates/chain-times.ts'
+import { followChain } from '../gates/follow-chain.ts'
+import { keepingPeers, type NodeBaseline } from '../gates/node-baseline.ts'
+import { callTimeoutMs, type NodeContext } from '../gates/replica-call.ts'
+import { whyNeeded } from '../gates/spare-node.ts'
+import { powerOf } from '../gates/voting-power.ts'
+import { chainGateOf, countsPower } from '../plan/chain-gate.ts'
+import { withDeadline } from '../plan/clock.ts'
+import { type ExternalChain, externalNodes, type NamedNode } from './external-chain.ts'
+import { judgeReturn } from './judge-return.ts'
+
+export interface Answer {
+  readonly answer: 'yes' | 'no' | 'cannot-tell'
+  readonly reasons: readonly string[]
+  readonly facts: ChainFacts
+  /** Whether waiting cannot change it. */
+  readonly isFinal?: boolean
+}
+
+/** Asks the nodes once. A question may remember what it has seen before. */
+export type Question = (chain: ExternalChain) => Promise<Answer>
+
+/** Are all nodes well? These are the findings of `health`. */
+export const areAllWell: Question = async (chain) => {
+  const observed = await observe(chain)
+  const { facts } = observed
+  const findings = [...stallFindings(observed), ...nodeFindings(observed)]
+  const isFault = ({ state }: Finding) => state === 'degraded' || state === 'unhealthy'
+  const reasons = findings.map((finding) => finding.facts)
+  if (answeringNodes(facts).length === 0) return { answer: 'cannot-tell', reasons, facts }
+  if (findings.some(isFault)) return { answer: 'no', reasons, facts }
+  return { answer: findings.some(({ cause }) => cause === 'not-seen') ? 'cannot-tell' : 'yes', reasons, facts }
+}
+
+/** Says what is wrong with the external chains of a release, which have no gates in its plans. */
+export async function externalProblems(context: NodeContext, { workloads }: Rendered): Promise<readonly string[]> {
+  const asked = workloads.map(async (workload) => {
+    const spec = chainGateOf(workload)
+    if (!spec?.external) return []
+    const { answer, reasons } = await areAllWell({ ...context, component: workload.component, spec })
+    return answer === 'yes' ? [] : reasons.map((reason) => `${workload.component}: ${reason}`)
+  })
+  return (await Promise.all(asked)).flat()
+}
+
+/** Does the chain go on without a node? This is what a rolling update asks before each replacement. */
+export function mayStop(node: NamedNode): Question {
+  return async (chain) => {
+    const observed = await observe(chain)
+    const { facts, spec } = observed
+    const silences = facts.nodes.flatMap((one) => (one.state === 'silent' && whyNotServing(one, facts, spec)) || [])
+    if (answeringNodes(facts).length === 0) return { answer: 'cannot-tell', reasons: silences, facts }
+    const own = facts.nodes[node.ordinal]
+    // A node that does not serve may be the cause of a stall, and replacing it the remedy.
+    const problem = own && whyNotServing(own, facts, spec)
+    const stalls = problem === undefined ? stallFindings(observed).map((finding) => finding.facts) : []
+    const need = whyNeeded(observed, { ...node, quorum: spec.quorum })
+    const reasons = [...stalls, ...(need ? [need.reason] : [])]
+    if (reasons.length === 0) return { answer: 'yes', reasons: problem === undefined ? [] : [problem], facts }
+    const isBlind = hasUnseen(facts) || (countsPower(spec) && facts.voters === undefined)
+    return { answer: isBlind ? 'cannot-tell' : 'no', reasons, facts }
+  }
+}
+
+/** Is a node back after a change? `before` is what it had then. */
+export function isBack({ name, ordinal }: NamedNode, before: NodeBaseline | undefined): Question {
+  let progress: ChainProgress | undefined
+  return async (chain) => {
+    const spec = keepingPeers(chain.spec, [before])
+    const facts = await collectChainFacts({ ...chain, replicas: externalNodes(spec) })
+    progress = followChain({ before: progress, facts, spec })
+    const { state, reason } = judgeReturn({ progress, spec, ordinal, before })
+    if (state === 'fail') return { answer: 'no', reasons: [reason], facts, isFinal: true }
+    const isBlind = answeringNodes(facts).length === 0 || (state === 'unknown' && hasUnseen(facts))
+    if (state !== 'pass') return { answer: isBlind ? 'cannot-tell' : 'no', reasons: [reason], facts }
+    const gap = whyUnproven(facts, ordinal, spec.custom?.requests.signers !== undefined)
+    return gap === undefined
+      ? { answer: 'yes', reasons: [], facts }
+      : { answer: 'cannot-tell', reasons: [`${name} adds blocks, but ${gap}`], facts }
+  }
+}
+
+/** What the gate could not check of a node that has passed it. */
+function whyUnproven(facts: ChainFacts, ordinal: number, showsVotes: boolean): string | undefined {
+  const nodes = answeringNodes(facts)
+  const node = nodes.find((one) => one.ordinal === ordinal)
+  if (facts.uncompared !== undefined) return `was ${facts.uncompared}`
+  if (facts.nodes.length > 1 && nodes.length === 1 && !node?.reference) return 'no other node answers to compare them'
+  const hasVoted = facts.voters?.some(({ id, isSigning }) => isSigning && id === node?.status.custom?.id)
+  return showsVotes && node && powerOf(node) && !hasVoted ? 'its votes cannot be read' : undefined
+}
+
+/** Repeats a question until the answer is yes or final. At the time limit, the last answer counts; there may be none. */
+export async function awaitAnswer(
+  chain: ExternalChain,
+  question: Question,
+  { timeoutMs, onWait }: { readonly timeoutMs: number; readonly onWait: (answer: Answer) => void },
+): Promise<Answer | undefined> {
+  let last: Answer | undefined
+  const task = async (signal: AbortSignal) => {
+    for (;;) {
+      last = await question({ ...chain, signal })
+      if (last.answer === 'yes' || last.isFinal) return
+      onWait(last)
+      await chain.clock.sleep({ ms: sampleIntervalMs(chain.spec), signal })
+    }
+  }
+  await withDeadline({ ...chain, ms: timeoutMs, task })
+  return last
+}
+
+function hasUnseen({ nodes }: ChainFacts): boolean {
+  return nodes.some((node) => node.state === 'silent' && node.isUnseen)
+}
+
+async function observe({ component, spec, ...context }: ExternalChain): Promise<ObservedChain> {
+  const workload = {
+    component,
+    resource: component,
+    replicas: 0,
+    rolling: { kind: 'together' },
+    gates: [spec],
+  } as const
+  const rendered = { resources: [], workloads: [workload] }
+  const [observed] = await observeRunningChains({
+    ...context,
+    rendered,
+    observation: { resources: [] },
+    callMs: callTimeoutMs,
+  })
+  return observed ?? { ...workload, spec, facts: { atMs: context.clock.nowMs(), nodes: [] } }
+}

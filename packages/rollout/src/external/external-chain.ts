@@ -1,0 +1,17 @@
+import type { ChainGateSpec } from '@windlass/target/gate-spec'
+import type { NodeContext } from '../gates/replica-call.ts'
+
+/** Nodes that are only addresses, with the means to ask them. */
+export interface ExternalChain extends NodeContext {
+  readonly component: string
+  readonly spec: ChainGateSpec
+}
+
+export interface NamedNode {
+  readonly name: string
+  readonly ordinal: number
+}
+
+export function externalNodes({ external = [] }: ChainGateSpec): readonly NamedNode[] {
+  return external.map(({ name }, ordinal) => ({ name, ordinal }))
+}

@@ -1,0 +1,45 @@
+import { collectChainFacts, type NodeFacts } from '../gates/chain-facts.ts'
+import { sourceOf } from '../gates/nodes/node-source.ts'
+import type { ExternalChain, NamedNode } from './external-chain.ts'
+import { type ChainReadiness, judgeReadiness } from './readiness.ts'
+
+/** One pause and two calls find a silent node within ten seconds. */
+const callMs = 2_500
+const longestPauseMs = 4_000
+
+/** Asks the nodes until the signal aborts, and yields their readiness after each look. */
+export async function* followReadiness(
+  chain: ExternalChain,
+  nodes: readonly NamedNode[],
+): AsyncGenerator<ChainReadiness> {
+  const { clock, signal, spec } = chain
+  const pause = () => clock.sleep({ ms: Math.min(longestPauseMs, spec.blockTimeSeconds * 600), signal })
+  /** Silent nodes are asked apart from the others, so that they delay no look. */
+  const silent = new Map<number, NodeFacts>()
+  const awaitReturn = async ({ name, ordinal }: NamedNode) => {
+    do await pause()
+    while ((await sourceOf(spec).status({ ...chain, name, ordinal, callMs })).state === 'silent')
+  }
+  const look = () =>
+    collectChainFacts({ ...chain, callMs, replicas: nodes.filter(({ ordinal }) => !silent.has(ordinal)) })
+  let readiness: ChainReadiness | undefined
+  while (!signal.aborted) {
+    const absent = [...silent.values()]
+    let facts = await look()
+    // One lost answer removes no node.
+    if (facts.nodes.some(({ state }) => state === 'silent')) facts = await look()
+    for (const node of facts.nodes.filter(({ state }) => state === 'silent')) {
+      silent.set(node.ordinal, node)
+      const rejoin = () => silent.delete(node.ordinal)
+      awaitReturn(node).then(rejoin, rejoin)
+    }
+    const found = new Map([...absent, ...facts.nodes].map((node) => [node.ordinal, node]))
+    readiness = judgeReadiness(
+      readiness,
+      { ...facts, nodes: nodes.flatMap(({ ordinal }) => found.get(ordinal) ?? []) },
+      spec,
+    )
+    yield readiness
+    await pause()
+  }
+}

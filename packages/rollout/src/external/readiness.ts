@@ -1,0 +1,66 @@
+import type { ChainGateSpec } from '@windlass/target/gate-spec'
+import { answeringNodes, type ChainFacts, type ChainProgress, type NodeFacts } from '../gates/chain-facts.ts'
+import { whyNotServing } from '../gates/chain-problems.ts'
+import { followChain } from '../gates/follow-chain.ts'
+import { networkHeightOf } from '../gates/node-phase.ts'
+import { compareChains } from '../gates/same-hash.ts'
+import { judgeReturn } from './judge-return.ts'
+
+export interface NodeReadiness {
+  /** `undecided` means that the judge has just started, and has found neither a yes nor a no. */
+  readonly state: 'ready' | 'not-ready' | 'undecided'
+  readonly reason: string
+  /** The number of looks in a row at which a node that is not ready has passed its gate. */
+  readonly passes: number
+}
+
+export interface ChainReadiness {
+  readonly progress: ChainProgress
+  /** By name. */
+  readonly nodes: ReadonlyMap<string, NodeReadiness>
+}
+
+/** On a slow chain the gate waits for no block, so a node must pass this often to return without flapping. */
+const passesWithoutBlocks = 3
+
+/** Decides which nodes may get requests. A node becomes ready on a definite yes, and only a definite no removes it. Pure. */
+export function judgeReadiness(
+  before: ChainReadiness | undefined,
+  facts: ChainFacts,
+  spec: ChainGateSpec,
+): ChainReadiness {
+  const progress = followChain({ before: before?.progress, facts, spec })
+  const followed = new Map(progress.nodes)
+  const judge = (node: NodeFacts): NodeReadiness => {
+    const known = before?.nodes.get(node.name)
+    const fault = definiteFault(node, facts, spec)
+    if (fault !== undefined) {
+      // The blocks that it must add are counted from its return.
+      followed.delete(node.ordinal)
+      return { state: 'not-ready', reason: fault, passes: 0 }
+    }
+    if (known?.state === 'ready') return known
+    const { state, reason } = judgeReturn({ progress, spec, ordinal: node.ordinal })
+    const passes = state === 'pass' ? (known?.passes ?? 0) + 1 : 0
+    if (passes >= (spec.observeBlocks > 0 ? 1 : passesWithoutBlocks)) return { state: 'ready', reason, passes }
+    return {
+      state: known?.state ?? 'undecided',
+      reason: passes > 0 ? `${reason}, but not for long yet` : reason,
+      passes,
+    }
+  }
+  const nodes = new Map(facts.nodes.map((node) => [node.name, judge(node)]))
+  return { progress: { ...progress, nodes: followed }, nodes }
+}
+
+/** Only silence, another branch and known newer blocks count. Missing peers and an old head also occur when the whole chain stalls. */
+function definiteFault(node: NodeFacts, facts: ChainFacts, spec: ChainGateSpec): string | undefined {
+  if (node.state === 'silent') return node.isUnseen ? undefined : whyNotServing(node, facts, spec)
+  const nodes = answeringNodes(facts)
+  const isForked = compareChains(node, nodes) === 'diverges'
+  // Without a majority or a reference node, nobody knows which side is wrong.
+  if (isForked && !node.reference && nodes.every((one) => compareChains(one, nodes) === 'diverges')) return undefined
+  const { missingBlocks = 0 } = node.status.custom ?? node.status.beacon ?? {}
+  const isBehind = Math.max(missingBlocks, networkHeightOf(facts) - node.status.height) > spec.maxLagBlocks
+  return isForked || isBehind ? whyNotServing(node, facts, { ...spec, minPeers: 0 }) : undefined
+}

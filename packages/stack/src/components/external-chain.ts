@@ -1,0 +1,59 @@
+import { z } from 'zod'
+import { adoptedChainSchema } from './adopted-chain.ts'
+import { checkFacts, speaksEthereum } from './custom-chain.ts'
+import { ethereumFields } from './ethereum.ts'
+
+const mostNodes = 500
+const addressSchema = ethereumFields.reference.unwrap()
+const nodeSchema = z.union([...addressSchema.options, z.object({ rpc: addressSchema }).catchall(addressSchema)])
+const { port: _, ...gateFields } = adoptedChainSchema.shape
+
+export type NodeAddress = z.infer<typeof addressSchema>
+
+/** Nodes that others deploy. The options of `verify --node` have the same meaning. */
+export const externalChainSchema = z
+  .strictObject({
+    kind: z.literal('chain'),
+    client: z.literal('external').describe('Windlass only asks these nodes, and never starts or stops one'),
+    enabled: z.boolean().optional(),
+    nodes: z
+      .record(z.string().regex(/^\w[\w.-]*$/, 'expected a name of letters, digits, dots and dashes'), nodeSchema)
+      .describe('By name: a URL, the variable or file with a secret one, or several as {rpc: …, beacon: …}'),
+    ...gateFields,
+  })
+  .superRefine(({ facts, nodes }, context) => {
+    const refuse = (path: string | readonly string[], message: string) =>
+      context.addIssue({ code: 'custom', path: [path].flat(), message })
+    const all = Object.entries(nodes).map(([name, node]) => ({ name, addresses: addressesOf(node) }))
+    if (all.length === 0 || all.length > mostNodes) refuse('nodes', `expected 1 to ${mostNodes} nodes`)
+    const ports = new Set<string>(Object.values(checkFacts(facts, refuse)).map((one) => Object(one).port ?? 'rpc'))
+    if (speaksEthereum(facts) && all.some(({ addresses }) => addresses['beacon'])) ports.add('beacon')
+    const seen = new Map<string, string>()
+    for (const { name, addresses } of all) {
+      for (const port of ports) if (!addresses[port]) refuse(['nodes', name], `lacks an address for \`${port}\``)
+      for (const [port, address] of Object.entries(addresses)) {
+        if (port !== 'rpc' && !ports.has(port))
+          refuse(['nodes', name], `has an address for \`${port}\`, which \`facts\` does not use`)
+        if (typeof address === 'string' && URL.parse(address)?.password)
+          refuse(['nodes', name], 'has a password in its address: take the address from a variable or a file')
+      }
+      const key = JSON.stringify(addresses['rpc']).replace(/\/"$/, '"')
+      if (seen.has(key)) refuse(['nodes', name], `has the address of ${seen.get(key)}, so it would count twice`)
+      seen.set(key, name)
+    }
+  })
+  .meta({ id: 'externalChain' })
+
+export type ExternalChain = z.infer<typeof externalChainSchema>
+
+/** The addresses of a node, by the name of a port. */
+export function addressesOf(node: z.infer<typeof nodeSchema>): Readonly<Record<string, NodeAddress>> {
+  return typeof node === 'object' && 'rpc' in node ? node : { rpc: node }
+}
+
+/** The variables and files that hold addresses and the login. */
+export function loginsOfChain({ nodes, reference, facts }: ExternalChain) {
+  const addresses = Object.values(nodes).flatMap((node) => Object.values(addressesOf(node)))
+  const auth = typeof facts === 'object' ? facts.auth : undefined
+  return [...addresses, reference, auth].filter((source) => typeof source === 'object')
+}

@@ -1,0 +1,31 @@
+import type { ChainFacts } from '@windlass/rollout/chain-facts'
+import { networkHeightOf } from '@windlass/rollout/node-phase'
+import type { ChainGateSpec } from '@windlass/target/gate-spec'
+
+/** The facts about a node that the table, `--json` and `/metrics` show. */
+export interface NodeRow {
+  readonly name: string
+  readonly answers: boolean
+  readonly height?: number
+  readonly hash?: string
+  readonly lagBlocks?: number
+  readonly peers?: number | undefined
+  readonly power?: number | undefined
+}
+
+export function nodeRows(facts: ChainFacts, spec: ChainGateSpec): readonly NodeRow[] {
+  const countsPeers = spec.custom === undefined || spec.custom.requests.peers !== undefined
+  return facts.nodes.map((node) => {
+    if (node.state === 'silent') return { name: node.name, answers: false }
+    const { height, headHash, peers, custom } = node.status
+    return {
+      name: node.name,
+      answers: true,
+      height,
+      hash: headHash,
+      lagBlocks: Math.max(0, networkHeightOf(facts) - height),
+      peers: countsPeers ? peers.length : undefined,
+      power: custom?.power,
+    }
+  })
+}
