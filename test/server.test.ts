@@ -1,4 +1,5 @@
 import { spawnSync } from 'node:child_process'
+import { once } from 'node:events'
 import { readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs'
 import { request } from 'node:http'
 import { join } from 'node:path'
@@ -128,4 +129,51 @@ test('a node behind an ingress answers under its host, and signs for no account'
     })
   expect(await call('rpc.example.test')).toEqual([200, expect.stringContaining('"result":[]')])
   expect(await call('other.example.test')).toEqual([404, ''])
+})
+
+/** A node whose height follows the clock. It takes another branch while the file `fork` is in its data directory. */
+const forkingNode = `
+const { WINDLASS_DATA_DIR: data, WINDLASS_RPC_PORT: port } = process.env
+require('http').createServer(({ url }, reply) => {
+  const height = Number(url.slice(1)) || Math.floor(Date.now() / 500)
+  reply.end(JSON.stringify({ height, hash: height + '-' + require('fs').existsSync(data + '/fork'), node: data.at(-1) }))
+}).listen(port, '127.0.0.1')
+`
+
+test('an ingress passes over a forked node while the watcher runs, and a sticky one over a stopped node', async (context) => {
+  requireProgram(context, 'caddy', /2\.\d+/)
+  await using place = await Place.make()
+  const { rpc, api, metrics } = place.ports
+  const facts = { head: { get: '/', height: 'height', hash: 'hash' }, hash: { get: '/{height}', value: 'hash' } }
+  const entry = {
+    kind: 'ingress',
+    listen: { address: '127.0.0.1', http: api },
+    routes: [{ component: 'node', port: 'rpc' }],
+  }
+  const run = [process.execPath, '-e', forkingNode]
+  const components = {
+    node: { kind: 'chain', client: 'custom', run, facts, replicas: 3, blockSeconds: 0.5, signs: false, ports: { rpc } },
+    even: { ...entry, host: 'even.test' },
+    sticky: { ...entry, host: 'sticky.test', balancing: 'sticky' },
+    watcher: { kind: 'watcher', ports: { api: metrics } },
+  }
+  place.write('windlass.yaml', JSON.stringify({ name: 'rpc', components }))
+  await place.done(['up', '--detach'])
+  const ask = async (host: string) => {
+    const [reply] = await once(
+      request({ host: '127.0.0.1', port: api, headers: { host }, agent: false }).end(),
+      'response',
+    )
+    return JSON.parse((await Array.fromAsync(reply)).join('')).node as string
+  }
+  const serving = async () => [...new Set(await Promise.all([...Array(9)].map(() => ask('even.test'))))].sort().join('')
+  await expect.poll(serving).toBe('012')
+  place.write('home/data/node-1/fork', '')
+  await expect.poll(serving).toBe('02')
+  await place.done(['stop', 'watcher'])
+  expect(await serving()).toBe('012')
+
+  const first = await ask('sticky.test')
+  await place.done(['stop', `node-${first}`])
+  expect(await ask('sticky.test')).not.toBe(first)
 })

@@ -14,6 +14,7 @@ import { type Live, timeMs } from './api/live/live-object.ts'
 import { componentAnnotation, type Place, stackSelector } from './api/ownership.ts'
 import { createClusterTarget } from './cluster-target.ts'
 import { podsPath } from './pods/component-pods.ts'
+import { withdrawPod } from './pods/withdraw-pod.ts'
 
 type VolumeUsage = 'none' | 'verified' | 'unverified'
 
@@ -42,6 +43,8 @@ export async function openAsWatcher(options: {
     target,
     backedUpAtMs: (component: string, signal: AbortSignal) => backedUpAtMs(place, component, signal),
     withVolumeSize,
+    withdrawPod: (name: string, isWithdrawn: boolean, signal: AbortSignal) =>
+      withdrawPod(place, name, isWithdrawn, signal),
     [Symbol.dispose]() {
       target[Symbol.dispose]()
       opened[Symbol.dispose]()

@@ -45,6 +45,8 @@ export const watcherConfigSchema = z.strictObject({
   alerts: z.array(
     z.strictObject({ component: z.string(), minSeverity: severitySchema, secretFile: z.string().optional() }),
   ),
+  /** The chains whose wrong nodes get no requests. */
+  withdraw: z.array(z.string()).optional(),
   repairs: z.strictObject({
     restart: z.array(z.string()),
     /** Largest size of each volume in bytes, by component. */
@@ -61,4 +63,12 @@ export function loginSource(
   source: { readonly from: 'env'; readonly variable: string } | { readonly from: 'file'; readonly path: string },
 ): string {
   return source.from === 'env' ? `env ${source.variable}` : `file ${source.path}`
+}
+
+/** The label that the watcher changes on a withdrawn pod. Every pod has it already, so none restarts when a Service selects by it. */
+export const clientLabel = 'app.kubernetes.io/component'
+
+/** The file in the data directory of the watcher that makes Caddy pass over a node. */
+export function withdrawalFile(chain: string, ordinal: number): string {
+  return `withdrawn-${chain}-${ordinal}`
 }

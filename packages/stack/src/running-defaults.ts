@@ -7,11 +7,14 @@ import type { Stack } from './stack.ts'
 const images = [['image'], ['beacon', 'image']]
 const keptSettings = [...images, ['history'], ['newHistoryUntil']]
 
-/** The settings of Ethereum's clients that a description leaves to Windlass, each with its component first. */
-export function unwrittenSettings(written: Readonly<Record<string, unknown>>, components: Stack['components']) {
+/** The settings that a description leaves to Windlass and that a running component keeps, each with its component first. */
+export function unwrittenSettings(written: Readonly<Record<string, unknown>>, { components, target }: Stack) {
+  const settingsOf = (component: Component) => {
+    if (component.kind === 'ingress') return target === 'local' ? [['healthChecks']] : []
+    return component.kind === 'validator' || (component.kind === 'chain' && component.beacon) ? keptSettings : []
+  }
   return Object.entries(components)
-    .filter(([, component]) => component.kind === 'validator' || (component.kind === 'chain' && component.beacon))
-    .flatMap(([name]) => keptSettings.map((path) => [name, ...path]))
+    .flatMap(([name, component]) => settingsOf(component).map((path) => [name, ...path]))
     .filter((path) => valueAt(written, path) === undefined)
 }
 
@@ -33,7 +36,8 @@ export function withRunningDefaults(
     const [holder, before] = [valueAt(components, holderPath), valueAt(running?.components, holderPath)]
     if (!isRecord(holder)) continue
     const isSame = isRecord(before) && before['client'] === holder['client'] && before['kind'] === holder['kind']
-    if (key === 'image' && isSame && holder[key] !== undefined)
+    if (key === 'healthChecks') holder[key] = isSame && isSameIngress(holder, before) ? undefined : true
+    else if (key === 'image' && isSame && holder[key] !== undefined)
       holder[key] = keptImage(holder['client'], String(holder[key]), String(before[key]))
     else if (key !== 'image' && isSame && before[key] === undefined) delete holder[key]
     else if (key !== 'image' && isSame) holder[key] = before[key]
@@ -41,6 +45,12 @@ export function withRunningDefaults(
       holder[key] = new Date(nowMs + firstStartMs).toISOString()
   }
   return { ...stack, components }
+}
+
+/** Both come from the same schema, which orders their keys. `up --free-ports` may have moved the ports of the running one. */
+function isSameIngress(wanted: object, running: object): boolean {
+  const [one, other] = [wanted, running].map((ingress) => JSON.stringify({ ...ingress, listen: undefined }))
+  return one === other
 }
 
 /** `images` of the environment may have moved the default to a mirror, or pinned it to a digest. */

@@ -23,6 +23,7 @@ import { withJobs } from '../with-jobs.ts'
 import { adjustObjects } from './adjust-objects.ts'
 import { adoptedBackups } from './adopted-backups.ts'
 import { withAdoptedChains } from './adopted-chains.ts'
+import { withJudgedServices } from './client-services.ts'
 import { brokerObjects } from './components/broker/broker.ts'
 import { cacheObjects } from './components/cache/cache.ts'
 import { chainObjects } from './components/chain.ts'
@@ -138,7 +139,7 @@ function renderedComponents(described: Stack): readonly RenderedComponent[] {
         needs: component.needs,
         objects: adjustObjects(name, component, [
           ...policiesOf(name),
-          ...withFailover(described, name, withLastVote(described, name, objects)),
+          ...withFailover(described, name, withLastVote(described, name, withJudgedServices(described, name, objects))),
         ]),
         switched,
         workload: workload && {

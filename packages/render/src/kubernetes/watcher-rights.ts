@@ -92,7 +92,7 @@ const neverRestored = /^(Secret|ServiceAccount|Role|RoleBinding|Job|PersistentVo
 
 function changeRules(
   stack: Stack,
-  { repairs, upgrades = [] }: Watcher,
+  { repairs, upgrades = [], withdraw = [] }: Watcher,
   components: readonly Rendered[],
 ): readonly IPolicyRule[] {
   const all = components.flatMap(({ objects }) => objects)
@@ -113,6 +113,12 @@ function changeRules(
   const rules = [
     named('gateway.networking.k8s.io', 'httproutes', ['patch'], triedRoutes(stack)),
     named('', 'pods', ['delete'], pods),
+    named(
+      '',
+      'pods',
+      ['patch'],
+      replicasOf(withdraw).map(({ pod }) => pod),
+    ),
     named('', 'persistentvolumeclaims', ['patch'], claims),
     // An object is created by applying it, which names it.
     ...[...Map.groupBy(restored, (one) => `${groupOf(one)} ${pluralOf(one, all)}`)].map(([key, objects]) => {

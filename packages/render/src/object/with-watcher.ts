@@ -39,7 +39,7 @@ export function watcherOf(component: Component): Origin | undefined {
 }
 
 function serviceOf(stack: Stack, watcher: Watcher): ComponentOf<'service'> {
-  const { notify, heartbeat, afterSeconds, alerts, repairs, upgrades, volumeUsage, pod, ...shared } = watcher
+  const { notify, heartbeat, afterSeconds, alerts, repairs, upgrades, volumeUsage, withdraw: _, pod, ...shared } = watcher
   const { target, environment, cluster } = stack
   const secrets: Record<string, SecretSource> = {}
   const fileOf = (name: string, source: SecretSource) => {
@@ -49,6 +49,7 @@ function serviceOf(stack: Stack, watcher: Watcher): ComponentOf<'service'> {
   const components = Object.entries(stack.components)
   const runs = (name: string) => Object.hasOwn(stack.components, name)
   const { grow, revert } = target === 'local' ? { grow: {}, revert: [] } : repairs
+  const judged = judgedChains(stack)
   const config = {
     stack: stack.name,
     environment: cluster === undefined ? environment : `${environment}/${cluster}`,
@@ -83,6 +84,7 @@ function serviceOf(stack: Stack, watcher: Watcher): ComponentOf<'service'> {
     alerts: alerts
       .filter(({ component }) => runs(component))
       .map(({ apiKey, ...rest }, index) => ({ ...rest, secretFile: apiKey && fileOf(`alerts-${index}`, apiKey) })),
+    withdraw: judged.length > 0 ? judged : undefined,
     repairs: {
       restart: repairs.restart.filter(runs),
       grow: Object.fromEntries(
@@ -108,6 +110,15 @@ function serviceOf(stack: Stack, watcher: Watcher): ComponentOf<'service'> {
     },
     probes: { startup: probe(healthPaths.startup), ready: probe(healthPaths.ready), live: probe(healthPaths.live) },
   }
+}
+
+/** The chains whose wrong nodes the watcher withdraws. On one machine these are all behind an ingress with health checks. */
+export function judgedChains({ components, target }: Pick<Stack, 'components' | 'target'>): string[] {
+  const names = Object.values(components).flatMap((one) => {
+    if (target !== 'local') return (one.kind === 'watcher' && one.withdraw) || []
+    return one.kind === 'ingress' && one.healthChecks ? one.routes.map(({ component }) => component) : []
+  })
+  return [...new Set(names)].filter((name) => components[name]?.kind === 'chain')
 }
 
 function usedBy(component: Component): string[] {

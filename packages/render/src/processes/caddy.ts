@@ -5,6 +5,8 @@ import { localPort } from '@windlass/stack/replicas'
 import type { Stack } from '@windlass/stack/stack'
 import type { ProcessSet } from '@windlass/target/process-set'
 import { portsOf } from '../object/ports.ts'
+import { watcherOf } from '../object/with-watcher.ts'
+import { healthChecksOf, judgedUpstreams } from './caddy-upstreams.ts'
 import { loopback, processSet } from './process-set.ts'
 
 type Ingress = ComponentOf<'ingress'>
@@ -95,7 +97,12 @@ function policyOf({ host, tls }: Ingress): object {
 const policies = { 'round-robin': 'round_robin', ewma: 'least_conn', sticky: 'ip_hash' } as const
 
 /** The longest path first. A replica that refuses a connection is passed over, so that a rolling update loses no request. */
-function routesOf({ host, routes, balancing, origins }: Ingress, components: Stack['components']): readonly object[] {
+function routesOf(
+  { host, routes, balancing, origins, healthChecks }: Ingress,
+  components: Stack['components'],
+): readonly object[] {
+  const [watcher = '', service] = Object.entries(components).find(([, one]) => watcherOf(one)) ?? []
+  const described = service && watcherOf(service)?.described
   return routes
     .toSorted((a, b) => b.path.length - a.path.length)
     .flatMap(({ path, component: name, port: portName }) => {
@@ -104,11 +111,17 @@ function routesOf({ host, routes, balancing, origins }: Ingress, components: Sta
       const port = portsOf(component).find((one) => one.name === portName)?.port ?? 0
       const replicas = 'replicas' in component ? component.replicas : 1
       const isClient = component.kind === 'chain' && component.client !== 'windlass'
+      const addresses = Array.from({ length: replicas }, (_, ordinal) => `${loopback}:${localPort(port, ordinal)}`)
+      // A single replica is never passed over.
+      const isChecked = healthChecks && replicas > 1
+      const { handlers, dials } =
+        isChecked && described?.[name]?.kind === 'chain'
+          ? judgedUpstreams(components, { watcher, chain: name }, addresses)
+          : { handlers: [], dials: addresses }
       const proxy = {
         handler: 'reverse_proxy',
-        upstreams: Array.from({ length: replicas }, (_, ordinal) => ({
-          dial: `${loopback}:${localPort(port, ordinal)}`,
-        })),
+        upstreams: dials.map((dial) => ({ dial })),
+        health_checks: isChecked ? healthChecksOf(component, portName) : undefined,
         load_balancing: { selection_policy: { policy: policies[balancing] }, try_duration: '5s' },
         // The clients of Ethereum answer only under the names of their own machine.
         headers: isClient ? { request: { set: { Host: ['localhost'] } } } : undefined,
@@ -116,7 +129,10 @@ function routesOf({ host, routes, balancing, origins }: Ingress, components: Sta
       const prefix = path.replace(/\/$/, '')
       const match = { host: [host], path: [...(prefix === '' ? [] : [prefix]), `${prefix}/*`] }
       const answersItself = component.kind === 'chain' && !isClient
-      return [...(answersItself ? [] : corsRoutes(match, origins)), { match: [match], handle: [proxy], terminal: true }]
+      return [
+        ...(answersItself ? [] : corsRoutes(match, origins)),
+        { match: [match], handle: [...handlers, proxy], terminal: true },
+      ]
     })
 }
 

@@ -10,7 +10,7 @@ const longestPauseMs = 4_000
 /** Asks the nodes until the signal aborts, and yields their readiness after each look. */
 export async function* followReadiness(
   chain: ExternalChain,
-  nodes: readonly NamedNode[],
+  listNodes: () => Promise<readonly NamedNode[]>,
 ): AsyncGenerator<ChainReadiness> {
   const { clock, signal, spec } = chain
   const pause = () => clock.sleep({ ms: Math.min(longestPauseMs, spec.blockTimeSeconds * 600), signal })
@@ -18,13 +18,15 @@ export async function* followReadiness(
   const silent = new Map<number, NodeFacts>()
   const awaitReturn = async ({ name, ordinal }: NamedNode) => {
     do await pause()
-    while ((await sourceOf(spec).status({ ...chain, name, ordinal, callMs })).state === 'silent')
+    while (silent.has(ordinal) && (await sourceOf(spec).status({ ...chain, name, ordinal, callMs })).state === 'silent')
   }
-  const look = () =>
-    collectChainFacts({ ...chain, callMs, replicas: nodes.filter(({ ordinal }) => !silent.has(ordinal)) })
   let readiness: ChainReadiness | undefined
   while (!signal.aborted) {
+    const nodes = await listNodes()
+    for (const ordinal of silent.keys()) if (!nodes.some((node) => node.ordinal === ordinal)) silent.delete(ordinal)
     const absent = [...silent.values()]
+    const replicas = nodes.filter(({ ordinal }) => !silent.has(ordinal))
+    const look = () => collectChainFacts({ ...chain, callMs, replicas })
     let facts = await look()
     // One lost answer removes no node.
     if (facts.nodes.some(({ state }) => state === 'silent')) facts = await look()

@@ -53,6 +53,26 @@ export function judgeReadiness(
   return { progress: { ...progress, nodes: followed }, nodes }
 }
 
+/**
+ * The nodes that an own entry passes over, each with the reason: those that are not ready, and those of `others` that were not
+ * judged. The last node always stays; if none is ready, that is the one with the highest block.
+ */
+export function withdrawnNodes(
+  { nodes, progress }: ChainReadiness,
+  others: readonly { readonly name: string }[],
+): ReadonlyMap<string, string> {
+  const withdrawn = new Map(
+    [...nodes].flatMap(([name, { state, reason }]) => (state === 'not-ready' ? [[name, reason]] : [])),
+  )
+  if (withdrawn.size === nodes.size) {
+    const [best] = answeringNodes(progress.latest).toSorted((one, other) => other.status.height - one.status.height)
+    if (best === undefined) return new Map()
+    withdrawn.delete(best.name)
+  }
+  for (const { name } of others) if (!nodes.has(name)) withdrawn.set(name, 'it is not ready')
+  return withdrawn
+}
+
 /** Only silence, another branch and known newer blocks count. Missing peers and an old head also occur when the whole chain stalls. */
 function definiteFault(node: NodeFacts, facts: ChainFacts, spec: ChainGateSpec): string | undefined {
   if (node.state === 'silent') return node.isUnseen ? undefined : whyNotServing(node, facts, spec)

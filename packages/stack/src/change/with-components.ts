@@ -34,7 +34,7 @@ export function withComponents(options: {
   })
   const errors = findings.filter(({ severity }) => severity !== 'warning')
   // A stored client that lacks a setting has just got the present default, which it must not keep.
-  const unwritten = [...(stack.unwritten ?? []), ...unwrittenSettings(options.components, components)]
+  const unwritten = [...(stack.unwritten ?? []), ...unwrittenSettings(options.components, { ...stack, components })]
   if (errors.length === 0)
     return unwritten.length === 0 ? { ...stack, components } : { ...stack, components, unwritten }
   const file = `release of ${stack.name}`

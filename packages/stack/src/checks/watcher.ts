@@ -13,8 +13,16 @@ export const checkWatcher = eachComponent(({ draft, name, system }) => {
   const [first] = [...system.drafts].filter(([, { kind }]) => kind === 'watcher').map(([other]) => other)
   if (first !== name)
     return { path: ['kind'], message: `\`${first}\` already watches this stack`, hint: 'Add the receivers to it.' }
-  return [checkAlerts(draft, system), checkRepairs(draft, system), checkUpgrades(draft, system)]
+  return [checkAlerts(draft, system), checkRepairs(draft, system), checkUpgrades(draft, system), checkWithdrawals(draft, system)]
 })
+
+function checkWithdrawals({ withdraw = [] }: WatcherDraft, system: System): Findings {
+  return withdraw.map((name, index) =>
+    named(system, ['withdraw', index], name, ({ kind }) =>
+      kind === 'chain' ? undefined : ['is not a chain', 'Other programs leave their Service by their ready probe.'],
+    ),
+  )
+}
 
 function checkAlerts({ alerts = [] }: WatcherDraft, system: System): Findings {
   return alerts.map(({ component, apiKey }, index) =>

@@ -87,6 +87,12 @@ export const ingressSchema = z
     connectionsPerClient: z.int().min(1).default(50).describe('Open connections for each client'),
     origins: z.array(originSchema).default([]).describe('Origins that browsers may call from'),
     basicAuth: secretSourceSchema.optional().describe('Users and password hashes, in htpasswd format'),
+    healthChecks: z
+      .boolean()
+      .optional()
+      .describe(
+        'On one machine: pass over replicas that are down, and with a watcher wrong nodes; on for a new or changed ingress',
+      ),
     balancing: z
       .enum(['round-robin', 'ewma', 'sticky'])
       .default('round-robin')

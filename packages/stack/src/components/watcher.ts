@@ -64,6 +64,10 @@ export const watcherSchema = z
       .array(z.string())
       .optional()
       .describe('In a cluster: chains whose prepared upgrades it may perform; this gives it access to Secrets'),
+    withdraw: z
+      .array(z.string())
+      .optional()
+      .describe('In a cluster: chains whose silent, forked or lagging nodes leave the Services for clients'),
     volumeUsage: z
       .enum(['none', 'verified', 'unverified'])
       .default('none')

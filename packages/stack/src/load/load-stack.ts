@@ -228,7 +228,7 @@ function assemble(source: Source, placeName: string, options: LoadOptions) {
     const localPods = writtenPods(merged.components, components, target === 'local')
     if (Object.keys(external.chains).length > 0) stack = { ...stack, externalChains: external.chains }
     if (Object.keys(localPods).length > 0) stack = { ...stack, localPods }
-    const unwritten = unwrittenSettings(merged.components, components)
+    const unwritten = unwrittenSettings(merged.components, stack)
     if (unwritten.length > 0) stack = { ...stack, unwritten }
     if (cluster !== undefined) stack = inCluster({ ...stack, cluster, elsewhere }, settings)
     stack = withBuilds(stack, { description: source.value, path: options.path, place, written: merged.components })

@@ -32,7 +32,7 @@ export async function serveReadiness(chain: ExternalChain, address: string): Pro
   addMetricsRoute(server, spec, () => latest)
   await server.listen({ signal })
   try {
-    for await (const readiness of followReadiness(chain, externalNodes(spec))) {
+    for await (const readiness of followReadiness(chain, async () => externalNodes(spec))) {
       for (const [node, { state, reason }] of readiness.nodes)
         if (state !== latest?.nodes.get(node)?.state) logger.info({ node, state }, reason)
       const { uncompared } = readiness.progress.latest

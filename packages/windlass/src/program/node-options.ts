@@ -7,7 +7,10 @@ export function judgingNodes(command: Command): Command {
     new Option('--node <name=address>', 'a node: its URL, env:VARIABLE or file:PATH; may be repeated')
       .argParser(collect)
       .conflicts(['file', 'env', 'observe']),
-    new Option('--facts <preset|file>', 'how to ask a node: evm, bitcoin, cometbft, or a file with your own requests'),
+    new Option(
+      '--facts <preset-or-file>',
+      'how to ask a node: evm, bitcoin, cometbft, or a file with your own requests',
+    ),
     new Option('--beacon <name=address>', 'the beacon API of an Ethereum node; may be repeated').argParser(collect),
     new Option('--reference <address>', 'a node of another operator, to compare blocks with'),
     new Option('--auth <source>', 'env:VARIABLE or file:PATH with USER:PASSWORD or a token').conflicts('beacon'),
@@ -29,7 +32,7 @@ export function judgingNodes(command: Command): Command {
     new Option('--observe-blocks <count>', 'blocks that a returning node must add').argParser(wholeNumber),
     new Option('--remote-signer', 'allow several nodes to report the same validator key'),
   ]
-  for (const option of options) command.addOption(option.helpGroup('For nodes that others deploy:'))
+  for (const option of options) command.addOption(option)
   return command.hook('preAction', () => {
     const given = options
       .filter((one) => command.getOptionValue(one.attributeName()) !== undefined)

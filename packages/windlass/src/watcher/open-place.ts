@@ -1,8 +1,11 @@
-import { dirname } from 'node:path'
-import { loginSource, type WatcherConfig } from '@windlass/contract/watcher-config'
+import { writeFile } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { deleteOwn } from '@windlass/contract/own-files'
+import { loginSource, type WatcherConfig, withdrawalFile } from '@windlass/contract/watcher-config'
 import type { Deadlines } from '@windlass/rollout/deadlines'
 import { summarizedRecords, watcherRecords } from '@windlass/rollout/release-summary'
 import type { CommandSecret } from '@windlass/target/gate-spec'
+import type { ObservedReplica } from '@windlass/target/observation'
 import type { Resource } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import { referenceCaller } from '../target/call-reference.ts'
@@ -17,6 +20,8 @@ export interface WatchedPlace {
    * scheduled here. Omitted by targets that keep no backups.
    */
   readonly backedUpAtMs?: ((component: string, signal: AbortSignal) => Promise<number | undefined>) | undefined
+  /** Keeps the requests of clients from a node of a chain, or lets it have them again. */
+  readonly withdraw: (chain: string, node: ObservedReplica, isWithdrawn: boolean, signal: AbortSignal) => Promise<void>
   /** A workload whose volumes have this size. Omitted by targets whose volumes have none. */
   readonly withVolumeSize?: ((resource: Resource, bytes: number) => Resource) | undefined
 }
@@ -53,6 +58,7 @@ async function openNamespace(stack: string, cluster: NonNullable<WatcherConfig['
     deadlines: clusterDeadlines,
     backedUpAtMs,
     withVolumeSize,
+    withdraw: (_, { name }, isWithdrawn, signal) => opened.withdrawPod(name, isWithdrawn, signal),
   }
 }
 
@@ -61,5 +67,14 @@ async function openHome({ dataDir }: WatcherConfig): Promise<WatchedPlace> {
   const { openLocal } = await import('../target/open-local.ts')
   const home = dirname(dirname(dataDir))
   const target = openLocal({ home, directory: dirname(home), environment: process.env })
-  return { target, deadlines: target.deadlines, backedUpAtMs: async (component) => target.backedUpAtMs(component) }
+  return {
+    target,
+    deadlines: target.deadlines,
+    backedUpAtMs: async (component) => target.backedUpAtMs(component),
+    async withdraw(chain, { ordinal }, isWithdrawn) {
+      const path = join(dataDir, withdrawalFile(chain, ordinal))
+      if (isWithdrawn) await writeFile(path, '')
+      else deleteOwn(path)
+    },
+  }
 }

@@ -21,6 +21,7 @@ import { type Receiver, receiverOf } from './receivers.ts'
 import { abandonedTrials, repairs } from './repair-duties.ts'
 import { readStoredWatch } from './stored-watch.ts'
 import { preparedUpgrades, upgradeWarnings } from './upgrade-duties.ts'
+import { withdrawWrongNodes } from './withdraw-duty.ts'
 
 const minuteMs = 60_000
 /** A watcher that has not finished a look for this long hangs. */
@@ -86,6 +87,7 @@ export async function startWatcher(options: {
     repairs(watching),
     upgradeWarnings(watching),
     preparedUpgrades(watching),
+    ...(config.withdraw ?? []).map((chain) => withdrawWrongNodes(watching, chain)),
     scheduledBackups(watching),
     backupAges(watching),
     certificateAges(watching),

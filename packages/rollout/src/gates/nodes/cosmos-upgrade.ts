@@ -1,4 +1,5 @@
 import type { ChainGateSpec } from '@windlass/target/gate-spec'
+import type { TargetContext } from '../../plan/clock.ts'
 import { secondsOf, textOf } from './answer-values.ts'
 import { askerOf } from './described-request.ts'
 import type { AskedNode, Head } from './node-report.ts'
@@ -75,7 +76,7 @@ export async function askBlockSeconds(node: AskedNode, head: Pick<Head, 'height'
  * Whether the Cosmos SDK has logged that it stops at this height. A node that is restarted there ends before its RPC opens,
  * so only its log tells where it is.
  */
-export async function hasLoggedHalt(node: AskedNode, height: number): Promise<boolean> {
+export async function hasLoggedHalt(node: AskedNode & TargetContext, height: number): Promise<boolean> {
   const { target, component, ordinal: replica, signal } = node
   const halt = new RegExp(`(UPGRADE .* NEEDED at height:?|halt per configuration height) ${height}\\b`)
   try {
