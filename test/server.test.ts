@@ -4,6 +4,7 @@ import { readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs'
 import { request } from 'node:http'
 import { join } from 'node:path'
 import { expect, type TestContext, test } from 'vitest'
+import { forkingChain, forkingNode } from './harness/forking-node.ts'
 import { Place } from './harness/place.ts'
 
 function requireProgram({ skip }: TestContext, program: string, version: RegExp): void {
@@ -131,20 +132,10 @@ test('a node behind an ingress answers under its host, and signs for no account'
   expect(await call('other.example.test')).toEqual([404, ''])
 })
 
-/** A node whose height follows the clock. It takes another branch while the file `fork` is in its data directory. */
-const forkingNode = `
-const { WINDLASS_DATA_DIR: data, WINDLASS_RPC_PORT: port } = process.env
-require('http').createServer(({ url }, reply) => {
-  const height = Number(url.slice(1)) || Math.floor(Date.now() / 500)
-  reply.end(JSON.stringify({ height, hash: height + '-' + require('fs').existsSync(data + '/fork'), node: data.at(-1) }))
-}).listen(port, '127.0.0.1')
-`
-
 test('an ingress passes over a forked node while the watcher runs, and a sticky one over a stopped node', async (context) => {
   requireProgram(context, 'caddy', /2\.\d+/)
   await using place = await Place.make()
   const { rpc, api, metrics } = place.ports
-  const facts = { head: { get: '/', height: 'height', hash: 'hash' }, hash: { get: '/{height}', value: 'hash' } }
   const entry = {
     kind: 'ingress',
     listen: { address: '127.0.0.1', http: api },
@@ -152,7 +143,7 @@ test('an ingress passes over a forked node while the watcher runs, and a sticky 
   }
   const run = [process.execPath, '-e', forkingNode]
   const components = {
-    node: { kind: 'chain', client: 'custom', run, facts, replicas: 3, blockSeconds: 0.5, signs: false, ports: { rpc } },
+    node: { ...forkingChain, run, ports: { rpc } },
     even: { ...entry, host: 'even.test' },
     sticky: { ...entry, host: 'sticky.test', balancing: 'sticky' },
     watcher: { kind: 'watcher', ports: { api: metrics } },

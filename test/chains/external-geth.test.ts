@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { callNode, GethNetwork } from '../harness/geth-network.ts'
 import { messageReceiver } from '../harness/message-receiver.ts'
 import { healthText, needsNode, outcomeOf } from '../harness/other-chains.ts'
@@ -18,8 +18,7 @@ test('HAProxy passes over a node that is cut off, and over none for a stall or a
   const askJudge = (path: string) => fetch(`http://127.0.0.1:${metrics}${path}`).then((reply) => reply.text())
   const judge = startJudge()
   place.write('haproxy.cfg', network.haproxyConfig(api, metrics))
-  const haproxy = spawn('haproxy', ['-f', 'haproxy.cfg'], { cwd: place.directory, stdio: 'ignore' })
-  onTestFinished(() => void haproxy.kill())
+  using _haproxy = spawn('haproxy', ['-f', 'haproxy.cfg'], { cwd: place.directory, stdio: 'ignore' })
   const serving = async () => {
     const versions = await Promise.all(
       [...Array(12)].map(() => callNode<string>(api, { method: 'web3_clientVersion' })),

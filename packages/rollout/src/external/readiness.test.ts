@@ -20,7 +20,7 @@ function nodeOf(word: string, ordinal: number): NodeFacts {
   const hashes = Array.from({ length: height + 1 }, (_, at) => `${at}${word.endsWith('f')}`)
   const peers = word.endsWith('p') ? [] : [{}]
   const status = { name, height, headHash: hashes[height], peers, custom: { missingBlocks: 0, forkBlocks: 0 } }
-  return { name, ordinal, state: 'answers', notReady: [], hashes, status } as NodeFacts
+  return { name, ordinal, state: 'answers', notReady: [], hashes, status } as unknown as NodeFacts
 }
 
 function after(looks: readonly string[]): ChainReadiness {

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { jsonIn } from '@windlass/contract/json-text'
 import type { Claim } from '@windlass/target/claim'
-import { fileAt, ifReadable, realDirectory } from './code/file-facts.ts'
+import { fileAt, ifReadable, realDirectory } from './file-facts.ts'
 
 /** A mount may be the database of a chain, so the search is short. */
 const limits = { depth: 3, directories: 500, keys: 64, bytes: 8_192 }
