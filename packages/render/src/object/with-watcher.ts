@@ -39,7 +39,18 @@ export function watcherOf(component: Component): Origin | undefined {
 }
 
 function serviceOf(stack: Stack, watcher: Watcher): ComponentOf<'service'> {
-  const { notify, heartbeat, afterSeconds, alerts, repairs, upgrades, volumeUsage, withdraw: _, pod, ...shared } = watcher
+  const {
+    notify,
+    heartbeat,
+    afterSeconds,
+    alerts,
+    repairs,
+    upgrades,
+    volumeUsage,
+    withdraw: _,
+    pod,
+    ...shared
+  } = watcher
   const { target, environment, cluster } = stack
   const secrets: Record<string, SecretSource> = {}
   const fileOf = (name: string, source: SecretSource) => {

@@ -13,7 +13,12 @@ export const checkWatcher = eachComponent(({ draft, name, system }) => {
   const [first] = [...system.drafts].filter(([, { kind }]) => kind === 'watcher').map(([other]) => other)
   if (first !== name)
     return { path: ['kind'], message: `\`${first}\` already watches this stack`, hint: 'Add the receivers to it.' }
-  return [checkAlerts(draft, system), checkRepairs(draft, system), checkUpgrades(draft, system), checkWithdrawals(draft, system)]
+  return [
+    checkAlerts(draft, system),
+    checkRepairs(draft, system),
+    checkUpgrades(draft, system),
+    checkWithdrawals(draft, system),
+  ]
 })
 
 function checkWithdrawals({ withdraw = [] }: WatcherDraft, system: System): Findings {

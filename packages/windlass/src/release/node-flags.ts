@@ -3,7 +3,7 @@ import { presetOf } from '@windlass/stack/custom-chain'
 import { type ExternalChain, externalChainSchema } from '@windlass/stack/external-chain'
 import { schemaFindings } from '@windlass/stack/schema-findings'
 import { usageError } from '../command.ts'
-import { stackFiles } from '../release/text-file.ts'
+import { stackFiles } from './text-file.ts'
 
 /** The options of `verify` that describe nodes. */
 export interface NodeFlags {
