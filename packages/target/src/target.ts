@@ -102,6 +102,8 @@ export interface Target {
   replaceReplica(options: {
     readonly id: string
     readonly ordinal: number
+    /** Whether it must not wait for other replacements, because its chain stands at a halt height. */
+    readonly isHalted?: boolean | undefined
     readonly signal: AbortSignal
   }): Promise<void>
 

@@ -184,7 +184,8 @@ async function runReplacement(
     if (decision.state === 'unneeded') return { state: 'skipped', reason: decision.reason }
     await rememberNodes(operation, context)
     if (operation.kind === 'restart-replica') return runRestart(operation, context)
-    await reporting(operation, context, target.replaceReplica({ id, ordinal, signal }))
+    const isHalted = context.plan.halted?.has(id)
+    await reporting(operation, context, target.replaceReplica({ id, ordinal, isHalted, signal }))
     return { state: 'done' }
   }
   stopSignal.throwIfAborted()

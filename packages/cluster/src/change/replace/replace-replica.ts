@@ -33,6 +33,7 @@ interface ReplaceContext {
 interface ReplicaChoice {
   readonly id: string
   readonly ordinal: number
+  readonly isHalted?: boolean | undefined
   readonly signal: AbortSignal
 }
 
@@ -54,6 +55,11 @@ async function findWorkload(
 export async function replacePod(context: ReplaceContext, replica: ReplicaChoice): Promise<void> {
   const { id } = replica
   const { type, body, request } = await findWorkload(context, replica)
+  if (type === 'apps/v1/StatefulSet' && replica.isHalted) {
+    const replaced = replaceAtOnce(request)
+    // The step below restores the update strategy, so its turn comes after all pods that are on their way.
+    await Promise.all([replaced, context.turns.take(id, () => replaced)])
+  }
   // Two replacements at once would overwrite each other's update strategy.
   if (type === 'apps/v1/StatefulSet') return context.turns.take(id, () => replaceInStatefulSet(request))
   if (type === 'apps/v1/Deployment' || type === 'apps/v1/DaemonSet') return replaceByDeletion(request, body as Workload)
@@ -184,13 +190,29 @@ async function replaceInStatefulSet(request: ReplaceRequest): Promise<void> {
       return
     }
     const partition = holding.rollingUpdate?.partition ?? 0
-    // A release that gives replicas more time to stop applies to this stop too. The controller would use the old limit.
-    const wantedSeconds = set.spec?.template.spec?.terminationGracePeriodSeconds ?? 0
-    const isRaised = wantedSeconds > (pod?.spec?.terminationGracePeriodSeconds ?? wantedSeconds)
-    await setStrategy(request, set, partition <= request.ordinal && !isRaised ? holding : { type: 'OnDelete' })
-    if (pod !== undefined) await deletePod(request, pod, isRaised ? wantedSeconds : undefined)
+    const graceSeconds = raisedGraceSeconds(set, pod)
+    await setStrategy(request, set, partition <= request.ordinal && !graceSeconds ? holding : { type: 'OnDelete' })
+    if (pod !== undefined) await deletePod(request, pod, graceSeconds)
     await untilReplaced(request, pod, updateRevision)
   }
+}
+
+/** Replaces a pod of an older revision while others are replaced too. It leaves the StatefulSet with `OnDelete`. */
+async function replaceAtOnce(request: ReplaceRequest): Promise<void> {
+  const set = await untilObserved(request)
+  if (set === undefined) return
+  const updateRevision = set.status?.updateRevision ?? ''
+  const pod = (await podsOf(request, set)).find((candidate) => ordinalOf(candidate) === request.ordinal)
+  if (pod === undefined || revisionOf(pod) === updateRevision) return
+  await setStrategy(request, set, { type: 'OnDelete' })
+  await deletePod(request, pod, raisedGraceSeconds(set, pod))
+  await untilReplaced(request, pod, updateRevision)
+}
+
+/** A release that gives replicas more time to stop applies to this stop too. The controller would use the old limit. */
+function raisedGraceSeconds(set: LiveStatefulSet, pod: LivePod | undefined): number | undefined {
+  const seconds = set.spec?.template.spec?.terminationGracePeriodSeconds ?? 0
+  return seconds > (pod?.spec?.terminationGracePeriodSeconds ?? seconds) ? seconds : undefined
 }
 
 function isAsWanted(pod: LivePod, updateRevision: string, { restartBudget, now }: ReplaceRequest): boolean {
