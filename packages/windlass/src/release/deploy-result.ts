@@ -46,13 +46,13 @@ export function deployResult(
   return { ...withOutcome(shown, [{ what: 'no gate was awaited', command: 'windlass verify' }]), lines: shown.lines }
 }
 
-function preparedLines({ state, prepared }: UpgradingResult): readonly string[] {
+function preparedLines({ state, plan, prepared }: UpgradingResult): readonly string[] {
   if (prepared === undefined) return []
   const { components, height, notes } = prepared
   const verb = state === 'planned' ? 'would be' : 'is'
   return [
     `the upgrade of ${components.join(', ')} ${verb} prepared: the watcher performs it at height ${height}`,
-    ...notes.map((note) => `  ${note}`),
+    ...notes.filter((note) => !plan.warnings.includes(note)).map((note) => `  ${note}`),
   ]
 }
 
