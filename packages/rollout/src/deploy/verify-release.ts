@@ -1,3 +1,4 @@
+import type { Observation } from '@windlass/target/observation'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { Rendered } from '@windlass/target/resource'
 import { type ObserveSettings, runVerified } from '../outcome/run-verified.ts'
@@ -36,8 +37,8 @@ export async function verifyRelease(
   const release = expectedRelease(await readRecentReleases({ records: target.records, signal }))
   if (!release)
     throw new CodedError('ROLLOUT_NO_RELEASE', 'No release runs here.', { hint: 'Start one with `windlass up`.' })
-  const plan = planVerification(release.rendered)
   const before = await target.observe({ signal })
+  const plan = planVerification(release.rendered, before)
   const { ran: result, unverified } = await runVerified({ ...options, plan, release, before, stage: 'verification' })
   if (result.state !== 'completed') return { release, result, unverified }
   const judged = { ...release, paragraph: withUnverified(release.paragraph, unverified) }
@@ -103,7 +104,7 @@ function settle(options: VerifyOptions, release: Release): Promise<Release> {
 }
 
 /** A plan that only runs gates: every component of `rendered` must be as a release leaves it. It changes nothing. */
-function planVerification(rendered: Rendered): Plan {
+function planVerification(rendered: Rendered, observation: Observation): Plan {
   const resources = rendered.resources.map(({ id, component, digest }) => {
     const workload = rendered.workloads.find((candidate) => candidate.resource === id)
     const readiness = { state: 'ready', reason: 'Ready', detail: '', sinceMs: 0 } as const
@@ -115,7 +116,10 @@ function planVerification(rendered: Rendered): Plan {
       restarts: 0,
       addresses: {},
     }))
-    return { id, component, digest, readiness, replicas }
+    // No gate waits for a replica that a user has stopped.
+    const stopped = observation.resources.find((observed) => observed.id === id)?.stopped
+    const running = replicas.filter(({ ordinal }) => !stopped?.some((one) => one.ordinal === ordinal))
+    return { id, component, digest, readiness, replicas: running, stopped }
   })
   const asWanted = { atMs: 0, resources, warnings: [] }
   return planRelease({ rendered, observation: asWanted, intent: { kind: 'deploy' }, policy: { gates: 'all' } })
