@@ -1,7 +1,8 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { IDeployment } from 'kubernetes-models/apps/v1'
+import type { ICronJob } from 'kubernetes-models/batch/v1'
 import type { IPod } from 'kubernetes-models/v1'
-import { type LabelSelector, selects } from '../api/label-selector.ts'
+import { selects } from '../api/label-selector.ts'
 import { type Collection, listObjects } from '../api/live/collection.ts'
 import { informer } from '../api/live/informer.ts'
 import { hasEnded, isGoing, type Live, type LiveObject } from '../api/live/live-object.ts'
@@ -150,10 +151,16 @@ export function inOrder(pods: readonly Live<IPod>[]): readonly Live<IPod>[] {
 /** A workload whose pods have labels of their own, because its object comes from `manifests` or a chart, or its component was renamed. */
 interface ForeignWorkload {
   readonly component: string
-  readonly selector: LabelSelector
+  readonly hasPod: (labels: Readonly<Record<string, string>>) => boolean
 }
 
-const workloadPaths = ['apps/v1/deployments', 'apps/v1/statefulsets', 'apps/v1/daemonsets', 'batch/v1/jobs']
+const workloadPaths = [
+  'apps/v1/deployments',
+  'apps/v1/statefulsets',
+  'apps/v1/daemonsets',
+  'batch/v1/jobs',
+  'batch/v1/cronjobs',
+]
 
 /** The workloads of a stack, or of one of its components, whose pods are not labelled as those of the component. */
 async function foreignWorkloads(
@@ -166,15 +173,26 @@ async function foreignWorkloads(
   const lists = await Promise.all(
     workloadPaths.map((kind) => {
       const path = `/apis/${kind.replace(/[^/]*$/, `namespaces/${namespace}/$&`)}`
-      return listObjects<Live<IDeployment>>({ connection, path, labelSelector, ifAllowed: true, signal })
+      return listObjects<Live<IDeployment> | Live<ICronJob>>({
+        connection,
+        path,
+        labelSelector,
+        ifAllowed: true,
+        signal,
+      })
     }),
   )
-  return lists.flat().flatMap(({ metadata, spec }) => {
+  return lists.flat().flatMap(({ metadata, spec }): readonly ForeignWorkload[] => {
     const component = metadata.annotations?.[componentAnnotation]
-    if (component === undefined || spec?.selector === undefined) return []
-    const { labels = {} } = spec.template.metadata ?? {}
+    if (component === undefined || spec === undefined) return []
+    const template = 'jobTemplate' in spec ? spec.jobTemplate.spec?.template : spec.template
+    const { labels = {} } = template?.metadata ?? {}
     const isLabelled = labels[stackLabel] === stack && labels[componentLabel] === component
-    return component === (wanted ?? component) && !isLabelled ? [{ component, selector: spec.selector }] : []
+    if (isLabelled || component !== (wanted ?? component)) return []
+    // A CronJob has no selector. It names each Job after itself and the time.
+    if ('jobTemplate' in spec)
+      return [{ component, hasPod: (pod) => pod['job-name']?.replace(/-\d+$/, '') === metadata.name }]
+    return spec.selector ? [{ component, hasPod: (pod) => selects(spec.selector, pod) }] : []
   })
 }
 
@@ -183,7 +201,7 @@ function foreignComponentOf(
   { metadata: { labels = {} } }: LiveObject,
   workloads: readonly ForeignWorkload[],
 ): string | undefined {
-  return workloads.find(({ selector }) => selects(selector, labels))?.component
+  return workloads.find(({ hasPod }) => hasPod(labels))?.component
 }
 
 /** The end of a container's log; empty if there is none, for example if the node no longer has the log of that run. */

@@ -52,10 +52,11 @@ function stepFor([what, command]: StepTemplate, finding: Finding, words: Command
   if (command === undefined) return [step]
   const [program = '', ...rest] = command.split(' ')
   const line = program === 'kubectl' ? words.kubectl : words.windlass
+  const logged = (rest[0] === 'logs' && finding.workload) || component
   const named = rest
     .join(' ')
-    .replace('{component}', component)
-    .replace('{replica}', replica || (program === 'kubectl' ? '' : component))
+    .replace('{component}', logged)
+    .replace('{replica}', replica || (program === 'kubectl' ? '' : logged))
     .replace('{subject}', subject)
   return line === undefined ? [] : [{ ...step, command: line(named.trimEnd()) }]
 }

@@ -31,8 +31,8 @@ export function essentialFindings(findings: readonly Finding[]): readonly Findin
   const essential = findings.filter(
     (one) => one.cause !== 'unfinished' && !findings.some((other) => other !== one && explains(other, one)),
   )
-  const together = Map.groupBy(essential, ({ component, cause, subject, facts }) =>
-    component === undefined ? facts : [component, cause, subject].join(' '),
+  const together = Map.groupBy(essential, ({ component, workload, cause, subject, facts }) =>
+    component === undefined ? facts : [component, workload, cause, subject].join(' '),
   )
   const isDown = (component: string | undefined) =>
     component !== undefined && findings.some((one) => one.component === component && one.state === 'unhealthy')
@@ -50,6 +50,7 @@ export function essentialFindings(findings: readonly Finding[]): readonly Findin
 function explains(one: Finding, other: Finding): boolean {
   // Whatever is missing is deleted with it, and cannot be created until it is gone.
   if (one.cause === 'namespace-terminating') return true
+  if (one.workload && other.workload && one.workload !== other.workload) return false
   if (one.cause === other.cause) return isMorePrecise(one, other)
   if (one.component !== other.component) return false
   // Replicas cannot answer requests for data that they share through the cache.

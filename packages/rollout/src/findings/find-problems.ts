@@ -1,5 +1,6 @@
 import { serves } from '../plan/replica-state.ts'
 import { brokenOffRelease, expectedRelease } from '../releases/history.ts'
+import { adoptedWorkloads, withWorkloads } from './adopted-workloads.ts'
 import { keysSharedBetween, nodeFindings, type ObservedChain, stallFindings } from './chain-findings.ts'
 import { crashFindings } from './crash-findings.ts'
 import type { Finding } from './finding.ts'
@@ -11,6 +12,11 @@ import { usageFindings } from './usage-findings.ts'
 
 /** All problems and risks that a snapshot shows, each once. */
 export function findProblems(snapshot: ReleaseSnapshot): readonly Finding[] {
+  const rendered = expectedRelease(snapshot.releases ?? [])?.rendered
+  return withWorkloads(findingsIn(snapshot), adoptedWorkloads(rendered, snapshot.observation))
+}
+
+function findingsIn(snapshot: ReleaseSnapshot): readonly Finding[] {
   const { gaps, releases = [], observation, chains = [], endpoints, detectors = [], survey } = snapshot
   const expected = expectedRelease(releases)
   if (expected === undefined)

@@ -10,6 +10,8 @@ export interface Finding {
   readonly state: 'healthy' | 'degraded' | 'unhealthy' | 'unknown'
   /** Omitted if the problem concerns the release as a whole. */
   readonly component?: string | undefined
+  /** Name of the adopted workload, if the problem concerns only one of those of the component. */
+  readonly workload?: string | undefined
   readonly replica?: string | undefined
   /** Whether others deploy the node, so that no command of Windlass can show its log or repair it. */
   readonly isDeployedByOthers?: boolean

@@ -4,6 +4,7 @@ import { whyNotServing } from '../gates/chain-problems.ts'
 import type { TargetContext } from '../plan/clock.ts'
 import { expectedRelease, readHistory } from '../releases/history.ts'
 import type { Release } from '../releases/release.ts'
+import { type AdoptedWorkload, adoptedWorkloads } from './adopted-workloads.ts'
 import { judgeHealth, type ReleaseHealth } from './health.ts'
 import { type ReleaseSnapshot, type SnapshotOptions, takeSnapshot } from './snapshot.ts'
 
@@ -31,6 +32,8 @@ export interface ReleaseStatusReport {
   readonly health: ReleaseHealth
   /** In the order of the description, then by ordinal; empty if the target could not be observed. */
   readonly replicas: readonly ReplicaStatus[]
+  /** The workloads of manifests and charts; omitted if there are none. */
+  readonly workloads?: readonly AdoptedWorkload[] | undefined
 }
 
 export async function statusOf(
@@ -50,7 +53,9 @@ export async function statusOf(
 
 /** The status as far as one snapshot shows it. */
 export function statusIn(seen: ReleaseSnapshot, releases = seen.releases ?? []): ReleaseStatusReport {
-  return { health: judgeHealth(seen), replicas: [...replicaRows(seen, releases), ...externalRows(seen)] }
+  const adopted = adoptedWorkloads(expectedRelease(releases)?.rendered, seen.observation)
+  const workloads = adopted.length > 0 ? adopted : undefined
+  return { health: judgeHealth(seen), replicas: [...replicaRows(seen, releases), ...externalRows(seen)], workloads }
 }
 
 /** Only the answers of an external node are known, not its process. */

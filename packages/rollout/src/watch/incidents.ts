@@ -9,7 +9,7 @@ const incidentSchema = z.object({
   /** When the cause that all components share was last seen. */
   sharedAtMs: z.number().optional(),
   /** The troubles that belong to it, each with its component. */
-  members: z.array(z.object({ key: z.string(), component: z.string().optional() })),
+  members: z.array(z.object({ key: z.string(), component: z.string().optional(), workload: z.string().optional() })),
   sinceMs: z.number(),
   reportedAtMs: z.number(),
   repeatedAtMs: z.number().optional(),
@@ -137,7 +137,8 @@ function byCause(troubles: readonly Trouble[], { uses }: IncidentLook): readonly
       order(b, a, 'isChange') ||
       order(a, b, 'isEffect') ||
       order(a, b, 'isSlow') ||
-      order(b, a, 'isCritical'),
+      order(b, a, 'isCritical') ||
+      Number(b.workload !== undefined) - Number(a.workload !== undefined),
   )
 }
 
@@ -148,6 +149,7 @@ function has({ members }: Incident, trouble: Trouble): boolean {
 function explains(incident: Incident, trouble: Trouble, { atMs, uses, afterMs }: IncidentLook): boolean {
   const { isShared, members, reportedAtMs, quietSinceMs = atMs } = incident
   if (atMs - reportedAtMs > spreadMs || atMs - quietSinceMs > afterMs) return false
+  if (isOfOtherWorkload(incident, trouble)) return false
   const { component: user } = trouble
   return (
     isShared ||
@@ -155,10 +157,19 @@ function explains(incident: Incident, trouble: Trouble, { atMs, uses, afterMs }:
   )
 }
 
+/** Nothing says how the workloads of one adopted component depend on each other, so their faults are kept apart. */
+function isOfOtherWorkload({ isShared, members }: Incident, { component, workload }: Trouble): boolean {
+  if (isShared || workload === undefined) return false
+  return members.some((one) => one.component === component && one.workload !== undefined && one.workload !== workload)
+}
+
 /** Opens an incident for a trouble that has lasted, together with those that cause it or follow from it. */
 function open(incidents: Incidents, lasting: Trouble, fresh: readonly Trouble[], look: IncidentLook): Incident {
   const { atMs, uses } = look
-  const free = fresh.filter((trouble) => !incidents.open.some((incident) => has(incident, trouble)))
+  const unreported = fresh.filter((trouble) => !incidents.open.some((incident) => has(incident, trouble)))
+  const siblings = unreported.filter(({ component, workload }) => workload && component === lasting.component)
+  const apart = siblings.filter(({ workload }) => workload !== (lasting.workload ?? siblings[0]?.workload))
+  const free = unreported.filter((trouble) => !apart.includes(trouble))
   const causes = (one: Trouble, other: Trouble) =>
     one === other ||
     one.isShared ||
@@ -184,8 +195,9 @@ function open(incidents: Incidents, lasting: Trouble, fresh: readonly Trouble[],
 
 function join(incident: Incident, troubles: readonly Trouble[], { pending }: Incidents): void {
   for (const trouble of troubles) {
-    const { key, component, isCritical, isShared = false } = trouble
-    if (!has(incident, trouble)) incident.members = [...incident.members, { key, component }].slice(-mostMembers)
+    const { key, component, workload, isCritical, isShared = false } = trouble
+    if (!has(incident, trouble))
+      incident.members = [...incident.members, { key, component, workload }].slice(-mostMembers)
     incident.isCritical ||= isCritical
     incident.isShared ||= isShared
     delete pending[key]

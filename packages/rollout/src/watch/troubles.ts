@@ -1,6 +1,7 @@
 import type { ObservedReplica } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
 import { openTrials } from '../deploy/abandoned-trial.ts'
+import { adoptedWorkloads } from '../findings/adopted-workloads.ts'
 import { type Advice, adviceOn, type CommandWords } from '../findings/advice.ts'
 import type { Cause } from '../findings/causes.ts'
 import { essentialFindings } from '../findings/essential-findings.ts'
@@ -16,6 +17,8 @@ export interface Trouble {
   /** The same for as long as it lasts, even if its cause is named differently meanwhile. */
   readonly key: string
   readonly component?: string | undefined
+  /** The adopted workload, which has incidents of its own. */
+  readonly workload?: string | undefined
   readonly isCritical: boolean
   /** Whether it mostly passes by itself, like a replica that starts, so that it must last for minutes. */
   readonly isSlow?: boolean | undefined
@@ -49,14 +52,15 @@ export function troublesIn(snapshot: ReleaseSnapshot, words: CommandWords): read
   )
   const essential = new Set(essentialFindings(findings).map(({ component, cause }) => `${component} ${cause}`))
   return findings.map((finding): Trouble => {
-    const { cause, state, component, replica, subject, facts } = finding
+    const { cause, state, component, workload, replica, subject, facts } = finding
     const { likely, steps } = (cause === 'cut-off' && trialAdvice(snapshot, words)) || adviceOn(finding, words)
     // What writes to a full volume stops.
     const isCritical = state === 'unhealthy' || fullVolumes.has(cause)
     const topic = component === undefined || risks.has(cause) ? cause : changes.has(cause) ? 'change' : 'serving'
     return {
-      key: keyOf(component, topic, replica ?? subject, isCritical),
+      key: keyOf(component, topic, replica ?? subject ?? workload, isCritical),
       component,
+      workload,
       isCritical,
       isSlow: state === 'unknown' || passing.has(cause) || (!isCritical && mayBeStarting(finding, snapshot)),
       isShared: component === undefined && state !== 'healthy',
@@ -101,8 +105,9 @@ export function firstLine(text: string): string {
   return (text.split('\n', 1)[0] ?? '').replace(/[.;,]? (Its )?last lines:$/i, '')
 }
 
-function withComponent({ component }: Finding, facts: string): string {
-  return component === undefined || facts.includes(component) ? facts : `${component}: ${facts}`
+function withComponent({ component, workload }: Finding, facts: string): string {
+  const name = workload ?? component
+  return name === undefined || facts.includes(name) ? facts : `${name}: ${facts}`
 }
 
 /** An autoscaler or a drained machine adds replicas that need their time. A node of a chain is always missed at once. */
@@ -122,9 +127,11 @@ export function dependsOn(uses: Readonly<Record<string, readonly string[]>>, use
   return reached.has(used)
 }
 
+const longestSilenceMs = 10 * 60_000
+
 /**
  * Tells which troubles a command at work may be causing. It answers for the components that it works on and for their users, or
- * for all if these are not known.
+ * for a limited time for all if these are not known.
  */
 export function excusesIn(
   snapshot: ReleaseSnapshot,
@@ -137,7 +144,7 @@ export function excusesIn(
   const changed =
     action && isConfined(action) ? action.operations.map(({ component }) => component) : changedBy(snapshot)
   // A release that changes nothing repairs drift, or starts what has stopped.
-  if (changed.length === 0) return () => true
+  if (changed.length === 0) return () => snapshot.atMs - holder.acquiredAtMs < longestSilenceMs
   return (component) =>
     component === undefined
       ? action === undefined
@@ -171,10 +178,14 @@ export function servingText(snapshot: ReleaseSnapshot): string {
   // A supervisor on a full disk cannot note that a process has ended.
   const silent = findProblems(snapshot).filter(({ cause }) => cause === 'not-answering' || cause === 'endpoint-silent')
   const answers = (one: ObservedReplica) => serves(one) && !silent.some(({ replica }) => replica === one.name)
-  const workloads = expectedRelease(releases)?.rendered.workloads ?? []
+  const rendered = expectedRelease(releases)?.rendered
+  const described = rendered?.workloads.filter(({ rolling }) => rolling.kind !== 'once') ?? []
+  // A workload that is scaled to zero is not meant to serve.
+  const adopted = adoptedWorkloads(rendered, observation)
+    .filter(({ kind, pods, readiness }) => kind !== 'CronJob' && (pods.length > 0 || readiness?.state !== 'ready'))
+    .map(({ name, resource, pods }) => ({ component: name, resource, replicas: pods.length }))
   if (observation === undefined) return 'It is not known what still serves.'
-  const counted = workloads
-    .filter(({ rolling }) => rolling.kind !== 'once')
+  const counted = [...described, ...adopted]
     .map(({ component, resource, replicas: wanted }) => {
       const external = snapshot.chains?.find((chain) => chain.resource === resource && chain.spec.external)?.facts.nodes
       const replicas = external?.length ?? wanted

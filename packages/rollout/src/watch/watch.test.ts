@@ -9,6 +9,7 @@ import { takeSnapshot } from '../findings/snapshot.ts'
 import { readActions } from '../releases/action-history.ts'
 import { addFigures, type FigureRows, figuresBetween } from './figures.ts'
 import { StuckNodes, volumeRepairs } from './repairs.ts'
+import { excusesIn } from './troubles.ts'
 import { Watch } from './watch.ts'
 import { watchStateSchema } from './watch-state.ts'
 
@@ -98,6 +99,15 @@ describe('messages', () => {
       await clock.sleep({ ms: 58 * minuteMs, signal })
     }
     expect(messages.filter(({ title }) => title.startsWith('Still not over'))).toHaveLength(repeats)
+  })
+
+  it('are held back for ten minutes at most by a command that only holds the lock', async () => {
+    const seen = await (await watched()).snapshot()
+    const isSilentAfter = (minutes: number) => {
+      const holder = { holder: 'a restore', acquiredAtMs: seen.atMs - minutes * minuteMs, expiresAtMs: seen.atMs }
+      return excusesIn({ ...seen, holder }, [], {})('node')
+    }
+    expect([9, 11].map(isSilentAfter)).toEqual([true, false])
   })
 
   it('come as quickly for a fault that the first look of a new watcher finds', async () => {

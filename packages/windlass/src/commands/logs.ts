@@ -57,12 +57,19 @@ export async function logs(
 function workloadNamed(name: string | undefined, resources: readonly ObservedResource[]) {
   const has = ({ replicas }: ObservedResource, pod: string | undefined) => replicas.some((one) => one.name === pod)
   if (resources.some((one) => one.component === name || has(one, name))) return undefined
-  const named = resources.filter(({ id, replicas }) => id.endsWith(`/${name}`) && replicas.length > 0)
+  const named = resources.filter(
+    ({ id, area, replicas }) => id.endsWith(`/${name}`) && (replicas.length > 0 || area === 'workloads'),
+  )
   const [first] = named
   if (first === undefined) return undefined
   // Pods that start later are known only by their names.
+  const longerNames = resources
+    .flatMap(({ id }) => id.split('/CronJob/')[1] ?? [])
+    .filter((one) => one.startsWith(`${name}-`))
   const isPod = (pod: string) =>
-    pod.startsWith(`${name}-`) && !resources.some((one) => !named.includes(one) && has(one, pod))
+    pod.startsWith(`${name}-`) &&
+    !longerNames.some((other) => pod.startsWith(`${other}-`)) &&
+    !resources.some((one) => !named.includes(one) && has(one, pod))
   return { component: first.component, isPod }
 }
 

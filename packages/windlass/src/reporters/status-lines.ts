@@ -9,9 +9,19 @@ const header = ['REPLICA', 'STATE', 'RELEASE', 'FOR', 'RESTARTS', 'MEMORY', 'HEI
 
 /** The replicas as a table, below the health of the release. */
 export function statusLines(report: ReleaseStatusReport): readonly string[] {
-  const { health, replicas } = report
-  if (replicas.length === 0) return healthLines(health)
-  return [...healthLines(health), '', ...tableLines([header, ...replicas.map(replicaCells)])]
+  const { health, replicas, workloads = [] } = report
+  const workloadRows = workloads.map(({ name, kind, component, readiness, serving, pods }) => [
+    name,
+    kind,
+    component,
+    readiness ? stateText(readiness) : 'missing',
+    kind === 'CronJob' ? '-' : `${serving} of ${pods.length}`,
+  ])
+  const tables = [
+    [header, ...replicas.map(replicaCells)],
+    [['WORKLOAD', 'KIND', 'COMPONENT', 'STATE', 'SERVING'], ...workloadRows],
+  ]
+  return [...healthLines(health), ...tables.flatMap((rows) => (rows.length > 1 ? ['', ...tableLines(rows)] : []))]
 }
 
 /** The health of each cluster, and the replicas of all of them as one table. */

@@ -1,0 +1,43 @@
+import type { Observation, Readiness } from '@windlass/target/observation'
+import type { Rendered } from '@windlass/target/resource'
+import { serves } from '../plan/replica-state.ts'
+import type { Finding } from './finding.ts'
+
+/** A Deployment, StatefulSet, DaemonSet or CronJob of manifests or a chart. One component may have many of them. */
+export interface AdoptedWorkload {
+  readonly resource: string
+  readonly component: string
+  readonly kind: string
+  readonly name: string
+  /** Omitted if the object is missing. */
+  readonly readiness?: Readiness | undefined
+  readonly pods: readonly string[]
+  /** The number of its pods that serve. */
+  readonly serving: number
+}
+
+/** The nodes of adopted chains are not among them: the release describes those as workloads itself. */
+export function adoptedWorkloads(
+  rendered: Rendered | undefined,
+  observation: Observation | undefined,
+): readonly AdoptedWorkload[] {
+  if (rendered === undefined || observation === undefined) return []
+  return rendered.resources.flatMap(({ id, component, body }) => {
+    const [, kind, name] = /^(?:apps|batch)\/v1\/(Deployment|StatefulSet|DaemonSet|CronJob)\/(.+)$/.exec(id) ?? []
+    if (kind === undefined || name === undefined || rendered.workloads.some(({ resource }) => resource === id))
+      return []
+    if (Object(body).metadata?.labels?.['app.kubernetes.io/managed-by'] === 'windlass') return []
+    const { readiness, replicas = [] } = observation.resources.find((one) => one.id === id) ?? {}
+    const pods = replicas.map((replica) => replica.name)
+    return { resource: id, component, kind, name, readiness, pods, serving: replicas.filter(serves).length }
+  })
+}
+
+/** Adds the name of the workload to the findings that are about its object or one of its pods. */
+export function withWorkloads(findings: readonly Finding[], workloads: readonly AdoptedWorkload[]): readonly Finding[] {
+  return findings.map((finding) => {
+    const { replica = '', facts } = finding
+    const found = workloads.find(({ pods, resource }) => pods.includes(replica) || facts.startsWith(`${resource} `))
+    return found ? { ...finding, workload: found.name } : finding
+  })
+}
