@@ -3,6 +3,7 @@ import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { expect, type TestContext, test } from 'vitest'
 import { runnableImage } from '../packages/local/testing/containers.ts'
+import { expectLateFaultsRolledBack } from './harness/late-faults.ts'
 import { Place } from './harness/place.ts'
 
 const node = 'docker.io/library/node:24-bookworm-slim'
@@ -220,13 +221,44 @@ test('a service that shares the network of another one is restarted with it', as
   const service = sleeper(runnableImage(context, [node]))
   await using place = await Place.make()
   const { project, docker } = engineOf(place)
-  place.write('compose.yaml', `services:\n  vpn: { ${service} }\n  app: { ${service}, network_mode: "service:vpn" }`)
+  place.write(
+    'compose.yaml',
+    `services:\n  vpn: { ${service}, restart: always }\n  app: { ${service}, network_mode: "service:vpn" }`,
+  )
   await place.run(['up', '--detach'])
   const { stdout } = await place.run(['restart', 'vpn'])
   const interfaces = docker('exec', `${project}-app-1`, 'ls', '/sys/class/net')
+  const startOfApp = () => docker('inspect', '--format={{.State.StartedAt}}', `${project}-app-1`)
+  const started = startOfApp()
+  docker('exec', '--detach', `${project}-vpn-1`, 'sh', '-c', 'kill -USR1 1')
+  await expect.poll(startOfApp).not.toBe(started)
+  await expect.poll(() => docker('exec', `${project}-app-1`, 'ls', '/sys/class/net')).toContain('eth0')
   await place.run(['down', '--volumes', '--yes'])
   expect(stdout).toContain('restarted vpn-0, app-0')
   expect(interfaces).toContain('eth0')
+})
+
+test('a service that crashes or hangs late is rolled back, and a changed secret file is not verified', async (context) => {
+  requireCompose(context)
+  const image = runnableImage(context, [node])
+  await using place = await Place.make()
+  const probe = ['CMD', 'node', '-e', "require('http').get('http://127.0.0.1:8080', () => process.exit())"]
+  const api = {
+    image,
+    command: ['node', '/api.cjs'],
+    volumes: ['./api.cjs:/api.cjs:ro'],
+    ports: [`127.0.0.1:${place.ports.api}:8080`],
+    secrets: ['token'],
+    stop_grace_period: '1s',
+    healthcheck: { test: probe, interval: '1s', timeout: '3s', retries: 2, start_period: '60s', start_interval: '1s' },
+  }
+  place.write('compose.yaml', JSON.stringify({ services: { api }, secrets: { token: { file: 'token' } } }))
+  place.write('token', 'first')
+  await expectLateFaultsRolledBack(place)
+  place.write('token', 'second')
+  expect((await place.done(['verify'])).stdout).toContain('not verified: token changed after the start of api-0')
+  await place.done(['restart'])
+  await place.done(['verify', '--strict'])
 })
 
 test('a takeover needs the files that compose had, and down names what stays with compose', async (context) => {

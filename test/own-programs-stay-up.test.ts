@@ -1,14 +1,7 @@
 import { expect, test } from 'vitest'
+import { runnableImage } from '../packages/local/testing/containers.ts'
+import { expectLateFaultsRolledBack, lateFaults, lateServer } from './harness/late-faults.ts'
 import { Place } from './harness/place.ts'
-
-/** Serves well for two seconds after its first request, and then does what `fault` says. */
-const server = (fault: string) => `
-process.on('SIGTERM', () => process.exit(0))
-require('http').createServer((_, reply) => {
-  reply.end('well')
-  setTimeout(() => { ${fault} }, 2000)
-}).listen(process.env.WINDLASS_HTTP_PORT)
-`
 
 test('a program is verified only after it has stayed up', async () => {
   await using place = await Place.make()
@@ -21,7 +14,7 @@ test('a program is verified only after it has stayed up', async () => {
   }
   const environments = { local: { target: 'local', timeouts: { observeSeconds: 120 } } }
   place.write('windlass.yaml', JSON.stringify({ name: 'late', components: { api }, environments }))
-  place.write('api.cjs', server(''))
+  place.write('api.cjs', lateServer(''))
   const first = await place.done(['up', '--detach'])
   expect(first.stdout).toMatch(
     /^not verified: a first deploy does not wait .* 120 s; run `windlass --home \S+ verify`$/m,
@@ -32,15 +25,34 @@ test('a program is verified only after it has stayed up', async () => {
   expect(JSON.parse(verified.stdout)).toMatchObject({ outcome: 'verified', unverified: [] })
   expect((await place.done(['history'])).stdout).not.toContain('not verified')
 
-  place.write('api.cjs', server('throw new Error("the first poll failed")'))
+  place.write('api.cjs', lateServer(lateFaults.crash))
   const crashed = await place.run(['deploy'])
   expect([crashed.exitCode, crashed.stdout]).toEqual([3, expect.stringContaining('the first poll failed')])
 
-  place.write('api.cjs', server('Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)'))
+  place.write('api.cjs', lateServer(lateFaults.hang))
   const hung = await place.run(['deploy', '--json'])
   expect([hung.exitCode, JSON.parse(hung.stdout).outcome]).toEqual([3, 'failed'])
 
-  place.write('api.cjs', server('').replace('process.exit(0)', '{}'))
+  place.write('api.cjs', lateServer('').replace('process.exit(0)', '{}'))
   await place.done(['deploy', '--observe', '0'])
   expect((await place.done(['restart', '--observe', '0'])).stdout).toContain('not verified: api-0 did not stop')
+  const stopped = await place.run(['stop', 'api', '--strict'])
+  expect([stopped.exitCode, stopped.stdout]).toEqual([1, expect.stringContaining('not verified: api-0 did not stop')])
+  expect(JSON.parse((await place.done(['start', 'api', '--observe', '1', '--json'])).stdout).outcome).toBe('verified')
+})
+
+test('a container that crashes or hangs late is rolled back', async (context) => {
+  const image = runnableImage(context, ['docker.io/library/node:24-bookworm-slim'])
+  await using place = await Place.make()
+  const api = {
+    kind: 'service',
+    image,
+    args: ['node', '/api.cjs'],
+    mounts: { '/api.cjs': { file: 'api.cjs' } },
+    ports: { http: place.ports.api },
+    healthPath: '/',
+    pod: { drainSeconds: 1 },
+  }
+  place.write('windlass.yaml', JSON.stringify({ name: 'late', components: { api } }))
+  await expectLateFaultsRolledBack(place)
 })

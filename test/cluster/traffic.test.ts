@@ -38,7 +38,7 @@ describe('a new version of a service behind Traefik', () => {
   }
 
   /** Deploys under steady requests, and returns the share of each version that clients saw at every step. */
-  const deployed = async (change: object, exitCode = 0) => {
+  const deployed = async (change: object, exitCode = 0, ingress = {}) => {
     const seen: Record<string, number> = {}
     const failed: Record<string, number> = {}
     const client = new SteadyClient({
@@ -52,7 +52,7 @@ describe('a new version of a service behind Traefik', () => {
         return answer
       },
     })
-    place.write({ api: { ...api, ...change } })
+    place.write({ api: { ...api, ...change }, entry: ingress })
     const steps = new Map<number, { looks: number; from: Record<string, number>; to: Record<string, number> }>()
     const command = place.start(['deploy'])
     let isOver = false
@@ -107,6 +107,16 @@ describe('a new version of a service behind Traefik', () => {
 
   test('harms only its share if it crashes', async () => {
     const { stdout, failed, served } = await deployed({ env: { ...version(5).env, CRASHES: '40' } }, 3)
+    expect(Object.keys(failed).filter((answer) => answer.includes('404'))).toEqual([])
+    expect(Object.values(failed).reduce((sum, count) => sum + count, 0)).toBeLessThan(0.2 * served.requests)
+    expect(stdout).toContain('must serve 20 % of requests well')
+  })
+
+  test('harms only its share with sticky balancing too', { tags: 'rare' }, async () => {
+    const sticky = { balancing: 'sticky' }
+    place.write({ api: { rollout: undefined }, entry: sticky })
+    await place.ends(0, 'deploy')
+    const { stdout, failed, served } = await deployed({ env: { ...version(6).env, CRASHES: '40' } }, 3, sticky)
     expect(Object.keys(failed).filter((answer) => answer.includes('404'))).toEqual([])
     expect(Object.values(failed).reduce((sum, count) => sum + count, 0)).toBeLessThan(0.2 * served.requests)
     expect(stdout).toContain('must serve 20 % of requests well')

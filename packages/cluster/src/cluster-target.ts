@@ -31,6 +31,7 @@ import { Mirror } from './observe/mirror.ts'
 import { appliedObjects, observePlace, seePlace } from './observe/observe-place.ts'
 import { PodCaller } from './pods/call/pod-caller.ts'
 import { podsPath } from './pods/component-pods.ts'
+import { killedPods } from './pods/killed-pods.ts'
 import { Explainer } from './readiness/explainer.ts'
 import type { PodLimits } from './readiness/object-index.ts'
 import { type MissingKind, missingKinds } from './rights/missing-kinds.ts'
@@ -163,6 +164,7 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
     inspectData: (request) => inspectData(place, request),
     survey: (request) => surveyPlace(context, request),
     watch: ({ signal }) => mirror.watch(signal),
+    watchKills: (signal) => killedPods(place, informers, signal),
     apply,
     volumes: clusterVolumes({
       place,

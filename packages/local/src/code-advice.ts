@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
 import type { FileChange } from '@windlass/target/observation'
 import { changesToUndo } from './code/changes-to-undo.ts'
+import { latestVersions } from './code/code-store.ts'
 import { earlierCode, writtenCopies } from './code/earlier-copies.ts'
 import { fileAt, ifReadable, isInside } from './code/file-facts.ts'
 import { isDotenv, isSource } from './code/file-kinds.ts'
@@ -53,7 +54,13 @@ export async function deployAdvice(options: {
   })
   const entries = Array.isArray(rule.follows) ? rule.follows.filter((entry) => !entry.startsWith('!')) : []
   const unmatched = entries.filter((entry) => chosenBy([entry], rule.directory).length === 0)
+  const wasReplaced =
+    known !== undefined &&
+    latestVersions(home).some((one) => one.component === component && one.content !== content) &&
+    content !== undefined &&
+    existsSync(manifestPath(home, { component, content, digest: '' }))
   const warnings = [
+    wasReplaced && `${component} gets code again that was rolled back or replaced before, because your files have it.`,
     present.isTooLarge &&
       `The directory of ${component} has more than ${codeLimits.files.toLocaleString('en')} files or ${codeLimits.bytes / 2 ** 20} MiB, so only the files that its command names are deployed and rolled back. List its code under \`files\`, or the rest in .gitignore.`,
     unmatched.length > 0 && `No file of ${component} matches ${listed(unmatched)} under \`files\`.`,
@@ -162,7 +169,8 @@ export function codeNotes(home: Home, from: string): readonly string[] {
 
 const shownNames = 5
 
-function listed(names: readonly string[]): string {
+/** The first few names, and the number of the others. */
+export function listed(names: readonly string[]): string {
   const more = names.length - shownNames
   return `${names.slice(0, shownNames).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
 }

@@ -8,6 +8,7 @@ import type { Resource } from '@windlass/target/resource'
 import { describe, expect, test } from 'vitest'
 import { type LocalPlace, makeLocalPlace, processesOf } from '../testing/local-place.ts'
 import { pruneCode } from './code/code-store.ts'
+import { unverifiedFiles } from './unverified-files.ts'
 
 type Files = Readonly<Record<string, string>>
 
@@ -134,6 +135,19 @@ test.each(Object.entries(layouts))(
     expect([await project.ask(), project.read(changed)]).toEqual(['v1', edited])
   },
 )
+
+test('a rollback names the files that it leaves, and a deploy names the code that returns', async () => {
+  await using project = await makeProject({ 's.js': serve("'v1'"), 'rates.csv': '1' }, [node, 's.js'])
+  const first = await project.deploy()
+  expect(await unverifiedFiles(project.home.root, { isRollback: true })).toEqual([])
+  project.write({ 's.js': serve("'v2'"), 'rates.csv': '2' })
+  await project.deploy()
+  await project.suite.run(first)
+  expect(await unverifiedFiles(project.home.root, { isRollback: true })).toMatchObject([
+    { what: expect.stringMatching(/now: rates.csv$/) },
+  ])
+  expect((await project.plan(await project.prepare())).advice).toEqual([expect.stringContaining('was rolled back')])
+})
 
 describe('what is not code', () => {
   const files = { 's.js': serve('1'), '.gitignore': 'tmp/\n' }

@@ -92,6 +92,14 @@ export interface Target {
     readonly signal: AbortSignal
   }): Promise<readonly string[]>
 
+  /** Yields the names of replicas that are killed because they do not stop in time, if the target forgets that with them. */
+  watchKills?(signal: AbortSignal): AsyncIterable<string>
+
+  /** Says where replicas may see other files than their release has, each with the command that would verify it. */
+  unverifiedFiles?(options: {
+    readonly isRollback: boolean
+  }): Promise<readonly { readonly what: string; readonly command: string }[]>
+
   /** Ends the adoption of these resources, whose release has succeeded: they can no longer be restored. */
   completeAdoption?(options: { readonly ids: ReadonlySet<string>; readonly signal: AbortSignal }): Promise<void>
 

@@ -82,8 +82,23 @@ function isDataDirectory({ source, target }: PathMount): boolean {
   )
 }
 
+/** A change of the compose files reaches the container as a change of its settings. */
+function isComposeFile(path: string, { directory }: ComposeContainer): boolean {
+  return dirname(path) === directory && /compose|^windlass\./.test(basename(path))
+}
+
 function pathMounts({ mounts }: ComposeContainer): PathMount[] {
   return mounts.filter((mount) => mount.kind === 'path')
+}
+
+/** The secrets and the possible settings that a container mounts, but that no release holds. */
+export function unheldSettings(container: ComposeContainer): readonly string[] {
+  return pathMounts(container).flatMap((mount) => {
+    const { source, options, isSecret } = mount
+    if (isSecret) return source
+    if (options.includes('ro') || ofSystem.test(source) || isDataDirectory(mount)) return []
+    return filesBelow(source, false).filter((path) => mayBeRecords(path, mount) && !isComposeFile(path, container))
+  })
 }
 
 /** The configuration that a container of a project mounts, as it is now. */
@@ -92,12 +107,9 @@ export async function readMounted(
   project: readonly ComposeContainer[],
 ): Promise<Manifest> {
   const written = project.flatMap(pathMounts).flatMap(({ source, options }) => (options.includes('ro') ? [] : source))
-  // A change of the compose files reaches the container as a change of its settings.
-  const isComposeFile = (path: string) =>
-    dirname(path) === container.directory && /compose|^windlass\./.test(basename(path))
   const paths = pathMounts(container).flatMap((mount) => configurationOf(mount, written))
   const files: Record<string, CodeFile> = {}
-  for (const path of paths.filter((one) => !isComposeFile(one))) {
+  for (const path of paths.filter((one) => !isComposeFile(one, container))) {
     const stats = fileAt(path)
     const hash = stats && stats.size <= mostFileBytes ? await hashFile(path).catch(() => undefined) : undefined
     if (stats && hash)

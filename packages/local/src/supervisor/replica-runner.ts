@@ -32,8 +32,9 @@ import {
 } from './run-process.ts'
 import type { RunnerContext, SetFacts, StartObstacle } from './runner-context.ts'
 import { untilNextRun } from './schedule.ts'
+import { hasLostNetwork } from './shared-network.ts'
 import { findHold, findStartObstacle } from './start-obstacle.ts'
-import { type HealthFinding, watchHealth } from './watch-health.ts'
+import { type HealthFinding, starting, unprobed, watchHealth } from './watch-health.ts'
 
 const keptExits = 20
 /** Interval for checking the log size: a process writes its log without notifying the supervisor. */
@@ -42,12 +43,6 @@ const troublePauseMs = 1_000
 /** A full disk or a busy host can recover at any time without notice, so a failed start is repeated. */
 const failedStartRetryMs = 2_000
 const forever = Number.POSITIVE_INFINITY
-const starting = { state: 'progressing', reason: 'Starting', detail: 'is starting' } as const
-const unprobed = {
-  state: 'progressing',
-  reason: 'Adopted',
-  detail: 'has not been probed by this supervisor yet',
-} as const
 
 /** Keeps one replica in its wanted state: starts, watches, restarts and stops its process. */
 export class ReplicaRunner {
@@ -88,6 +83,7 @@ export class ReplicaRunner {
     const { name, process, revision, readiness } = options.status
     this.#place = new ProgramPlace(options.context, name)
     const sinceMs = Date.now()
+    if (readiness.reason === 'RunFailed') this.#failedRun = readiness
     if (process === null) this.#restUntilMs = restsForGood(readiness) ? forever : 0
     // The end of the machine is no crash of the program.
     else if (!isOfThisBoot(process))
@@ -186,7 +182,7 @@ export class ReplicaRunner {
     if (wanted.revision !== this.#status.revision) this.#begin(wanted)
     const { home } = this.#context
     const { name, care } = wanted
-    if (care.schedule !== undefined && !this.#isDue) return this.#find(this.#schedule(care.schedule, undefined))
+    if (care.schedule !== undefined && !this.#isDue) return this.#find(this.#schedule(care.schedule, this.#failedRun))
     try {
       const mayFinish = care.schedule === undefined && (care.restart.policy === 'on-failure' || care.restart.mayEnd)
       if (mayFinish && hasFinished(home, wanted)) {
@@ -302,6 +298,7 @@ export class ReplicaRunner {
     const wanted = this.#wanted
     if (run.hasEnded) return this.#stop(run, 'exited')
     if (wanted === undefined || wanted.revision !== run.revision) return this.#stop(run, 'stopped')
+    if (hasLostNetwork(this.#context.home, wanted, this.#status.startedAtMs)) return this.#stop(run, 'stopped')
     if (run.unwell !== undefined) return this.#stop(run, 'live-probe')
     await this.#wakeup.wait(logLookMs)
     rotateBySize(this.#context.home, this.#status.name, this.#status.run, wanted.care.maxLogBytes)

@@ -24,7 +24,10 @@ const care: Care = {
   schedule: '* * * * *',
 }
 
-test('a scheduled job stays failed through its next runs, until one succeeds', async () => {
+test.each([
+  ['its next runs', { state: 'progressing', reason: 'Starting' }],
+  ['a new supervisor', { state: 'failed', reason: 'RunFailed' }],
+] as const)('a scheduled job stays failed through %s, until a run succeeds', async (_, first) => {
   const home = homeAt(mkdtempSync(join(tmpdir(), 'windlass-schedule-')))
   onTestFinished(() => rmSync(home.root, { recursive: true, force: true }))
   ensureHome(home)
@@ -33,7 +36,7 @@ test('a scheduled job stays failed through its next runs, until one succeeds', a
   onTestFinished(() => soon.mockRestore())
   using writes = new WriteWatch(home, () => undefined)
   const replica = { ordinal: 0, name: 'job-0', digest: 'a', revision: 'a' }
-  const readiness = { state: 'progressing', reason: 'Starting', detail: '', sinceMs: 0 } as const
+  const readiness = { ...first, detail: '', sinceMs: 0 } as const
   const reasons: string[] = []
   const gone = Promise.withResolvers<void>()
   const runner: ReplicaRunner = new ReplicaRunner({
@@ -58,5 +61,6 @@ test('a scheduled job stays failed through its next runs, until one succeeds', a
   runner.want(undefined, { set, retry: false })
   await gone.promise
   const changes = reasons.filter((reason, index) => reason !== reasons[index - 1])
+  expect(changes[0] === 'RunFailed').toBe(first.state === 'failed')
   expect(changes.slice(changes.indexOf('RunFailed')).slice(0, 2)).toEqual(['RunFailed', 'Scheduled'])
 })

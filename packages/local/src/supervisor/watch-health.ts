@@ -5,6 +5,14 @@ import { type ProbeResult, probe } from './probe.ts'
 
 export type HealthFinding = Pick<Readiness, 'state' | 'reason' | 'detail'>
 
+/** The findings before the first probe: for a new process, and for one that another supervisor has started. */
+export const starting = { state: 'progressing', reason: 'Starting', detail: 'is starting' } as const
+export const unprobed = {
+  state: 'progressing',
+  reason: 'Adopted',
+  detail: 'has not been probed by this supervisor yet',
+} as const
+
 export interface WatchHealthOptions {
   readonly care: Pick<Care, 'probes' | 'probing' | 'restart' | 'schedule'>
   readonly ports: Readonly<Record<string, number>>

@@ -5,6 +5,7 @@ import { sharedKeyCondition } from '../gates/shared-keys.ts'
 import type { Unverified } from '../plan/unverified.ts'
 import type { Release } from '../releases/release.ts'
 import { type RunPlanOptions, type RunResult, runPlan } from '../run/run-plan.ts'
+import { KilledReplicas } from './killed-replicas.ts'
 import { NewReplicas, ranAt } from './new-replicas.ts'
 import { ObservedRun } from './observed-run.ts'
 import { stopSecondSigners } from './stop-second-signers.ts'
@@ -46,20 +47,24 @@ export async function runVerified(
   const onUnverified = (one: Unverified) => void found.set(one.what, one)
   const observeMs = observeMsOf(options)
   const urgent = observe?.urgent ?? (isFirstDeploy(options) && !observe?.isRequired ? 'a first deploy' : undefined)
+  using killed = new KilledReplicas(options)
   const ran =
     observeMs > 0 && urgent === undefined
       ? await new ObservedRun({ ...options, observeMs, cutShort: observe?.cutShort, onUnverified }).run()
       : await runPlan({ ...options, onUnverified })
   if (ran.state === 'failed' && ran.failure.condition === sharedKeyCondition && options.stage !== 'verification')
     return { ran: { ...ran, failure: { ...ran.failure, hint: await stopSecondSigners(options) } }, unverified: [] }
-  if (ran.state !== 'completed' || !plan.operations.some(({ kind }) => kind === 'gate')) return { ran, unverified: [] }
+  const isAwaited = plan.operations.some(({ kind }) => kind === 'gate' || kind === 'stop-replicas')
+  if (ran.state !== 'completed' || !isAwaited) return { ran, unverified: [] }
   try {
     const after = await target.observe({ signal })
     if (urgent !== undefined && hasNewReplicas(options, after)) {
       const what = `${urgent} does not wait to see that its replicas stay up for ${observeMs / 1000} s`
       onUnverified({ what, command: 'windlass verify' })
     }
-    for (const one of [...killedReplicas(options.before, after), ...unusedIn(options, after)]) onUnverified(one)
+    const isRollback = options.stage === 'release' && plan.intent?.kind === 'rollback'
+    const files = options.stage === 'action' ? [] : ((await target.unverifiedFiles?.({ isRollback })) ?? [])
+    for (const one of [...killed.list(after), ...unusedIn(options, after), ...files]) onUnverified(one)
   } catch (error) {
     onUnverified({ what: `the final state is unknown: ${describeError(error).message}`, command: 'windlass verify' })
   }
@@ -87,16 +92,6 @@ function hasNewReplicas(options: VerifiedRunOptions, after: Observation): boolea
   const replicas = new NewReplicas(plan.rendered, before, observeMsOf(options))
   for (const operation of plan.operations) if (operation.kind === 'gate') replicas.add(operation, after, clock.nowMs())
   return replicas.all.length > 0
-}
-
-function killedReplicas(before: Observation, { resources }: Observation): readonly Unverified[] {
-  return resources
-    .flatMap(({ replicas }) => replicas)
-    .filter(({ killedAtMs }) => killedAtMs !== undefined && killedAtMs >= before.atMs)
-    .map(({ name }) => ({
-      what: `${name} did not stop within \`pod.drainSeconds\` and was killed, so it may not have saved its data`,
-      command: `windlass logs ${name}`,
-    }))
 }
 
 /** An action answers only for what it does itself. A verification answers for the changes of the running release. */

@@ -168,7 +168,10 @@ async function* trafficServed(
     const isOver = report.state === 'fail' || (report.state === 'pass' && percent === 100)
     // It only informs others, and is written again at the next look.
     await writeStep(stored, isOver ? null : { ...step, reason: report.reason, backAtMs }).catch(() => undefined)
-    yield report
+    if (report.state === 'pass' && trial.rpcPort !== undefined && trial.queries === undefined) {
+      const what = `the JSON-RPC errors of ${component} have the status 200, so only \`rollout.queries\` would count them`
+      yield { ...report, unverified: [...(report.unverified ?? []), { what, command: `windlass logs ${component}` }] }
+    } else yield report
     await clock.sleep({ ms: lookMs, signal })
   }
 }

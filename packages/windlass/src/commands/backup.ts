@@ -8,6 +8,7 @@ import { errorLines } from '../error-report.ts'
 import { backupWarnings } from '../release/backup-warnings.ts'
 import { sayWarningLines } from '../release/loss-warnings.ts'
 import { type BackupFlags, type OpenedBackups, openBackups } from '../release/open-backups.ts'
+import { withOutcome } from '../release/outcome.ts'
 import { procedureOf } from '../release/procedure.ts'
 import { durationText } from '../reporters/duration-text.ts'
 import { stepReporter } from '../reporters/step-reporter.ts'
@@ -38,7 +39,11 @@ export async function backup(options: BackupFlags, context: CommandContext): Pro
     signal.throwIfAborted()
   }
   const lines = taken.map(({ component, tookMs }) => `${component} was backed up in ${durationText(tookMs)}`)
-  if (failures.length === 0) return done({ target: target.description, taken }, lines)
+  const unverified = taken.map(({ component }) => ({
+    what: `the new backup of ${component} has not been restored yet`,
+    command: `windlass drill ${component}`,
+  }))
+  if (failures.length === 0) return withOutcome(done({ target: target.description, taken }, lines), unverified)
   // One that fails must not cost the others their backup.
   for (const line of [...lines, ...failures.slice(1).flatMap(errorLines)]) reporter.step(line)
   throw failures[0]

@@ -10,6 +10,7 @@ import { type CommandContext, type CommandResult, exitCode, usageError } from '.
 import { throwFailure, undoneResult } from '../release/action-result.ts'
 import { drillText, readDrills } from '../release/drills.ts'
 import { type BackupFlags, openBackups } from '../release/open-backups.ts'
+import { withOutcome } from '../release/outcome.ts'
 import { procedureOf } from '../release/procedure.ts'
 import { stepReporter } from '../reporters/step-reporter.ts'
 
@@ -50,11 +51,11 @@ export async function drill(options: DrillFlags, context: CommandContext): Promi
   const undone = undoneResult(result, target)
   if (undone !== undefined) return undone
   const drills = await readResults()
-  return {
+  return withOutcome({
     exitCode: drills.every(isGoodDrill) ? exitCode.done : exitCode.failed,
     data: { target: target.description, drills },
     lines: drills.map(resultLine),
-  }
+  })
 }
 
 function resultLine(done: Drill): string {

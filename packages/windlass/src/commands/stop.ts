@@ -1,8 +1,10 @@
 import { appliedRendered } from '@windlass/rollout/applied-rendered'
 import { planStart, planStop } from '@windlass/rollout/plan-stop'
 import { runAction } from '@windlass/rollout/run-action'
+import { unverifiedIn } from '@windlass/rollout/unverified'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { throwFailure, undoneResult } from '../release/action-result.ts'
+import { withOutcome } from '../release/outcome.ts'
 import { procedureOf } from '../release/procedure.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 import { chooseReporter } from '../reporters/choose-reporter.ts'
@@ -54,5 +56,7 @@ async function stopOrStart(command: keyof typeof commands, options: StopFlags, c
     one.kind === 'stop-replicas' || one.kind === 'start-replicas' ? one.replicas.map((replica) => replica.name) : [],
   )
   const summary = names.length === 0 ? `${name} ${unchanged}` : `${outcome} ${names.join(', ')}`
-  return undoneResult(result, target) ?? done({ target: target.description, [outcome]: names }, [summary])
+  const unverified = 'action' in result ? unverifiedIn(result.action.paragraph) : []
+  const shown = done({ target: target.description, [outcome]: names }, [summary])
+  return undoneResult(result, target) ?? withOutcome(shown, unverified)
 }

@@ -8,6 +8,7 @@ import {
   riskingConsensus,
   running,
   seconds,
+  strict,
   trueOrFalse,
   verifying,
   wholeNumber,
@@ -52,7 +53,7 @@ export function addChangingCommands(program: Command, run: Run): void {
     .description('restart replicas, one at a time and each verified by its gates')
     .action(run(async () => (await import('../commands/restart.ts')).restart))
 
-  running(program.command('stop'))
+  strict(running(program.command('stop')))
     .argument('<component>', 'a component, or one replica of it: node, node-0')
     .option('--dry-run', 'only show the plan', false)
     .option('--accept-quorum-loss', 'stop nodes even if too few others serve', false)
@@ -60,7 +61,7 @@ export function addChangingCommands(program: Command, run: Run): void {
     .description('stop replicas until `start`, also over deploys and reboots')
     .action(run(async () => (await import('../commands/stop.ts')).stop))
 
-  running(program.command('start'))
+  verifying(running(program.command('start')))
     .argument('<component>', 'a component, or one replica of it: node, node-0')
     .option('--dry-run', 'only show the plan', false)
     .option('--accept-double-signing', 'start a key that may run elsewhere, or without its last vote', false)

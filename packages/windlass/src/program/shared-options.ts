@@ -68,13 +68,16 @@ export function forcing(command: Command): Command {
 /** Adds the options of commands whose outcome is verified, failed or not verified. */
 export function verifying(command: Command): Command {
   const secondsOrZero = (text: string) => (/^0s?$/.test(text) ? 0 : seconds(text))
-  return command
-    .option(
-      '--observe <seconds>',
-      'how long new replicas must stay up (default: timeouts.observeSeconds, or 20)',
-      secondsOrZero,
-    )
-    .option('--strict', 'exit with 1 if anything is not verified', false)
+  return strict(command).option(
+    '--observe <seconds>',
+    'how long new replicas must stay up (default: timeouts.observeSeconds, or 20)',
+    secondsOrZero,
+  )
+}
+
+/** Adds `--strict` alone, for a command that starts no replica. */
+export function strict(command: Command): Command {
+  return command.option('--strict', 'exit with 1 if anything is not verified', false)
 }
 
 /** Collects the values of an option that may be repeated. */

@@ -53,3 +53,15 @@ describe('a password that a chart generates', () => {
     expect(deployment?.metadata).toMatchObject({ annotations: { 'checksum/secret': 'new other' } })
   })
 })
+
+test('a value of a workload keeps its random part while the rest changes, and a time stays whole', () => {
+  const objectsWith = (url: string, at: string) => [
+    { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'api' }, spec: { url, at } },
+  ]
+  const former = objectsWith('db://app:q7Hs2kLp@old-host/shop', '2026-01-01 10:00:00.1')
+  const rendered = objectsWith('db://app:Zx81mNbv@new-host/shop', '2026-02-02 11:00:00.2')
+  const again = objectsWith('db://app:Rt55yUio@new-host/shop', '2026-02-02 11:00:00.3')
+  expect(withFormerValues(rendered, again, former)).toEqual(
+    objectsWith('db://app:q7Hs2kLp@new-host/shop', '2026-01-01 10:00:00.1'),
+  )
+})

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { parseKubernetesYaml } from '@windlass/stack/kubernetes-yaml'
 import { generatedAnnotation } from '@windlass/target/resource'
 import { z } from 'zod'
+import { withFormerRandomParts } from './random-parts.ts'
 
 const objectSchema = z.looseObject({
   apiVersion: z.string(),
@@ -132,6 +133,9 @@ function merged(values: {
 }): unknown {
   const { one, other, former, isKept } = values
   if (isDeepStrictEqual(one, other) || typeof one !== typeof former) return one
+  // The date in a time is the same in both renderings, so it would be taken for a change.
+  if (typeof one === 'string' && typeof other === 'string' && !/\d:\d\d/.test(one))
+    return withFormerRandomParts(one, other, String(former)) ?? former
   if (typeof one !== 'object' || one === null) return former
   const [others, formers] = [other, former] as Readonly<Record<string, unknown>>[]
   const entries = Object.entries(one).map(([key, value]) => [

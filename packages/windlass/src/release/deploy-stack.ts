@@ -6,6 +6,7 @@ import { currentRelease, expectedRelease, latestRelease, readUsableReleases } fr
 import type { Intent } from '@windlass/rollout/plan'
 import type { DeployResult, Precondition, ProcedureOptions } from '@windlass/rollout/release-context'
 import { type RollOutOptions, rollOut, type WantedRelease } from '@windlass/rollout/roll-out'
+import { unverifiedIn, withUnverified } from '@windlass/rollout/unverified'
 import { parseStack, type Stack, stackSchema } from '@windlass/stack/stack'
 import type { Rendered } from '@windlass/target/resource'
 import type { CommandContext } from '../command.ts'
@@ -222,7 +223,12 @@ export async function deployRendered(
     return { ...result, plan, release: { ...result.release, paragraph } }
   }
   const remarks = [...(target.remarks?.() ?? []), ...notes, ...(held.length > 0 ? [heldPodsInWords(held)] : [])]
-  return { ...result, plan: { ...plan, warnings: [...missing, ...plan.warnings, ...remarks] } }
+  const warned = { ...plan, warnings: [...missing, ...plan.warnings, ...remarks] }
+  if (result.state === 'planned') return { ...result, plan: warned }
+  // A file that no release holds may have changed, although the plan is empty.
+  const files = (await target.unverifiedFiles?.({ isRollback: false })) ?? []
+  const paragraph = withUnverified(result.release.paragraph, [...unverifiedIn(result.release.paragraph), ...files])
+  return { ...result, plan: warned, release: { ...result.release, paragraph } }
 }
 
 /** Refuses to replace a running stack by one with another name: a target holds only one release. */

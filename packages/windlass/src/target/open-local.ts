@@ -2,6 +2,7 @@ import { relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { CodedError } from '@windlass/errors/coded-error'
 import { createLocalTarget, type LocalTarget } from '@windlass/local/local-target'
+import { unverifiedFiles } from '@windlass/local/unverified-files'
 import type { CommandContext } from '../command.ts'
 import { referenceCaller } from './call-reference.ts'
 import { deadlinesOf, type OpenedTarget, type Timeouts } from './opened-target.ts'
@@ -37,6 +38,7 @@ export function openLocal(
     deadlines: deadlinesOf(timeouts),
     callReference: referenceCaller(environment),
     readSecret: secretReader(environment),
+    unverifiedFiles: (options) => unverifiedFiles(home, options),
     forget: (options) => target.deleteHome(options),
   }
 }

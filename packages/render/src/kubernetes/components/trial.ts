@@ -121,7 +121,10 @@ function frontsOf({ stack, name, ingress }: Tried) {
 }
 
 /** The same object for the pods of the new version, which have another name. */
-function copyOf({ stack, name, replicas }: Tried, original: KubernetesObject): KubernetesObject & { spec: unknown } {
+function copyOf(
+  { stack, name, replicas, ingress }: Tried,
+  original: KubernetesObject,
+): KubernetesObject & { spec: unknown } {
   const text = JSON.stringify(original).replaceAll(
     `"${nameLabel}":"${originalNameOf(stack, name)}"`,
     `"${nameLabel}":"${name}${suffix}"`,
@@ -130,6 +133,8 @@ function copyOf({ stack, name, replicas }: Tried, original: KubernetesObject): K
   // One policy may name several components that have a `rollout`.
   const ending = original.kind === 'NetworkPolicy' ? `-for-${name}${suffix}` : suffix
   const { annotations: _, ...named } = { ...metadata, name: `${metadata.name}${ending}` }
+  if (original.kind === 'Service' && ingress.balancing === 'sticky')
+    return { ...object, metadata: named, spec: { ...object.spec, publishNotReadyAddresses: true } }
   return {
     ...object,
     metadata: named,
@@ -165,7 +170,8 @@ function queriesOf(tried: Tried, version: string): Readonly<Record<string, strin
  * digest of the new version: at the end of the last release, every client had the cookie for the new one.
  *
  * Traefik drops the whole object if one of its Services has no endpoint, and then answers all clients with 404. So it reaches the
- * new version through the address of its Service (`nativeLB`), unless sticky balancing needs the addresses of the pods.
+ * new version through the address of its Service (`nativeLB`). Sticky balancing needs the addresses of the pods instead, so
+ * that Service keeps them as endpoints while they are not ready.
  */
 function dividers(tried: Tried, digest: string): readonly KubernetesObject[] {
   const { stack, name, component, strategy, ingress } = tried

@@ -1,0 +1,102 @@
+import { readFileSync } from 'node:fs'
+import { basename, dirname, join, relative, resolve } from 'node:path'
+import type { ComposeContainer } from '@windlass/contract/container-settings'
+import type { Target } from '@windlass/target/target'
+import { changesToUndo } from './code/changes-to-undo.ts'
+import { entriesOf, fileAt, ifReadable } from './code/file-facts.ts'
+import { type Manifest, manifestPath, readManifestAt } from './code/manifest.ts'
+import { readCode } from './code/read-code.ts'
+import { readRunState } from './code/run-directory.ts'
+import { WrittenFiles } from './code/written-files.ts'
+import { listed } from './code-advice.ts'
+import { overlaysOf, unheldSettings } from './compose/mounted-files.ts'
+import { mountedVersion } from './compose/prepare-project.ts'
+import { type Home, homeAt } from './files/home.ts'
+import { type DesiredReplica, readDesiredSets } from './state/desired-set.ts'
+import { readSetStatus } from './state/set-status.ts'
+
+type Found = Awaited<ReturnType<NonNullable<Target['unverifiedFiles']>>>
+
+/** Finds the running replicas of a home that may see other files than their release has. No gate can notice that. */
+export async function unverifiedFiles(root: string, { isRollback }: { readonly isRollback: boolean }): Promise<Found> {
+  const home = homeAt(root)
+  const found: Found[] = []
+  for (const { id, component, replicas } of readDesiredSets(home))
+    for (const replica of replicas) {
+      const { name, digest, launch } = replica
+      const status = readSetStatus(home, id)?.replicas.find((one) => one.name === name)
+      if (!status?.process || status.startedAtMs === null) continue
+      const compose = launch.container?.compose
+      if (compose)
+        found.push(changedSinceStart(name, compose, status.startedAtMs), missingMounted(home, replica, compose))
+      const manifest = readManifestAt(manifestPath(home, { component, content: launch.content, digest }))
+      if (manifest === undefined || replica.ordinal > 0) continue
+      found.push(staleBytecode(component, manifest), leavesRunDirectory(home, replica, manifest))
+      if (isRollback) found.push(await notRolledBack(home, component, manifest))
+    }
+  return found.flat()
+}
+
+function changedSinceStart(name: string, compose: ComposeContainer, startedAtMs: number): Found {
+  const changed = unheldSettings(compose).filter((path) => (fileAt(path)?.mtimeMs ?? 0) > startedAtMs)
+  if (changed.length === 0) return []
+  const what = `${listed(changed.map((path) => relative(compose.directory, path)))} changed after the start of ${name}`
+  return [{ what, command: `windlass restart ${name}` }]
+}
+
+/** A stored file can be mounted only over one that exists. */
+function missingMounted(home: Home, { name, launch }: DesiredReplica, { content, directory }: ComposeContainer): Found {
+  const { files = {} } = readManifestAt(manifestPath(home, mountedVersion(name, content))) ?? {}
+  const mounted = overlaysOf(launch.dataDirectory, content).map(({ original }) => original)
+  const missing = Object.keys(files).filter(
+    (file) => !fileAt(join(directory, file)) && !mounted.includes(join(directory, file)),
+  )
+  if (missing.length === 0) return []
+  return [
+    {
+      what: `${name} lacks ${listed(missing)} of its release until you put that back`,
+      command: `windlass restart ${name}`,
+    },
+  ]
+}
+
+/** Python takes a module from its cache while the source has the size and the second in the header of the cached file (PEP 552). */
+function staleBytecode(component: string, { rule, files }: Manifest): Found {
+  const stale = Object.keys(files).filter((name) => {
+    const path = resolve(rule.directory, name)
+    const source = name.endsWith('.py') ? fileAt(path) : undefined
+    if (source === undefined) return false
+    return entriesOf(join(dirname(path), '__pycache__')).some((entry) => {
+      const cached = join(entry.parentPath, entry.name)
+      if (!entry.name.startsWith(`${basename(name, '.py')}.`) || (fileAt(cached)?.ctimeMs ?? 0) >= source.ctimeMs)
+        return false
+      return ifReadable(() => {
+        const header = readFileSync(cached)
+        return header.readUInt32LE(8) === Math.floor(source.mtimeMs / 1000) && header.readUInt32LE(12) === source.size
+      })
+    })
+  })
+  if (stale.length === 0) return []
+  const what = `${component} may run an earlier ${listed(stale)} until you delete __pycache__`
+  return [{ what, command: `windlass restart ${component}` }]
+}
+
+/** An argument that is a path is redirected to the stored code, but a path inside a shell command is not. */
+function leavesRunDirectory(home: Home, { name, launch }: DesiredReplica, { rule }: Manifest): Found {
+  const { directories = {} } = ifReadable(() => readRunState(home, name)) ?? {}
+  if (Object.keys(directories).length === 0 || !launch.arguments.some((word) => word.indexOf(rule.directory) > 0))
+    return []
+  const what = `${name} may run your present files instead of its release, because its command names ${rule.directory}`
+  return [{ what, command: `windlass logs ${name}` }]
+}
+
+async function notRolledBack(home: Home, component: string, manifest: Manifest): Promise<Found> {
+  const present = await readCode({ home, rule: manifest.rule, known: manifest, written: new WrittenFiles(home) })
+  const undone = await changesToUndo(home, manifest, present)
+  const kept = present.changes.filter((change) => !undone.includes(change)).map(({ path }) => path)
+  if (manifest.packages !== present.manifest.packages) kept.unshift('the installed packages')
+  if (kept.length === 0) return []
+  return [
+    { what: `the rollback of ${component} leaves these as they are now: ${listed(kept)}`, command: 'windlass verify' },
+  ]
+}

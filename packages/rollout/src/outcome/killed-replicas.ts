@@ -1,0 +1,44 @@
+import type { Observation } from '@windlass/target/observation'
+import type { Target } from '@windlass/target/target'
+import type { Unverified } from '../plan/unverified.ts'
+
+/** Collects the replicas that are killed instead of stopped, from its creation until it is disposed. */
+export class KilledReplicas implements Disposable {
+  readonly #before: Observation
+  readonly #names = new Set<string>()
+  readonly #ended = new AbortController()
+
+  constructor({ target, before }: { readonly target: Target; readonly before: Observation }) {
+    this.#before = before
+    // If the target cannot be watched, the gates report that.
+    if (before.resources.some(({ replicas }) => replicas.length > 0)) this.#watch(target).catch(() => undefined)
+  }
+
+  /** Those that the target has reported meanwhile, and those that it remembers in its state `after` the plan. */
+  list(after: Observation): readonly Unverified[] {
+    const remembered = after.resources
+      .flatMap(({ replicas, stopped = [] }) => [...replicas, ...stopped])
+      .filter(({ killedAtMs }) => killedAtMs !== undefined && killedAtMs >= this.#before.atMs)
+      .map(({ name }) => killed(name, name))
+    // The log of a pod is deleted with it, so only its successor can tell.
+    const reported = this.#before.resources.flatMap(({ component, replicas }) =>
+      replicas.filter(({ name }) => this.#names.has(name)).map(({ name }) => killed(name, component)),
+    )
+    return [...remembered, ...reported]
+  }
+
+  async #watch(target: Target): Promise<void> {
+    for await (const name of target.watchKills?.(this.#ended.signal) ?? []) this.#names.add(name)
+  }
+
+  [Symbol.dispose](): void {
+    this.#ended.abort()
+  }
+}
+
+function killed(replica: string, logged: string): Unverified {
+  return {
+    what: `${replica} did not stop within \`pod.drainSeconds\` and was killed, so it may not have saved its data`,
+    command: `windlass logs ${logged}`,
+  }
+}
