@@ -84,3 +84,15 @@ test('an interpreter that is gone is replaced', async () => {
   expect(stdout + stderr).toMatch(/is gone, so it gets \S+new\/node/)
   expect(await served()).toMatchObject({ PATH: expect.stringMatching(/^[^:]+\/new:/) })
 })
+
+test('a migration runs once for a service that waits for the outputs of another job', async () => {
+  await using other = await Place.make()
+  const components = {
+    contracts: { kind: 'job', run: ['sh', '-c', 'echo address=1 > $WINDLASS_OUTPUTS_FILE'], outputs: ['address'] },
+    migrate: { kind: 'job', run: ['sh', '-c', countRun], before: ['bot'] },
+    bot: { kind: 'service', run: ['sleep', '600'], env: { TOKEN: '$(contracts.address)' } },
+  }
+  other.write('windlass.yaml', JSON.stringify({ name: 'shop', components }))
+  await other.done(['deploy'])
+  expect(other.read('home/data/migrate-0/runs')).toBe('x')
+})

@@ -71,7 +71,7 @@ async function deployInStages(options: DeployOptions): Promise<DeployResult> {
         : await deployStack({ ...options, stack: { ...stack, outputs: shown } })
       return { ...result, plan: { ...result.plan, warnings: [...result.plan.warnings, announcement] } }
     }
-    const held = withDependants(wanted, [...users, ...open.flatMap((job) => waitingFor(wanted, job))])
+    const held = withTheirJobs(wanted, [...users, ...open.flatMap((job) => waitingFor(wanted, job))], open)
     const first = Object.keys(components).filter((name) => !held.has(name))
     const stage = {
       ...takeComponents(running, wanted, first),
@@ -129,6 +129,16 @@ function waitingFor(stack: Stack, job: string): readonly string[] {
   const settings = stack.components[job]
   if (settings?.kind === 'job' && settings.before.length > 0) return []
   return [...withDependants(stack, [job])].filter((name) => name !== job)
+}
+
+/** Components that wait for the `open` jobs take their migrations and smoke tests along, unless an open job needs one of those. */
+function withTheirJobs(stack: Stack, names: readonly string[], open: readonly string[]): ReadonlySet<string> {
+  const held = withDependants(stack, names)
+  const jobs = Object.entries(stack.components).flatMap(([name, job]) => {
+    if (job.kind !== 'job' || held.has(name) || ![...job.before, ...job.after].some((one) => held.has(one))) return []
+    return open.some((one) => withDependants(stack, [name]).has(one)) ? [] : name
+  })
+  return jobs.length === 0 ? held : withTheirJobs(stack, [...held, ...jobs], open)
 }
 
 /** These components, and all that wait for one of them. */
