@@ -50,6 +50,11 @@ export function planTrial(
   const isAt = ({ id, digest }: Resource) => context.observed.get(id)?.digest === digest
   const reached = isAt(pods) ? steps.findIndex((step) => isAt(step.route)) : -1
 
+  if (next.some(needsEndpoints))
+    context.warnings.push(
+      `With \`balancing: sticky\`, all clients of ${workload.component} get 404 whenever all of its new replicas are down at once.`,
+    )
+
   const operations: Operation[] = []
   let after = options.after
   const add = (...added: readonly Operation[]) => {
@@ -131,4 +136,10 @@ export function abandonedTrials({ rendered, previous, observed, intent }: PlanCo
     return trial && observed.has(trial.resource) ? [[trial.resource, { workload, trial }] as const] : []
   })
   return [...new Map(found).values()]
+}
+
+/** Whether a resource divides requests among single pods of the new version. Traefik drops it while none of them is ready. */
+function needsEndpoints({ body }: Resource): boolean {
+  const services: readonly { readonly nativeLB?: boolean }[] = Object(body).spec?.weighted?.services ?? []
+  return services.some(({ nativeLB }) => nativeLB === false)
 }

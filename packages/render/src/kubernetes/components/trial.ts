@@ -121,10 +121,7 @@ function frontsOf({ stack, name, ingress }: Tried) {
 }
 
 /** The same object for the pods of the new version, which have another name. */
-function copyOf(
-  { stack, name, replicas, ingress }: Tried,
-  original: KubernetesObject,
-): KubernetesObject & { spec: unknown } {
+function copyOf({ stack, name, replicas }: Tried, original: KubernetesObject): KubernetesObject & { spec: unknown } {
   const text = JSON.stringify(original).replaceAll(
     `"${nameLabel}":"${originalNameOf(stack, name)}"`,
     `"${nameLabel}":"${name}${suffix}"`,
@@ -133,8 +130,6 @@ function copyOf(
   // One policy may name several components that have a `rollout`.
   const ending = original.kind === 'NetworkPolicy' ? `-for-${name}${suffix}` : suffix
   const { annotations: _, ...named } = { ...metadata, name: `${metadata.name}${ending}` }
-  if (original.kind === 'Service' && ingress.balancing === 'sticky')
-    return { ...object, metadata: named, spec: { ...object.spec, publishNotReadyAddresses: true } }
   return {
     ...object,
     metadata: named,
@@ -170,8 +165,7 @@ function queriesOf(tried: Tried, version: string): Readonly<Record<string, strin
  * digest of the new version: at the end of the last release, every client had the cookie for the new one.
  *
  * Traefik drops the whole object if one of its Services has no endpoint, and then answers all clients with 404. So it reaches the
- * new version through the address of its Service (`nativeLB`). Sticky balancing needs the addresses of the pods instead, so
- * that Service keeps them as endpoints while they are not ready.
+ * new version through the address of its Service (`nativeLB`), unless sticky balancing needs the addresses of several pods.
  */
 function dividers(tried: Tried, digest: string): readonly KubernetesObject[] {
   const { stack, name, component, strategy, ingress } = tried
@@ -181,7 +175,12 @@ function dividers(tried: Tried, digest: string): readonly KubernetesObject[] {
       // A version without a share is left out, so that no cookie keeps a client on it.
       const services = [
         { name: service, port, weight: 100 - percent },
-        { name: `${service}${suffix}`, port, weight: percent, nativeLB: ingress.balancing !== 'sticky' },
+        {
+          name: `${service}${suffix}`,
+          port,
+          weight: percent,
+          nativeLB: ingress.balancing !== 'sticky' || tried.replicas === 1,
+        },
       ].filter(({ weight }) => weight > 0)
       const sticky = {
         cookie: { name: `${service}-release-${digest.slice(0, 8)}`, httpOnly: true, sameSite: 'lax' as const },
