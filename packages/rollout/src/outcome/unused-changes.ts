@@ -1,5 +1,6 @@
 import type { Observation, ObservedReplica } from '@windlass/target/observation'
 import { type Rendered, storedValuesAnnotation } from '@windlass/target/resource'
+import { adoptedWorkloads } from '../findings/adopted-workloads.ts'
 import type { AnyOperation } from '../plan/action-operation.ts'
 import type { Unverified } from '../plan/unverified.ts'
 
@@ -30,8 +31,19 @@ export function unusedChanges(changes: Changes): readonly Unverified[] {
   const what = `${held.join(', ')} must still be replaced to get the new template`
   return [
     ...(held.length > 0 ? [{ what, command: 'windlass verify' }] : []),
+    ...stillFailing(changes),
     ...changes.operations.flatMap((operation) => unreadSettings(operation, changes)),
   ]
+}
+
+/** A plan does not wait for an adopted workload that had failed before and that it leaves unchanged. */
+function stillFailing({ rendered, observation }: Changes): readonly Unverified[] {
+  return adoptedWorkloads(rendered, observation)
+    .filter(({ kind, readiness }) => kind !== 'CronJob' && readiness?.state === 'failed')
+    .map(({ kind, name, component, readiness }) => ({
+      what: `${kind} ${name} is still failing (${readiness?.reason})`,
+      command: `windlass restart ${component}`,
+    }))
 }
 
 /** Kubernetes restarts no pod when a ConfigMap or Secret changes under the same name. */

@@ -1,6 +1,7 @@
 import type { WatchEvent } from '@windlass/contract/watcher-report'
 import type { ObservedResource } from '@windlass/target/observation'
 import { expect, it } from 'vitest'
+import { unusedChanges } from '../outcome/unused-changes.ts'
 import type { Release } from '../releases/release.ts'
 import { Watch } from './watch.ts'
 import { watchStateSchema } from './watch-state.ts'
@@ -72,5 +73,12 @@ it.each([
     },
     { type: 'problem', title: expect.stringContaining('CronJob/report') },
     { type: 'over', incident: messages[0]?.incident, text: expect.stringContaining('Still serving: api, web.') },
+  ])
+})
+
+it('a release that leaves an adopted workload failing is not verified', () => {
+  const observation = { atMs: 0, warnings: [], resources: ids.map((id) => observed(id, id === api)) }
+  expect(unusedChanges({ ...release, observation, isOlder: () => true })).toEqual([
+    { what: 'Deployment api is still failing (CrashLoop)', command: 'windlass restart tree' },
   ])
 })
