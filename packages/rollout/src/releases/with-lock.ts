@@ -48,3 +48,8 @@ function lockedError(by: LeaseHolder): CodedError {
     details: { holder: by.holder, acquiredAtMs: by.acquiredAtMs, expiresAtMs: by.expiresAtMs },
   })
 }
+
+/** For a caller that finds by other means that someone else is changing the release. */
+export function busyError(message: string, hint: string): CodedError {
+  return new CodedError('ROLLOUT_LOCKED', message, { hint })
+}

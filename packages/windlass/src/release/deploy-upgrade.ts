@@ -13,6 +13,7 @@ import {
 } from '@windlass/rollout/prepared-upgrade'
 import type { Release } from '@windlass/rollout/release'
 import type { DeployResult, Precondition } from '@windlass/rollout/release-context'
+import { busyError } from '@windlass/rollout/with-lock'
 import { parseStack, type Stack } from '@windlass/stack/stack'
 import { usageError } from '../command.ts'
 import { sayLines } from './compose-takeover.ts'
@@ -46,9 +47,10 @@ export async function deployAroundUpgrade(options: DeployOptions, deploy: Deploy
   const { releases } = await readUsableReleases(stored)
   const waiting = found && !hasBegun(found, releases) ? found : undefined
   if (found && !waiting && !flags.dryRun && (await isLockedByWatcher(options)))
-    throw new CodedError('ROLLOUT_LOCKED', `The watcher is performing the upgrade at height ${found.height}.`, {
-      hint: 'Wait for its message, or take over with `windlass deploy --cancel-upgrade`.',
-    })
+    throw busyError(
+      `The watcher is performing the upgrade at height ${found.height}.`,
+      'Wait for its message, or take over with `windlass deploy --cancel-upgrade`.',
+    )
   const described = upgradesAhead(stack, releases)
   if (flags.atHalt || (waiting && !(await isDue(options, waiting, described))))
     return deployAndPrepare(options, deploy, { described, waiting })

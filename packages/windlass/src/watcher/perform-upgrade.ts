@@ -1,5 +1,4 @@
 import { isDeepStrictEqual } from 'node:util'
-import { CodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
 import { observeChains } from '@windlass/rollout/chain-findings'
 import { firstVotes } from '@windlass/rollout/first-votes'
@@ -18,6 +17,7 @@ import type { Precondition } from '@windlass/rollout/release-context'
 import { openRestores } from '@windlass/rollout/restore-volumes'
 import { rollOut } from '@windlass/rollout/roll-out'
 import { firstLine } from '@windlass/rollout/troubles'
+import { busyError } from '@windlass/rollout/with-lock'
 import { parseStack, type Stack } from '@windlass/stack/stack'
 import { backupFirst } from '../migrations/release-backups.ts'
 import type { Watching } from './duty.ts'
@@ -62,9 +62,9 @@ async function deployUpgrade(
   // Only under the lock is it certain that no command has come in between.
   const confirm: Precondition = async ({ releases }) => {
     if (baseRelease(releases)?.number !== base.number || !(await isStillPrepared(watching, prepared, signal)))
-      throw new CodedError('ROLLOUT_LOCKED', 'A command has just changed the release.', { hint: 'Try again.' })
+      throw busyError('A command has just changed the release.', 'Try again.')
     if ((await openRestores(target, signal)).length > 0)
-      throw new CodedError('ROLLOUT_RESTORE_OPEN', 'A restore is unfinished.', { hint: 'Finish or undo it.' })
+      throw busyError('A restore is unfinished, and must be completed or undone first.', 'Run it again.')
   }
   const announce: Precondition = ({ plan }) => {
     const title = `The chain has halted at height ${prepared.height}, and the watcher upgrades ${Object.keys(prepared.settings).join(', ')}.`

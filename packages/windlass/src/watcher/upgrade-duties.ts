@@ -6,6 +6,7 @@ import { firstLine } from '@windlass/rollout/troubles'
 import { outlookOf } from '@windlass/rollout/upgrade-findings'
 import type { NewEvent } from '@windlass/rollout/watch'
 import type { Duty, Watching } from './duty.ts'
+import { actionContext } from './repair-duties.ts'
 
 const hourMs = 3_600_000
 
@@ -63,10 +64,12 @@ export function preparedUpgrades(watching: Watching): Duty {
       } catch (error) {
         signal.throwIfAborted()
         const isLocked = isCodedError(error, 'ROLLOUT_LOCKED')
+        // The lock of a killed watcher expires by itself.
+        if (isLocked && Object(watch.latest?.holder).holder === actionContext(watching, signal).holder) return
         remind(watching, {
           type: 'release',
-          severity: isLocked ? 'warning' : 'critical',
-          title: `The upgrade at height ${height} ${isLocked ? 'waits for the lock' : 'cannot be performed'}.`,
+          severity: 'critical',
+          title: `The upgrade at height ${height} ${isLocked ? 'has to wait' : 'cannot be performed'}.`,
           text: `${firstLine(describeError(error).message)}\nThe watcher keeps trying.\nNext: ${words.windlass('deploy')}`,
         })
       }
