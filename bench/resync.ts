@@ -17,7 +17,7 @@ import { type Benchmark, programOf } from './measure/version.ts'
 
 /** LevelDB writes files of this size. */
 const fileMiB = 2
-const sizesMiB = [512, 2048]
+const sizesMiB = [256, 1024]
 
 export const measure: Benchmark = async ({ version, directory, signal }) => {
   const shell = async (script: string) =>

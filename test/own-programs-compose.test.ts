@@ -535,4 +535,9 @@ volumes: { rows: {}, pages: {} }`,
   expect(state()).toEqual(['old', 'old', '710:999'])
   await place.done(['restore', 'store', '--undo'])
   expect(state()).toEqual(['new', 'new', '755:999'])
+
+  await place.done(['down', '--yes', '--volumes'])
+  await place.done(['restore'])
+  await place.done(['up', '--detach'])
+  expect(state()).toEqual(['old', 'old', '710:999'])
 })

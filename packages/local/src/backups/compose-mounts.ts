@@ -12,7 +12,6 @@ import { ensureInEngine } from '../processes/container-network.ts'
 import { askRuntime, type ContainerRuntime, findContainerRuntime } from '../processes/container-runtime.ts'
 import { containerOf } from '../state/container-records.ts'
 import { readDesiredSets } from '../state/desired-set.ts'
-import { readSetStatus } from '../state/set-status.ts'
 import { type DataPlace, engineCommand } from './data-place.ts'
 
 /** A container of a compose project, by the name of its replica. */
@@ -115,22 +114,31 @@ function directoryOf(runtime: ContainerRuntime, name: string): string | undefine
   return /\br?bind\b/.test(options) ? realDirectory(device) : undefined
 }
 
-/** A container that runs meanwhile would go on with the replaced files. Throws `LOCAL_DATA_SHARED`. */
+const usersSchema = z.array(
+  z.object({ Name: z.string(), Mounts: z.array(z.object({ Name: z.string().optional(), Source: z.string() })) }),
+)
+
+/** A container that runs meanwhile, under Windlass or not, would go on with the replaced files. Throws `LOCAL_DATA_SHARED`. */
 export function refuseOtherUsers(home: Home, stopped: readonly string[], directories: readonly string[]): void {
-  for (const { id, replicas } of readDesiredSets(home))
-    for (const { name, launch } of replicas) {
-      const { compose, runtime } = launch.container ?? {}
-      const runs = readSetStatus(home, id)?.replicas.some((one) => one.name === name && one.process !== null)
-      if (!compose || !runtime || !runs || stopped.includes(name)) continue
-      for (const { path, volume = '' } of sourcesOf(home, { name, compose }).values()) {
-        const used = path ?? directoryOf(runtime, volume)
-        if (used !== undefined && directories.some((directory) => isInside(used, directory)))
-          throw new CodedError('LOCAL_DATA_SHARED',
-            `${name} also uses ${path ?? `the volume ${volume}`}, and would keep the replaced files.`,
-            { hint: `Run \`windlass stop ${name}\`, repeat the command, and then start it again.` },
-          )
-      }
+  const runtime = findContainerRuntime('a compose service gets other data')
+  const replicas = readDesiredSets(home).flatMap((set) => set.replicas)
+  const ids = askRuntime(runtime, ['ps', '--quiet'])?.split('\n').filter(Boolean) ?? []
+  // Each is asked alone, because one that has ended since would fail the whole request.
+  const users = ids.flatMap((id) => usersSchema.parse(jsonIn(askRuntime(runtime, ['inspect', id]) ?? '[]')))
+  for (const { Name, Mounts } of users) {
+    const container = Name.replace(/^\//, '')
+    const replica = replicas.find(({ launch }) => launch.container?.name === container)?.name
+    if (replica !== undefined && stopped.includes(replica)) continue
+    for (const { Name: volume, Source: path } of Mounts) {
+      const used = volume ? directoryOf(runtime, volume) : path && realDirectory(path)
+      if (!used || !directories.some((directory) => isInside(used, directory))) continue
+      const message = `${replica ?? container} also uses ${volume ? `the volume ${volume}` : path}, and would keep the replaced files.`
+      const stop = replica ? `windlass stop ${replica}` : `${runtime} stop ${container}`
+      throw new CodedError('LOCAL_DATA_SHARED', message, {
+        hint: `Run \`${stop}\`, repeat the command, and then start it again.`,
+      })
     }
+  }
 }
 
 function failed(message: string, hint: string): CodedError {

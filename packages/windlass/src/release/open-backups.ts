@@ -9,6 +9,7 @@ import { type CommandContext, type CommandResult, done, usageError } from '../co
 import { withImages } from '../images/with-images.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 import { readSourcesAt } from './adopt/read-sources.ts'
+import { readComposeProjects } from './compose-projects.ts'
 import { renderStack } from './render-stack.ts'
 import { openRunningTarget, type RunningFlags } from './running-release.ts'
 import { loadWanted } from './wanted-stack.ts'
@@ -43,13 +44,14 @@ export async function openBackups(
   const volumes = volumesOf(target)
   const signal = context.interruption.drain
   const running = expectedRelease(await readRecentReleases({ records, signal }))
-  const stack = running?.description
+  const described = running?.description
     ? parseStack(running.description)
     : (
         await loadWanted({ file, env }, context).catch((error: unknown) => {
           throw isCodedError(error, 'WINDLASS_NO_RELEASE') ? notWatched(command) : error
         })
       ).stack
+  const stack = running ? described : (await readComposeProjects(described, context, target.hide)).stack
   if (stack.target === 'local' && !Object.values(stack.components).some(({ kind }) => kind === 'watcher'))
     throw notWatched(command)
   const renderFile = async () => {
