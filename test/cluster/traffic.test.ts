@@ -117,7 +117,7 @@ describe('a new version of a service behind Traefik', () => {
     place.write({ api: { rollout: undefined, replicas: 1 }, entry: sticky })
     await place.ends(0, 'deploy')
     place.write({ api: version(6), entry: sticky })
-    expect((await place.run('plan')).stdout).toContain('all clients of api get 404')
+    expect((await place.run('plan')).stdout).toContain('may change their replica')
     const { stdout, failed, served } = await deployed(
       { replicas: 1, env: { ...version(6).env, CRASHES: '40' } },
       3,

@@ -28,7 +28,13 @@ test('the watcher takes a forked node out of the Service for clients, and nothin
   const small = { storage: { size: '16Mi' }, resources: { requests: { cpu: '20m', memory: '64Mi' } } }
   const program = {
     image: await registryImage('stand-in'),
-    command: ['node', '-e', forkingNode],
+    args: ['-e', forkingNode],
+    patches: [
+      {
+        kind: 'StatefulSet',
+        merge: { spec: { template: { spec: { containers: [{ name: 'node', command: ['node'] }] } } } },
+      },
+    ],
     env: { HOST: '0.0.0.0' },
   }
   const watcher = { kind: 'watcher', image: await registryImage('watcher'), ...small }
@@ -62,7 +68,10 @@ test('the rolling update of the StatefulSet of the manual stops at the first wro
   using folder = mkdtempDisposableSync(join(tmpdir(), 'windlass-recipe-'))
   const apply = (text: string) => {
     const file = join(folder.path, 'nodes.yaml')
-    writeFileSync(file, `{ apiVersion: v1, kind: Namespace, metadata: { name: ${place.namespace} } }\n---\n${text}`)
+    writeFileSync(
+      file,
+      `---\n{ apiVersion: v1, kind: Namespace, metadata: { name: ${place.namespace} } }\n---\n${text}`,
+    )
     return run('apply', '-f', file)
   }
   await apply(good)

@@ -52,7 +52,7 @@ export function planTrial(
 
   if (next.some(needsEndpoints))
     context.warnings.push(
-      `With \`balancing: sticky\`, all clients of ${workload.component} get 404 whenever all of its new replicas are down at once.`,
+      `With \`balancing: sticky\`, clients of the new ${workload.component} may change their replica until it gets all requests.`,
     )
 
   const operations: Operation[] = []

@@ -165,7 +165,8 @@ function queriesOf(tried: Tried, version: string): Readonly<Record<string, strin
  * digest of the new version: at the end of the last release, every client had the cookie for the new one.
  *
  * Traefik drops the whole object if one of its Services has no endpoint, and then answers all clients with 404. So it reaches the
- * new version through the address of its Service (`nativeLB`), unless sticky balancing needs the addresses of several pods.
+ * new version through the address of its Service (`nativeLB`). Sticky balancing gets the addresses of several pods only
+ * once the old version has no share.
  */
 function dividers(tried: Tried, digest: string): readonly KubernetesObject[] {
   const { stack, name, component, strategy, ingress } = tried
@@ -179,7 +180,7 @@ function dividers(tried: Tried, digest: string): readonly KubernetesObject[] {
           name: `${service}${suffix}`,
           port,
           weight: percent,
-          nativeLB: ingress.balancing !== 'sticky' || tried.replicas === 1,
+          nativeLB: percent < 100 || ingress.balancing !== 'sticky' || tried.replicas === 1,
         },
       ].filter(({ weight }) => weight > 0)
       const sticky = {
