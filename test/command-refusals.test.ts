@@ -21,6 +21,8 @@ describe('an invalid command is refused before it changes anything', () => {
     { words: ['deploy', 'stack.yaml', '--timeout', 'soon'], says: /not a number above 0/ },
     { words: ['logs', '--tail', 'all'], says: /not a whole number/ },
     { words: ['set', 'config', 'node', 'mining.enabled'], says: /`mining.enabled` is not of the form key=value/ },
+    { words: ['resync', 'node-0', '--from', 'http://127.0.0.1/chain.tar'], says: /needs --sha256/ },
+    { words: ['resync', 'node-0', '--keep', 'keys'], says: /need --from/ },
     { words: ['restore', '--undo', '--beside'], says: /--undo cannot be combined/ },
     { words: ['restore', '--undo', '--at', '2026-03-31'], says: /--undo cannot be combined/ },
     { words: ['status', '--quick'], says: /unknown option '--quick'/ },
