@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { CodedError } from '@windlass/errors/coded-error'
 import { systemCode } from '@windlass/errors/describe-error'
+import { httpRequest } from '@windlass/service/http-request'
 import type { ReferenceAddress } from '@windlass/target/gate-spec'
 import type { Target } from '@windlass/target/target'
 
@@ -14,14 +15,13 @@ export function referenceCaller(environment: NodeJS.ProcessEnv): NonNullable<Tar
       url.pathname = url.pathname.replace(/\/$/, '') + asked.pathname
       for (const [key, value] of asked.searchParams) url.searchParams.append(key, value)
     }
-    const reply = await fetch(url, { method, headers: all, body, signal }).catch((error: Error) => {
+    return httpRequest(url, { method, headers: all, body, signal }).catch((error: Error) => {
       throw new CodedError(
         'WINDLASS_REFERENCE_SILENT',
-        `no connection (${systemCode(error.cause) ?? 'unknown reason'})`,
+        `no connection (${systemCode(error.cause ?? error) ?? 'unknown reason'})`,
         { hint: 'Check its address.' },
       )
     })
-    return { status: reply.status, body: await reply.text() }
   }
 }
 
