@@ -64,6 +64,7 @@ it.each([
   [[], [knows, forkAt(1), tooOld]],
   [[], [lacks, tooOld, lacks]],
 ])('compares the next forks of Ethereum nodes, and finds %j', async (found, answers) => {
-  const notices = await noticesOf({ ...chainGate, source: 'ethereum', reference: 'http://127.0.0.1' }, answers)
+  const batches = answers.map((answer) => [answer])
+  const notices = await noticesOf({ ...chainGate, source: 'ethereum', reference: 'http://127.0.0.1' }, batches)
   expect(notices.map(({ facts }) => facts)).toEqual(found)
 })

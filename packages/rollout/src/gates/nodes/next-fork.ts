@@ -64,9 +64,10 @@ export async function unknownFork(options: Parameters<AskNode>[0], nowMs: number
  * none or is too old for `eth_config`, and undefined if it does not answer.
  */
 export async function askNextFork(node: AskedNode): Promise<number | undefined> {
-  const answer = await askerOf(node)({ rpc: 'eth_config' })
+  const batch = [{ jsonrpc: '2.0', id: 0, method: 'eth_config', params: [] }]
+  const answer = await askerOf(node)({ post: '/', params: batch })
   if (answer.state === 'silent') return undefined
-  const config = configSchema.safeParse(answer.values('result')[0]).data
-  if (config === undefined) return answer.values('error.code')[0] === methodNotFound ? never : undefined
+  const config = configSchema.safeParse(answer.values('0.result')[0]).data
+  if (config === undefined) return answer.values('0.error.code')[0] === methodNotFound ? never : undefined
   return (config.next?.activationTime ?? never) * 1_000
 }
