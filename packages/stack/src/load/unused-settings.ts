@@ -12,9 +12,9 @@ const ofClusters = paths(
   `metadata patches egress resources storage autoscaling loadBalancers front metrics rollout pod.priority
   pod.writable pod.preStopSeconds pod.spread pod.nodeSelector pod.tolerations pod.affinity pod.spot
   pod.rights pod.sidecars pod.labels pod.annotations pod.pullSecrets beacon.image beacon.command beacon.resources
-  volumeUsage repairs.grow repairs.revert network.configMap form class controller connectionsPerClient`,
+  volumeUsage withdraw repairs.grow repairs.revert network.configMap form class controller connectionsPerClient`,
 )
-const ofThisMachine = paths('run directory files publish listen backup.stop beacon.run network.files')
+const ofThisMachine = paths('run directory files publish listen healthChecks backup.stop beacon.run network.files')
 /** On one machine, schedules and backups need a watcher. */
 const ofWatchers = paths('backup schedule')
 const ofBackupPods = paths('backup.image backup.snapshotClass backup.copies.class backup.copies.image')

@@ -1,12 +1,12 @@
 import { readFile } from 'node:fs/promises'
 import { CodedError } from '@windlass/errors/coded-error'
 import { systemCode } from '@windlass/errors/describe-error'
-import { httpRequest } from '@windlass/service/http-request'
 import type { ReferenceAddress } from '@windlass/target/gate-spec'
 import type { Target } from '@windlass/target/target'
 
 /** Calls reference nodes and external nodes from this host. Their addresses may contain keys, so errors have no cause, and quote none. */
 export function referenceCaller(environment: NodeJS.ProcessEnv): NonNullable<Target['callReference']> {
+  let client: typeof import('@windlass/service/http-request') | undefined
   return async (address, { method, path, headers, body = null }, signal) => {
     const { url, headers: login } = withoutLogin(await urlOf(address, environment))
     const all = { ...headers, ...login }
@@ -15,7 +15,8 @@ export function referenceCaller(environment: NodeJS.ProcessEnv): NonNullable<Tar
       url.pathname = url.pathname.replace(/\/$/, '') + asked.pathname
       for (const [key, value] of asked.searchParams) url.searchParams.append(key, value)
     }
-    return httpRequest(url, { method, headers: all, body, signal }).catch((error: Error) => {
+    client ??= await import('@windlass/service/http-request')
+    return client.httpRequest(url, { method, headers: all, body, signal }).catch((error: Error) => {
       throw new CodedError(
         'WINDLASS_REFERENCE_SILENT',
         `no connection (${systemCode(error.cause ?? error) ?? 'unknown reason'})`,
