@@ -32,6 +32,7 @@ import { appliedObjects, observePlace, seePlace } from './observe/observe-place.
 import { PodCaller } from './pods/call/pod-caller.ts'
 import { podsPath } from './pods/component-pods.ts'
 import { killedPods } from './pods/killed-pods.ts'
+import { runningPods } from './pods/pod-claims.ts'
 import { Explainer } from './readiness/explainer.ts'
 import type { PodLimits } from './readiness/object-index.ts'
 import { type MissingKind, missingKinds } from './rights/missing-kinds.ts'
@@ -161,6 +162,7 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
       const { applied } = await seePlace(context, { isQuick: true, signal: request.signal })
       await completeAdoption(context, applied, request)
     },
+    runningPods: (signal) => runningPods(place, signal),
     inspectData: (request) => inspectData(place, request),
     survey: (request) => surveyPlace(context, request),
     watch: ({ signal }) => mirror.watch(signal),

@@ -11,6 +11,7 @@ import { callProcess } from './call-process.ts'
 import { hashFile } from './code/file-facts.ts'
 import { findKeys } from './code/find-keys.ts'
 import { commandIn } from './command-in.ts'
+import { secondInstances } from './compose/compose-notes.ts'
 import { leavePlaceholders, remainsOfProjects, removeEnded } from './compose/leave-project.ts'
 import { takeoverLines } from './compose/takeover.ts'
 import { giveBack, wantProject } from './compose/want-project.ts'
@@ -233,9 +234,8 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
     },
 
     inspectData: async ({ claim }) => inspectData(home, claim),
-
     findKeys,
-
+    secondInstances: () => secondInstances(home),
     signers: async () => findSigners(home.root),
 
     survey: (request) => surveyHome(home, cpu, request),

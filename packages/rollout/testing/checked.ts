@@ -4,6 +4,6 @@ import { checkPlan } from '../src/safety/check-plan.ts'
 /** Checks a plan whose workloads claim nothing, so that a test can run it. */
 export function checked(plan: RunnablePlan): RunnablePlan {
   const observation = { atMs: 0, resources: [], warnings: [] }
-  const holders = { wanted: [], present: [], absent: [], latest: [], signers: [], strangers: [] }
+  const holders = { wanted: [], present: [], absent: [], latest: [], signers: [], strangers: [], pods: [] }
   return checkPlan(plan, { ...holders, data: new Map(), observation, warnings: [] })
 }

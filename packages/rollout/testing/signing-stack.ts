@@ -10,6 +10,7 @@ export interface Program extends Partial<SimulatedBody> {
   /** By default, the Secret is named after the key. */
   readonly secret?: string | undefined
   readonly volume?: string | undefined
+  readonly dataPath?: string
   /** Fields of its component in the description. */
   readonly described?: object
 }
@@ -36,7 +37,14 @@ export function statefulSet(program: Program): Resource {
     ...(secret ? [{ name: 'key', secret: { secretName: secret } }] : []),
     ...(volume ? [{ name: 'data', persistentVolumeClaim: { claimName: volume } }] : []),
   ]
-  const containers = [{ volumeMounts: volumes.map((one) => ({ name: one.name })) }]
+  const containers = [
+    {
+      volumeMounts: volumes.map((one) => ({
+        name: one.name,
+        mountPath: one.name === 'data' ? program.dataPath : '/key',
+      })),
+    },
+  ]
   const spec = { template: { spec: { terminationGracePeriodSeconds: 120, containers, volumes } } }
   const body = { ...goodBody, replicas: 1, hasBackups: true, kind: 'StatefulSet', ...program, metadata: { name }, spec }
   return simulatedResource({ id: `sim/${name}`, body })

@@ -1,4 +1,4 @@
-import type { Claim, DataState } from './claims/claim.ts'
+import type { Claim, DataState, RunningPod } from './claims/claim.ts'
 import type { FieldOwner } from './difference.ts'
 import type { NodeTask, Signer } from './ethereum-operations.ts'
 import type { CommandSecret, ReferenceAddress } from './gate-spec.ts'
@@ -50,6 +50,12 @@ export interface Target {
 
   /** The signing keys in a file or directory, by their content. Omitted by targets whose files cannot be read from here. */
   findKeys?(path: string): readonly Claim[]
+
+  /** The lasting pods of the namespace, also those of other deployers. */
+  runningPods?(signal: AbortSignal): Promise<readonly RunningPod[]>
+
+  /** The running containers of the compose services of the release that Windlass has not started. */
+  secondInstances?: () => readonly { readonly service: string; readonly container: string }[]
 
   /** The validators of Ethereum that can be seen from here, those of other stacks included. */
   signers?(signal: AbortSignal): Promise<readonly Signer[]>

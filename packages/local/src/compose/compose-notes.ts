@@ -2,13 +2,13 @@ import { basename, dirname, relative } from 'node:path'
 import { entriesOf, ifReadable } from '../code/file-facts.ts'
 import type { Home } from '../files/home.ts'
 import { findContainerRuntime } from '../processes/container-runtime.ts'
-import { homeLabel } from '../processes/containers.ts'
+import { excludesLabel, homeLabel } from '../processes/containers.ts'
 import { containerDirectories, originalHomeOf } from '../state/container-records.ts'
 import { readDesiredSets } from '../state/desired-set.ts'
 import { readVolumeRecord } from './compose-volumes.ts'
-import { hasEnded, labelOf } from './engine-containers.ts'
+import { composeLabels, hasEnded, labelOf } from './engine-containers.ts'
 import { overlaysOf } from './mounted-files.ts'
-import { foreignContainers, isCopyOf, recordedPredecessors } from './predecessors.ts'
+import { foreignContainers, isCopyOf, recordedPredecessors, runningOneOffs } from './predecessors.ts'
 
 /** What a user would not expect about the containers of compose projects. Paths are relative to `directory`. */
 export function composeNotes(home: Home, directory: string): readonly string[] {
@@ -30,6 +30,20 @@ export function composeNotes(home: Home, directory: string): readonly string[] {
       ...(files.length > 0 ? [`${name} sees ${files.join(', ')} as in its release; your files are unchanged.`] : []),
     ]
   })
+}
+
+/** The containers that compose runs for the services of a release, also those of `compose run`. */
+export function secondInstances(home: Home): readonly { readonly service: string; readonly container: string }[] {
+  const containers = readDesiredSets(home).flatMap((set) =>
+    set.replicas.flatMap(({ launch }) => launch.container ?? []),
+  )
+  const projects = new Map(containers.flatMap(({ runtime, compose }) => (compose ? [[compose.project, runtime]] : [])))
+  return [...projects].flatMap(([project, runtime]) =>
+    (ifReadable(() => [...foreignContainers(home, runtime), ...runningOneOffs(runtime, project)]) ?? [])
+      .filter((found) => !hasEnded(found) && labelOf(found, composeLabels.project) === project)
+      .filter((found) => labelOf(found, excludesLabel) === undefined)
+      .map((found) => ({ service: labelOf(found, composeLabels.service) ?? '', container: found.Name })),
+  )
 }
 
 /** Containers keep running when their state directory is deleted, as by `git clean`. */

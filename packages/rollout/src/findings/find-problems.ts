@@ -33,6 +33,7 @@ function findingsIn(snapshot: ReleaseSnapshot): readonly Finding[] {
     ...keysSharedBetween(chains),
     ...(endpoints ? endpointFindings(endpoints) : []),
     ...detectors,
+    ...(snapshot.secondInstances ?? []),
     ...(snapshot.duties ?? []),
     ...(survey ? usageFindings(survey, snapshot.baseline?.disks) : []),
   ]

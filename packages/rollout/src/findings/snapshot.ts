@@ -12,6 +12,7 @@ import { askDetectors } from './detector-findings.ts'
 import { askDuties } from './duty-findings.ts'
 import type { Finding } from './finding.ts'
 import { type AskedRelease, askEndpoints, type EndpointsSeen } from './network-findings.ts'
+import { secondInstanceFindings } from './second-instances.ts'
 import { askUpgrades, type UpgradesSeen } from './upgrade-findings.ts'
 
 /** A snapshot of a release. A part is `undefined` if it could not be read, or was not requested. */
@@ -24,6 +25,7 @@ export interface ReleaseSnapshot {
   readonly endpoints: EndpointsSeen | undefined
   /** Problems that ready detectors report. */
   readonly detectors?: readonly Finding[] | undefined
+  readonly secondInstances?: readonly Finding[] | undefined
   /** Attestations that validators have missed. */
   readonly duties?: readonly Finding[] | undefined
   readonly upgrades?: UpgradesSeen | undefined
@@ -123,8 +125,10 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
       isWhole ? ask('validators', askDuties) : undefined,
       isWhole ? askAhead() : undefined,
     ])
+  const expected = releases && expectedRelease(releases)
   return {
     atMs: clock.nowMs(),
+    secondInstances: expected?.status === 'running' ? undefined : expected && secondInstanceFindings(target, expected),
     upgrades,
     releases,
     observation,

@@ -32,8 +32,19 @@ export function unusedChanges(changes: Changes): readonly Unverified[] {
   return [
     ...(held.length > 0 ? [{ what, command: 'windlass verify' }] : []),
     ...stillFailing(changes),
+    ...changedWhileStopped(changes),
     ...changes.operations.flatMap((operation) => unreadSettings(operation, changes)),
   ]
+}
+
+function changedWhileStopped({ operations, observation }: Changes): readonly Unverified[] {
+  const applied = new Set(operations.flatMap(({ kind, resource }) => (kind === 'apply' ? resource : [])))
+  return observation.resources.flatMap(({ id, component, stopped = [] }) =>
+    (applied.has(id) ? stopped : []).map(({ name }) => ({
+      what: `${name} is stopped, and has not run the change`,
+      command: `windlass start ${component}`,
+    })),
+  )
 }
 
 /** A plan does not wait for an adopted workload that had failed before and that it leaves unchanged. */

@@ -18,7 +18,7 @@ export function planResource(options: ResourceStep): ResourcePlan {
   const known = { ...options, workload, change, unrepaired }
   if (change.way === 'leave') return { operations: [], exits: options.after }
   if (observed?.stopped) {
-    context.warnings.push(...stoppedNotes([observed]))
+    context.warnings.push(...stoppedNotes([{ ...observed, component: resource.component }]))
     if (change.way === 'recreate' || change.way === 'around-replicas') return refuseRecreation(options)
   }
   // Objects without a `Workload`, such as those of a Helm chart, may be workloads too.
@@ -177,8 +177,7 @@ function applyReason({ context, resource, change }: ChangeStep, comparison: Repl
   if (isRemoved) return 'was deleted and is recreated'
   if (change.drift !== undefined) return change.drift
   if (observed.digest !== resource.digest) return comparison ? changeInWords(change) : 'changes'
-  if (isRenamed(context, resource))
-    return `belongs to ${resource.component} now, which was called ${observed.component}`
+  if (isRenamed(context, resource)) return `is renamed from ${observed.component} to ${resource.component}`
   if (!comparison) return observed.readiness.state === 'failed' ? `failed: ${observed.readiness.detail}` : undefined
   if (comparison.missing.length > 0) return `lacks ${counted(comparison.missing.length, 'replica')}`
   if (comparison.extra.length > 0) return `has ${counted(comparison.extra.length, 'replica')} too many`

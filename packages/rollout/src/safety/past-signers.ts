@@ -96,3 +96,18 @@ function getsVotes(situation: Situation, signer: PastSigner, holder: Holder): bo
   const importsLater = gets.imports !== undefined && gets.imports !== had.imports
   return (had.isRemote || signer.isRetired) && (gets.isRemote || importsLater)
 }
+
+/** A volume that a signer keeps, but would see at another place. Its program may then find no votes where it looks. */
+export function movedMount({ signers }: Situation, holder: Holder) {
+  const last = signers.findLast(({ data }) => sharedClaims(data, holder.data).length > 0)
+  const onlyIn = (one: Holder, other: Holder) =>
+    one.mountPoints.filter(
+      ({ volume, at }) => !other.mountPoints.some((same) => same.volume === volume && same.at === at),
+    )
+  if (last === undefined || !mayHaveVoted(last) || holder.slashingHistory) return undefined
+  for (const { volume, at } of onlyIn(last, holder)) {
+    const next = onlyIn(holder, last).find((one) => one.volume === volume)
+    if (next) return { volume, from: at, to: next.at }
+  }
+  return undefined
+}

@@ -58,7 +58,11 @@ export async function readSituation(
 
   const latest = releases.findLast(({ intent }) => intent.kind === 'deploy' || intent.kind === 'set') ?? good
   const others = wanted.some(({ slashingHistory }) => slashingHistory) ? await target.signers?.(signal) : []
+  const startsAnew = (holder: Holder) =>
+    maySign(holder.signs) &&
+    !running.some(({ id, inputs }) => id === holder.id && claimsExcept(holder.inputs, inputs).length === 0)
   return {
+    pods: (wanted.some(startsAnew) && (await target.runningPods?.(signal))) || [],
     wanted,
     present,
     absent,
@@ -109,8 +113,12 @@ function withKeyFiles(target: Target, holder: Holder, recorded: readonly Holder[
   if (!maySign(holder.signs) || holder.slashingHistory) return holder
   const { inputs = [] } = recorded.findLast(({ id, digest }) => id === holder.id && digest === holder.digest) ?? {}
   const earlier = inputs.filter(({ kind }) => kind === 'key-file')
-  const paths = keySources(holder).filter(({ kind }) => kind === 'path')
-  const keys = earlier.length > 0 ? earlier : paths.flatMap(({ name }) => target.findKeys?.(name) ?? [])
+  const paths = keySources(holder).flatMap(({ kind, name }) => (kind === 'path' ? name : []))
+  const keysIn = (path: string) => target.findKeys?.(path) ?? []
+  const keys =
+    earlier.length > 0
+      ? earlier
+      : [...paths.flatMap(keysIn), ...holder.namedKeys.flatMap(keysIn).filter(({ kind }) => kind === 'key-file')]
   return { ...holder, inputs: [...holder.inputs, ...keys] }
 }
 

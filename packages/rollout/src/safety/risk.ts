@@ -13,6 +13,8 @@ export type Risk = {
 } & (
   | { readonly kind: 'lost-machine' | 'overlap' | 'older-votes' | 'removed-key' | 'more-replicas' }
   | { readonly kind: 'same-program' | 'shared-votes'; readonly other: Holder }
+  | { readonly kind: 'outsider'; readonly pod: string; readonly claims: readonly Claim[] }
+  | { readonly kind: 'moved-mount'; readonly volume: string; readonly from: string; readonly to: string }
   | { readonly kind: 'copied-state'; readonly original: string }
   | { readonly kind: 'still-running'; readonly other: Holder; readonly because: string }
   | { readonly kind: 'shared-key' | 'data-left'; readonly other: Holder; readonly claims: readonly Claim[] }
@@ -45,6 +47,20 @@ export function riskInWords(risk: Risk, situation: Situation): Words {
         code: 'WINDLASS_KEY_SIGNS',
         why: `${risk.stranger} signs with ${risk.key}, a key of ${name}`,
         hint: moveKeys,
+      }
+    case 'outsider':
+      return {
+        code: 'WINDLASS_KEY_SIGNS',
+        why: `the pod ${risk.pod} runs outside this stack and gets ${claimsInWords(risk.claims)}, as ${name} does, so one key may sign twice`,
+        hint: risk.isWarning
+          ? 'Make sure that it does not sign.'
+          : `If it is the same signer, adopt it under its present name. If it does not sign, ${consent}.`,
+      }
+    case 'moved-mount':
+      return {
+        code: 'WINDLASS_HISTORY_STAYS',
+        why: `${name} may not find its last vote: it would see ${risk.volume} at ${risk.to} instead of ${risk.from}`,
+        hint: `Keep the mount as it is. If its program finds the same files there, ${consent}.`,
       }
     case 'more-replicas':
       return {

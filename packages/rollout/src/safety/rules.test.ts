@@ -104,3 +104,25 @@ describe('a validator of Ethereum', () => {
     expect(await release(...exported, { slashingHistory: file('/later.json') })).toBe('deployed')
   })
 })
+
+test.for([
+  ['its volume at another path', [{ ...signer, dataPath: '/dat' }], 'votes at /dat instead of /data'],
+  [
+    'a copy of its entry without `signs`',
+    [
+      { ...signer, dataPath: '/data' },
+      { name: 'copy', secret: 'key1', volume: 'empty' },
+    ],
+    'copy and node both get',
+  ],
+] as const)('a signer does not get %s', async ([, programs, refusal]) => {
+  const { deploy } = await running({ ...signer, dataPath: '/data' })
+  await expect(deploy([...programs])).rejects.toThrow(refusal)
+})
+
+test('a signer does not start beside a pod of another deployer that has its Secret', async () => {
+  const { deploy, target } = await running()
+  const pod = { name: 'old-0', resource: 'apps/v1/StatefulSet/old', inputs: [{ kind: 'secret', name: 'key1' }] }
+  Object.assign(target, { runningPods: async () => [pod] })
+  await expect(deploy([signer])).rejects.toThrow('the pod old-0 runs outside this stack')
+})

@@ -1,15 +1,17 @@
 import { maySign } from '@windlass/contract/signing'
 import { type Holder, sharedClaims } from '@windlass/target/claim'
-import { cannotHaveVoted, isMereSuccessor, signersWithLaterVotes, vanishedData } from './past-signers.ts'
+import { cannotHaveVoted, isMereSuccessor, movedMount, signersWithLaterVotes, vanishedData } from './past-signers.ts'
 import type { PlanEffects } from './plan-effects.ts'
 import type { Risk } from './risk.ts'
 import {
   dataExcept,
   dataOf,
+  getsAllKeysOf,
   haveOtherKeys,
   hidesKey,
   isFilled,
   mayHaveVoted,
+  outsidersOf,
   replicasOf,
   type Situation,
   sharedKeys,
@@ -37,7 +39,8 @@ export const rules: Record<string, Rule> = {
       if (claims.length === 0) continue
       const isNew = plan.starts(holder) && !sharedBefore(situation, holder, other)
       const signs = [holder.signs, other.signs]
-      const isLikely = signs.includes('yes') && signs.every(maySign)
+      const isCopy = isNew && getsAllKeysOf(other, holder) && situation.signers.some(({ id }) => id === other.id)
+      const isLikely = isCopy || (signs.includes('yes') && signs.every(maySign))
       if (isNew || isLikely) yield { kind: 'shared-key', holder, other, claims, isWarning: !(isNew && isLikely) }
     }
     for (const { name, keys } of plan.starts(holder) && holder.signs === 'yes' ? situation.strangers : []) {
@@ -45,9 +48,13 @@ export const rules: Record<string, Rule> = {
       if (key !== undefined) yield { kind: 'foreign-signer', holder, stranger: name, key }
     }
     if (!mayHaveVoted(holder)) return
+    const runsAlready = situation.pods.some(({ resource }) => resource === holder.resource)
+    for (const outsider of plan.starts(holder) ? outsidersOf(situation, holder) : [])
+      yield { kind: 'outsider', holder, ...outsider, isWarning: runsAlready }
     const before = [...situation.absent, ...situation.present].findLast(({ id }) => id === holder.id)
-    if (holder.signs === 'yes' && plan.starts(holder) && holder.replicas > (before?.replicas || holder.replicas))
-      yield { kind: 'more-replicas', holder, isWarning: holder.isChain }
+    const grows = holder.replicas > (before?.replicas || 1) && (before !== undefined || !holder.isChain)
+    if (holder.signs === 'yes' && plan.starts(holder) && grows)
+      yield { kind: 'more-replicas', holder, isWarning: holder.isChain || before === undefined }
     const isTwin = ({ id, signs, program }: Holder) =>
       id !== holder.id && signs === 'yes' && program !== undefined && program === holder.program
     const twin = !before && hidesKey(holder) && holder.keys.length === 0 && situation.wanted.find(isTwin)
@@ -77,6 +84,8 @@ export const rules: Record<string, Rule> = {
     const isAccepted = situation.observation.atMs < (holder.newHistoryUntilMs ?? 0)
     const claims = mayHaveVoted(holder) && !holder.slashingHistory?.isRemote ? vanishedData(situation, holder) : []
     if (claims.length > 0 && !isCarried) yield { kind: 'lost-votes', holder, claims, isAccepted }
+    const moved = movedMount(situation, holder)
+    if (moved) yield { kind: 'moved-mount', holder, ...moved }
     for (const other of signersWithLaterVotes(situation, holder))
       yield { kind: 'votes-elsewhere', holder, other, isWarning: isMereSuccessor(other, holder) }
   },

@@ -1,5 +1,13 @@
 import { maySign } from '@windlass/contract/signing'
-import { type Claim, claimId, claimsExcept, type DataState, type Holder, sharedClaims } from '@windlass/target/claim'
+import {
+  type Claim,
+  claimId,
+  claimsExcept,
+  type DataState,
+  type Holder,
+  type RunningPod,
+  sharedClaims,
+} from '@windlass/target/claim'
 import type { Signer } from '@windlass/target/ethereum-operations'
 import type { Observation, ObservedReplica } from '@windlass/target/observation'
 import type { PastSigner } from '../plan/signer-record.ts'
@@ -18,6 +26,8 @@ export interface Situation {
   readonly signers: readonly PastSigner[]
   /** The validators of other stacks. */
   readonly strangers: readonly Signer[]
+  /** The pods of all deployers. They are listed only if a signer is about to start anew. */
+  readonly pods: readonly RunningPod[]
   /** By the id of a claim. */
   readonly data: ReadonlyMap<string, DataState>
   readonly observation: Observation
@@ -62,7 +72,7 @@ export function haveOtherKeys(one: Holder, other: Holder): boolean {
 }
 
 /** All nodes of a network get files with these names, which are no signing keys. */
-const commonFile = /(genesis|jwt)[^/]*$|\.(sh|toml)$/i
+const commonFile = /(genesis|jwt)[^/]*$|\.(sh|toml|crt)$|(^|[/._-])(ca|cert|cacert)\.pem$/i
 
 /** The secrets and mounts through which a holder may get its key. */
 export function keySources({ inputs }: Holder): readonly Claim[] {
@@ -101,4 +111,19 @@ export function wasMoved(situation: Situation, from: readonly Claim[], to: reado
 /** Whether a holder gets no secret or mount that could stand for its key. */
 export function hidesKey(holder: Holder): boolean {
   return claimsExcept(keySources(holder), holder.data).length === 0
+}
+
+/** Whether `holder` gets every secret and mount in which the key of a signer can be, as a copy of its entry does. */
+export function getsAllKeysOf(signer: Holder, holder: Holder): boolean {
+  const sources = claimsExcept(keySources(signer), signer.data).filter(({ kind }) => kind !== 'key-file')
+  return signer.signs === 'yes' && sources.length > 0 && claimsExcept(sources, holder.inputs).length === 0
+}
+
+/** The pods of other deployers that get a secret or volume of a holder, each with what they share. */
+export function outsidersOf({ pods, wanted, observation }: Situation, holder: Holder) {
+  const own = new Set([...wanted.map(({ resource }) => resource), ...observation.resources.map(({ id }) => id)])
+  return pods
+    .filter(({ resource }) => !own.has(resource))
+    .map(({ name, inputs }) => ({ pod: name, claims: sharedClaims(keySources(holder), inputs) }))
+    .filter(({ claims }) => claims.length > 0)
 }

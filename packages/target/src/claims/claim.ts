@@ -43,6 +43,10 @@ export const holderSchema = z.object({
   storedSecrets: z.array(z.string()),
   /** A digest of the command and the variables of an own program, which may find its key without a secret or mount. */
   program: z.string().optional(),
+  /** The paths in the command and the variables of an own program that may name a key. */
+  namedKeys: z.array(z.string()).default([]),
+  /** Where its containers see each volume or directory that they write to. */
+  mountPoints: z.array(z.object({ volume: z.string(), at: z.string() })).default([]),
   /** The places that it writes to. */
   data: z.array(claimSchema),
   /** Every program on one machine gets a data directory. If this is false, that counts only once it has files. */
@@ -72,6 +76,9 @@ export const holderSchema = z.object({
 
 export type Claim = z.infer<typeof claimSchema>
 export type Holder = z.infer<typeof holderSchema>
+
+/** A pod of any deployer. `resource` is the id of its controller. */
+export type RunningPod = Pick<Holder, 'name' | 'resource' | 'inputs'>
 
 /** What a target finds at a place for data. `present` means that it cannot look inside. */
 export type DataState = 'filled' | 'present' | 'empty' | 'missing' | 'unknown'
@@ -118,5 +125,15 @@ export function pathClaims(path: string): Claim[] {
 /** The part of a holder that the body of a resource shows. `part` is its name under `signs` and `chains`. */
 export type BodyClaims = Pick<
   Holder,
-  'id' | 'name' | 'inputs' | 'data' | 'addresses' | 'replicas' | 'drainMs' | 'isJob' | 'overlapsOn' | 'outlivesRelease'
+  | 'id'
+  | 'name'
+  | 'inputs'
+  | 'mountPoints'
+  | 'data'
+  | 'addresses'
+  | 'replicas'
+  | 'drainMs'
+  | 'isJob'
+  | 'overlapsOn'
+  | 'outlivesRelease'
 > & { readonly part?: string | undefined }

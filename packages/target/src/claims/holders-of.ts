@@ -58,6 +58,7 @@ export function holdersOf({ rendered, description }: DescribedRelease): readonly
         inputs: [...describedSecrets(component), ...claims.inputs],
         storedSecrets: storedSecrets(rendered, claims),
         program: run && digestOf({ run, args, env, directory }),
+        namedKeys: namedKeys(component),
         declaresData: keepsData(component) || maySign(signs),
         isChain: gates.some((gate) => gate.kind === 'chain'),
         mayHavePower: tellsPower,
@@ -97,6 +98,15 @@ function describedSecrets({ kind, secrets = {}, signers, keys }: StoredComponent
     if (source.path !== undefined) return pathClaims(source.path)
     return [{ kind: 'secret', name: source.variable ?? name, id: digestOf(source) }]
   })
+}
+
+function namedKeys({ run, args = [], env = {}, directory }: StoredComponent): string[] {
+  const words =
+    run && directory
+      ? [...run, ...args, ...Object.values(env)].flatMap((text) => [text, ...text.split(/[\s='"]+/)])
+      : []
+  const paths = words.filter((word) => /^[\w ./-]+$/.test(word) && /key|\.(hex|json)$/i.test(word))
+  return [...new Set(paths.map((path) => (path.startsWith('/') ? path : `${directory}/${path}`)))]
 }
 
 /** An own Secret is named after its values. An adopted one keeps its name, and an annotation names its values. */

@@ -4,7 +4,7 @@ import { type BodyClaims, type Claim, pathClaims } from './claim.ts'
 /* The fields of Kubernetes objects that claims come from. Charts render `null` for many empty ones. */
 type Fields<T> = { readonly [Key in keyof T]?: T[Key] | null }
 type SecretSource = Fields<{ name: string; secretName: string; key: string; items: readonly { key: string }[] }>
-type VolumeMount = Fields<{ name: string; readOnly: boolean; subPath: string }>
+type VolumeMount = Fields<{ name: string; readOnly: boolean; mountPath: string; subPath: string; subPathExpr: string }>
 type Container = Fields<{
   env: readonly Fields<{ valueFrom: Fields<{ secretKeyRef: SecretSource }> }>[]
   envFrom: readonly Fields<{ secretRef: SecretSource }>[]
@@ -39,7 +39,10 @@ type PodOwner = Fields<{ kind: string; metadata: Metadata; spec: ControllerSpec 
 export const lastingKinds = ['StatefulSet', 'Deployment', 'DaemonSet', 'ReplicaSet', 'Pod']
 
 /** The claims of the pods of a Kubernetes object; none if it has no lasting pods. Pull secrets are no claims. */
-export function objectClaims({ id, body, component }: Resource, isAdopted: boolean): readonly BodyClaims[] {
+export function objectClaims(
+  { id, body, component }: Pick<Resource, 'id' | 'body' | 'component'>,
+  isAdopted: boolean,
+): readonly BodyClaims[] {
   const { kind, metadata, spec } = body as PodOwner
   const name = metadata?.name
   if (!kind || !lastingKinds.includes(kind) || !name || !spec) return []
@@ -53,6 +56,9 @@ export function objectClaims({ id, body, component }: Resource, isAdopted: boole
       part: name,
       inputs: [...containers.flatMap(secretsInVariables), ...mounts.flatMap(({ claims }) => claims)],
       data: [...templateClaims(name, spec), ...mounts.flatMap(({ claims, isWritten }) => (isWritten ? claims : []))],
+      mountPoints: (pod.containers ?? [])
+        .flatMap(({ volumeMounts }) => volumeMounts ?? [])
+        .flatMap((mount) => mountPointOf(mount, pod, spec)),
       addresses: [],
       replicas: spec.replicas ?? 1,
       drainMs: (pod.terminationGracePeriodSeconds ?? 30) * 1_000,
@@ -90,6 +96,20 @@ function mounted(mount: VolumeMount, pod: PodSpec): { readonly claims: readonly 
     { name: csi?.volumeAttributes?.secretProviderClass ?? null },
   ]
   return { claims: secrets.flatMap(secretClaims), isWritten: false }
+}
+
+function mountPointOf(
+  mount: VolumeMount,
+  pod: PodSpec,
+  { volumeClaimTemplates }: ControllerSpec,
+): BodyClaims['mountPoints'] {
+  const { claims, isWritten } = mounted({ ...mount, subPath: null }, pod)
+  const isTemplate = volumeClaimTemplates?.some(({ metadata }) => metadata?.name === mount.name)
+  const volume = isTemplate && !mount.readOnly ? mount.name : isWritten && claims[0]?.name
+  const part = mount.subPath || mount.subPathExpr
+  return volume
+    ? [{ volume, at: `${mount.mountPath?.replace(/\/$/, '')}${part ? ` with the subPath ${part}` : ''}` }]
+    : []
 }
 
 function secretsInVariables({ env, envFrom }: Container): readonly Claim[] {

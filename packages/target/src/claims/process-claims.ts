@@ -20,6 +20,14 @@ export function processClaims({ id, component }: Resource, set: ProcessSet): rea
       inputs: [...mounts.flatMap((mount) => mountClaims(name, mount)), ...(compose ? secretVariables(compose) : [])],
       // The image of a compose service may declare a volume, which is on record in the data directory.
       data: compose && written.length > 0 ? written : [...replicas.map(dataDirectory), ...written],
+      mountPoints: [
+        ...(set.container?.dataPath ? [{ volume: 'data', at: set.container.dataPath }] : []),
+        ...mounts
+          .filter(isWritten)
+          .flatMap((mount) =>
+            mountClaims(name, mount).map((claim) => ({ volume: claim.name, at: mount.target.replace(/\/$/, '') })),
+          ),
+      ],
       addresses: replicas.flatMap(addressesOf),
       replicas: replicas.length,
       drainMs: compose?.stopGraceMs ?? set.stopGraceMs,

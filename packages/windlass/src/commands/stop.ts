@@ -57,6 +57,12 @@ async function stopOrStart(command: keyof typeof commands, options: StopFlags, c
   )
   const summary = names.length === 0 ? `${name} ${unchanged}` : `${outcome} ${names.join(', ')}`
   const unverified = 'action' in result ? unverifiedIn(result.action.paragraph) : []
+  const others = (target.secondInstances?.() ?? [])
+    .filter(({ service }) => [name, ...names].some((one) => one === service || one.replace(/-\d+$/, '') === service))
+    .map(({ service, container }) => ({
+      what: `the container ${container} runs ${service} outside Windlass`,
+      command: 'windlass health',
+    }))
   const shown = done({ target: target.description, [outcome]: names }, [summary])
-  return undoneResult(result, target) ?? withOutcome(shown, unverified)
+  return undoneResult(result, target) ?? withOutcome(shown, [...unverified, ...others])
 }
