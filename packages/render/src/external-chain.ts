@@ -12,9 +12,12 @@ export function externalGate(chain: ExternalChain): ChainGateSpec {
   const rule = chain.quorum ?? (hasBeacons ? 'none' : undefined)
   const { custom, ...gate } = adoptedGate({ ...chain, quorum: rule, port: 'rpc' }, external.length, String)
   const quorum = custom.quorum === 'none' ? Math.min(gate.quorum, external.length - 1) : gate.quorum
-  return hasBeacons
-    ? { ...gate, quorum, external, source: 'ethereum', minPeers: chain.minPeers ?? 1 }
-    : { ...gate, quorum, external, custom }
+  // A single node too is part of a network. One that needs no peers is not asked for them: many providers refuse that call.
+  const { peers, ...withoutPeers } = custom.requests
+  const { minPeers = peers ? 1 : 0 } = chain
+  const common = { ...gate, quorum, external, minPeers }
+  if (hasBeacons) return { ...common, source: 'ethereum' }
+  return { ...common, custom: minPeers > 0 ? custom : { ...custom, requests: withoutPeers } }
 }
 
 /** Adds a workload for each external chain. It has no resource, so no plan has an operation for it. */

@@ -3,9 +3,11 @@ import { nodeFindings, type ObservedChain, observeRunningChains, stallFindings }
 import type { Finding } from '../findings/finding.ts'
 import { answeringNodes, type ChainFacts, type ChainProgress, collectChainFacts } from '../gates/chain-facts.ts'
 import { whyNotServing } from '../gates/chain-problems.ts'
-import { sampleIntervalMs } from '../gates/chain-times.ts'
+import { chainSpanMs, sampleIntervalMs } from '../gates/chain-times.ts'
 import { followChain } from '../gates/follow-chain.ts'
 import { keepingPeers, type NodeBaseline } from '../gates/node-baseline.ts'
+import { networkHeightOf } from '../gates/node-phase.ts'
+import { signedBlocks } from '../gates/nodes/described-node.ts'
 import { callTimeoutMs, type NodeContext } from '../gates/replica-call.ts'
 import { whyNeeded } from '../gates/spare-node.ts'
 import { powerOf } from '../gates/voting-power.ts'
@@ -13,6 +15,7 @@ import { chainGateOf, countsPower } from '../plan/chain-gate.ts'
 import { withDeadline } from '../plan/clock.ts'
 import { type ExternalChain, externalNodes, type NamedNode } from './external-chain.ts'
 import { judgeReturn } from './judge-return.ts'
+import { isSplit } from './readiness.ts'
 
 export interface Answer {
   readonly answer: 'yes' | 'no' | 'cannot-tell'
@@ -51,20 +54,48 @@ export async function externalProblems(context: NodeContext, { workloads }: Rend
 /** Does the chain go on without a node? This is what a rolling update asks before each replacement. */
 export function mayStop(node: NamedNode): Question {
   return async (chain) => {
-    const observed = await observe(chain)
-    const { facts, spec } = observed
-    const silences = facts.nodes.flatMap((one) => (one.state === 'silent' && whyNotServing(one, facts, spec)) || [])
-    if (answeringNodes(facts).length === 0) return { answer: 'cannot-tell', reasons: silences, facts }
-    const own = facts.nodes[node.ordinal]
-    // A node that does not serve may be the cause of a stall, and replacing it the remedy.
-    const problem = own && whyNotServing(own, facts, spec)
-    const stalls = problem === undefined ? stallFindings(observed).map((finding) => finding.facts) : []
-    const need = whyNeeded(observed, { ...node, quorum: spec.quorum })
-    const reasons = [...stalls, ...(need ? [need.reason] : [])]
-    if (reasons.length === 0) return { answer: 'yes', reasons: problem === undefined ? [] : [problem], facts }
-    const isBlind = hasUnseen(facts) || (countsPower(spec) && facts.voters === undefined)
-    return { answer: isBlind ? 'cannot-tell' : 'no', reasons, facts }
+    let observed = await observe(chain)
+    // A validator that is not named shows only in later blocks that it has just stopped.
+    const provenHeight = networkHeightOf(observed.facts) + signedBlocks + 2
+    const endMs = observed.facts.atMs + chainSpanMs('stall', chain.spec)
+    for (;;) {
+      const found = judgeStop(observed, node)
+      const isProven = networkHeightOf(observed.facts) >= provenHeight || !dependsOnUnnamed(observed, node)
+      if (found.answer !== 'yes' || found.reasons.length > 0 || isProven) return found
+      if (observed.facts.atMs > endMs)
+        return { ...found, answer: 'cannot-tell', reasons: ['too few blocks have shown who votes'] }
+      await chain.clock.sleep({ ms: sampleIntervalMs(chain.spec), signal: chain.signal })
+      observed = await observe(chain)
+    }
   }
+}
+
+function judgeStop(observed: ObservedChain, node: NamedNode): Answer {
+  const { facts, spec } = observed
+  if (answeringNodes(facts).length === 0 || isSplit(facts))
+    return {
+      answer: 'cannot-tell',
+      reasons: facts.nodes.flatMap((one) => whyNotServing(one, facts, spec) ?? []),
+      facts,
+    }
+  const own = facts.nodes[node.ordinal]
+  // A node that does not serve may be the cause of a stall, and replacing it the remedy.
+  const problem = own && whyNotServing(own, facts, spec)
+  const stalls = problem === undefined ? stallFindings(observed).map((finding) => finding.facts) : []
+  const need = whyNeeded(observed, { ...node, quorum: spec.quorum })
+  const reasons = [...stalls, ...(need ? [need.reason] : [])]
+  if (reasons.length === 0) return { answer: 'yes', reasons: problem === undefined ? [] : [problem], facts }
+  const isBlind = hasUnseen(facts) || (countsPower(spec) && facts.voters === undefined)
+  return { answer: isBlind ? 'cannot-tell' : 'no', reasons, facts }
+}
+
+/** Whether the chain would halt if, besides this node, the strongest validator that is not among the nodes were gone. */
+function dependsOnUnnamed({ facts, spec }: ObservedChain, node: NamedNode): boolean {
+  const named = answeringNodes(facts).map(({ status }) => status.custom?.id)
+  const unnamed = facts.voters?.filter(({ id, isSigning }) => isSigning !== false && !named.includes(id)) ?? []
+  const [strongest] = unnamed.toSorted((one, other) => other.power - one.power)
+  const voters = facts.voters?.map((voter) => (voter === strongest ? { ...voter, isSigning: false } : voter))
+  return whyNeeded({ facts: { ...facts, voters }, spec }, { ...node, quorum: spec.quorum }) !== undefined
 }
 
 /** Is a node back after a change? `before` is what it had then. */

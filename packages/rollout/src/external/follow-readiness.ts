@@ -17,8 +17,12 @@ export async function* followReadiness(
   /** Silent nodes are asked apart from the others, so that they delay no look. */
   const silent = new Map<number, NodeFacts>()
   const awaitReturn = async ({ name, ordinal }: NamedNode) => {
-    do await pause()
-    while (silent.has(ordinal) && (await sourceOf(spec).status({ ...chain, name, ordinal, callMs })).state === 'silent')
+    for (;;) {
+      await pause()
+      const report = await sourceOf(spec).status({ ...chain, name, ordinal, callMs })
+      if (report.state !== 'silent' || !silent.has(ordinal)) return
+      silent.set(ordinal, { ...report, name, ordinal })
+    }
   }
   let readiness: ChainReadiness | undefined
   while (!signal.aborted) {

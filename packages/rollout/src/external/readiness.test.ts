@@ -5,6 +5,7 @@ import { type ChainReadiness, judgeReadiness, withdrawnNodes } from './readiness
 
 const spec = {
   custom: { requests: {}, quorum: 'none' },
+  external: [],
   minPeers: 1,
   maxLagBlocks: 2,
   blockTimeSeconds: 1,
@@ -12,10 +13,11 @@ const spec = {
   upgradeHeights: [],
 } as unknown as ChainGateSpec
 
-/** `12` is a node at that height, `12f` one on a fork, `12p` one without peers, and `-` a silent one. */
+/** `12` is a node at that height, `12f` one on a fork, `12p` one without peers, `-` a silent one, and `?` one that refuses. */
 function nodeOf(word: string, ordinal: number): NodeFacts {
   const name = `n${ordinal}`
   if (word === '-') return { name, ordinal, state: 'silent', reason: 'no connection' }
+  if (word === '?') return { name, ordinal, state: 'silent', reason: 'HTTP 403', isUnseen: true }
   const height = Number.parseInt(word, 10)
   const hashes = Array.from({ length: height + 1 }, (_, at) => `${at}${word.endsWith('f')}`)
   const peers = word.endsWith('p') ? [] : [{}]
@@ -35,6 +37,8 @@ const stall = Array(100).fill('4 4 4')
 
 test.for([
   ['a new judge waits for blocks', ['1 1 1', '2 2 2'], 'undecided undecided undecided'],
+  ['a node that refuses the judge is removed', [...ready, '5 5 ?'], 'ready ready not-ready'],
+  ['a judge that all refuse removes none', [...ready, '? ? ?'], 'ready ready ready'],
   ['a fork is removed at once', [...ready, '5 5 5f'], 'ready ready not-ready'],
   ['a longer fork removes no other node', [...ready, '5 5 20f'], 'ready ready not-ready'],
   ['a node at the limit of lag stays', [...ready, '7 5 4'], 'ready ready not-ready'],

@@ -39,7 +39,9 @@ export function judgeReadiness(
       followed.delete(node.ordinal)
       return { state: 'not-ready', reason: fault, passes: 0 }
     }
-    if (known?.state === 'ready') return known
+    const unseen = node.state === 'silent' && `${node.name} was ready, and cannot be asked now: ${node.reason}`
+    if (known?.state === 'ready')
+      return { ...known, reason: unseen || `${node.name} is neither behind nor known to be forked` }
     const { state, reason } = judgeReturn({ progress, spec, ordinal: node.ordinal })
     const passes = state === 'pass' ? (known?.passes ?? 0) + 1 : 0
     if (passes >= (spec.observeBlocks > 0 ? 1 : passesWithoutBlocks)) return { state: 'ready', reason, passes }
@@ -73,13 +75,20 @@ export function withdrawnNodes(
   return withdrawn
 }
 
+/** Whether the nodes differ without a majority or a reference node, so that nobody knows which side is wrong. */
+export function isSplit(facts: ChainFacts): boolean {
+  const nodes = answeringNodes(facts)
+  return nodes.every((node) => !node.reference && compareChains(node, nodes) === 'diverges')
+}
+
 /** Only silence, another branch and known newer blocks count. Missing peers and an old head also occur when the whole chain stalls. */
 function definiteFault(node: NodeFacts, facts: ChainFacts, spec: ChainGateSpec): string | undefined {
-  if (node.state === 'silent') return node.isUnseen ? undefined : whyNotServing(node, facts, spec)
   const nodes = answeringNodes(facts)
+  // If every node refuses the judge, its own login is at fault.
+  const isJudgeBlind = !spec.external || nodes.length === 0
+  if (node.state === 'silent') return node.isUnseen && isJudgeBlind ? undefined : whyNotServing(node, facts, spec)
   const isForked = compareChains(node, nodes) === 'diverges'
-  // Without a majority or a reference node, nobody knows which side is wrong.
-  if (isForked && !node.reference && nodes.every((one) => compareChains(one, nodes) === 'diverges')) return undefined
+  if (isForked && isSplit(facts)) return undefined
   const { missingBlocks = 0 } = node.status.custom ?? node.status.beacon ?? {}
   const isBehind = Math.max(missingBlocks, networkHeightOf(facts) - node.status.height) > spec.maxLagBlocks
   return isForked || isBehind ? whyNotServing(node, facts, { ...spec, minPeers: 0 }) : undefined

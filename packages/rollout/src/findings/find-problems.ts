@@ -44,7 +44,15 @@ function chainFindings(chain: ObservedChain): readonly Finding[] {
   if (!chain.spec.external) return findings
   // No replica shows that such a chain has lost all of its nodes.
   const isDown = chain.facts.nodes.every((node) => node.state === 'silent' && !node.isUnseen)
-  return findings.map((one) => ({ ...one, state: isDown ? 'unhealthy' : one.state, isDeployedByOthers: true }))
+  return findings.map((one) => ({
+    ...one,
+    state: isDown ? 'unhealthy' : one.state,
+    likely:
+      one.cause === 'not-answering'
+        ? 'It is stopped, starts or hangs, or its address cannot be reached from here.'
+        : one.likely,
+    isDeployedByOthers: true,
+  }))
 }
 
 /**

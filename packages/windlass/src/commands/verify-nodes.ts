@@ -39,7 +39,8 @@ export async function verifyNodes(flags: VerifyNodesFlags, context: CommandConte
     ? await awaitAnswer(chain, question, { timeoutMs: seconds * 1_000, onWait: waitReporter(context) })
     : await question(chain)
   if (found?.answer === 'yes') await save(flags, found, context.directory)
-  const { answer = 'cannot-tell', reasons = ['the nodes have not all answered'] } = found ?? {}
+  const { answer = 'cannot-tell', reasons: given = ['the first look at the nodes has not ended'] } = found ?? {}
+  const reasons = given.map((reason) => reason.replace('set `signs: false`', 'pass --remote-signer'))
   const hasExpired = seconds !== undefined && answer !== 'yes' && !found?.isFinal
   const data = {
     answer,

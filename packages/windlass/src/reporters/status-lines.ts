@@ -63,9 +63,9 @@ function replicaCells(replica: ReplicaStatus): string[] {
   return [
     replica.replica,
     stateText(readiness),
-    release === undefined ? 'unknown' : String(release),
-    durationText(replica.ageMs),
-    String(restarts),
+    ...(readiness.reason === 'External'
+      ? ['-', '-', '-']
+      : [String(release ?? 'unknown'), durationText(replica.ageMs), String(restarts)]),
     memoryBytes === undefined ? '-' : `${Math.round(memoryBytes / bytesPerMiB)} MiB`,
     height === undefined ? '-' : String(height),
     peers === undefined ? '-' : String(peers),
