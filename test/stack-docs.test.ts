@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -66,4 +66,16 @@ describe('docs/stack.md', () => {
       expect(checked.environments).toContain('local')
     },
   )
+})
+
+const root = join(import.meta.dirname, '..')
+const stackFiles = globSync(['README.md', 'docs/**/*.md'], { cwd: root }).flatMap((file) =>
+  [...readFileSync(join(root, file), 'utf8').matchAll(/^```yaml\n(name: (\S+)[\s\S]*?)^```$/gm)].map(
+    ([, text = '', name]) => ({ file, name, text }),
+  ),
+)
+
+test.each(stackFiles)('the stack $name of $file is valid', async ({ text }) => {
+  const { problems } = await checkStack({ path: 'windlass.yaml', readFile: async () => text })
+  expect(problems.filter(({ severity }) => severity === 'error')).toEqual([])
 })
