@@ -145,8 +145,11 @@ export class ChainReadings implements StateReader {
       const isUnread = heights.some((at) => state.problemOf(query, at) !== undefined)
       const seen = netIn(steps, undefined)
       const previous = coinsAt(height - 1)
-      // Coins that left in blocks without state show once the state can be read again.
-      const isEarlier = known !== undefined && !known.isExact && known.amount > (1 + roundingShare) * (previous ?? 0)
+      // Coins that left in blocks without state, or with stale state, show once the state can be read again.
+      const isEarlier =
+        known !== undefined &&
+        (!known.isExact || previous !== undefined) &&
+        known.amount > (1 + roundingShare) * (previous ?? 0)
       const before = isEarlier ? known.amount : (previous ?? known?.amount)
       const exact = coinsAt(height)
       // A loss up to the latest block is only put on a transaction that involves the contract.
@@ -188,14 +191,14 @@ function tokenRequests({ address, tokens }: Watch, steps: readonly Step[], block
       lost.set(fullAddress(token), token)
   const data = `${balanceOf}${address.slice(2).padStart(64, '0')}`
   return [...lost].slice(0, maxTokensInBlock).map(([to, token]) => {
-    const query = { method: 'eth_call', params: [{ to, data }] }
+    // Anyone can log transfers of a token of their own, so only the logs of a known token count against the node's answer.
+    const isKnown = tokens !== undefined || block.assets.named({ token, amount: 1 }).name !== null
+    const query = { method: 'eth_call', params: [{ to, data }], needsData: isKnown }
     const apply = () => {
       const isUnread = state.problemOf(query, height - 1) !== undefined
       const units = state.numberOf(query, isUnread ? 'latest' : height - 1)
       const lostSince = isUnread ? -Math.min(0, netIn(steps, token)) : 0
       const balance = units === undefined ? undefined : Number(units) + lostSince
-      // Anyone can log transfers of a token of their own, so only the logs of a known token count against the node's answer.
-      const isKnown = tokens !== undefined || block.assets.named({ token, amount: 1 }).name !== null
       const isTooLow = -netIn(steps, token) > maxShareOfBalance * (balance ?? 0)
       const isWrong = isKnown && isTooLow && state.dataOf(query, height - 1) !== undefined
       addBalances(

@@ -2,7 +2,10 @@ import type { AskNode } from '../../read/sources/block-reader.ts'
 import type { RpcCall } from '../../read/sources/json-rpc-client.ts'
 
 /** A call without its last parameter, the block. */
-export type Query = RpcCall
+export interface Query extends RpcCall {
+  /** Whether the contract is known to exist, so that an empty result is a fault of the node. */
+  readonly needsData?: boolean
+}
 type Height = number | 'latest'
 
 /** The state that was asked for one block. Equal calls of several monitors are sent once. */
@@ -17,11 +20,13 @@ export class StateQueries {
   /** Sends the queries as one batch. */
   async send(queries: readonly (readonly [Query, Height])[]): Promise<void> {
     const calls = new Map(queries.map(([query, at]) => [keyOf(query, at), callOf(query, at)]))
+    const needData = new Set(queries.flatMap(([query, at]) => (query.needsData ? keyOf(query, at) : [])))
     const answers = await this.#ask([...calls.values()])
     for (const [index, [key, { method }]] of [...calls].entries()) {
       const { result, failure } = answers[index] ?? {}
       const pattern = method === 'eth_call' ? /^0x[0-9a-f]*$/i : /^0x[0-9a-f]{1,64}$/i
-      if (typeof result === 'string' && pattern.test(result)) this.#answers.set(key, { data: result })
+      if (typeof result === 'string' && pattern.test(result) && !(result === '0x' && needData.has(key)))
+        this.#answers.set(key, { data: result })
       else if (result !== undefined)
         this.#answers.set(key, { problem: `the node returns no valid result of ${method}` })
       else this.#answers.set(key, { problem: failure?.kind === 'reverted' ? undefined : failure?.message })

@@ -74,6 +74,7 @@ export class NodeFollower implements BlockSource {
   readonly #retries = new BlockRetries()
   readonly #head = new HeadProgress()
   #comparedAtMs = 0
+  #confirmedAtMs = 0
   /** Set from a failure until reading works again. */
   #trouble: { readonly sinceMs: number; readonly reason: string; readonly fromHeight: number | undefined } | undefined
   #isLastUnread = false
@@ -168,7 +169,19 @@ export class NodeFollower implements BlockSource {
     this.#head.note(headHeight, this.#options.now())
     if (last !== undefined && (lastNow === null || this.#identify(lastNow, last.height) !== last.hash))
       await this.#returnToChain(headHeight, signal)
-    return headHeight
+    return this.#confirmHead(headHeight, signal)
+  }
+
+  /** A cache, or one stuck node behind a balancer, can repeat an old height. So a head that stands is also asked in another way. */
+  async #confirmHead(headHeight: number, signal: AbortSignal): Promise<number> {
+    const { now, monitors } = this.#options
+    const quietMs = now() - Math.max(this.#head.advancedAtMs, this.#confirmedAtMs)
+    if (monitors === undefined || quietMs < comparisonIntervalMs) return headHeight
+    this.#confirmedAtMs = now()
+    const [answer] = await this.#client.answers([{ method: 'eth_getBlockByNumber', params: ['latest', false] }], signal)
+    const height = Math.max(headHeight, heightSchema.safeParse(Object(answer?.result).number).data ?? 0)
+    this.#head.note(height, now())
+    return height
   }
 
   /** Switches to a node that is ahead of the present one, which may be frozen. Returns whether there is one. */
