@@ -95,3 +95,6 @@ export function stoppedReadiness(sinceMs: number): Readiness {
 }
 
 export const stoppedReason = 'StoppedByUser'
+
+/** The detail of a replica that is still ready only because its health check may fail several times. */
+export const failedCheckDetail = 'has failed its last health check'

@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { CommandProbe } from '@windlass/contract/container-settings'
+import { failedCheckDetail } from '@windlass/target/observation'
 import type { Container } from '../processes/containers.ts'
 import type { HealthFinding } from './watch-health.ts'
 
@@ -37,6 +38,7 @@ export async function watchCommand(options: CommandWatch): Promise<never> {
     if (detail === undefined) onFinding({ state: 'ready', reason: 'Ready', detail: 'passes its health check' })
     else if (!hasPassed && isLate) onFinding({ state: 'failed', reason: 'Unhealthy', detail })
     else if (!hasPassed || failures >= retries) onFinding({ state: 'progressing', reason: 'NotReady', detail })
+    else onFinding({ state: 'ready', reason: 'Ready', detail: failedCheckDetail })
     await delay(hasPassed || isLate ? intervalMs : Math.min(intervalMs, startingIntervalMs), undefined, { signal })
   }
 }

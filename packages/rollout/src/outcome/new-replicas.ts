@@ -91,7 +91,9 @@ export class NewReplicas {
       const replica = resources.find(({ id }) => id === gate.resource)?.replicas.find((one) => one.name === name)
       // An autoscaler or a person may have taken it away. Its time then never passes, so it is reported as not verified.
       if (!replica || replica.readiness.reason === 'Terminating' || replica.readiness.state === 'unknown') continue
-      const { state } = replica.readiness
+      const { state, reason, detail } = replica.readiness
+      // Its exit code follows in a moment, and tells a crash from a task that is done.
+      if (reason === 'Draining' && detail.startsWith('has ended') && this.leftMs(known) > 0) continue
       const isDown = state === 'failed' || (state !== 'ready' && nowMs >= known.excusedUntilMs)
       if (isDown || replica.restarts > first.restarts) return failureOf(known, replica, nowMs)
       if (state !== 'ready') known.fromMs = nowMs

@@ -9,7 +9,8 @@ import { KilledReplicas } from './killed-replicas.ts'
 import { NewReplicas, ranAt } from './new-replicas.ts'
 import { ObservedRun } from './observed-run.ts'
 import { stopSecondSigners } from './stop-second-signers.ts'
-import { unusedChanges } from './unused-changes.ts'
+import { changedWithoutPods, unusedChanges } from './unused-changes.ts'
+import { warningSigns } from './warning-signs.ts'
 
 /** How long new replicas must stay up. Without these settings, they are not observed. */
 export interface ObserveSettings {
@@ -54,7 +55,9 @@ export async function runVerified(
       : await runPlan({ ...options, onUnverified })
   if (ran.state === 'failed' && ran.failure.condition === sharedKeyCondition && options.stage !== 'verification')
     return { ran: { ...ran, failure: { ...ran.failure, hint: await stopSecondSigners(options) } }, unverified: [] }
-  const isAwaited = plan.operations.some(({ kind }) => kind === 'gate' || kind === 'stop-replicas')
+  const isAwaited =
+    plan.operations.some(({ kind }) => kind === 'gate' || kind === 'stop-replicas') ||
+    options.before.resources.some(({ stopped }) => stopped?.length)
   if (ran.state !== 'completed' || !isAwaited) return { ran, unverified: [] }
   try {
     const after = await target.observe({ signal })
@@ -64,7 +67,9 @@ export async function runVerified(
     }
     const isRollback = options.stage === 'release' && plan.intent?.kind === 'rollback'
     const files = options.stage === 'action' ? [] : ((await target.unverifiedFiles?.({ isRollback })) ?? [])
-    for (const one of [...killed.list(after), ...unusedIn(options, after), ...files]) onUnverified(one)
+    const signs =
+      options.stage === 'release' || options.stage === 'verification' ? warningSigns(options.before, after) : []
+    for (const one of [...signs, ...killed.list(after), ...unusedIn(options, after), ...files]) onUnverified(one)
   } catch (error) {
     onUnverified({ what: `the final state is unknown: ${describeError(error).message}`, command: 'windlass verify' })
   }
@@ -100,5 +105,6 @@ function unusedIn(options: VerifiedRunOptions, observation: Observation): readon
   if (stage === 'action' || release === undefined) return []
   const isOlder = (replica: ObservedReplica) =>
     stage === 'release' ? ranAt(before, replica) : replica.readiness.sinceMs < release.createdAtMs
-  return unusedChanges({ rendered: release.rendered, operations: release.operations, observation, isOlder })
+  const changes = { rendered: release.rendered, operations: release.operations, observation, isOlder }
+  return [...unusedChanges(changes), ...(stage === 'release' ? changedWithoutPods(changes) : [])]
 }

@@ -47,6 +47,19 @@ function changedWhileStopped({ operations, observation }: Changes): readonly Unv
   )
 }
 
+/** The adopted CronJobs and workloads without replicas whose pods have changed. */
+export function changedWithoutPods({ rendered, operations, observation }: Changes): readonly Unverified[] {
+  const changed = operations.filter(
+    (one) => one.kind === 'apply' && !one.joins && one.difference.some(({ path }) => path.includes('template.spec')),
+  )
+  return adoptedWorkloads(rendered, observation).flatMap(({ kind, name }) => {
+    const id = changed.find(({ resource }) => resource.endsWith(`/${kind}/${name}`))?.resource
+    const observed = observation.resources.find((one) => one.id === id)
+    const isIdle = observed && !observed.stopped && (kind === 'CronJob' || observed.replicas.length === 0)
+    return isIdle ? { what: `no pod of ${kind} ${name} has run the change yet`, command: 'windlass health' } : []
+  })
+}
+
 /** A plan does not wait for an adopted workload that had failed before and that it leaves unchanged. */
 function stillFailing({ rendered, observation }: Changes): readonly Unverified[] {
   return adoptedWorkloads(rendered, observation)

@@ -6,6 +6,7 @@ import type { ReleaseSnapshot } from '../findings/snapshot.ts'
 import { unverifiedIn, unverifiedLine } from '../plan/unverified.ts'
 import type { Action } from '../releases/action-history.ts'
 import { intentText } from '../releases/history.ts'
+import type { Release } from '../releases/release.ts'
 import { addFigures, type FigureRows, figuresBetween } from './figures.ts'
 import { followIncidents, type IncidentChange } from './incidents.ts'
 import { withRemembered } from './remembered.ts'
@@ -171,6 +172,30 @@ export class Watch {
   }
 
   /** A release that leaves something broken is a trouble instead, which is over once another one has succeeded. */
+  /** The number of the newest release that the watcher has seen end; `NaN` if there is none. */
+  get lastRelease(): number {
+    return Number.parseInt(this.state.release ?? '', 10)
+  }
+
+  /** Announces the releases that failed and were followed by another between two looks, so that no incident shows them. */
+  noteMissedReleases(releases: readonly Release[]): void {
+    const missed = releases
+      .filter(({ number, status }) => number > this.lastRelease && status !== 'running')
+      .slice(0, -1)
+    for (const release of missed.filter(({ status }) => /failed|rolled-back/.test(status))) {
+      const { number, paragraph = '', by } = release
+      const text = [briefly(paragraph), `By ${by}.`, `Next: ${this.#options.words.windlass(`history ${number}`)}`].join(
+        '\n',
+      )
+      this.announce({
+        type: 'release',
+        severity: 'warning',
+        title: `Release ${number} (${intentText(release)}) failed, and another has followed.`,
+        text,
+      })
+    }
+  }
+
   #noteRelease({ releases = [], atMs }: ReleaseSnapshot): void {
     const idOf = ({ number, createdAtMs }: (typeof releases)[number]) => `${number} ${createdAtMs}`
     const newest = releases.findLast(({ status }) => status !== 'running')

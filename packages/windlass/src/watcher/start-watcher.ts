@@ -4,6 +4,7 @@ import { keptHours, watcherPaths } from '@windlass/contract/watcher-report'
 import { readActions } from '@windlass/rollout/action-history'
 import type { CommandWords } from '@windlass/rollout/advice'
 import { systemClock as clock } from '@windlass/rollout/clock'
+import { readHistory } from '@windlass/rollout/history'
 import { takeSnapshot } from '@windlass/rollout/snapshot'
 import { Watch } from '@windlass/rollout/watch'
 import { addHealthRoutes } from '@windlass/service/health-routes'
@@ -70,7 +71,13 @@ export async function startWatcher(options: {
       name: 'look',
       everyMs: watch.everyMs,
       async run(signal) {
-        watch.look(await takeSnapshot({ target, clock, signal, depth: 'everything' }))
+        const snapshot = await takeSnapshot({ target, clock, signal, depth: 'everything' })
+        const newest = snapshot.releases?.findLast(({ status }) => status !== 'running')?.number ?? 0
+        if (newest > watch.lastRelease + 1) {
+          const history = await readHistory({ records: target.records, signal }).catch(() => undefined)
+          watch.noteMissedReleases(history?.releases.filter(({ number }) => number <= newest) ?? [])
+        }
+        watch.look(snapshot)
         lookedAtMs = performance.now()
         await save()
       },
