@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { readdirSync, rmSync } from 'node:fs'
+import { mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { serveArchive } from '../../packages/contract/testing/archive-server.ts'
@@ -39,7 +39,10 @@ test('a validator that a patch has led off the chain is repaired from a sentry, 
 
   // The node cannot open this database.
   place.write('application.db', 'no database')
-  using archive = await serveArchive(execFileSync('tar', ['-cz', 'application.db'], { cwd: place.directory }))
+  mkdirSync(join(place.directory, 'state.db'))
+  using archive = await serveArchive(
+    execFileSync('tar', ['-cz', 'application.db', 'state.db'], { cwd: place.directory }),
+  )
   const from = ['--from', `${archive.url}?token=not-for-history`, '--into', 'data', '--sha256']
   const directories = readdirSync(join(place.home, 'data'))
   expect(await resync(...from, '0'.repeat(64))).toEqual([1, expect.stringContaining('has the SHA-256 digest')])

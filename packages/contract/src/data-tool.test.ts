@@ -12,7 +12,8 @@ import type { Carried, DataTask, UnpackTask } from './data-tool/task.ts'
 const files = { own: ['config', '*.key'], votes: ['/data/vote'] }
 const vote = (height: number) => `{"height":"${height}","round":0,"step":0}\n`
 const run = (task: DataTask) => runDataTask(task, () => undefined)
-const shell = (cwd: string, script: string) => execFileSync('sh', ['-ec', script], { cwd, maxBuffer: 2 ** 27, stdio: 'pipe' })
+const shell = (cwd: string, script: string) =>
+  execFileSync('sh', ['-ec', script], { cwd, maxBuffer: 2 ** 27, stdio: 'pipe' })
 
 function directoryWith(texts: Readonly<Record<string, string>> = {}): string {
   const root = mkdtempSync(join(tmpdir(), 'windlass-data-'))
@@ -141,9 +142,14 @@ describe('a signer', () => {
     expect((await carried('backup', own, { 'old.key': 'old', 'data/vote': vote(3) })).texts).toEqual(own)
   })
 
-  test('takes only its vote back to its former data', async () => {
-    const { texts } = await carried('former', { 'a.key': 'made anew', 'data/vote': vote(9) }, { 'a.key': 'real', 'data/vote': vote(7) })
-    expect(texts).toEqual({ 'a.key': 'real', 'data/vote': vote(9) })
+  test('takes its keys and its vote back to its former data, which loses no key', async () => {
+    const { texts } = await carried(
+      'former',
+      { 'a.key': 'made anew', 'data/vote': vote(9) },
+      { 'a.key': 'real', 'data/vote': vote(7) },
+    )
+    expect(texts).toMatchObject({ 'a.key': 'made anew', 'data/vote': vote(9) })
+    expect(Object.entries(texts)).toContainEqual([expect.stringContaining('a.key.before-undo-'), 'real'])
   })
 
   test.for<Texts>([{}, { 'data/vote': '' }, { 'data/vote': vote(0), 'a.key': 'made anew' }])(
@@ -153,6 +159,26 @@ describe('a signer', () => {
       expect([lacksVote, texts]).toEqual([true, { 'a.key': 'real', 'data/vote.outdated': vote(3) }])
     },
   )
+
+  test('keeps a vote that lies behind a link', async () => {
+    const disk = directoryWith({ vote: vote(7) })
+    const pair = { from: directoryWith({}), to: directoryWith({ 'data/vote': vote(0) }) }
+    shell(pair.from, `ln -s ${disk} data`)
+    const { problem } = await run({
+      kind: 'carry',
+      directories: [pair],
+      files,
+      needsVote: true,
+      onto: 'foreign',
+      checksLayout: false,
+    })
+    expect([problem?.message, textsIn(disk)]).toEqual([expect.stringContaining('data is a link'), { vote: vote(7) }])
+  })
+
+  test('is not given data that lies one level too deep', async () => {
+    const { problem } = await carried('foreign', { 'data/db/log': '' }, { 'data/data/db/log': '' })
+    expect(problem?.message).toContain('keeps its data in data/db')
+  })
 
   test('is not given data that it would not find', async () => {
     const { problem } = await carried('foreign', { 'data/vote': vote(7) }, { 'state.db/log': '' })

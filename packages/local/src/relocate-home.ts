@@ -8,7 +8,7 @@ import { ifReadable } from './code/file-facts.ts'
 import { manifestsOf } from './code/manifest.ts'
 import { listFiles, readFileIfPresent, writeFileAtomic } from './files/atomic-file.ts'
 import { giveUpClaim, readClaim } from './files/fenced-claim.ts'
-import type { Home } from './files/home.ts'
+import { type Home, homeAt } from './files/home.ts'
 import { type DesiredReplica, readDesiredSets, revisionOf, writeDesiredSet } from './state/desired-set.ts'
 import { keepFinishedAfterMove } from './state/finished-jobs.ts'
 import { afterMove, formerRootsOf, inMovedHome, type Move, recordFormerRoot, withTexts } from './state/moves.ts'
@@ -38,7 +38,9 @@ export function relocateHome(home: Home): void {
 /** The home that this one was copied from, as long as that has data. */
 export function originalOf(home: Home): string | undefined {
   const hasData = (root: string) => ifReadable(() => listFiles(join(root, 'data')).length > 0)
-  return formerRootsOf(home).find((root) => hasData(root) && !isSameDirectory(root, home.root))
+  // After a move, running programs may create their old directories again, but no history.
+  const hasHistory = (root: string) => ifReadable(() => listFiles(homeAt(root).records).length > 0)
+  return formerRootsOf(home).find((root) => hasData(root) && hasHistory(root) && !isSameDirectory(root, home.root))
 }
 
 /** Whether two paths lead to the same directory, for example through a symbolic link. */

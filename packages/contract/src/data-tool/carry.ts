@@ -14,7 +14,7 @@ import {
   symlinkSync,
 } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { deleteStaged, filesBelow, giveTo, matcherOf, ownFileTest } from './node-files.ts'
+import { deleteStaged, type FoundFile, filesBelow, giveTo, matcherOf, ownFileTest } from './node-files.ts'
 import { type CarryTask, DataProblem, type DataResult, type NodeFiles, type Ownership } from './task.ts'
 import { isOlder, type Vote, voteIn } from './vote.ts'
 
@@ -24,6 +24,7 @@ type Directories = CarryTask['directories'][number]
 export function carry({ directories, files, needsVote, onto, checksLayout }: CarryTask): DataResult {
   const exchanged = directories.filter(({ from, to }) => from !== to)
   const votes = directories.flatMap((pair) => votesOf(pair, files))
+  for (const vote of votes.filter(({ from, to }) => from !== to)) refuseLinkAbove(vote, vote.path)
   // A vote that is older than that of a backup was reset, so the last one is unknown.
   const newest = votes.filter(({ present, staged }) => present && !(staged && isOlder(present, staged)))
   const isLost = votes.some((vote) => !newest.includes(vote) && (vote.staged?.height ?? 0) > 0)
@@ -33,12 +34,23 @@ export function carry({ directories, files, needsVote, onto, checksLayout }: Car
     if (onto === 'foreign') adoptOwnership(pair)
     // A node that has lost its data may have made new keys since. They must not replace the real ones.
     if (onto === 'foreign' || (onto === 'backup' && !lacksVote)) copyOwnFiles(pair, files)
+    if (onto === 'former' && !lacksVote) updateOwnFiles(pair, files)
   }
   for (const vote of votes.filter(({ from, to }) => from !== to)) {
     if (newest.includes(vote)) copyEntry(vote, vote.path)
     else if (needsVote) setAside(join(vote.to, vote.path))
   }
   return { lacksVote }
+}
+
+/** Through a link, the old and the new data would share one file, so replacing the copy would delete the original. */
+function refuseLinkAbove({ from, to }: Directories, path: string): void {
+  for (let above = dirname(path); above !== '.'; above = dirname(above))
+    if ([from, to].some((root) => lstatSync(join(root, above), { throwIfNoEntry: false })?.isSymbolicLink()))
+      throw new DataProblem(
+        `${above} is a link, so ${path} cannot be carried to other data.`,
+        'Move its files into the data of the node.',
+      )
 }
 
 /** A node must not take an outdated vote for its last one. */
@@ -64,14 +76,30 @@ function votesOf({ from, to }: Directories, { votes }: NodeFiles) {
 
 /** The node ends up with exactly its present files, so a key that was removed does not return with a backup. */
 function copyOwnFiles(pair: Directories, files: NodeFiles): void {
-  const ownPaths = (root: string) => {
-    const isOwn = ownFileTest(root, files)
-    const paths: string[] = []
-    for (const file of filesBelow(root)) if (isOwn(file)) paths.push(file.path)
-    return paths
+  for (const { path } of ownFilesIn(pair.to, files).toReversed()) deleteStaged(join(pair.to, path))
+  for (const { path } of ownFilesIn(pair.from, files)) copyEntry(pair, path)
+}
+
+/** An undo brings back no key either. But former data may have the only copy of one, so what differs is renamed and kept. */
+function updateOwnFiles(pair: Directories, files: NodeFiles): void {
+  const isInUse = ({ path }: FoundFile) => !path.includes('.before-undo-')
+  const present = ownFilesIn(pair.from, files).filter(isInUse)
+  // This node has lost its data since the exchange.
+  if (present.length === 0) return
+  for (const { path, stats } of ownFilesIn(pair.to, files).filter(isInUse).toReversed()) {
+    const [source, place] = [join(pair.from, path), join(pair.to, path)]
+    const now = present.find((one) => one.path === path)?.stats
+    const isSameFile =
+      stats.isFile() && now?.isFile() && now.size === stats.size && readFileSync(source).equals(readFileSync(place))
+    const isSameLink = stats.isSymbolicLink() && now?.isSymbolicLink() && readlinkSync(source) === readlinkSync(place)
+    if (isSameFile || isSameLink || (stats.isDirectory() && now?.isDirectory())) continue
+    renameSync(place, `${place}.before-undo-${Date.now().toString(36)}`)
   }
-  for (const path of ownPaths(pair.to).toReversed()) deleteStaged(join(pair.to, path))
-  for (const path of ownPaths(pair.from)) copyEntry(pair, path)
+  for (const { path } of present) copyEntry(pair, path)
+}
+
+function ownFilesIn(root: string, files: NodeFiles): FoundFile[] {
+  return filesBelow(root).filter(ownFileTest(root, files)).toArray()
 }
 
 /** Copies one entry and the directories above it to the disk. It replaces a link in its way, and never writes through one. */
@@ -119,16 +147,18 @@ export function setOwnership(directory: string, ownership: Ownership): void {
 /** A node that does not find the new data would sync from the first block, and pass for repaired. */
 function requireSameLayout({ from, to }: Directories, { own }: NodeFiles): void {
   const isOwn = matcherOf(own)
-  const topDirectories = (root: string) => {
-    const names: string[] = []
-    for (const { path, stats } of filesBelow(root))
-      if (stats.isDirectory() && dirname(path) === '.' && !isOwn(path)) names.push(path)
-    return names
-  }
-  const [present, staged] = [topDirectories(from), topDirectories(to)]
-  if (present.length === 0 || present.some((name) => staged.includes(name))) return
+  const directoriesIn = (root: string) =>
+    filesBelow(root)
+      .filter(({ path, stats }) => stats.isDirectory() && !isOwn(path))
+      .map(({ path }) => path)
+      .toArray()
+  const [all, staged] = [directoriesIn(from), directoriesIn(to)]
+  // An archive that lies one level too deep still has the top directory.
+  const inner = all.filter((path) => dirname(path) !== '.')
+  const present = inner.length > 0 ? inner : all
+  if (present.length === 0 || present.some((path) => staged.includes(path))) return
   throw new DataProblem(
-    `The node keeps its data in ${present.join(', ')}, but the archive has ${staged.slice(0, 8).join(', ') || 'no directory'}.`,
+    `The node keeps its data in ${present.slice(0, 4).join(', ')}, but the archive has ${staged.slice(0, 4).join(', ') || 'no directory'}.`,
     'Place its entries with --into and --strip-components. If they are right as they are, pass `--into .`.',
   )
 }

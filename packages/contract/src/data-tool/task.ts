@@ -55,7 +55,7 @@ export interface Carried {
   readonly needsVote: boolean
   /** The data that it gets: that of another node, its own backup, or what it had before an exchange. */
   readonly onto: 'foreign' | 'backup' | 'former'
-  /** Whether the new data must have one of the top directories of the present data. */
+  /** Whether the new data must have one of the directories of the present data. */
   readonly checksLayout: boolean
 }
 

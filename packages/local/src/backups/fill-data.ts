@@ -9,7 +9,7 @@ import { type DataMount, dataMountsOf, refuseOtherUsers } from './compose-mounts
 import { bytesOfCopy, directoriesOfCopy } from './copies.ts'
 import { type DataPlace, dataPlaceOf, presentPlaceOf } from './data-place.ts'
 import { dataTool } from './data-tool.ts'
-import { refuseTooLarge } from './refusals.ts'
+import { refuseLinkedDirectory, refuseTooLarge } from './refusals.ts'
 import { restic } from './restic.ts'
 import { stageData } from './staged-data.ts'
 import { nodeSnapshotFile } from './take-backup.ts'
@@ -61,6 +61,8 @@ export function fillFromSource(context: BackupContext, request: SourceRequest): 
   const files = { ...request.files, own: [...request.files.own, ...records] }
   return stageData(context, { ...request, targets: dataPath ? [dataPath] : undefined }, async (places) => {
     const { directory: to, prefix, target } = onlyMount(replica, places)
+    for (const name of [replica, ...(source.kind === 'sibling' ? [source.name] : [])])
+      refuseLinkedDirectory(join(context.home.data, name), files.own)
     // The exchange would find this too, but only after the download.
     const suffix = request.claim.slice(replica.length)
     if (target !== '') refuseOtherUsers(context.home, [replica], [to.slice(0, -suffix.length)])

@@ -3,7 +3,15 @@ import { readdir } from 'node:fs/promises'
 import { isAbsolute, join } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
 import { digestOf } from '@windlass/target/canonical-json'
-import { fileAt, ifReadable, isDirectory, isExecutable, isInside, realDirectory } from '../code/file-facts.ts'
+import {
+  entriesOf,
+  fileAt,
+  ifReadable,
+  isDirectory,
+  isExecutable,
+  isInside,
+  realDirectory,
+} from '../code/file-facts.ts'
 import { writeFileAtomic } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
 import type { Repository } from './restic.ts'
@@ -54,4 +62,19 @@ export function refuseTooLarge(directory: string, bytes: number): void {
       hint: 'The present data is unchanged. Make room and repeat the command.',
     },
   )
+}
+
+/** An exchange would move the link and not the data behind it, so the node would end up on another disk. */
+export function refuseLinkedDirectory(directory: string, kept: readonly string[]): void {
+  for (const entry of entriesOf(directory).filter((one) => one.isSymbolicLink() && !kept.includes(one.name))) {
+    const path = join(directory, entry.name)
+    if (isDirectory(path) && !isInside(realDirectory(path), realDirectory(directory)))
+      throw new CodedError(
+        'LOCAL_DATA_FAILED',
+        `${path} is a link to ${realDirectory(path)}, which cannot be exchanged.`,
+        {
+          hint: `To use another disk, put the whole state directory on it. If the link holds no chain data, pass --keep ${entry.name}.`,
+        },
+      )
+  }
 }

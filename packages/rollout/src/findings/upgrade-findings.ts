@@ -1,3 +1,4 @@
+import type { Observation } from '@windlass/target/observation'
 import { answeringNodes } from '../gates/chain-facts.ts'
 import { askBlockSeconds, askUpgradePlan, type UpgradePlan } from '../gates/nodes/cosmos-upgrade.ts'
 import { askNextFork } from '../gates/nodes/next-fork.ts'
@@ -12,6 +13,7 @@ import {
   readPreparedUpgrade,
 } from '../releases/prepared-upgrade.ts'
 import type { Release } from '../releases/release.ts'
+import { watcherIn } from '../releases/watcher-in.ts'
 import type { ObservedChain } from './chain-findings.ts'
 import { listed } from './finding.ts'
 
@@ -34,6 +36,7 @@ interface Asked extends TargetContext {
   readonly releases: readonly Release[]
   readonly chains: readonly ObservedChain[]
   readonly callMs: number
+  readonly observation?: Observation
 }
 
 /** Asks the chains which upgrades lie ahead, and compares them with what is prepared. */
@@ -73,7 +76,12 @@ async function haltNotices(asked: Asked, chain: ObservedChain, waiting: Prepared
   const head = best && { height: best.status.height, timeSeconds: best.status.headTimestampSeconds }
   const dueAtMs = head && facts.atMs + (height - head.height) * (await askBlockSeconds(node, head)) * 1_000
   const judged = prepared
-    ? judgePrepared(prepared, { plan, headHeight: head?.height ?? 0, base: baseRelease(asked.releases) })
+    ? judgePrepared(prepared, {
+        plan,
+        headHeight: head?.height ?? 0,
+        base: baseRelease(asked.releases),
+        observation: asked.observation,
+      })
     : {
         facts: `no release is prepared for the upgrade "${plan?.name}" at height ${height}`,
         remedy: 'Add `upgrade` to the stack file, and deploy with --at-halt.',
@@ -87,6 +95,7 @@ function judgePrepared(
     readonly plan: UpgradePlan | null | undefined
     readonly headHeight: number
     readonly base: Release | undefined
+    readonly observation: Observation | undefined
   },
 ): Omit<UpgradeNotice, 'dueAtMs'> {
   const { plan, headHeight, base } = seen
@@ -104,6 +113,9 @@ function judgePrepared(
       facts: `${facts}, but the watcher will not perform it, because it would revert release ${base.number}`,
       remedy: 'Deploy with --at-halt again.',
     }
+  const watcher = watcherIn(base?.description)
+  if (seen.observation?.resources.some(({ component, stopped }) => component === watcher && stopped?.length))
+    return { facts: `${facts}, but nobody will perform it while ${watcher} is stopped`, remedy: `Start ${watcher}.` }
   return { facts }
 }
 

@@ -123,8 +123,8 @@ function carriedIn({ keeps, direction }: AnyOperationOf<'exchange-volumes'>, { s
   if (keeps === undefined) return undefined
   const { needsVote, ...files } = keeps
   if (direction === 'undo')
-    return files.votes.length > 0 ? { files, needsVote, onto: 'former', checksLayout: false } : undefined
-  const checksLayout = source?.kind === 'archive' && source.into === undefined
+    return source || files.votes.length > 0 ? { files, needsVote, onto: 'former', checksLayout: false } : undefined
+  const checksLayout = source?.kind === 'archive' && source.into !== '.'
   return { files, needsVote, onto: source ? 'foreign' : 'backup', checksLayout }
 }
 

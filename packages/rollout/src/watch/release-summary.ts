@@ -3,8 +3,8 @@ import { unverifiedIn, withUnverified } from '../plan/unverified.ts'
 import type { Action } from '../releases/action-history.ts'
 import { readUsableReleases } from '../releases/history.ts'
 import { type Release, recordName, recordPrefixes } from '../releases/release.ts'
+import { watcherIn } from '../releases/watcher-in.ts'
 import { firstLine, isConfined } from './troubles.ts'
-import { watcherIn } from './watcher-in.ts'
 
 /** The records that commands and a watcher exchange where the watcher must not read the history. */
 export interface SharedStores {

@@ -106,7 +106,8 @@ function resultOf(
   if (unfinished && undone) {
     const isUndone = undone.state === 'done'
     const rejected = placeOf(volume.restored, restoredName(volume.claim, restore.id))
-    const hint = result.state === 'failed' ? (result.action.failure?.hint ?? []) : []
+    const failure = result.state === 'failed' ? result.action.failure : undefined
+    const hint = failure?.hint ? [failure.detail, failure.hint] : []
     const ending = isUndone
       ? [`${node} has its old data again; the rejected data stays in ${rejected} until you delete it`]
       : ['', ...(undoneResult(undone, target)?.lines ?? [])]
