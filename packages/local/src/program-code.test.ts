@@ -140,6 +140,8 @@ test('a rollback names the files that it leaves, and a deploy names the code tha
   await using project = await makeProject({ 's.js': serve("'v1'"), 'rates.csv': '1' }, [node, 's.js'])
   const first = await project.deploy()
   expect(await unverifiedFiles(project.home.root, { isRollback: true })).toEqual([])
+  // A table that changes while a program writes would count as its data.
+  await project.stop()
   project.write({ 's.js': serve("'v2'"), 'rates.csv': '2' })
   await project.deploy()
   await project.suite.run(first)

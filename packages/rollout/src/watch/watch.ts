@@ -216,7 +216,8 @@ export class Watch {
     // The release that continues after a power loss is part of the message about that.
     const isBoot =
       atMs < this.#bootedByMs && this.state.events.findLast(({ type }) => type === 'watcher')?.severity === 'warning'
-    if (status === 'rolled-back' || (isGood && !isBoot)) this.announce(event)
+    // A failure may be mended before it has lasted long enough for an incident.
+    if (/failed|rolled-back/.test(status) || (isGood && !isBoot)) this.announce(event)
     else this.record(event)
   }
 
