@@ -141,7 +141,7 @@ test('a rollback names the files that it leaves, and a deploy names the code tha
   const first = await project.deploy()
   expect(await unverifiedFiles(project.home.root, { isRollback: true })).toEqual([])
   // A table that changes while a program writes would count as its data.
-  await project.stop()
+  await project.target.remove({ id: first.id, volumes: 'keep', signal: project.suite.signal() })
   project.write({ 's.js': serve("'v2'"), 'rates.csv': '2' })
   await project.deploy()
   await project.suite.run(first)

@@ -16,16 +16,18 @@ import type { RunnerContext, StartObstacle } from './runner-context.ts'
 /** A disk may be mounted, or a file be put back, at any time. */
 const retryMs = 5_000
 
-/** Records the data and the last vote of a replica, with which its next start is compared. */
-export async function rememberData({ home, log }: RunnerContext, replica: DesiredReplica): Promise<void> {
+/** Records the data and the last vote of a replica, with which its next start is compared. Returns why it must stop. */
+export async function rememberData({ home, log }: RunnerContext, replica: DesiredReplica): Promise<string | undefined> {
   try {
-    await rememberVote(home, replica)
+    const danger = await rememberVote(home, replica)
+    if (danger !== undefined) return danger
     // A job creates its data again.
     if (replica.care.restart.policy === 'always') recordHeldData(home, replica.name, placesOf(home, replica))
   } catch (error) {
     // A full disk must not keep a replica from being stopped.
     log('cannot record data', { replica: replica.name, error: describeError(error) })
   }
+  return undefined
 }
 
 /** The places that a replica is about to use, that held its data, and that have vanished. */

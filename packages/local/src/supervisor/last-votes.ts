@@ -16,13 +16,16 @@ const voteSchema = z.object({ height: z.number(), round: z.number(), step: z.num
 
 const recordOf = (home: Home, replica: string) => join(home.volumes, `${replica}.vote`)
 
-/** Records the vote in the file of a replica, if it is the highest so far. */
-export async function rememberVote(home: Home, { name, launch, care }: DesiredReplica): Promise<void> {
+/** Records the vote in the file of a replica, if it is the highest so far. Says so if it has gone back instead. */
+export async function rememberVote(home: Home, { name, launch, care }: DesiredReplica): Promise<string | undefined> {
   const vote = care.lastVote === undefined ? undefined : await readVote(launch, care.lastVote)
-  if (vote === undefined) return
+  if (vote === undefined) return undefined
   const highest = readDocument(recordOf(home, name), voteSchema)
   if (highest === undefined || isOlder(highest, vote))
     writeFileAtomic(recordOf(home, name), JSON.stringify(vote), { durable: true })
+  return highest && isOlder(vote, highest)
+    ? `its last vote went back from ${inWords(highest)} to ${inWords(vote)}`
+    : undefined
 }
 
 /** Says why a replica could vote twice if it started now. Its container, if it has one, must have been created. */

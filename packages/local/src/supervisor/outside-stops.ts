@@ -32,6 +32,8 @@ export async function recordOutsideStop(
   // A crash is not made to wait.
   if (!(await lastEvent(['kill', 'stop'], Date.now()))) return
   if ((await lastEvent(['stop', 'start'], Date.now() + reportMs)) !== 'stop') return
+  // After `docker restart`, the last stop may be that of the supervisor itself.
+  if (await lastEvent(['restart'], Date.now())) return
   try {
     recordStop(home, name)
   } catch (error) {

@@ -302,7 +302,8 @@ export class ReplicaRunner {
     if (run.unwell !== undefined) return this.#stop(run, 'live-probe')
     await this.#wakeup.wait(logLookMs)
     rotateBySize(this.#context.home, this.#status.name, this.#status.run, wanted.care.maxLogBytes)
-    await rememberData(this.#context, wanted)
+    const danger = await rememberData(this.#context, wanted)
+    if (danger !== undefined) run.unwell = danger
   }
 
   /** Ends all processes of the replica, also those that its program has left behind. */

@@ -12,7 +12,7 @@ export type Risk = {
   readonly isAccepted?: boolean
 } & (
   | { readonly kind: 'lost-machine' | 'overlap' | 'older-votes' | 'removed-key' | 'more-replicas' }
-  | { readonly kind: 'same-program' | 'shared-votes'; readonly other: Holder }
+  | { readonly kind: 'same-program' | 'shared-votes' | 'stopped-key'; readonly other: Holder }
   | { readonly kind: 'outsider'; readonly pod: string; readonly claims: readonly Claim[] }
   | { readonly kind: 'moved-mount'; readonly volume: string; readonly from: string; readonly to: string }
   | { readonly kind: 'copied-state'; readonly original: string }
@@ -47,6 +47,12 @@ export function riskInWords(risk: Risk, situation: Situation): Words {
         code: 'WINDLASS_KEY_SIGNS',
         why: `${risk.stranger} signs with ${risk.key}, a key of ${name}`,
         hint: moveKeys,
+      }
+    case 'stopped-key':
+      return {
+        code: 'WINDLASS_KEY_SIGNS',
+        why: `${name} would start with the key of ${risk.other.name}, which you have stopped`,
+        hint: `Start ${risk.other.name} first. If its key runs nowhere else and its last vote is in place, ${consent}.`,
       }
     case 'outsider':
       return {

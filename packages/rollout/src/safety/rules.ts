@@ -10,6 +10,7 @@ import {
   haveOtherKeys,
   hidesKey,
   isFilled,
+  isStopped,
   mayHaveVoted,
   outsidersOf,
   replicasOf,
@@ -48,6 +49,15 @@ export const rules: Record<string, Rule> = {
       if (key !== undefined) yield { kind: 'foreign-signer', holder, stranger: name, key }
     }
     if (!mayHaveVoted(holder)) return
+    // A user may have stopped a signer because its key has moved to another machine.
+    for (const { from } of plan.starts(holder) ? plan.handoversTo(holder) : [])
+      if (
+        from.id !== holder.id &&
+        isStopped(situation, from) &&
+        sharedKeys(holder, from).length > 0 &&
+        !holder.slashingHistory
+      )
+        yield { kind: 'stopped-key', holder, other: from }
     const runsAlready = situation.pods.some(({ resource }) => resource === holder.resource)
     for (const outsider of plan.starts(holder) ? outsidersOf(situation, holder) : [])
       yield { kind: 'outsider', holder, ...outsider, isWarning: runsAlready }

@@ -127,3 +127,9 @@ export function outsidersOf({ pods, wanted, observation }: Situation, holder: Ho
     .map(({ name, inputs }) => ({ pod: name, claims: sharedClaims(keySources(holder), inputs) }))
     .filter(({ claims }) => claims.length > 0)
 }
+
+/** Whether a user has stopped all replicas of a holder. */
+export function isStopped(situation: Situation, holder: Holder): boolean {
+  const { stopped = [] } = situation.observation.resources.find(({ id }) => id === holder.resource) ?? {}
+  return stopped.length > 0 && replicasOf(situation, holder).length === 0
+}
