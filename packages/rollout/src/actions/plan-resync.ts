@@ -53,9 +53,7 @@ export async function planResync(options: ResyncPlanOptions, context: TargetCont
   const spec = chainGateOf(rendered.workloads.find(({ resource }) => resource === node.backedUp.resource))
   if (stoppedDonor) warnings.push(`${stoppedDonor.replica.name} is stopped while its data is copied.`)
   if (!hasSiblings && spec?.reference === undefined && resync.restore.source?.kind === 'archive')
-    warnings.push(
-      `${name} has no sibling and no \`reference\`, so no other node confirms the blocks of the archive.`,
-    )
+    warnings.push(`${name} has no sibling and no \`reference\`, so no other node confirms the blocks of the archive.`)
   return {
     rendered,
     warnings,

@@ -1,5 +1,5 @@
-import type { Observation } from '@windlass/target/observation'
 import { CodedError } from '@windlass/errors/coded-error'
+import type { Observation } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
 import { type ObserveSettings, runVerified } from '../outcome/run-verified.ts'
 import type { TargetContext } from '../plan/clock.ts'

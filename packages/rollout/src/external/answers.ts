@@ -81,6 +81,7 @@ function judgeStop(observed: ObservedChain, node: NamedNode): Answer {
   const own = facts.nodes[node.ordinal]
   // A node that does not serve may be the cause of a stall, and replacing it the remedy.
   const problem = own && whyNotServing(own, facts, spec)
+  if (own?.state === 'silent' && own.isUnseen) return { answer: 'cannot-tell', reasons: [problem ?? own.reason], facts }
   const stalls = problem === undefined ? stallFindings(observed).map((finding) => finding.facts) : []
   const need = whyNeeded(observed, { ...node, quorum: spec.quorum })
   const reasons = [...stalls, ...(need ? [need.reason] : [])]

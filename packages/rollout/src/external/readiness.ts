@@ -81,7 +81,7 @@ export function isSplit(facts: ChainFacts): boolean {
   return nodes.every((node) => !node.reference && compareChains(node, nodes) === 'diverges')
 }
 
-/** Only silence, another branch and known newer blocks count. Missing peers and an old head also occur when the whole chain stalls. */
+/** Only silence, another branch, unverified blocks and known newer blocks count. Missing peers and an old head also occur when the whole chain stalls. */
 function definiteFault(node: NodeFacts, facts: ChainFacts, spec: ChainGateSpec): string | undefined {
   const nodes = answeringNodes(facts)
   // If every node refuses the judge, its own login is at fault.
@@ -91,5 +91,6 @@ function definiteFault(node: NodeFacts, facts: ChainFacts, spec: ChainGateSpec):
   if (isForked && isSplit(facts)) return undefined
   const { missingBlocks = 0 } = node.status.custom ?? node.status.beacon ?? {}
   const isBehind = Math.max(missingBlocks, networkHeightOf(facts) - node.status.height) > spec.maxLagBlocks
-  return isForked || isBehind ? whyNotServing(node, facts, { ...spec, minPeers: 0 }) : undefined
+  const isUnverified = node.status.beacon?.isUnverified && nodes.some(({ status }) => !status.beacon?.isUnverified)
+  return isForked || isBehind || isUnverified ? whyNotServing(node, facts, { ...spec, minPeers: 0 }) : undefined
 }

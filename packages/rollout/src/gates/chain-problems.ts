@@ -123,7 +123,8 @@ export function whyNotServing(node: NodeFacts, facts: ChainFacts, spec: ChainGat
   if (node.status.peers.length < spec.minPeers)
     return `${node.name} has ${node.status.peers.length} of at least ${spec.minPeers} peers`
   const nodes = answeringNodes(facts)
-  if (compareChains(node, nodes) === 'diverges') return `${node.name} has other blocks than the others`
+  if (compareChains(node, nodes) === 'diverges')
+    return `${node.name} has other blocks than ${node.reference ? 'the reference node' : 'the others'}`
   const lag = bestHeightOf(nodes) - node.status.height
   if (lag > spec.maxLagBlocks) return `${node.name} is ${lag} blocks behind the best head`
   return behindNetwork(node, facts, spec)

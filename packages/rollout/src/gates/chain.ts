@@ -277,7 +277,11 @@ function judgeHeightAdvances(node: AnsweringNode, progress: ChainProgress, spec:
   const from = progress.nodes.get(node.ordinal)?.inStepHeight
   if (from === undefined) return { state: 'waiting', reason: `${node.name} is not in sync yet` }
   if (spec.observeBlocks === 0) {
-    const others = answeringNodes(progress.latest).filter(({ status }) => status.height >= node.status.height)
+    // A node above the best head is on a branch of its own.
+    const top = Math.max(progress.bestHeight ?? 0, node.status.height)
+    const others = answeringNodes(progress.latest).filter(
+      ({ status }) => status.height >= node.status.height && status.height <= top,
+    )
     const hasHead = others.every(({ status }) => status.headHash === node.status.headHash)
     return { state: hasHead ? 'pass' : 'waiting', reason: `${node.name} ${hasHead ? 'has' : 'lacks'} the newest block` }
   }

@@ -9,7 +9,7 @@ import {
 import { findRuleConflict, seeksStrangers } from './chain-problems.ts'
 import { chainSpanMs } from './chain-times.ts'
 import { missingOf, type NodeView, networkHeightOf } from './node-phase.ts'
-import { compareChains } from './same-hash.ts'
+import { bestHeightOf, compareChains } from './same-hash.ts'
 
 /** Longest time between two snapshots that counts completely: nodes that do not answer delay the next one. */
 const maxGapMs = 15_000
@@ -30,8 +30,7 @@ export function followChain(options: {
   const nowMs = before ? before.watchedMs + Math.min(maxGapMs, facts.atMs - before.latest.atMs) : 0
   const answering = answeringNodes(facts)
   const silent = facts.nodes.filter((node) => node.state === 'silent')
-  const bestHeight =
-    answering.length > 0 ? Math.max(...answering.map((node) => node.status.height)) : before?.bestHeight
+  const bestHeight = answering.length > 0 ? bestHeightOf(answering) : before?.bestHeight
   const rose = before?.bestHeight === undefined || (bestHeight ?? 0) > before.bestHeight
   const nodes = new Map(before?.nodes)
   for (const node of answering) {

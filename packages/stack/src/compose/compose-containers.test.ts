@@ -1,6 +1,6 @@
-import { nameFrom } from '../components/name.ts'
 import { hiddenValue } from '@windlass/contract/container-settings'
 import { expect, test } from 'vitest'
+import { nameFrom } from '../components/name.ts'
 import { composeContainers } from './compose-containers.ts'
 import { isComposeText } from './compose-description.ts'
 

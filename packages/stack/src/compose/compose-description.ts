@@ -1,5 +1,5 @@
-import { nameFrom } from '../components/name.ts'
 import { basename } from 'node:path'
+import { nameFrom } from '../components/name.ts'
 
 /** What chooses the services of a compose project; compose finds the files itself if there are none. */
 export interface ComposeChoice {
@@ -21,4 +21,3 @@ export function isComposeText(text: string): boolean {
 export function composeDescription(directory: string, choice: ComposeChoice): object {
   return { name: nameFrom(basename(directory)), components: { compose: { kind: 'compose', ...choice } } }
 }
-

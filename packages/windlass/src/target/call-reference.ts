@@ -36,7 +36,7 @@ export async function urlOf(address: ReferenceAddress, environment: NodeJS.Proce
   const url = URL.parse(written?.trim() ?? '')
   if (url !== null && /^https?:$/.test(url.protocol)) return url
   throw new CodedError('WINDLASS_LOGIN_MISSING', `${source} holds no URL`, {
-    hint: 'Put the address of the node there, with http:// or https://.',
+    hint: 'Put the address of the node there, with http:// or https://. Percent-encode special characters in a password.',
   })
 }
 

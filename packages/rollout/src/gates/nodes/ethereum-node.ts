@@ -82,6 +82,12 @@ export const askEthereumNode: AskNode = async (options) => {
   for (const answer of [sync, connected])
     if (answer.state === 'silent')
       return { ...answer, reason: `its consensus client does not answer: ${answer.reason}` }
+  if (sync.state === 'answered' && [401, 403, 429].includes(sync.reply.status))
+    return {
+      state: 'silent',
+      reason: `its consensus client refuses the request (HTTP ${sync.reply.status})`,
+      isUnseen: true,
+    }
   const answers = answersSchema.safeParse(execution.results)
   const syncing = syncingSchema.safeParse(sync.state === 'answered' && jsonBody(sync.reply))
   const peers = peersSchema.safeParse(connected.state === 'answered' && jsonBody(connected.reply))

@@ -1,7 +1,7 @@
-import { nameFrom } from '@windlass/stack/name'
 import { statSync } from 'node:fs'
 import { basename, join, relative } from 'node:path'
 import { composeFileNames, isComposeText } from '@windlass/stack/compose-description'
+import { nameFrom } from '@windlass/stack/name'
 import { imageRepository } from '@windlass/stack/references'
 import type { CommandContext } from '../../command.ts'
 import { namedComposeStack } from '../compose-flags.ts'
