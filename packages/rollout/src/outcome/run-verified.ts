@@ -1,7 +1,9 @@
 import { describeError } from '@windlass/errors/describe-error'
 import type { Observation, ObservedReplica } from '@windlass/target/observation'
 import { z } from 'zod'
+import { externalProblems } from '../external/answers.ts'
 import { sharedKeyCondition } from '../gates/shared-keys.ts'
+import { chainGateOf } from '../plan/chain-gate.ts'
 import type { Unverified } from '../plan/unverified.ts'
 import type { Release } from '../releases/release.ts'
 import { type RunPlanOptions, type RunResult, runPlan } from '../run/run-plan.ts'
@@ -58,7 +60,12 @@ export async function runVerified(
   const isAwaited =
     plan.operations.some(({ kind }) => kind === 'gate' || kind === 'stop-replicas') ||
     options.before.resources.some(({ stopped }) => stopped?.length)
-  if (ran.state !== 'completed' || !isAwaited) return { ran, unverified: [] }
+  if (ran.state !== 'completed') return { ran, unverified: [] }
+  // A release is never rolled back for nodes that others deploy.
+  if (options.stage === 'release' && plan.rendered.workloads.some((one) => chainGateOf(one)?.external)) {
+    for (const what of await externalProblems(options, plan.rendered))
+      onUnverified({ what, command: 'windlass verify' })
+  } else if (!isAwaited) return { ran, unverified: [] }
   try {
     const after = await target.observe({ signal })
     if (urgent !== undefined && hasNewReplicas(options, after)) {
