@@ -6,7 +6,7 @@ import type { Place } from '../api/ownership.ts'
 import { podsPath } from './component-pods.ts'
 import type { LivePod } from './stateful-set.ts'
 
-/** The secrets and volumes of all lasting pods of the namespace, whoever has deployed them. */
+/** The secrets and volumes of all long-running pods of the namespace, including those of other tools. */
 export async function runningPods(place: Place, signal: AbortSignal): Promise<readonly RunningPod[]> {
   const collection = { path: podsPath(place), detail: 'whole', ifAllowed: true } as const
   const { objects } = await listCollection({ ...place, collection, signal })

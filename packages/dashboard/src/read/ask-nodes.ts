@@ -38,24 +38,20 @@ export async function findNodes(
   )
 }
 
+/** The options of a call to the JSON-RPC port of a node. */
+function rpcPortOf(target: Target, { component, ordinal, spec }: NodePlace, signal: AbortSignal) {
+  return { target, clock: systemClock, signal, component, ordinal, spec, port: spec.rpcPort }
+}
+
 export type Call = readonly [method: string, ...params: unknown[]]
 
 /** Asks one node several things at once. The answer to a call that it refuses is `undefined`; all are if it is silent. */
 export type Ask = (...calls: readonly Call[]) => Promise<readonly unknown[]>
 
-export function askerOf(target: Target, { component, ordinal, spec }: NodePlace, signal: AbortSignal): Ask {
+export function askerOf(target: Target, node: NodePlace, signal: AbortSignal): Ask {
   return async (...asked) => {
     const calls = asked.map(([method, ...params]) => ({ method, params }))
-    const answers = await callRpc({
-      target,
-      clock: systemClock,
-      signal,
-      component,
-      ordinal,
-      spec,
-      port: spec.rpcPort,
-      calls,
-    })
+    const answers = await callRpc({ ...rpcPortOf(target, node, signal), calls })
     return answers.state === 'answered' ? answers.results : []
   }
 }
@@ -67,24 +63,11 @@ const refusalSchema = z.object({
 /** Asks one node for the error with which it refuses a call; `undefined` if it does not, or is silent. */
 export type AskRefusal = (call: Call) => Promise<z.output<typeof refusalSchema>['error'] | undefined>
 
-export function refusalAskerOf(
-  target: Target,
-  { component, ordinal, spec }: NodePlace,
-  signal: AbortSignal,
-): AskRefusal {
+export function refusalAskerOf(target: Target, node: NodePlace, signal: AbortSignal): AskRefusal {
   return async ([method, ...params]) => {
     const body = JSON.stringify({ jsonrpc: '2.0', id: 1, method, params })
     const request = { method: 'POST', path: '/', headers: { 'content-type': 'application/json' }, body } as const
-    const answer = await callReplica({
-      target,
-      clock: systemClock,
-      signal,
-      component,
-      ordinal,
-      spec,
-      port: spec.rpcPort,
-      request,
-    })
+    const answer = await callReplica({ ...rpcPortOf(target, node, signal), request })
     return answer.state === 'answered' ? refusalSchema.safeParse(jsonBody(answer.reply)).data?.error : undefined
   }
 }

@@ -171,7 +171,6 @@ export class Watch {
     else this.record(event)
   }
 
-  /** A release that leaves something broken is a trouble instead, which is over once another one has succeeded. */
   /** The number of the newest release that the watcher has seen end; `NaN` if there is none. */
   get lastRelease(): number {
     return Number.parseInt(this.state.release ?? '', 10)
