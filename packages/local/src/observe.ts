@@ -132,7 +132,8 @@ async function readinessOf(view: ReplicaView): Promise<Readiness> {
   if (supervisor === undefined || (status && status.supervisor !== supervisor.number))
     return unsupervisedReadiness(view)
   const pending = progressing('Pending', 'waiting for the supervisor', nowMs)
-  if (seen === undefined) return pending
+  // Only the record says that a replica is stopped. The supervisor may not have noticed yet that it is gone.
+  if (seen === undefined || (wanted && seen.readiness.reason === stoppedReason)) return pending
   const taken = (status?.generation ?? 0) >= (desired?.generation ?? 0)
   if (wanted === undefined) return taken ? seen.readiness : { ...pending, sinceMs: seen.readiness.sinceMs }
   // On a full disk the supervisor cannot write that it has ended.

@@ -1,4 +1,3 @@
-import { stoppedReason } from '@windlass/target/observation'
 import type { ChosenReplicas } from '@windlass/target/target'
 import type { BackupContext } from './backups/backup-context.ts'
 import { type DesiredReplica, readDesiredSet } from './state/desired-set.ts'
@@ -16,15 +15,12 @@ export async function stopReplicas(context: Context, choice: ChosenReplicas): Pr
   await restart(context, choice, replicas)
 }
 
-/** Lets stopped replicas start, and waits until the supervisor has turned to them. */
+/** Lets stopped replicas start. From now on they are observed as pending. */
 export async function startReplicas(context: Context, choice: ChosenReplicas): Promise<void> {
   const replicas = (await chosenReplicas(context, choice)).filter(({ name }) => isStopped(context.home, name))
   // A rolling update has passed them by. They get its revision first, so that the older one never starts.
   await restart(context, choice, replicas)
   for (const { name } of replicas) forgetStop(context.home, name)
-  const isWaiting = ({ ordinal, readiness }: ReplicaStatus) =>
-    choice.ordinals.includes(ordinal) && readiness.reason === stoppedReason
-  await context.until(choice.id, (status) => !status.replicas.some(isWaiting), choice.signal)
 }
 
 async function chosenReplicas({ home, until }: Context, { id, ordinals, signal }: ChosenReplicas) {
