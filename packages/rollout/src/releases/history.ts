@@ -15,6 +15,7 @@ import {
   releaseNumber,
   releaseSchema,
 } from './release.ts'
+import { releaseChanges } from './release-changes.ts'
 
 /** A release with one of these leaves nothing unfinished, and its record does not change any more. */
 const settledStatuses: readonly ReleaseStatus[] = ['deployed', 'removed', 'rolled-back']
@@ -301,6 +302,8 @@ export interface ReleaseSummary {
   readonly number: number
   readonly status: string
   readonly what: string
+  /** What it changed: `node: image 1.4 → 1.5`. */
+  readonly changes?: readonly string[]
   readonly by: string
   readonly createdAtMs: number
   readonly tookMs?: number
@@ -311,7 +314,15 @@ export interface ReleaseSummary {
 /** `releases` is the whole history. */
 export function releaseSummary(release: Release, releases: readonly Release[]): ReleaseSummary {
   const { number, by, createdAtMs, finishedAtMs } = release
-  const summary = { number, status: shownStatus(release, releases), what: intentText(release), by, createdAtMs }
+  const changes = releaseChanges(release, releases)
+  const summary = {
+    number,
+    status: shownStatus(release, releases),
+    what: intentText(release),
+    changes,
+    by,
+    createdAtMs,
+  }
   const tookMs = finishedAtMs === undefined ? undefined : finishedAtMs - createdAtMs
   const unverified = unverifiedIn(release.paragraph)
   return omitEmpty<ReleaseSummary>({ ...summary, tookMs, unverified: unverified.length > 0 ? unverified : undefined })

@@ -17,7 +17,7 @@ import { jointHistoryLines } from '../release/joint-history.ts'
 import { jobRunLine, readJobRuns } from '../release/kept-outputs.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 import { durationText } from '../reporters/duration-text.ts'
-import { tableLines } from '../reporters/text-layout.ts'
+import { tableLines, tableWithNotes } from '../reporters/text-layout.ts'
 
 type ActionSummary = Omit<Action, 'operations'>
 
@@ -60,8 +60,9 @@ async function historyOfTarget(
     const { releases } = await readHistory({ records, signal })
     const listed = releases.find(({ number }) => number === options.release) ?? found.release
     const status = shownStatus(listed, releases)
-    const data = { ...found, release: { ...found.release, status } }
-    return done(data, releaseLines(found.release, status))
+    const { changes = [] } = releaseSummary(found.release, releases)
+    const data = { ...found, release: { ...found.release, status, changes } }
+    return done(data, releaseLines(found.release, status, changes))
   }
   const { releases, damaged } = await readHistory({ records, signal })
   const rows = releases.map((release) => releaseSummary(release, releases))
@@ -75,25 +76,24 @@ async function historyOfTarget(
       outputs: outputs.length > 0 ? outputs : undefined,
       damaged: damaged.length > 0 ? damaged.map(({ record, error }) => ({ record, reason: error.message })) : undefined,
     },
-    [
-      ...(rows.length === 0
-        ? ['no release yet']
-        : tableLines([
-            ['RELEASE', 'STATUS', 'WHEN', 'TOOK', 'WHAT', 'BY'],
-            ...rows.map((row) => [
-              String(row.number),
-              row.unverified ? `${row.status}, not verified` : row.status,
-              new Date(row.createdAtMs).toISOString(),
-              row.tookMs === undefined ? '-' : durationText(row.tookMs),
-              row.what,
-              row.by,
-            ]),
-          ])),
-      ...actionTable(actions),
-      ...outputs.map(jobRunLine),
-      ...damagedLines(damaged),
-    ],
+    [...releaseTable(rows), ...actionTable(actions), ...outputs.map(jobRunLine), ...damagedLines(damaged)],
   )
+}
+
+function releaseTable(releases: readonly ReleaseSummary[]): readonly string[] {
+  if (releases.length === 0) return ['no release yet']
+  const rows = releases.map(({ number, status, unverified, createdAtMs, tookMs, what, by, changes = [] }) => ({
+    cells: [
+      String(number),
+      unverified ? `${status}, not verified` : status,
+      new Date(createdAtMs).toISOString(),
+      tookMs === undefined ? '-' : durationText(tookMs),
+      what,
+      by,
+    ],
+    notes: changes,
+  }))
+  return tableWithNotes(['RELEASE', 'STATUS', 'WHEN', 'TOOK', 'WHAT', 'BY'], rows)
 }
 
 function actionTable(actions: readonly ActionSummary[], heading = 'ACTION'): readonly string[] {
@@ -123,11 +123,12 @@ function damagedLines(damaged: readonly DamagedRecord[]): readonly string[] {
   return damaged.flatMap(({ error }) => ['', `warning: ${error.message}`, error.hint])
 }
 
-function releaseLines(release: Release, status: string): readonly string[] {
+function releaseLines(release: Release, status: string, changes: readonly string[]): readonly string[] {
   const { number, by, createdAtMs, paragraph, operations } = release
   return [
     `release ${number}: ${status}`,
     `created ${new Date(createdAtMs).toISOString()} by ${by}: ${intentText(release)}`,
+    ...changes.map((change) => `  ${change}`),
     ...(paragraph === undefined ? [] : ['', paragraph]),
     '',
     ...operations.map((operation) => `  ${operation.kind} ${operation.component}: ${operation.reason}`),

@@ -1,6 +1,6 @@
 import { type ReleaseSummary, readHistory, releaseSummary } from '@windlass/rollout/history'
 import { type CommandContext, usageError } from '../command.ts'
-import { tableLines } from '../reporters/text-layout.ts'
+import { tableWithNotes } from '../reporters/text-layout.ts'
 import { openClusters, silentCluster } from './clusters.ts'
 import type { RunningFlags } from './running-release.ts'
 
@@ -22,15 +22,18 @@ function joinHistories(histories: ReadonlyMap<string, readonly ReleaseSummary[]>
 /** One row for each command, with its release in each cluster. */
 export function jointHistoryLines(histories: ReadonlyMap<string, readonly ReleaseSummary[]>): readonly string[] {
   const names = [...histories.keys()]
-  const rows = joinHistories(histories).map(({ first, clusters }) => [
-    ...names
-      .map((name) => clusters.get(name))
-      .map((release) => (release ? `${release.number} ${release.status}` : '-')),
-    new Date(first.createdAtMs).toISOString(),
-    first.what,
-    first.by,
-  ])
-  return rows.length === 0 ? ['no release yet'] : tableLines([[...names, 'WHEN', 'WHAT', 'BY'], ...rows])
+  const rows = joinHistories(histories).map(({ first, clusters }) => ({
+    cells: [
+      ...names
+        .map((name) => clusters.get(name))
+        .map((release) => (release ? `${release.number} ${release.status}` : '-')),
+      new Date(first.createdAtMs).toISOString(),
+      first.what,
+      first.by,
+    ],
+    notes: first.changes ?? [],
+  }))
+  return rows.length === 0 ? ['no release yet'] : tableWithNotes([...names, 'WHEN', 'WHAT', 'BY'], rows)
 }
 
 /**

@@ -13,6 +13,15 @@ export function tableLines(rows: readonly (readonly string[])[]): readonly strin
 
 const hanging = '    '
 
+/** Lays out a table whose rows have indented lines below them, for texts that would make a column too wide. */
+export function tableWithNotes(
+  heading: readonly string[],
+  rows: readonly { readonly cells: readonly string[]; readonly notes: readonly string[] }[],
+): readonly string[] {
+  const lines = tableLines([heading, ...rows.map(({ cells }) => cells)])
+  return lines.flatMap((line, index) => [line, ...(rows[index - 1]?.notes ?? []).map((note) => hanging + note)])
+}
+
 /**
  * Breaks lines that the terminal would break inside a word or a number: at the gap between two columns of a table, else
  * at a space. An entry of several lines is a document and stays unchanged.

@@ -1,0 +1,113 @@
+import { jsonIn } from '@windlass/contract/json-text'
+import { fieldDifference } from '../plan/field-difference.ts'
+import type { FieldChange, Operation } from '../plan/plan.ts'
+import { objectName } from '../plan/plan-context.ts'
+import { withoutContentHash } from '../plan/secrets.ts'
+import type { Release } from './release.ts'
+
+const shownChanges = 3
+
+/**
+ * Says what a release changed, or tried to: `greeter: greeter.js`, `node: image 1.4 → 1.5`, `api, web: added`. Components with
+ * the same changes share an entry. Only images and numbers of replicas are shown with their values.
+ *
+ * `releases` is the history, oldest first. Settings have the names of the stack file as long as it has the release before.
+ */
+export function releaseChanges(release: Release, releases: readonly Release[]): readonly string[] {
+  if (release.intent.kind === 'remove') return []
+  const earlier = releases.findLast(
+    ({ number, status, intent }) => number < release.number && status !== 'rolled-back' && intent.kind !== 'remove',
+  )
+  const [before, now] = [componentsOf(earlier), componentsOf(release)]
+  const operations = Map.groupBy(
+    release.operations.filter(({ kind }) => kind !== 'gate'),
+    ({ component }) => component,
+  )
+  const names = new Set([...operations.keys(), ...(before && now ? [...now.keys(), ...before.keys()] : [])])
+  const changes = [...names].map((name) => {
+    const settings = before && now ? { from: before.get(name), to: now.get(name) } : undefined
+    return { name, text: shortList(componentChanges(settings, operations.get(name) ?? [])) }
+  })
+  return [...Map.groupBy(changes, ({ text }) => text)]
+    .filter(([text]) => text !== '')
+    .map(([text, alike]) => `${alike.map(({ name }) => name).join(', ')}: ${text}`)
+}
+
+/** A release that was recovered from the running state has no description. */
+function componentsOf(release: Release | undefined): ReadonlyMap<string, unknown> | undefined {
+  const { components } = Object(release?.description)
+  return components && new Map(Object.entries(components))
+}
+
+function componentChanges(
+  settings: { readonly from: unknown; readonly to: unknown } | undefined,
+  operations: readonly Operation[],
+): readonly string[] {
+  if (operations.some((operation) => operation.kind === 'apply' && operation.joins)) return ['adopted']
+  if (settings?.to && !settings.from) return ['added']
+  if (settings?.from && !settings.to) return ['removed']
+  const fields = operations.flatMap(({ difference }) => difference)
+  const described = settings ? fieldDifference(settings) : []
+  const named = [
+    ...[...described, ...fields].flatMap((field) => imageChange(field) ?? []),
+    ...described.filter((field) => imageChange(field) === undefined).map(settingChange),
+    ...fields.flatMap((field) => changedFile(field) ?? []),
+    ...fields.flatMap(revisionChanges),
+  ]
+  return named.length > 0 ? named : operationsInWords(operations)
+}
+
+function settingChange({ path, from, to }: FieldChange): string {
+  // The position in a list and the line of a text say little without their values.
+  return path === 'replicas' && from && to ? `replicas ${from} → ${to}` : path.replace(/(\[\d+\]|: .*)$/, '')
+}
+
+function imageChange({ path, from = '', to = '' }: FieldChange): string | undefined {
+  if (!/(^|\.)image$/.test(path)) return undefined
+  const [old, next] = [jsonIn(from), jsonIn(to)]
+  if (typeof old !== 'string' || typeof next !== 'string') return undefined
+  const repositoryOf = (image: string) => image.replace(/[:@][^/]*$/, '')
+  const isSameRepository = repositoryOf(old) === repositoryOf(next)
+  const shown = (image: string) => {
+    const version = isSameRepository ? image.slice(repositoryOf(image).length + 1) || 'latest' : image
+    return version.replace(/(sha256:[0-9a-f]{12})[0-9a-f]+/, '$1')
+  }
+  return `image ${shown(old)} → ${shown(next)}`
+}
+
+/** A file of a program is marked in its path. A mounted file is known by its value, which is a hash and no JSON. */
+function changedFile({ path, from, to }: FieldChange): string | undefined {
+  if (path.startsWith('file ')) return path.slice('file '.length)
+  return /^[0-9a-f]{12}\b/.test(to ?? from ?? '') ? path : undefined
+}
+
+/** On one machine, a variable lists the parts of a revision that are neither settings nor code, as `NAME@FINGERPRINT`. */
+function revisionChanges({ path, from, to }: FieldChange): readonly string[] {
+  if (path !== 'environment.WINDLASS_REVISION') return []
+  const partsIn = (value = '') => [...(value.match(/[^" ]+@[^" ]+/g) ?? [])]
+  const [before, now] = [partsIn(from), partsIn(to)]
+  const changed = [...before, ...now].filter((part) => before.includes(part) !== now.includes(part))
+  return changed.map((part) => {
+    const name = part.slice(0, part.indexOf('@'))
+    if (name.startsWith('for:')) return `run again for ${name.slice('for:'.length)}`
+    return name.includes('/') ? `secret ${name.slice(0, name.indexOf('/'))}` : name
+  })
+}
+
+/** Describes a change that neither the settings of the component nor its files explain. */
+function operationsInWords(operations: readonly Operation[]): readonly string[] {
+  const done = operations.filter((operation) => !(operation.kind === 'apply' && operation.hasRun))
+  if (done.length === 0) return []
+  if (done.every(({ kind }) => kind === 'remove')) return ['removed']
+  if (done.every(({ kind }) => kind === 'replace-replica')) return ['restarted']
+  if (done.every(({ reason }) => reason.endsWith(' is created'))) return ['created']
+  return done.map(({ resource }) =>
+    resource.startsWith('processes/') ? 'updated' : objectName(withoutContentHash(resource)),
+  )
+}
+
+function shortList(changes: readonly string[]): string {
+  const distinct = [...new Set(changes)]
+  const more = distinct.length - shownChanges
+  return `${distinct.slice(0, shownChanges).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
+}
