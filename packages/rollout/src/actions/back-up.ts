@@ -1,14 +1,13 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { BackedUpComponent } from '@windlass/target/volumes'
-import { refuseMigrating } from '../deploy/outlast-migrations.ts'
 import { volumesOf } from '../run/volume-operations.ts'
 import { operationOnVolumes } from './plan-restore.ts'
 import type { BackedUpRelease } from './restore-volumes.ts'
-import { type ActionContext, type ActionFacts, runAction } from './run-action.ts'
+import { type ActionContext, runAction } from './run-action.ts'
 
 /**
  * Takes a backup of one component. One that stops replicas is an action, with the lock and an entry in the history. Throws
- * `ROLLOUT_LOCKED`, and what the target throws.
+ * `ROLLOUT_LOCKED`, `ROLLOUT_MIGRATING`, and what the target throws.
  */
 export async function backUp(
   context: ActionContext,
@@ -27,10 +26,7 @@ export async function backUp(
     ...operationOnVolumes(rendered, backedUp, 'back-up'),
     reason: `${component}: stopping each replica for its copy`,
   }
-  const plan = async (facts: ActionFacts) => {
-    await refuseMigrating({ ...context, signal: facts.signal }, facts.releases, backedUp.resource)
-    return { rendered, operations: [operation], warnings: [] }
-  }
+  const plan = () => ({ rendered, operations: [operation], warnings: [] })
   const result = await runAction(context, { what: `backup ${component}`, release: release.number, plan })
   signal.throwIfAborted()
   if (result.state !== 'failed') return

@@ -21,6 +21,7 @@ import { withLock } from '../releases/with-lock.ts'
 import type { Failure, RolloutEvent } from '../run/rollout-event.ts'
 import { discardFilled } from '../run/volume-operations.ts'
 import { checkPlan } from '../safety/check-plan.ts'
+import { afterOrdinaryStarts } from '../safety/migration-rule.ts'
 import { readSituation } from '../safety/read-situation.ts'
 
 export type ActionContext = Omit<ProcedureOptions, 'environment'>
@@ -73,13 +74,8 @@ export async function runLockedAction(
   lost: AbortSignal,
 ): Promise<ActionResult> {
   const { target, clock, holder: by } = context
-  const facts = await readFacts({ ...context, signal: AbortSignal.any([context.signal, lost]) })
-  const release = expectedRelease(facts.releases)?.number
-  if (wanted.release !== undefined && wanted.release !== release)
-    throw new CodedError('ROLLOUT_LOCKED', `Another command has replaced release ${wanted.release} meanwhile.`, {
-      hint: 'Nothing was changed. Run the command again.',
-    })
-  const plan = await checkedPlan(context, wanted, facts)
+  const planning = { ...context, signal: AbortSignal.any([context.signal, lost]) }
+  const { facts, release, plan } = await afterOrdinaryStarts(planning, () => planLocked(planning, wanted))
   if (plan.operations.length === 0) return { state: 'unchanged', plan }
   if (wanted.agrees && !(await wanted.agrees(plan))) return { state: 'declined', plan }
 
@@ -141,6 +137,16 @@ function withoutVersion(operation: AnyOperation): AnyOperation {
   if (operation.kind !== 'apply') return operation
   const { version: _, ...rest } = operation
   return rest
+}
+
+async function planLocked(context: ActionContext, wanted: WantedAction) {
+  const facts = await readFacts(context)
+  const release = expectedRelease(facts.releases)?.number
+  if (wanted.release !== undefined && wanted.release !== release)
+    throw new CodedError('ROLLOUT_LOCKED', `Another command has replaced release ${wanted.release} meanwhile.`, {
+      hint: 'Nothing was changed. Run the command again.',
+    })
+  return { facts, release, plan: await checkedPlan(context, wanted, facts) }
 }
 
 /** Makes the plan of an action, and throws what the safety rules refuse. */

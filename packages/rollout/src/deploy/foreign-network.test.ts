@@ -42,6 +42,37 @@ describe('a migration', () => {
     expect(world.processes()[0]).toEqual(first)
   })
 
+  /** Presses Ctrl-C while the node migrates. */
+  async function interrupted(node: Version) {
+    const validators = await running()
+    const interruption = new AbortController()
+    const emit = (event: RolloutEvent) => JSON.stringify(event).includes('may be migrating') && interruption.abort()
+    const result = await validators.deploy({ node }, { signal: interruption.signal, emit })
+    expect(result.state).toBe('interrupted')
+    return validators
+  }
+  const refused = { code: 'ROLLOUT_MIGRATING' }
+  const rollback = { intent: { kind: 'rollback', to: 1 } } as const
+
+  test.each([
+    ['Ctrl-C', migrating],
+    ['a reboot', { ...migrating, flaw: 'ends', flawAfterMs: 50_000 }],
+  ] as const)('is stopped by no other release after %s, and by a rollback only at its time limit', async (_, node) => {
+    const validators = await interrupted(node)
+    await validators.simulation.pause()
+    await expect(validators.deploy({ node: { image: 'newer' } })).rejects.toMatchObject(refused)
+    await expect(validators.deploy({ node: old }, rollback)).rejects.toMatchObject(refused)
+    expect(await validators.deploy({ node })).toMatchObject(ended('failed', /nothing was stopped/))
+    const { plan } = await validators.deploy({ node: old }, rollback)
+    expect(plan.warnings).toContainEqual(expect.stringContaining('This stops it'))
+    expect(imagesOf(validators)).toEqual(['old'])
+  })
+
+  test('that is about to end only delays the next release', async () => {
+    const validators = await interrupted({ image: 'new', migratesMs: 20_000 })
+    expect(await validators.deploy({ node: { image: 'newer' } })).toMatchObject({ state: 'deployed' })
+  })
+
   test('ends before the crash of another component is rolled back', async () => {
     const validators = await running({ node: old, other: old })
     const { clock } = validators.simulation

@@ -8,6 +8,7 @@ import type { Clock } from '../plan/clock.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { KeptChain, Release } from '../releases/release.ts'
 import type { Deadlines } from '../run/deadlines.ts'
+import type { Migration } from '../run/migrations.ts'
 import type { Emit } from '../run/rollout-event.ts'
 import type { Checked } from '../safety/check-plan.ts'
 
@@ -78,6 +79,8 @@ export interface PreconditionFacts {
   readonly releases: readonly Release[]
   /** The running release, with the rules that its chains have already passed; omitted before the first release. */
   readonly current?: Release | undefined
+  /** The replicas that an earlier command has left migrating their data. */
+  readonly migrations?: readonly Migration[] | undefined
   /** Queries the nodes of every running chain, once. */
   chains(): Promise<readonly ObservedChain[]>
 }

@@ -76,7 +76,8 @@ async function tryRollBack(run: FailedRun): Promise<FailureEnd & { readonly isEr
 
     const observation = await target.observe({ wanted: restorable?.release.rendered.resources ?? [], signal: lost })
     const known = { wanted: restorable?.release, releases: [...run.releases, release], observation }
-    const situation = await readSituation({ target, clock, signal: lost }, known)
+    // The release has outlasted its migrations, and only it knows which silent replicas have answered before.
+    const situation = await readSituation({ target, clock, signal: lost }, { ...known, ignoresMigrations: true })
     // The consent for a release does not cover the way back: the successor may have voted since.
     const plan = checkPlan(planRollBack(run, restorable, situation), situation)
     planned = { ...release, rollback: { to, operations: [...plan.operations] } }

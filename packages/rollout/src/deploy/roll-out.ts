@@ -17,6 +17,7 @@ import {
   currentRelease,
   expectedRelease,
   intentText,
+  lastDeployed,
   pruneReleases,
   readHistory,
   readUsableReleases,
@@ -27,12 +28,13 @@ import type { Release } from '../releases/release.ts'
 import { withLock } from '../releases/with-lock.ts'
 import { type Checked, checkPlan, withoutObstructed } from '../safety/check-plan.ts'
 import { findHandovers } from '../safety/handovers.ts'
+import { afterOrdinaryStarts } from '../safety/migration-rule.ts'
 import { readSituation, rememberSigners } from '../safety/read-situation.ts'
 import { returnWarnings } from './abandoned-trial.ts'
 import { completeAdoption } from './complete-adoption.ts'
 import { fallbackRelease, recoverRelease, runsWhole, stoppedFallback } from './fallback-release.ts'
 import { haltAfter } from './halt-height.ts'
-import { migrationGuard } from './outlast-migrations.ts'
+import { impatientProbes } from './impatient-probes.ts'
 import { quorumGuard } from './quorum-guard.ts'
 import { startRelease } from './record-release.ts'
 import type { DeployResult, KeepRules, LockedContext, Precondition, ProcedureOptions } from './release-context.ts'
@@ -98,7 +100,10 @@ export async function rollOut(
   wanted: WantedRelease,
   options: RollOutOptions = {},
 ): Promise<DeployResult> {
-  if (options.until === 'planned') return { state: 'planned', plan: (await prepare(context, wanted, options)).plan }
+  if (options.until === 'planned') {
+    const { plan } = await afterOrdinaryStarts(context, () => prepare(context, wanted, options))
+    return { state: 'planned', plan }
+  }
   return withLock({ ...context, task: (lost) => rollOutLocked({ ...context, lost }, wanted, options) })
 }
 
@@ -112,7 +117,8 @@ async function rollOutLocked(
   const { keepRules, timeoutMs, keepReleases: keep = 20 } = options
   const rollbackTarget = intent.kind === 'rollback' ? intent.to : undefined
   await pruneReleases({ records: context.target.records, signal: lost, keep, rollbackTarget })
-  const prepared = await prepare({ ...context, signal: AbortSignal.any([signal, lost]) }, wanted, options)
+  const planning = { ...context, signal: AbortSignal.any([signal, lost]) }
+  const prepared = await afterOrdinaryStarts(planning, () => prepare(planning, wanted, options))
   const { plan, history, observation, recovered } = prepared
   const { releases, nextNumber } = history
   refuseObstacles({ obstacles: plan.obstacles.filter((obstacle) => !plan.refusals.includes(obstacle)) })
@@ -189,7 +195,9 @@ async function prepare(context: ProcedureOptions, wanted: WantedRelease, options
   const recovered = found?.release
   const current = expectedRelease(releases)
   const unfinished = unfinishedReleases(releases)
-  const situation = await readSituation(context, { wanted, releases, observation })
+  // An emergency cannot wait, and under `up --watch`, a program that does not answer is a mistake in the last edit.
+  const ignoresMigrations = options.recreate || context.observe?.cutShort !== undefined
+  const situation = await readSituation(context, { wanted, releases, observation, ignoresMigrations })
   const planned = planRelease({
     rendered,
     collisions: findHandovers(situation),
@@ -220,14 +228,29 @@ async function prepare(context: ProcedureOptions, wanted: WantedRelease, options
   const returned = await returnWarnings({ records, signal }, releases)
   const plan = {
     ...kept,
-    warnings: [...(found ? [found.warning] : []), ...warnings, ...takenBack, ...returned, ...kept.warnings],
+    warnings: [
+      ...(found ? [found.warning] : []),
+      ...warnings,
+      ...takenBack,
+      ...returned,
+      ...kept.warnings,
+      ...impatientProbes(wanted, lastDeployed(releases)),
+    ],
   }
   const chains = once(() => observeChains({ target, clock, signal, rendered, observation }))
   // Chains may already follow the rules of a later, unfinished release instead of those of the current one.
   const restorable = current && (await restorableRelease({ current, releases, observation, chains, keepRules }))
   const guards = [...(accept.consensusRisk ? [] : [upgradeGuard]), ...(accept.quorumLoss ? [] : [quorumGuard])]
-  for (const precondition of [migrationGuard(context), ...guards, ...(options.preconditions ?? [])])
-    await precondition({ plan, rendered, observation, releases, chains, current: restorable?.release })
+  for (const precondition of [...guards, ...(options.preconditions ?? [])])
+    await precondition({
+      plan,
+      rendered,
+      observation,
+      releases,
+      chains,
+      current: restorable?.release,
+      migrations: situation.migrations,
+    })
   return { plan, history, observation, recovered }
 }
 

@@ -44,7 +44,7 @@ export async function runRelease(run: ReleaseRun, timeoutMs: number | undefined)
   const removals = plan.operations.filter(isLast)
   // Under `up --watch`, a program that does not answer is a mistake in the last edit.
   const good = run.observe?.cutShort ? undefined : (lastDeployed(run.releases) ?? run.fallback?.release)
-  const migrations = new Migrations(run.release, good)
+  const migrations = new Migrations(run.release, good, before)
   const { ran, unverified } = await runVerified({
     ...part,
     migrations,

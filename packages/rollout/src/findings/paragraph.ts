@@ -8,9 +8,6 @@ import type { ObservedChain } from './chain-findings.ts'
 import type { Diagnosis, DiagnosisInput } from './diagnose-failure.ts'
 import { listed, sentence } from './finding.ts'
 
-/** Marks a release that was left as it is because of a migration. Older commands refuse a release with further fields. */
-export const leftMigrating = 'It was not rolled back, and nothing was stopped'
-
 /** How a failure was handled. */
 export type Aftermath =
   | { readonly kind: 'left' }
@@ -147,7 +144,7 @@ function aftermathSentence(aftermath: Aftermath, input: DiagnosisInput): string 
       return 'It was not rolled back; deploy again, or roll back.'
     case 'migrating':
       return [
-        `${leftMigrating}: the new program of ${listed(aftermath.replicas)} runs, and may be migrating its data.`,
+        `It was not rolled back, and nothing was stopped: the new program of ${listed(aftermath.replicas)} runs, and may be migrating its data.`,
         'To go on waiting, run `windlass deploy` again, for longer with --timeout.',
         ...(hasHalt(input) ? [] : ['If it hangs, run `windlass rollback`, which can ruin data that is half migrated.']),
       ].join(' ')

@@ -183,6 +183,7 @@ export interface Obstacle {
   readonly code:
     | 'ROLLOUT_FIELD_OWNED'
     | 'ROLLOUT_IMMUTABLE'
+    | 'ROLLOUT_MIGRATING'
     | 'ROLLOUT_NAME_TAKEN'
     | 'ROLLOUT_OBJECT_INVALID'
     | 'ROLLOUT_PODS_HELD'

@@ -1,6 +1,6 @@
 import { quotedLine } from '@windlass/contract/log-text'
 import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
-import type { ObservedReplica } from '@windlass/target/observation'
+import type { Observation, ObservedReplica } from '@windlass/target/observation'
 import type { Resource } from '@windlass/target/resource'
 import { collectChainFacts } from '../gates/chain-facts.ts'
 import { isInFirstRun, phaseOf } from '../gates/node-phase.ts'
@@ -16,6 +16,8 @@ export interface Migration {
   readonly component: string
   readonly replica: string
   readonly ordinal: number
+  /** The revision that it runs. */
+  readonly digest: string
 }
 
 const programFields = /(^|\.)(image|imageId|program|entrypoint|command|arguments|args)($|[[:])/
@@ -23,27 +25,38 @@ const programFields = /(^|\.)(image|imageId|program|entrypoint|command|arguments
 const nodeFields = /(^|\.)(content|environment|env|variables)($|[.[:])/
 const otherFields = /(^|\.)(probes|health|\w+Probe|lifecycle|backup)\.|WINDLASS_PEERS/
 
+/** The resources that run another program on their data in `release` than in `good`. */
+export function migratingResources(release: DescribedRelease, good: DescribedRelease | undefined): readonly Resource[] {
+  const { resources, workloads } = release.rendered
+  const stores = storesOf(release)
+  return resources.filter(({ id, body }) => {
+    const before = good?.rendered.resources.find((resource) => resource.id === id)
+    const isChain = chainGateOf(workloads.find(({ resource }) => resource === id)) !== undefined
+    if (before === undefined || !(isChain || stores.has(id))) return false
+    return fieldDifference({ from: before.body, to: body })
+      .filter(({ path }) => !otherFields.test(path))
+      .some(({ path }) => programFields.test(path) || (isChain && nodeFields.test(path)))
+  })
+}
+
 /** Knows which replicas of a release may be migrating their data, and which of them have answered since. */
 export class Migrations {
   readonly #release: DescribedRelease
   readonly #candidates: readonly Resource[]
+  readonly #before: readonly ObservedReplica[]
   /** Entries are `resource:ordinal`, or a resource for all of its replicas. */
   readonly #answered = new Set<string>()
   /** By resource: the result of the last look that succeeded. */
   readonly #found = new Map<string, readonly Migration[]>()
 
-  /** `good` is the last release that passed, so a deploy that continues a failed one finds the same migrations. */
-  constructor(release: DescribedRelease, good: DescribedRelease | undefined) {
+  /**
+   * `good` is the last release that passed, so a deploy that continues a failed one finds the same migrations. `before` is the
+   * state that this command has found.
+   */
+  constructor(release: DescribedRelease, good: DescribedRelease | undefined, before: Observation) {
     this.#release = release
-    const stores = storesOf(release)
-    this.#candidates = release.rendered.resources.filter(({ id, body }) => {
-      const before = good?.rendered.resources.find((resource) => resource.id === id)
-      const isChain = this.#specOf(id) !== undefined
-      if (before === undefined || !(isChain || stores.has(id))) return false
-      return fieldDifference({ from: before.body, to: body })
-        .filter(({ path }) => !otherFields.test(path))
-        .some(({ path }) => programFields.test(path) || (isChain && nodeFields.test(path)))
-    })
+    this.#candidates = migratingResources(release, good)
+    this.#before = before.resources.flatMap(({ replicas }) => replicas)
   }
 
   concerns({ resource, scope }: OperationOf<'gate'>): boolean {
@@ -75,12 +88,19 @@ export class Migrations {
     const started = all.filter((one) => one.digest === digest && !this.#answered.has(`${id}:${one.ordinal}`))
     if (started.some(({ readiness }) => readiness.state === 'unknown')) return undefined
     const migrations: Migration[] = []
-    for (const replica of started.filter(isInFirstRun)) {
+    for (const replica of started.map((one) => this.#withOwnRestarts(one)).filter(isInFirstRun)) {
       const isStarting = await this.#isStarting(context, resource, replica)
-      if (isStarting) migrations.push({ resource: id, component, replica: replica.name, ordinal: replica.ordinal })
+      if (isStarting)
+        migrations.push({ resource: id, component, replica: replica.name, ordinal: replica.ordinal, digest })
       else this.#answered.add(`${id}:${replica.ordinal}`)
     }
     return migrations
+  }
+
+  /** A restart from before this command may have been a reboot, after which the program migrates again. */
+  #withOwnRestarts(replica: ObservedReplica): ObservedReplica {
+    const before = this.#before.find(({ name, digest }) => name === replica.name && digest === replica.digest)
+    return { ...replica, restarts: Math.max(0, replica.restarts - (before?.restarts ?? 0)) }
   }
 
   async #isStarting(context: TargetContext, { id, component }: Resource, replica: ObservedReplica): Promise<boolean> {

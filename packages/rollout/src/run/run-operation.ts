@@ -174,6 +174,8 @@ async function runReplacement(
   const { target, stopSignal, abandonSignal: signal } = context
   const { resource: id, ordinal } = operation
   const wait = migrationWaitOf(context)
+  // A replica that compose calls unhealthy is planned to be replaced by the same revision. Its gate waits for it instead.
+  if ((await wait?.migrations.find(wait, id))?.some((one) => one.ordinal === ordinal)) return { state: 'done' }
   if (wait) await awaitEarlierMigrations(operation, context.plan, wait)
   for await (const decision of replacementDecisions(operation, { ...context, signal: stopSignal })) {
     if (decision.state === 'waiting') {

@@ -4,6 +4,7 @@ import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import type { Clearance, ClearedOperation } from '../plan/clearance.ts'
 import type { Obstacle } from '../plan/plan.ts'
 import type { PastSigner } from '../plan/signer-record.ts'
+import { judgeMigrations } from './migration-rule.ts'
 import { asPastSigner } from './past-signers.ts'
 import { PlanEffects, startsReplicas } from './plan-effects.ts'
 import { type Risk, riskInWords } from './risk.ts'
@@ -40,14 +41,16 @@ export function checkPlan<Plan extends RunnablePlan & Partial<Pick<Checked, 'obs
   const warned = risks.filter((risk) => !refused.some(({ holder }) => holder === risk.holder))
   const sentencesOf = (chosen: readonly Risk[]) => [...new Set(chosen.map((risk) => warningOf(risk, situation)))]
 
+  const migrating = judgeMigrations(plan, situation)
   const isWithheld = withheldBy(refused, effects, situation)
   const operations = plan.operations.map((one) => (acceptsDoubleSigning ? one : awaitingSigners(one, situation)))
   const cleared = operations
-    .filter((operation) => !isWithheld(operation))
+    .filter((operation) => !isWithheld(operation) && migrating.refusals.length === 0)
     .map((operation) => [operation.id, clear(operation, { effects, situation, risks })] as const)
   const refusals = refused
     .filter((risk) => risk === refused.find(({ holder }) => holder === risk.holder))
-    .map((risk) => ({ resource: risk.holder.resource, ...riskInWords(risk, situation) }))
+    .map((risk): Obstacle => ({ resource: risk.holder.resource, ...riskInWords(risk, situation) }))
+    .concat(migrating.refusals)
   return {
     ...plan,
     operations,
@@ -55,6 +58,7 @@ export function checkPlan<Plan extends RunnablePlan & Partial<Pick<Checked, 'obs
       ...plan.warnings,
       ...situation.warnings,
       ...sentencesOf(warned),
+      ...migrating.warnings,
       ...deletedVotes(plan, situation),
       ...unguardedHistories(effects, situation),
     ],

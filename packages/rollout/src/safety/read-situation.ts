@@ -10,6 +10,7 @@ import type { TargetContext } from '../plan/clock.ts'
 import { type PastSigner, readSigners, withLatest, writeSigners } from '../plan/signer-record.ts'
 import { lastDeployed, readHistory } from '../releases/history.ts'
 import type { Release } from '../releases/release.ts'
+import { findLeftMigrations } from './migration-rule.ts'
 import { asPastSigner } from './past-signers.ts'
 import { dataOf, keySources, replicasOf, type Situation } from './situation.ts'
 
@@ -30,7 +31,11 @@ export async function readSituation(
     wanted: described = nothing,
     releases,
     observation,
-  }: Omit<Known, 'wanted'> & { readonly wanted?: DescribedRelease | undefined },
+    ignoresMigrations,
+  }: Omit<Known, 'wanted'> & {
+    readonly wanted?: DescribedRelease | undefined
+    readonly ignoresMigrations?: boolean | undefined
+  },
 ): Promise<Situation> {
   const { target, signal } = context
   const known = { wanted: described, releases, observation }
@@ -70,6 +75,7 @@ export async function readSituation(
     signers: signers.flatMap((signer) => afterRetirement(signer, retired)),
     strangers: (others ?? []).filter(({ component }) => component === undefined),
     data,
+    migrations: ignoresMigrations ? [] : await findLeftMigrations(context, releases, observation),
     observation,
     warnings: stored
       ? []

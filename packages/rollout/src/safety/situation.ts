@@ -11,6 +11,7 @@ import {
 import type { Signer } from '@windlass/target/ethereum-operations'
 import type { Observation, ObservedReplica } from '@windlass/target/observation'
 import type { PastSigner } from '../plan/signer-record.ts'
+import type { LeftMigration } from './migration-rule.ts'
 
 /** Everything that the safety rules know besides the plan. */
 export interface Situation {
@@ -30,6 +31,7 @@ export interface Situation {
   readonly pods: readonly RunningPod[]
   /** By the id of a claim. */
   readonly data: ReadonlyMap<string, DataState>
+  readonly migrations?: readonly LeftMigration[] | undefined
   readonly observation: Observation
   readonly warnings: readonly string[]
 }

@@ -70,7 +70,7 @@ export function backupFirst(options: {
 }): Precondition {
   const { stack, target, isPlanned, say, signal } = options
   const { volumes, records } = target
-  return async ({ plan, current, releases }) => {
+  return async ({ plan, current, releases, migrations = [] }) => {
     if (volumes === undefined || current === undefined || plan.obstacles.length > 0) return
     const { rendered } = current
     const all = volumes.backedUp(rendered)
@@ -80,6 +80,11 @@ export function backupFirst(options: {
     for (const [wanted, why] of new Map([...nodes, ...migrated])) {
       const component = nameIn(running, stack, wanted) ?? wanted
       const backedUp = all.find((found) => found.component === component)
+      // The backup could stop that replica, and would hold data that is half migrated.
+      if (migrations.some(({ resource }) => resource === backedUp?.resource)) {
+        say(`${component} is not backed up now, because it may be migrating its data.`)
+        continue
+      }
       // A copy may stop a node for hours, so it is taken unasked only where a migration is likely.
       if (backedUp === undefined || !(migrated.has(wanted) || backedUp.places[0] === 'snapshot')) {
         const command = `\`windlass backup ${component}\``
