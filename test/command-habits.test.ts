@@ -4,8 +4,7 @@ import { expect, test } from 'vitest'
 import { Place } from './harness/place.ts'
 
 const program = `
-console.log(new Date(Date.now() - 3_600_000).toISOString(), 'an hour ago\\n  and its second line')
-console.log(new Date().toISOString(), 'just now')
+console.log('started')
 setInterval(() => {}, 1_000)`
 
 test('the words that people know from compose and kubectl work', async () => {
@@ -34,8 +33,8 @@ test('the words that people know from compose and kubectl work', async () => {
     JSON.stringify({ name: 'shop', components: { web }, environments: { far: { target: { ssh: 'host' } } } }),
   )
   expect((await place.run(['check', 'ssh.yaml'])).stdout).toContain('or write local instead of the map')
-  expect((await place.done(['logs', '--since', '10m'])).stdout).toMatch(/^web-0 \| \S+ just now\n$/)
-  expect((await place.done(['logs', '--since', '1h30m'])).stdout).toContain('an hour ago')
+  expect((await place.done(['logs', '--since', '1h30m'])).stdout).toMatch(/^web-0 \| \S+:\d\d\.\d{3} started\n$/)
+  await expect.poll(async () => (await place.done(['logs', '--since', '1s'])).stdout).toBe('')
   const ran = await place.run(['exec', 'web', '--', 'sh', '-c', 'echo "$GREETING" --json; ls web.cjs; exit 7'])
   expect(ran).toMatchObject({ exitCode: 7, stdout: 'hello --json\nweb.cjs\n' })
   expect((await place.run(['deploy', 'production'])).stderr).toContain('--env production')

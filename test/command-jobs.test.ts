@@ -44,13 +44,13 @@ describe('jobs of a release on this machine', () => {
     const applied = [...stderr.matchAll(/(\w+): \w+ is created$/gm)].map(([, component]) => component)
     expect(applied).toEqual(['migrate', 'api', 'smoke'])
     expect((await place.done(['health'])).stdout).toContain('healthy: release 1 (local) is deployed')
-    expect((await place.done(['logs', 'migrate'])).stdout).toBe('migrate-0 | migrated to 1\n')
+    expect((await place.done(['logs', 'migrate'])).stdout).toMatch(/^migrate-0 \| \S+ migrated to 1\n$/)
     expect((await place.done(['deploy', 'jobs.json'])).stdout).toContain('nothing to do')
   })
 
   test('run again before each change of the components that wait for them', async () => {
     await place.done(['deploy', stackOf({ version: '2' })])
-    expect((await place.done(['logs', 'migrate'])).stdout).toContain('migrate-0 | migrated to 2\n')
+    expect((await place.done(['logs', 'migrate'])).stdout).toMatch(/^migrate-0 \| \S+ migrated to 2$/m)
     await place.done(['health'])
   })
 

@@ -91,7 +91,7 @@ test('variables are replaced in env, and the log of a failed first deploy stays 
     show: { kind: 'job', run: shell('printenv A; exit 1'), env: { A: '$(B)!', B: 'of $(WINDLASS_NAME)' }, retries: 0 },
   })
   expect((await place.run(['up', '--detach'])).exitCode).toBe(3)
-  expect((await place.done(['logs', 'show'])).stdout).toBe('show-0 | of show-0!\n')
+  expect((await place.done(['logs', 'show'])).stdout).toMatch(/^show-0 \| \S+ of show-0!\n$/)
 })
 
 test('up --watch follows content, not times, and neither data nor a missing stack file', async () => {

@@ -220,7 +220,7 @@ test('a change that reaches no pod is refused or named, and a finished Job does 
   expect((await place.ends(0, 'deploy')).stdout).toContain('all gates passed')
   expect((await place.ends(0, 'deploy')).stdout).toMatch(/nothing to do\n$/)
 
-  expect((await place.ends(0, 'logs', 'web')).stdout).toMatch(/^web-\S+ \| serving\n$/)
+  expect((await place.ends(0, 'logs', 'web')).stdout).toMatch(/^web-\S+ \| \S+ serving\n$/)
   expect((await place.ends(0, 'logs', 'db')).stdout).toBe('')
 
   team.write(...objects('missing'))

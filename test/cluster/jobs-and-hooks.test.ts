@@ -48,7 +48,7 @@ describe('jobs of a release', () => {
   })
 
   test('have persistent logs', async () => {
-    expect((await place.ends(0, 'logs', 'migrate')).stdout).toMatch(/^tested-migrate-\S+ \| migrated to schema 1$/m)
+    expect((await place.ends(0, 'logs', 'migrate')).stdout).toMatch(/^tested-migrate-\S+ \| \S+ migrated to schema 1$/m)
     expect((await place.ends(0, 'logs', 'smoke')).stdout).toContain('the api answers')
   })
 

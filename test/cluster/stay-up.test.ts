@@ -139,6 +139,6 @@ describe('an adopted workload', () => {
 
   test('has its own logs', { tags: 'rare' }, async () => {
     const logs = async () => (await place.ends(0, 'logs', 'report')).stdout
-    await expect.poll(logs, { timeout: 120_000 }).toMatch(/^(report-\S+ \| reported\n)+$/)
+    await expect.poll(logs, { timeout: 120_000 }).toMatch(/^(report-\S+ \| \S+ reported\n)+$/)
   })
 })

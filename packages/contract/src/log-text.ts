@@ -21,11 +21,34 @@ export function logText(text: string): string {
   const fields = fieldsOf(text)
   const timeMs = logTimeMs(text)
   if (fields === undefined || timeMs === undefined) return text
+  return `${clockText(timeMs)} ${fieldsText(fields)}`.trimEnd()
+}
+
+/** A field `time` that is further from the recorded time means something else, such as the time of a block. */
+const sameTimeMs = 60_000
+const dayMs = 86_400_000
+
+/** Shows a line after its recorded time in UTC. A time of another day has its date, and an estimated one begins with `~`. */
+export function timedLogText(
+  line: { readonly text: string; readonly timeMs?: number | undefined; readonly isTimeEstimated?: true | undefined },
+  nowMs: number,
+): string {
+  const { text, timeMs, isTimeEstimated } = line
+  if (timeMs === undefined) return logText(text)
+  const isToday = Math.floor(timeMs / dayMs) === Math.floor(nowMs / dayMs)
+  const time = isToday ? clockText(timeMs) : new Date(timeMs).toISOString().slice(0, -1)
+  const fields = Math.abs((logTimeMs(text) ?? 0) - timeMs) < sameTimeMs ? fieldsOf(text) : undefined
+  return `${isTimeEstimated ? '~' : ''}${time} ${fields ? fieldsText(fields) : text}`
+}
+
+function clockText(timeMs: number): string {
+  return new Date(timeMs).toISOString().slice(11, -1)
+}
+
+function fieldsText(fields: Fields): string {
   const { level = '', msg = '', ...rest } = withErrorFields(fields)
   const others = Object.entries(rest).filter(([name]) => !shownFields.includes(name))
-  const clock = new Date(timeMs).toISOString().slice(11, -1)
   const words = [
-    clock,
     level === '' ? '' : String(level).padEnd(5),
     String(msg),
     ...others.map(([name, value]) => `${name}=${valueText(value)}`),

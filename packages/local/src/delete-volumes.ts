@@ -26,7 +26,7 @@ export function deleteVolumes(home: Home, id: string): void {
     deleteOwn(directory)
   }
   const replicas = new Set(directories.map((directory) => basename(directory)))
-  deleteOwn(home.logs, (path) => replicas.has(/^(.+)\.log(\.\d+)*(\.copy)?$/.exec(basename(path))?.[1] ?? ''))
+  deleteOwn(home.logs, (path) => replicas.has(/^(.+)\.log(\.\d+)*(\.copy|\.times)?$/.exec(basename(path))?.[1] ?? ''))
   deleteOwn(volumesPath(home, id))
 }
 

@@ -2,8 +2,11 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { makeLocalPlace } from '../testing/local-place.ts'
+import { makeLocalPlace, untilTrue } from '../testing/local-place.ts'
 import { dataDirectoryOf, dataDirectoryVariable } from './files/home.ts'
+import { sizeOf } from './logs/file-ranges.ts'
+import { logPathOf } from './logs/log-files.ts'
+import { marksOfRange } from './logs/log-times.ts'
 
 const pidOf = (instance: string | undefined): number => Number(instance?.split(' ')[0])
 
@@ -24,6 +27,28 @@ test('processes keep running if the supervisor is killed, and an observation rep
   ])
   const { warnings } = await place.target.observe({ signal: suite.signal() })
   expect(warnings).toEqual([expect.stringContaining('supervisor is not running')])
+})
+
+test('a program loses no line while its supervisor is dead, and the next one records times again', async () => {
+  await using place = await makeLocalPlace()
+  const { suite, home, target } = place
+  const resource = await suite.keep()
+  const { component } = resource
+  const log = logPathOf(home, `${component}-0`)
+  const say = (text: string) => suite.post(resource, 0, '/say', text)
+  const untilRecorded = () => untilTrue(() => marksOfRange(log, 0, sizeOf(log)).at(-1)?.endBytes === sizeOf(log))
+  await say('before')
+  await untilRecorded()
+  await place.killSupervisor()
+  await say('unwatched')
+  await say('last unwatched')
+  await place.another().apply({ resource: await suite.resource(), replicas: 'all', signal: suite.signal() })
+  await untilRecorded()
+  await say('after')
+  await untilRecorded()
+  const lines = await Array.fromAsync(target.logs({ component, tailLines: 4, follow: false, signal: suite.signal() }))
+  expect(lines.map(({ text }) => text)).toEqual(['before', 'unwatched', 'last unwatched', 'after'])
+  expect(lines.filter(({ isTimeEstimated }) => isTimeEstimated)).toMatchObject([{ text: 'unwatched' }])
 })
 
 test('a watch notices that the supervisor was killed', async () => {

@@ -232,6 +232,10 @@ export interface LogLine {
   readonly component: string
   readonly replica: string
   readonly text: string
+  /** When it was written, in ms since 1970. A message of the target about a missing log has no time. */
+  readonly timeMs?: number | undefined
+  /** Set if the time was not recorded. The line was then written at `timeMs` or before. */
+  readonly isTimeEstimated?: true | undefined
 }
 
 export interface LogOptions {

@@ -213,15 +213,17 @@ export async function readLog(
     readonly tailLines: number
     readonly sinceSeconds?: number | undefined
     readonly limitBytes?: number
+    /** Whether each line begins with its time. */
+    readonly timestamps?: true
     readonly previous: boolean
     readonly signal: AbortSignal
   },
 ): Promise<string> {
-  const { pod, container, tailLines, sinceSeconds, limitBytes, previous, signal } = options
+  const { pod, container, tailLines, sinceSeconds, limitBytes, timestamps, previous, signal } = options
   const { status, body } = await place.connection.request({
     method: 'GET',
     path: `${podsPath(place)}/${pod}/log`,
-    query: { container, tailLines, sinceSeconds, limitBytes, previous: previous || undefined },
+    query: { container, tailLines, sinceSeconds, limitBytes, timestamps, previous: previous || undefined },
     accept: '*/*',
     answers: [400, 404],
     signal,

@@ -1,4 +1,4 @@
-import { logText } from '@windlass/contract/log-text'
+import { timedLogText } from '@windlass/contract/log-text'
 import { readRelease } from '@windlass/rollout/history'
 import type { Stack } from '@windlass/stack/stack'
 import type { Target } from '@windlass/target/target'
@@ -57,8 +57,8 @@ export function releaseSource(options: {
         searchChain({ target, release: await log.running(), histories, abis, ...question, signal }),
       async logs(question, signal) {
         const lines: string[] = []
-        for await (const { text } of target.logs({ ...question, follow: false, tailLines: logLines, signal }))
-          lines.push(logText(text))
+        for await (const line of target.logs({ ...question, follow: false, tailLines: logLines, signal }))
+          lines.push(timedLogText(line, Date.now()))
         return lines
       },
       release: ({ number }, signal) => readReleaseDetail({ target, number, words, signal }),

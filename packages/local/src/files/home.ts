@@ -42,6 +42,7 @@ const directories = [
  * | `secrets/<name>-<hash>` | commands | value of a secret, 0600 |
  * | `logs/<replica>.log` | processes | output of the current run |
  * | `logs/<replica>.log.<run>.<part>` | supervisor | earlier runs, and earlier parts of a run with much output |
+ * | `logs/<log>.times` | supervisor | when the lines of that log file were written |
  * | `logs/supervisor.log` | supervisor | its own log, JSON lines |
  * | `records/<name>.json` | commands | history and journal |
  * | `lease/<n>` | commands | lock of the release |

@@ -1,12 +1,13 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { appendFileSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
+import { appendFileSync, mkdtempSync, openSync, readFileSync, rmSync, statfsSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { untilTrue } from '../../testing/local-place.ts'
 import { ensureHome, type Home, homeAt } from '../files/home.ts'
-import { beginRun, logPartsOf, logPathOf, rotateBySize, sizeOf } from './log-files.ts'
+import { sizeOf } from './file-ranges.ts'
+import { beginRun, logPartsOf, logPathOf, rotateBySize } from './log-files.ts'
 import { LogCursor } from './read-logs.ts'
 import { filesOfRun, lastLines } from './tail-log.ts'
 
@@ -22,6 +23,7 @@ beforeEach(() => {
 afterEach(() => rmSync(home.root, { recursive: true, force: true }))
 
 const write = (...lines: string[]) => appendFileSync(live, lines.map((line) => `${line}\n`).join(''))
+const newLines = (cursor: LogCursor) => [...cursor.read()].map(({ text }) => text)
 const tail = (run: number, count: number, previous = false) =>
   lastLines(filesOfRun(home, replica, run, previous), count)
 
@@ -68,7 +70,7 @@ test('a cursor reads every line once, across rotations and new runs', () => {
   write('before')
   const cursor = new LogCursor({ home, replica, from: 'end' })
   write('one')
-  expect([...cursor.read()]).toEqual(['one'])
+  expect(newLines(cursor)).toEqual(['one'])
   write('two')
   rotateBySize(home, replica, run, 0)
   write('three')
@@ -76,45 +78,37 @@ test('a cursor reads every line once, across rotations and new runs', () => {
   write('four')
   run = beginRun(home, replica, run)
   write('five')
-  expect([...cursor.read()]).toEqual(['two', 'three', 'four', 'five'])
-  expect([...cursor.read()]).toEqual([])
+  expect(newLines(cursor)).toEqual(['two', 'three', 'four', 'five'])
+  expect(newLines(cursor)).toEqual([])
 })
 
 test('a cursor waits for the end of a line', () => {
   const cursor = new LogCursor({ home, replica, from: 'start' })
   appendFileSync(live, 'half a l')
-  expect([...cursor.read()]).toEqual([])
+  expect(newLines(cursor)).toEqual([])
   appendFileSync(live, 'ine\nand ')
-  expect([...cursor.read()]).toEqual(['half a line'])
+  expect(newLines(cursor)).toEqual(['half a line'])
 })
 
-test('a process that writes during a rotation loses at most what it writes at that moment', async () => {
-  const total = 3_000
-  const script = `let n = 0; const timer = setInterval(() => {
-    for (let i = 0; i < 10; i++) console.log('line', n++)
-    if (n >= ${total}) clearInterval(timer)
-  }, 1)`
+test('a process that writes during rotations loses no line on ext4 and XFS, and none is read twice anywhere', async () => {
+  const script = `let number = 0
+    process.on('SIGTERM', () => process.exit())
+    const write = () => { console.log(number++); setImmediate(write) }
+    write()`
   const cursor = new LogCursor({ home, replica, from: 'start' })
   const log = openSync(live, 'a')
-  const child = spawn(process.execPath, ['-e', script], { stdio: ['ignore', log, log] })
-  let running = true
-  const exited = once(child, 'exit').then(() => {
-    running = false
-  })
-  const lines: string[] = []
-  let rotations = 0
+  using child = spawn(process.execPath, ['-e', script], { stdio: ['ignore', log, log] })
+  const batches: string[][] = []
   await untilTrue(() => {
-    if (sizeOf(live) > 2_000) rotations += 1
-    rotateBySize(home, replica, 1, 2_000)
-    lines.push(...cursor.read())
-    return !running
+    rotateBySize(home, replica, 1, 10_000)
+    batches.push(newLines(cursor))
+    return logPartsOf(home, replica).at(-1)?.part === 20
   })
-  await exited
-  lines.push(...cursor.read())
-  const numbers = lines.map((line) => Number(line.split(' ')[1]))
-  expect(rotations).toBeGreaterThan(3)
-  expect(numbers).toEqual(numbers.toSorted((a, b) => a - b))
-  expect(new Set(numbers).size).toBe(numbers.length)
-  // Ten lines are written at once. Each rotation can lose one such batch, but hardly ever does.
-  expect(numbers.length).toBeGreaterThanOrEqual(total - rotations * 10)
+  child.kill()
+  await once(child, 'exit')
+  const numbers = [...batches.flat(), ...newLines(cursor)].map(Number)
+  const cutsBlocks = [0xef53, 0x58465342].includes(statfsSync(live).type)
+  const steps = numbers.map((number, index) => number - (numbers[index - 1] ?? -1))
+  expect(numbers.length).toBeGreaterThan(10_000)
+  expect(steps.filter((step) => (cutsBlocks ? step !== 1 : step < 1))).toEqual([])
 })

@@ -1,17 +1,11 @@
-import {
-  appendFileSync,
-  closeSync,
-  openSync,
-  readSync,
-  renameSync,
-  statSync,
-  truncateSync,
-  writeFileSync,
-} from 'node:fs'
+import { spawnSync } from 'node:child_process'
+import { appendFileSync, renameSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { deleteOwn } from '@windlass/contract/own-files'
 import { ifPresent, listFiles } from '../files/atomic-file.ts'
 import { type Home, supervisorLogOf } from '../files/home.ts'
+import { readRange, sizeOf } from './file-ranges.ts'
+import { marksOfRange, timesPathOf, writeMarks } from './log-times.ts'
 
 /** Finished files kept per replica, besides the current one. */
 const keptParts = 3
@@ -50,28 +44,62 @@ export function compareParts(a: Omit<LogPart, 'path'>, b: Omit<LogPart, 'path'>)
 export function beginRun(home: Home, replica: string, lastRun: number): number {
   const live = logPathOf(home, replica)
   const run = Math.max(lastRun, logPartsOf(home, replica).at(-1)?.run ?? 0)
-  if (sizeOf(live) > 0) renameSync(live, nextPart(home, replica, run))
+  if (sizeOf(live) > 0) {
+    const part = nextPart(home, replica, run)
+    moveTimes(live, part)
+    renameSync(live, part)
+  }
   dropOldParts(home, replica)
   return run + 1
 }
 
-/**
- * Copies the output of a running process to a finished file once it exceeds `maxBytes`, and truncates the current file.
- *
- * The process has the file open for appending and is not notified, so a line that it writes between the last copied
- * byte and the truncation is lost.
- */
+/** Moves the output of a running process to a finished file once it, or the file with its times, exceeds `maxBytes`. */
 export function rotateBySize(home: Home, replica: string, run: number, maxBytes: number): void {
   const live = logPathOf(home, replica)
-  if (sizeOf(live) <= maxBytes) return
+  if (Math.max(sizeOf(live), sizeOf(timesPathOf(live))) <= maxBytes) return
   const part = nextPart(home, replica, run)
   const copy = `${part}.copy`
-  writeFileSync(copy, '', { mode: 0o600 })
-  for (const bytes of readOn(live, 0)) appendFileSync(copy, bytes)
-  truncateSync(live)
-  // Rename last: a reader that sees the part knows that the current file has restarted from zero.
+  const movedBytes = moveOutput(live, copy)
+  const staying = marksOfRange(live, movedBytes, Number.POSITIVE_INFINITY)
+  moveTimes(live, part)
+  // A reader that sees the part knows that the current file has lost as many bytes.
   renameSync(copy, part)
   dropOldParts(home, replica)
+  writeMarks(
+    live,
+    staying.map((mark) => ({ ...mark, endBytes: mark.endBytes - movedBytes })),
+  )
+}
+
+/**
+ * Moves the start of a file to which a process appends, and returns the number of bytes moved.
+ *
+ * On ext4 and XFS, `fallocate` cuts out whole blocks in one step, so nothing is lost. Elsewhere the file is truncated, which
+ * loses a line that is written between the last read and the truncation.
+ */
+function moveOutput(live: string, copy: string): number {
+  const { size, blksize } = statSync(live)
+  let copiedBytes = 0
+  const copyUntil = (endBytes: number): void => {
+    while (copiedBytes < endBytes) {
+      const bytes = readRange(live, copiedBytes, Math.min(partBytes, endBytes - copiedBytes))
+      if (bytes.length === 0) return
+      appendFileSync(copy, bytes)
+      copiedBytes += bytes.length
+    }
+  }
+  writeFileSync(copy, '', { mode: 0o600 })
+  // The blocks that are cut out must not reach the end of the file.
+  copyUntil(Math.floor((size - 1) / blksize) * blksize)
+  const cut = ['--collapse-range', '--offset', '0', '--length', String(copiedBytes), live]
+  if (copiedBytes > 0 && spawnSync('fallocate', cut, { stdio: 'ignore' }).status === 0) return copiedBytes
+  copyUntil(Number.POSITIVE_INFINITY)
+  truncateSync(live)
+  return copiedBytes
+}
+
+function moveTimes(fromLog: string, toLog: string): void {
+  ifPresent(() => renameSync(timesPathOf(fromLog), timesPathOf(toLog)))
 }
 
 /** Keeps only the end of the supervisor's log, as `supervisor.log.1`, once it exceeds 1 MiB. */
@@ -91,31 +119,8 @@ function nextPart(home: Home, replica: string, run: number): string {
 }
 
 function dropOldParts(home: Home, replica: string): void {
-  for (const part of logPartsOf(home, replica).slice(0, -keptParts)) deleteOwn(part.path)
-}
-
-export function sizeOf(path: string): number {
-  return statSync(path, { throwIfNoEntry: false })?.size ?? 0
-}
-
-/** Reads up to `length` bytes from `offset` on; fewer if the file is gone, or shorter because it has just been truncated. */
-export function readRange(path: string, offset: number, length: number): Buffer {
-  const file = ifPresent(() => openSync(path, 'r'))
-  if (file === undefined) return Buffer.alloc(0)
-  try {
-    const bytes = Buffer.alloc(Math.min(length, Math.max(0, sizeOf(path) - offset)))
-    return bytes.subarray(0, readSync(file, bytes, 0, bytes.length, offset))
-  } finally {
-    closeSync(file)
-  }
-}
-
-/** Reads a file from `offset` to its end in parts, including what is written meanwhile. */
-export function* readOn(path: string, offset: number): Generator<Buffer> {
-  for (let at = offset; ; ) {
-    const bytes = readRange(path, at, partBytes)
-    if (bytes.length === 0) return
-    at += bytes.length
-    yield bytes
+  for (const part of logPartsOf(home, replica).slice(0, -keptParts)) {
+    deleteOwn(timesPathOf(part.path))
+    deleteOwn(part.path)
   }
 }

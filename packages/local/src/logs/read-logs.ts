@@ -1,50 +1,34 @@
-import { statSync } from 'node:fs'
-import { logTimeMs } from '@windlass/contract/log-text'
 import type { LogLine, LogOptions } from '@windlass/target/target'
 import { listFiles } from '../files/atomic-file.ts'
 import { directoryChanges } from '../files/directory-changes.ts'
 import type { Home } from '../files/home.ts'
 import { readDesiredSets } from '../state/desired-set.ts'
 import { readSetStatuses } from '../state/set-status.ts'
-import { compareParts, type LogPart, logPartsOf, logPathOf, readOn, sizeOf } from './log-files.ts'
-import { filesOfRun, lastLines } from './tail-log.ts'
+import { readRange, sizeOf } from './file-ranges.ts'
+import { compareParts, type LogPart, logPartsOf, logPathOf } from './log-files.ts'
+import { filesOfRun, lastTimedLines } from './tail-log.ts'
+import { LineSplitter, type TimedLine } from './timed-lines.ts'
 
 /** Log lines of a home: the last ones of every requested replica, then new ones if `follow` is set. */
 export async function* readLogs(home: Home, options: LogOptions): AsyncGenerator<LogLine> {
-  const { tailLines, follow, previous = false, signal } = options
+  const { tailLines, follow, previous = false, sinceMs = 0, signal } = options
   signal.throwIfAborted()
   const cursors = new Map<string, LogCursor>()
   for (const { component, replica, run } of loggedReplicas(home, options)) {
     const cursor = new LogCursor({ home, replica, from: 'end' })
     cursors.set(replica, cursor)
     const files = filesOfRun(home, replica, run, previous)
-    const tail = lastLines(files, tailLines, previous ? undefined : cursor.offset)
-    for (const text of linesSince(options.sinceMs, files, tail)) yield { component, replica, text }
+    const tail = lastTimedLines(files, tailLines, previous ? undefined : cursor.offset)
+    for (const line of tail) if (line.timeMs >= sinceMs) yield { component, replica, ...line }
   }
   if (!follow) return
   for await (const _ of directoryChanges([home.logs, home.status], 1_000, signal)) {
     for (const { component, replica } of loggedReplicas(home, options)) {
       const cursor = cursors.get(replica) ?? new LogCursor({ home, replica, from: 'start' })
       cursors.set(replica, cursor)
-      for (const text of cursor.read()) yield { component, replica, text }
+      for (const line of cursor.read()) yield { component, replica, ...line }
     }
   }
-}
-
-/** Programs write their logs themselves, so a line has a time only if it shows one, or follows one that does. */
-function linesSince(
-  sinceMs: number | undefined,
-  files: readonly string[],
-  lines: readonly string[],
-): readonly string[] {
-  if (sinceMs === undefined) return lines
-  if (files.every((file) => (statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0) < sinceMs)) return []
-  const timeOf = (line: string) =>
-    logTimeMs(line) ?? Date.parse(/^\W?(\d{4}-\d\d-\d\d[T ][\d:.]+ ?(Z|UTC|[+-]\d\d:?\d\d))/.exec(line)?.[1] ?? '')
-  const lastOlder = lines.findLastIndex((line) => timeOf(line) < sinceMs)
-  if (lastOlder < 0) return lines
-  const firstNewer = lines.findIndex((line, index) => index > lastOlder && timeOf(line) >= sinceMs)
-  return firstNewer < 0 ? [] : lines.slice(firstNewer)
 }
 
 /** The requested replicas that are wanted or have a status, each once. Only a status has the number of the run. */
@@ -71,6 +55,8 @@ export function keptLogs(home: Home): readonly { component: string; name: string
   })
 }
 
+const chunkBytes = 2 ** 20
+
 /** Reads new lines of a replica's log, across runs and rotated parts. */
 export class LogCursor {
   readonly #home: Home
@@ -78,8 +64,7 @@ export class LogCursor {
   /** The last finished part at the time of the last read. */
   #finished: Omit<LogPart, 'path'>
   #offset: number
-  /** The start of a line that is not complete yet. */
-  #rest: Buffer = Buffer.alloc(0)
+  readonly #splitter = new LineSplitter()
 
   /** Starts at the current end of the log, or at the start of its current file. */
   constructor(options: { readonly home: Home; readonly replica: string; readonly from: 'start' | 'end' }) {
@@ -95,24 +80,21 @@ export class LogCursor {
   }
 
   /** The lines that were completed since the last call. */
-  *read(): Generator<string> {
-    for (const part of logPartsOf(this.#home, this.#replica)) {
-      if (compareParts(part, this.#finished) <= 0) continue
-      // The file that was being read, or a later one, under its new name.
-      yield* this.#linesOf(part.path)
-      this.#finished = { run: part.run, part: part.part }
-      this.#offset = 0
-    }
-    yield* this.#linesOf(logPathOf(this.#home, this.#replica))
-  }
-
-  *#linesOf(path: string): Generator<string> {
-    for (const bytes of readOn(path, this.#offset)) {
+  *read(): Generator<TimedLine> {
+    for (;;) {
+      // A new part is the file that was being read, or its start, under another name.
+      const part = logPartsOf(this.#home, this.#replica).find((one) => compareParts(one, this.#finished) > 0)
+      const path = part?.path ?? logPathOf(this.#home, this.#replica)
+      const startBytes = this.#offset
+      const bytes = readRange(path, startBytes, chunkBytes)
       this.#offset += bytes.length
-      const whole = Buffer.concat([this.#rest, bytes])
-      const end = whole.lastIndexOf('\n') + 1
-      this.#rest = whole.subarray(end)
-      yield* whole.toString('utf8', 0, end).split('\n').slice(0, -1)
+      if (bytes.length > 0) yield* this.#splitter.split({ path, startBytes, bytes }, { isFresh: true })
+      else if (part === undefined) return
+      else {
+        this.#finished = part
+        // Bytes that were read beyond the end of the part have stayed in the next file.
+        this.#offset -= sizeOf(path)
+      }
     }
   }
 }

@@ -1,5 +1,7 @@
 import type { Home } from '../files/home.ts'
-import { logPartsOf, logPathOf, readRange, sizeOf } from './log-files.ts'
+import { readRange, sizeOf } from './file-ranges.ts'
+import { logPartsOf, logPathOf } from './log-files.ts'
+import { LineSplitter, type LogChunk, newlineByte, type TimedLine, withCloserEstimates } from './timed-lines.ts'
 
 /** The files of one run of a replica, oldest first. */
 export function filesOfRun(home: Home, replica: string, run: number, previous: boolean): string[] {
@@ -10,15 +12,17 @@ export function filesOfRun(home: Home, replica: string, run: number, previous: b
   return previous ? parts : [...parts, logPathOf(home, replica)]
 }
 
-/** The last `count` lines of consecutive files; of the last file only up to `endBytes`, if given. */
-export function lastLines(files: readonly string[], count: number, endBytes?: number): string[] {
-  let lines: string[] = []
-  for (const [index, file] of [...files.entries()].toReversed()) {
-    if (lines.length >= count) break
-    const end = index === files.length - 1 ? endBytes : undefined
-    lines = [...lastLinesOfFile(file, count - lines.length, end), ...lines]
-  }
-  return lines
+/** The last `count` lines of consecutive files. */
+export function lastLines(files: readonly string[], count: number): string[] {
+  return lastTimedLines(files, count).map(({ text }) => text)
+}
+
+/** The last `count` lines of consecutive files, with their times. The last file is read only up to `endBytes`, if given. */
+export function lastTimedLines(files: readonly string[], count: number, endBytes?: number): TimedLine[] {
+  if (count === 0) return []
+  const splitter = new LineSplitter()
+  const lines = lastChunks(files, count, endBytes).flatMap((chunk) => splitter.split(chunk))
+  return withCloserEstimates([...lines, ...splitter.unfinished()].slice(-count))
 }
 
 const chunkBytes = 64 * 1024
@@ -26,19 +30,19 @@ const chunkBytes = 64 * 1024
 const mostBytes = 256 * 2 ** 20
 
 /** Reads from the end, so that the length of the log does not matter, and at most {@link mostBytes}. */
-function lastLinesOfFile(path: string, count: number, endBytes?: number): string[] {
-  const end = Math.min(endBytes ?? Number.POSITIVE_INFINITY, sizeOf(path))
-  const chunks: Buffer[] = []
+function lastChunks(files: readonly string[], lineCount: number, endBytes = Number.POSITIVE_INFINITY): LogChunk[] {
+  const chunks: LogChunk[] = []
   let newlines = 0
-  // One more newline than lines: it ends the line before the first wanted one.
-  for (let start = end; start > 0 && newlines <= count && end - start < mostBytes; start -= chunkBytes) {
-    const chunk = readRange(path, Math.max(0, start - chunkBytes), Math.min(chunkBytes, start))
-    for (let at = chunk.indexOf(newlineByte); at >= 0; at = chunk.indexOf(newlineByte, at + 1)) newlines++
-    chunks.push(chunk)
+  // One more newline than lines is needed: it ends the line before the first wanted one.
+  const needsMore = () => newlines <= lineCount && chunks.length * chunkBytes < mostBytes
+  for (const path of files.toReversed()) {
+    const sizeBytes = path === files.at(-1) ? Math.min(endBytes, sizeOf(path)) : sizeOf(path)
+    for (let end = sizeBytes; end > 0 && needsMore(); end -= chunkBytes) {
+      const startBytes = Math.max(0, end - chunkBytes)
+      const bytes = readRange(path, startBytes, end - startBytes)
+      for (let at = bytes.indexOf(newlineByte); at >= 0; at = bytes.indexOf(newlineByte, at + 1)) newlines++
+      chunks.push({ path, startBytes, bytes })
+    }
   }
-  const lines = Buffer.concat(chunks.toReversed()).toString('utf8').split('\n')
-  if (lines.at(-1) === '') lines.pop()
-  return lines.slice(-count)
+  return chunks.toReversed()
 }
-
-const newlineByte = 0x0a

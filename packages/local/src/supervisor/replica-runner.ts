@@ -90,7 +90,7 @@ export class ReplicaRunner {
       this.#status = { ...options.status, process: null, startedAtMs: null, readiness: { ...starting, sinceMs } }
     else {
       this.#status = { ...options.status, readiness: { ...unprobed, sinceMs } }
-      this.#attach(adoptProcess(process), revision, undefined)
+      this.#attach(adoptProcess(process, logPathOf(options.context.home, name)), revision, undefined)
       this.#place.adopt()
     }
   }

@@ -4,6 +4,7 @@ import { closeSync, openSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import { variableOfKey } from '@windlass/contract/process-environment'
 import { dataDirectoryVariable } from '../files/home.ts'
+import { recordTimes } from '../logs/record-times.ts'
 import { drainContainer } from '../processes/containers.ts'
 import { withMounts } from '../processes/private-mounts.ts'
 import { drainGroup } from '../processes/process-group.ts'
@@ -49,6 +50,7 @@ export async function startProcess({ launch, program, inherited, logPath, onStar
     const ended = new Promise<EndOfProcess>((resolve) => {
       child.once('exit', (code, signal) => resolve({ code, signal }))
     })
+    void recordTimes(logPath, ended, true)
     // A child that has already ended is a zombie until its exit event, so its start time can no longer be read.
     onStarted({ identity: identifyProcess(child.pid) ?? { pid: child.pid, started: 'ended at once' }, ended })
   } finally {
@@ -121,8 +123,10 @@ function runsEthereumNode({ entry, environment }: Launch): boolean {
 const adoptedLookMs = 250
 
 /** Adopts a process that another supervisor started. */
-export function adoptProcess(identity: ProcessIdentity): ProcessHandle {
-  return { identity, ended: endOfAdopted(identity) }
+export function adoptProcess(identity: ProcessIdentity, logPath: string): ProcessHandle {
+  const ended = endOfAdopted(identity)
+  void recordTimes(logPath, ended, false)
+  return { identity, ended }
 }
 
 /** Only the parent is notified of the end of a process; any other process must poll. */

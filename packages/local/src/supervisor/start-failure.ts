@@ -1,7 +1,7 @@
 import { delimiter, resolve } from 'node:path'
 import { systemCode } from '@windlass/errors/describe-error'
 import { fileAt, isDirectory, isExecutable } from '../code/file-facts.ts'
-import { readRange } from '../logs/log-files.ts'
+import { readRange } from '../logs/file-ranges.ts'
 
 interface FailedStart {
   readonly file: string

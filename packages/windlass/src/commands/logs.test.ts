@@ -4,7 +4,8 @@ import { inTimeOrder } from './logs.ts'
 const line = (replica: string, second: number | undefined) => ({
   component: 'node',
   replica,
-  text: second === undefined ? 'a stack trace' : JSON.stringify({ time: `2026-03-01T12:00:0${second}Z` }),
+  text: `written at ${second}`,
+  timeMs: second && second * 1_000,
 })
 
 test('lines of several replicas are sorted by time; a line without a time stays after the one before it', async () => {
@@ -12,7 +13,7 @@ test('lines of several replicas are sorted by time; a line without a time stays 
     yield* [line('node-0', 1), line('node-0', undefined), line('node-0', 4), line('node-1', 2), line('node-1', 3)]
   }
   const written = await Array.fromAsync(lines())
-  const ordered = await Array.fromAsync(inTimeOrder(lines()))
+  const ordered = await Array.fromAsync(inTimeOrder(lines(), { follow: false }))
   expect(ordered.map((found) => written.findIndex(({ text }) => text === found.text))).toEqual([0, 1, 3, 4, 2])
 })
 
@@ -21,6 +22,16 @@ test('a line is printed before the next one arrives', async () => {
     yield line('node-0', 1)
     await new Promise(() => undefined)
   }
-  const first = await inTimeOrder(lines()).next()
+  const first = await inTimeOrder(lines(), { follow: true }).next()
   expect(first.value).toMatchObject({ replica: 'node-0' })
+})
+
+test('the lines of other replicas are printed although one log cannot be read', async () => {
+  async function* lines() {
+    yield line('node-0', 1)
+    throw new Error('its machine is lost')
+  }
+  const ordered = inTimeOrder(lines(), { follow: false })
+  expect((await ordered.next()).value).toMatchObject({ replica: 'node-0' })
+  await expect(ordered.next()).rejects.toThrow('its machine is lost')
 })

@@ -1,4 +1,4 @@
-import { logText, logTimeMs } from '@windlass/contract/log-text'
+import { timedLogText } from '@windlass/contract/log-text'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import type { LogLine } from '@windlass/target/target'
@@ -8,7 +8,7 @@ import { openRunningTarget, type RunningFlags } from '../release/running-release
 const usualLines = 50
 const mostLines = 1_000_000
 
-/** Prints the logs of the replicas, each line with the name of its replica; with `--json` each line is a document. */
+/** Prints the logs of the replicas, each line with its replica and time; with `--json` each line is a document. */
 export async function logs(
   options: RunningFlags & {
     readonly component: string | undefined
@@ -40,10 +40,11 @@ export async function logs(
     signal: unwanted,
   })
   try {
-    for await (const line of inTimeOrder(lines)) {
+    for await (const line of inTimeOrder(lines, options)) {
       const [pod = ''] = line.replica.split('/', 1)
       if ((replicaName !== undefined && pod !== replicaName) || (workload && !workload.isPod(pod))) continue
-      const text = context.format === 'json' ? JSON.stringify(line) : `${line.replica} | ${logText(line.text)}`
+      const text =
+        context.format === 'json' ? JSON.stringify(line) : `${line.replica} | ${timedLogText(line, Date.now())}`
       stdout.write(`${text}\n`)
     }
   } catch (error) {
@@ -107,11 +108,14 @@ export function selection(
   })
 }
 
-/** Lines that arrive within this time are sorted together; it is also the longest delay for a reader who follows. */
+/** While a log is followed, lines that arrive within this time are sorted together. It is also their longest delay. */
 const gatherMs = 100
 
-/** Sorts the lines of several replicas by time. A line without a time stays after the previous one of its replica. */
-export async function* inTimeOrder(lines: AsyncIterable<LogLine>): AsyncGenerator<LogLine> {
+/** Merges the lines of several replicas by time. Those of one replica keep their order, even if its clock was set back. */
+export async function* inTimeOrder(
+  lines: AsyncIterable<LogLine>,
+  { follow }: { readonly follow: boolean },
+): AsyncGenerator<LogLine> {
   const reader = lines[Symbol.asyncIterator]()
   const latest = new Map<string, number>()
   let gathered: { readonly line: LogLine; readonly timeMs: number }[] = []
@@ -119,15 +123,17 @@ export async function* inTimeOrder(lines: AsyncIterable<LogLine>): AsyncGenerato
   try {
     while ((await next).done !== true) {
       const quiet = Promise.withResolvers<undefined>()
-      const timer = setTimeout(() => quiet.resolve(undefined), gatherMs)
-      let found = await Promise.race([next, quiet.promise])
+      const timer = follow ? setTimeout(() => quiet.resolve(undefined), gatherMs) : undefined
+      // If a log cannot be read, the lines gathered so far are printed before the outer loop throws the error.
+      const arrival = () => (follow ? Promise.race([next, quiet.promise]) : next).catch(() => undefined)
+      let found = await arrival()
       while (found?.done === false) {
-        const { replica, text } = found.value
-        const timeMs = logTimeMs(text) ?? latest.get(replica) ?? 0
+        const { replica } = found.value
+        const timeMs = Math.max(found.value.timeMs ?? 0, latest.get(replica) ?? 0)
         latest.set(replica, timeMs)
         gathered.push({ line: found.value, timeMs })
         next = reader.next()
-        found = await Promise.race([next, quiet.promise])
+        found = await arrival()
       }
       clearTimeout(timer)
       for (const { line } of gathered.toSorted((a, b) => a.timeMs - b.timeMs)) yield line

@@ -13,10 +13,13 @@ import { type ContainerRun, containerRuns, runName } from './container-runs.ts'
  * Reads log lines of a stack's pods: the last lines of every container, pod by pod, or new lines as they arrive if
  * `follow` is set. In a pod with several containers, lines are labelled `pod/container`.
  */
-export function readLogs(place: Place, options: LogOptions): AsyncGenerator<LogLine> {
-  return options.follow ? followLogs(place, options) : lastLogs(place, options)
+export async function* readLogs(place: Place, options: LogOptions): AsyncGenerator<LogLine> {
+  const { follow, sinceMs = 0 } = options
+  for await (const line of follow ? followLogs(place, options) : lastLogs(place, options))
+    if (line.timeMs === undefined || line.timeMs >= sinceMs) yield line
 }
 
+/** The API takes whole seconds, so it returns some older lines too. */
 function sinceSecondsOf({ sinceMs }: LogOptions): number | undefined {
   return sinceMs === undefined ? undefined : Math.max(1, Math.ceil((Date.now() - sinceMs) / 1_000))
 }
@@ -29,9 +32,11 @@ async function* lastLogs(place: Place, options: LogOptions): AsyncGenerator<LogL
     for (const run of containerRuns(pod)) {
       if (tailLines === 0 || (previous && !run.hasPrevious)) continue
       const request = { pod: pod.metadata.name, container: run.container, tailLines, previous, signal }
-      const lines = (await readLog(place, { ...request, sinceSeconds: sinceSecondsOf(options) })).split('\n')
+      const log = await readLog(place, { ...request, timestamps: true, sinceSeconds: sinceSecondsOf(options) })
+      const lines = log.split('\n')
       if (lines.at(-1) === '') lines.pop()
-      for (const text of lines) yield { component, replica: runName(pod, run), text }
+      for (const { stamp, text } of lines.map(parseStamped))
+        yield { component, replica: runName(pod, run), text, timeMs: stamp === '' ? undefined : Date.parse(stamp) }
     }
   }
 }
@@ -127,7 +132,7 @@ async function followRun(followed: FollowedRun): Promise<void> {
         // A line without a timestamp is a message of the node about a missing log, not program output.
         if (stamp === '' || repeated.has(stamp)) continue
         recent.add(stamp)
-        await writer.write({ component, replica, text })
+        await writer.write({ component, replica, text, timeMs: Date.parse(stamp) })
       }
     } catch (error) {
       signal.throwIfAborted()
