@@ -19,6 +19,7 @@ export const programs = {
 export const data: Readonly<Record<string, string>> = {
   data: 'packages/detect/data',
   'docs/errors.md': 'docs/errors.md',
+  'docs/runbooks': 'docs/runbooks',
   'src/programs/deploy.yaml': 'packages/render/src/workflow/deploy.yaml',
   'src/programs/scripts': 'packages/render/src/scripts',
   'src/programs/mount-and-run.sh': 'packages/local/src/processes/mount-and-run.sh',

@@ -28,7 +28,7 @@ describe('changing a running release', () => {
     test('is stopped at the first one, explained and rolled back if that node crashes', async () => {
       place.write('crash.js', 'console.error("no such device")\nprocess.exit(7)\n')
       const stopped = await stoppedAtFirstNode(place, ['set', 'image', 'node', './crash.js'])
-      expect(stopped.paragraph).toMatch(/^node-0 crashes: it exited with code 7; .*no such device/s)
+      expect(stopped.paragraph).toMatch(/^node-0 crashes: it exited with code 7\b.*no such device/s)
       expect(stopped.diagnosis).toMatchObject({ cause: 'crash', replica: 'node-0' })
       expect(stopped.files['node-0.log']).toMatch(/no such device/)
     })

@@ -6,6 +6,25 @@ import { Place } from './harness/place.ts'
 const writing = (outputs: object) =>
   `require('fs').writeFileSync(process.env.WINDLASS_OUTPUTS_FILE, '${JSON.stringify(outputs)}')`
 
+test('quotes around an output are dropped, unless a release has stored the value with them', async () => {
+  await using place = await Place.make()
+  const components = {
+    contracts: { kind: 'job', run: [process.execPath, 'deploy.cjs'], outputs: ['address'] },
+    indexer: { kind: 'job', run: ['echo', 'got $(contracts.address)'] },
+  }
+  place.write('windlass.yaml', JSON.stringify({ name: 'token', components }))
+  const writeJob = (text: string) =>
+    place.write('deploy.cjs', `require('fs').writeFileSync(process.env.WINDLASS_OUTPUTS_FILE, ${JSON.stringify(text)})`)
+  // This leaves the state of a version that kept the quotes.
+  writeJob(JSON.stringify({ address: '"0x1"' }))
+  await place.done(['up', '--detach'])
+  place.write('home/data/contracts-0/outputs', 'address="0x1"')
+  expect((await place.done(['plan'])).stdout).toContain('Nothing to do')
+  writeJob('address="0x2" # the token')
+  await place.done(['deploy'])
+  expect((await place.done(['logs', 'indexer'])).stdout).toMatch(/ got 0x2\n$/)
+})
+
 test('a job hands its outputs to a service, which restarts when they change and gets the earlier ones in a rollback', async () => {
   await using place = await Place.make()
   const components = {

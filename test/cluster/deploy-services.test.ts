@@ -23,8 +23,8 @@ describe('services on a cluster', () => {
   test('start phase by phase, and then there is nothing to do', async () => {
     place.write()
     const { stderr } = await place.ends(0, 'deploy')
-    const began = [...stderr.matchAll(/^(\w+) +begins$/gm)].map(([, phase]) => phase)
-    expect(began).toEqual(['infrastructure', 'core', 'application'])
+    const began = [...stderr.matchAll(/^(\w+) .* is created\b/gm)].map(([, phase]) => phase)
+    expect([...new Set(began)]).toEqual(['infrastructure', 'core', 'application'])
     expect((await place.ends(0, 'health')).stdout).toContain('healthy: release 1 (test) is deployed')
     expect(
       (await place.rows()).map(({ component, readiness, release }) => [component, readiness.state, release]),

@@ -71,7 +71,7 @@ describe('jobs of a release', () => {
     expect(stdout).toMatch(/exited with code 4/)
     expect(stdout).toContain('column "owner" exists already')
     expect(stderr).toMatch(/^application +migrate: /m)
-    expect(stderr).not.toMatch(/api: api changes/)
+    expect(stderr).not.toMatch(/^\w+ +api changes/m)
     const [now] = await place.objects('/apis/apps/v1', 'deployments')
     expect(now?.metadata, stderr).toMatchObject({ uid: api?.metadata.uid, generation: generationOf(api) })
     const after = await place.objects('/apis/batch/v1', 'jobs')

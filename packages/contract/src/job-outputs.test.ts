@@ -27,3 +27,13 @@ test('invalid JSON is named as the cause, without its text', () => {
     problem: expect.stringMatching(/names: [a-z ]+ not valid JSON$/),
   })
 })
+
+test.each([
+  ['id="0x12"', '0x12'],
+  ["id = 'jar #1' # its name", 'jar #1'],
+  ['id=0x12 # the "token"', '0x12'],
+  ['id=#a#b', '#a#b'],
+  ['id="a","b"', '"a","b"'],
+])('quotes and comments in %j are read as in a .env', (text, id) => {
+  expect(parseOutputs(text, ['id'])).toEqual({ values: { id } })
+})

@@ -30,10 +30,14 @@ export function parseOutputs(
   return { problem: isInvalidJson ? `${problem}: what it wrote is not valid JSON` : problem }
 }
 
-/** All values in a file of outputs, and the number of the first line that may be the rest of the value above it. */
+/**
+ * All values in a file of outputs, and the number of the first line that may be the rest of the value above it. With `isVerbatim`,
+ * quotes and comments stay part of a value, as they did in earlier versions of Windlass.
+ */
 export function writtenOutputs(
   text: string | undefined,
   names: readonly string[],
+  { isVerbatim = false } = {},
 ): {
   readonly values: ReadonlyMap<string, string>
   readonly strayLine?: number | undefined
@@ -51,9 +55,15 @@ export function writtenOutputs(
     const [, name, value = ''] = /^\s*(\w+)\s*=(.*)$/.exec(line) ?? []
     // The last line of wrapped base64 looks like a name without a value.
     if (name === undefined || (!names.includes(name) && /^=?$/.test(value))) strayLine ??= index + 1
-    else values.set(name, value.trim())
+    else values.set(name, isVerbatim ? value.trim() : dotenvValue(value))
   }
   return { values, strayLine }
+}
+
+/** As in a `.env`, quotes around a value are no part of it, nor is a comment after a space. */
+function dotenvValue(written: string): string {
+  const [, doubleQuoted, singleQuoted] = /^\s*(?:"([^"]*)"|'([^']*)')\s*(?:#.*)?$/.exec(written) ?? []
+  return doubleQuoted ?? singleQuoted ?? written.replace(/\s#.*/, '').trim()
 }
 
 /** Numbers keep the digits that were written: amounts and ids do not fit into a double. */

@@ -47,8 +47,7 @@ function findingsOf(context: IssueContext): readonly StackFinding[] {
       path: [...path, key],
       at: 'key',
       message: 'unknown key',
-      hint: 'Remove it, or use an allowed key.',
-      ...alternatives(key, keys),
+      ...keyAdvice(key, keys),
     }))
   }
   if (issue.code === 'invalid_union') {
@@ -67,6 +66,21 @@ function findingsOf(context: IssueContext): readonly StackFinding[] {
   const finding = { path, at, message, hint: hintFor(issue, about, here && exampleOf(here, issue.input)) } as const
   const written = typeof issue.input === 'string' ? issue.input : ''
   return [allowed.length === 0 ? finding : { ...finding, ...alternatives(written, allowed.map(String)) }]
+}
+
+/** Keys of compose, Kubernetes and process managers, with the key that does their job here. */
+const foreignKeys: readonly { readonly pattern: RegExp; readonly key: string; readonly hint: string }[] = [
+  { pattern: /^(cwd|work(ing)?_?dir)$/i, key: 'directory', hint: 'Set the working directory with `directory`.' },
+  { pattern: /^depends_?on$/i, key: 'needs', hint: 'List the components that must start first under `needs`.' },
+  { pattern: /^environment$/, key: 'env', hint: 'Set variables under `env`.' },
+  { pattern: /^env_?file$/i, key: 'env', hint: 'Set variables under `env`, or let the program read the file itself.' },
+]
+
+function keyAdvice(written: string, keys: readonly string[]): Pick<StackFinding, 'hint' | 'allowed' | 'nearest'> {
+  const foreign = foreignKeys.find(({ pattern, key }) => pattern.test(written) && keys.includes(key))
+  return foreign
+    ? { hint: foreign.hint }
+    : { hint: 'Remove it, or use an allowed key.', ...alternatives(written, keys) }
 }
 
 function allowedBy(issue: z.core.$ZodIssue, schema: z.core.$ZodType | undefined): readonly string[] {

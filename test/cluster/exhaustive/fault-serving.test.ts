@@ -47,7 +47,7 @@ describe('a release in which', () => {
     const failing = { env: { FAULT: 'answer-500', FAULT_AFTER_MS: '4000' } }
     place.commands.write({ api: failing, page: { env: { START_DELAY_MS: '22000' } } })
     const { stdout, stderr } = await place.commands.ends(3, 'deploy', '--timeout', '45')
-    expect(stderr).toMatch(/^core +done in/m)
+    expect(stderr).toMatch(/^core +\S+: pass: .*^rolling back/ms)
     expect(stdout).toMatch(/^tested-api-\S+ (is not ready|cannot run), since its probe does not pass: .*500/m)
     await place.isWhole()
   })

@@ -48,7 +48,7 @@ describe('a program that', () => {
       /^tested-api-\S+ cannot run, since it needs more memory than its limit: api was restarted 2 times; it exited with code 137 \(OOMKilled, at its memory limit of 72Mi\)\. /m,
     )
     expect(report).toMatch(/^Its last lines:\n(.*\n)*? {2}.*fault=grow-memory/m)
-    expect(report).toContain('what to do: docs/runbooks/container-memory-high.md')
+    expect(report).toContain('what to do: windlass explain container-memory-high')
   })
 
   test('crashes long after it passed its gate stops the rollout', async () => {
@@ -57,7 +57,7 @@ describe('a program that', () => {
     place.commands.write({ api: crashing, page: slow })
     await using watch = watchReady(place.commands.namespace, { least: 1, of: 'page' })
     const { stdout, stderr } = await place.commands.ends(3, 'deploy')
-    expect(stderr).toMatch(/^core +done in/m)
+    expect(stderr).toMatch(/^core +\S+: pass: .*^rolling back/ms)
     expect(stdout).toMatch(/^tested-api-\S+ crashes: api was restarted 2 times; it exited with code 9\. /m)
     expect(stdout).toMatch(/^Its last lines:\n(.*\n)*? {2}.*crashes .*exitCode=9/m)
     expect(watch.lapses).toEqual([])

@@ -24,6 +24,9 @@ export interface ReadProject {
 
 const composePrograms = [['docker', 'compose'], ['docker-compose'], ['podman', 'compose']] as const
 const maxOutputBytes = 64 * 2 ** 20
+/** The YAML of compose is no way out: it leaves long hexadecimal texts, such as addresses, unquoted. */
+const sshKeyHint =
+  'Your file is valid, but compose cannot pass on a path under `build.ssh`. Add the key with `ssh-add`, and write `ssh: [default]`.'
 
 /** Lets compose read its files; it needs no engine for that. Throws `LOCAL_PROGRAM_MISSING` and `LOCAL_PROGRAM_FAILED`. */
 export async function readProject(
@@ -55,7 +58,8 @@ export async function readProject(
         warnings: warningsIn(stderr),
       }
     const message = `\`${program.join(' ')} config\` cannot read the project: ${withoutValues(stderr).slice(-2_000)}`
-    throw new CodedError('LOCAL_PROGRAM_FAILED', message, { hint: 'Correct the file that it names.' })
+    const hint = stderr.includes('types.SSHKey') ? sshKeyHint : 'Correct the file that it names.'
+    throw new CodedError('LOCAL_PROGRAM_FAILED', message, { hint })
   }
   throw new CodedError(
     'LOCAL_PROGRAM_MISSING',

@@ -394,6 +394,7 @@ jobs:
               outcome=failed
               return 1
             fi
+            echo "::notice::GitHub ends a cancelled job after 5 minutes. If this rollback is cut off, finish it with: windlass rollback $1 --file $STACK_FILE --env $2"
             for attempt in {1..12}; do
               status=0
               npx --no windlass rollback "$1" --file "$STACK_FILE" --env "$2" || status=$?

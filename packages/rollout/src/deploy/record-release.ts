@@ -1,5 +1,6 @@
 import { writeRelease } from '../releases/history.ts'
 import type { Release } from '../releases/release.ts'
+import { releaseChanges } from '../releases/release-changes.ts'
 import type { LockedContext } from './release-context.ts'
 
 interface StartedRelease extends Pick<Release, 'number' | 'intent' | 'description' | 'rendered' | 'operations'> {
@@ -29,7 +30,8 @@ export async function startRelease(
   if (recovered) await writeRelease({ records, signal, release: recovered })
   const release: Release = { ...started, status: 'running', environment, by, createdAtMs: clock.nowMs() }
   await writeRelease({ records, signal, release })
-  emit({ type: 'release-started', release: release.number, intent: release.intent, atMs: clock.nowMs() })
+  const changes = releaseChanges(release, releases)
+  emit({ type: 'release-started', release: release.number, intent: release.intent, changes, atMs: clock.nowMs() })
   return release
 }
 

@@ -46,6 +46,11 @@ export function runbookOf(cause: Cause): string | undefined {
   return runbook === null ? undefined : `docs/runbooks/${runbook}.md`
 }
 
+/** The command that prints the runbook with this path, which does not exist in the user's project. */
+export function runbookCommand(path: string): string {
+  return `windlass explain ${path.replace(/^.*\/|\.md$/g, '')}`
+}
+
 function stepFor([what, command]: StepTemplate, finding: Finding, words: CommandWords): readonly AdvisedStep[] {
   const { component = '', replica = '', subject = '' } = finding
   const step = { what: what.replace('{component}', component || 'the component') }

@@ -49,9 +49,9 @@ export function failureParagraph(options: {
   const step = operations.find(({ id }) => id === operation)
   const where = step ? ` at the step "${step.reason}"` : ''
   const late = cause === 'deadline' && !diagnosis.finding.includes(detail) ? `, ${detail.split(':')[0]}` : ''
-  const [found = '', ...lines] = diagnosis.finding.trim().split(/\s*\n\s*/)
-  const reason = found.replace(/(\.? Its last lines)?[.:]$/, '')
-  const decisive = errorLine(lines)
+  const [found = '', ...lines] = diagnosis.finding.trim().split(/\s*\n/)
+  const reason = found.replace(/(\.? Its last lines)?[.:]$/, '').replaceAll(restartPolicy, '')
+  const decisive = errorLine(lines.map((line) => line.trim()))
   const paragraph = [
     sentence(decisive === undefined ? reason : `${reason}: ${decisive}`),
     `${subject} stopped${where}${late}.`,
@@ -67,12 +67,22 @@ export function failureParagraph(options: {
     .join(' ')
   return [
     paragraph,
-    ...quoted('Its last lines', lines),
+    ...quoted('Its last lines', withoutCommonIndent(lines)),
     ...quoted(`The last errors of ${diagnosis.errors?.replica}`, diagnosis.errors?.lines ?? []),
     ...(aftermath?.kind === 'migrating'
       ? quoted(`The last line of ${aftermath.replicas[0]}`, [aftermath.lastLine])
       : []),
   ].join('\n')
+}
+
+/** What a supervisor says about restarting a program. It no longer holds when the report is read. */
+const restartPolicy =
+  /; (exited [^;]+; at most \d+ restarts are allowed|it is tried again in \d+ s|restarts in \d+ ms)/g
+
+/** The lines keep their indentation among each other, so that a caret still points at its place. */
+function withoutCommonIndent(lines: readonly string[]): readonly string[] {
+  const indent = Math.min(...lines.map((line) => line.length - line.trimStart().length))
+  return lines.map((line) => line.slice(indent))
 }
 
 function quoted(heading: string, lines: readonly string[]): readonly string[] {
@@ -163,9 +173,11 @@ function aftermathSentence(aftermath: Aftermath, input: DiagnosisInput): string 
 
 function rolledBack({ to, kept, givenBack }: Extract<Aftermath, { readonly kind: 'rolled-back' }>): string {
   const but = kept.length === 0 ? '' : ` but ${listed(kept.map(({ component }) => component))}`
+  // An adoption may have started nothing.
+  const undone = givenBack.length === 0 ? 'everything that it had started was removed' : 'its changes were undone'
   return [
     to === undefined
-      ? 'There was no earlier release, so everything that it had started was removed; data is kept.'
+      ? `There was no earlier release, so ${undone}; data is kept.`
       : `Everything${but} was rolled back to release ${to} and verified.`,
     ...kept.map((chain) => `${chain.component} ${keptReason(chain)}.`),
     ...(givenBack.length === 0 ? [] : [`Restored to the previous owner: ${listed(givenBack)}.`]),

@@ -21,7 +21,13 @@ interface OperationEvent extends Timed {
 /** Events of a rollout, for reporters, the evidence and tests. */
 export type RolloutEvent =
   /** The number of the release is known and nothing has been changed yet. */
-  | (Timed & { readonly type: 'release-started'; readonly release: number; readonly intent: Intent })
+  | (Timed & {
+      readonly type: 'release-started'
+      readonly release: number
+      readonly intent: Intent
+      /** What it changes, as the history says it. */
+      readonly changes?: readonly string[]
+    })
   | (Timed & { readonly type: 'release-taken-over'; readonly release: number })
   | (Timed & {
       readonly type: 'plan-started'

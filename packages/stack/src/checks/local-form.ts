@@ -28,16 +28,24 @@ export const checkLocalForm = eachComponent(({ draft, system, name }) => {
   }
 })
 
-/** Warns of `$NAME` in `env` for a variable that Windlass sets: no shell reads these values. */
+/** Other words after a dollar sign may be part of a password or a pattern. */
+const shellVariable = /^\$(\{[A-Z_][A-Z0-9_]*\}|HOME|PATH|PWD|USER)$/
+
+/** Warns of variables in `env` that are written as for a shell: no shell reads these values. */
 export const checkVariableForms = eachComponent(({ draft, system }) => {
   const prefixes = [...system.names].map((name) => name.toUpperCase().replaceAll('-', '_'))
   const isSetHere = (name: string) =>
     name.startsWith('WINDLASS_') || prefixes.some((prefix) => name === `${prefix}_HOST` || name === `${prefix}_PORT`)
   return Object.entries(('env' in draft && draft.env) || {}).map(([variable, value]): Findings => {
-    const found = [...value.matchAll(/\$\{?(\w+)\}?/g)].find(([, name = '']) => isSetHere(name))
+    const found = [...value.matchAll(/\$\{?(\w+)\}?/g)].find(
+      ([text, name = '']) => isSetHere(name) || shellVariable.test(text),
+    )
     if (found === undefined) return []
     const message = `\`${found[0]}\` is not replaced: the program gets this text`
-    return { path: ['env', variable], severity: 'warning', message, hint: `Write $(${found[1]}).` }
+    const hint = isSetHere(found[1] ?? '')
+      ? `Write $(${found[1]}).`
+      : 'Write the value itself, or $(NAME) for a variable that Windlass sets. `secrets` and `secretEnv` pass on a variable of your shell.'
+    return { path: ['env', variable], severity: 'warning', message, hint }
   })
 })
 

@@ -205,7 +205,8 @@ function defaultsOf(value: Fields, target: StackTarget | undefined): Fields {
   // What runs locally needs no image; the name tells what it is.
   const program = Array.isArray(value['run']) ? value['run'][0] : contextOf(value['build'])
   if (target === 'local' && program !== undefined) return { image: program }
-  return {}
+  // A `run` that is no list is reported by itself, and not also as a missing image.
+  return target === 'local' && value['run'] !== undefined ? { image: 'program' } : {}
 }
 
 /** The directory of a `build` as it is written. */

@@ -5,6 +5,7 @@ import { withRole } from '../release/clusters.ts'
 import { deployWithOutputs } from '../release/deploy-outputs.ts'
 import { deployResult } from '../release/deploy-result.ts'
 import type { DeployFlags } from '../release/deploy-stack.ts'
+import { serviceAddresses, serviceAddressLines } from '../release/service-addresses.ts'
 import { stackFiles } from '../release/text-file.ts'
 import { loadWanted, runningStack, sayWarnings } from '../release/wanted-stack.ts'
 import { withImageLines } from '../reporters/image-reporter.ts'
@@ -50,7 +51,16 @@ export async function deploy(options: DeployArguments, context: CommandContext):
     flags: options,
     context,
   })
-  return withImageLines(deployResult(result, target), images)
+  const shown = withImageLines(deployResult(result, target), images)
+  if (result.state !== 'deployed' || stack.target !== 'local') return shown
+  // The release has succeeded, so a first Ctrl-C must not hide its result.
+  const { resources } = await target.observe({ signal: context.interruption.force })
+  const services = serviceAddresses(stack, resources)
+  return {
+    ...shown,
+    data: { ...Object(shown.data), services },
+    lines: [...shown.lines, ...serviceAddressLines(services)],
+  }
 }
 
 /** Shows what a deploy would change. */

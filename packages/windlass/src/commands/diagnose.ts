@@ -1,3 +1,4 @@
+import { runbookCommand } from '@windlass/rollout/advice'
 import { systemClock } from '@windlass/rollout/clock'
 import type { DetectorPlace } from '@windlass/rollout/detector-findings'
 import { type DiagnosedSymptom, diagnoseRelease, type ReleaseDiagnosis } from '@windlass/rollout/diagnose-release'
@@ -72,6 +73,6 @@ function symptomLines(symptom: DiagnosedSymptom, index: number): readonly string
     ...more.map((line) => `     ${line}`),
     `   likely: ${likely}`,
     ...steps.flatMap(({ what, command }) => [`   → ${what}`, ...(command === undefined ? [] : [`     ${command}`])]),
-    ...(runbook === undefined ? [] : [`   more: ${runbook}`]),
+    ...(runbook === undefined ? [] : [`   more: ${runbookCommand(runbook)}`]),
   ]
 }

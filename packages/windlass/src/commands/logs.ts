@@ -102,7 +102,7 @@ export function selection(
     return alike.length === 0 ? { component, replica } : { component, replica, replicaName: name }
   }
   const names = [...new Set([...components, ...replicas.map((replica) => replica.name)])]
-  throw new CodedError('WINDLASS_USAGE', `The release has no component or replica \`${name}\`.`, {
+  throw new CodedError('WINDLASS_USAGE', `Windlass runs no component or replica \`${name}\`.`, {
     hint: names.length === 0 ? 'Nothing is running.' : `Use one of: ${names.join(', ')}.`,
     details: { name, names },
   })

@@ -11,6 +11,7 @@ import { nextStepLines, nextSteps } from '../release/next-steps.ts'
 import { openPorts } from '../release/open-ports.ts'
 import { chooseFreePorts } from '../release/port-offset.ts'
 import { removeStack } from '../release/remove-stack.ts'
+import { serviceAddresses, serviceAddressLines } from '../release/service-addresses.ts'
 import { showUntil } from '../release/show-until.ts'
 import { stackFileHere } from '../release/stack-file.ts'
 import { loadDescribed, loadWanted, runningStack, sayWarnings } from '../release/wanted-stack.ts'
@@ -79,18 +80,21 @@ export async function up(flags: UpFlags, context: CommandContext): Promise<Comma
   }
   if (outcome.exitCode === exitCode.done) {
     const signal = interruption.drain
-    const next = await nextSteps(stack, (await target.observe({ signal })).resources, signal)
+    const { resources } = await target.observe({ signal })
+    const next = await nextSteps(stack, resources, signal)
+    const services = serviceAddresses(stack, resources)
     const open = openPorts((await runningStack(target.records, signal)) ?? stack)
     const openLines = open.length === 0 ? [] : ['open to the network:', ...open.map((line) => `  ${line}`)]
     const lines = [
       ...outcome.lines,
       '',
+      ...serviceAddressLines(services),
       ...nextStepLines(next),
       ...openLines,
       ...(unit ? [`${unit} continues it after a reboot`] : []),
       '',
     ]
-    outcome = { ...outcome, data: { ...Object(outcome.data), next, openPorts: open, unit }, lines }
+    outcome = { ...outcome, data: { ...Object(outcome.data), next, services, openPorts: open, unit }, lines }
     if (options.detach) return { ...outcome, lines: [...lines, '`windlass status` shows it, `windlass down` stops it'] }
   }
   if (options.detach || (outcome.exitCode !== exitCode.done && outcome.exitCode !== exitCode.interrupted))

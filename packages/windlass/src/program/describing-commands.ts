@@ -31,8 +31,8 @@ export function addDescribingCommands(program: Command, run: Run): void {
 
   program
     .command('explain')
-    .argument('<code>', 'code of an error: ROLLOUT_LOCKED')
-    .description('explain an error code')
+    .argument('<code>', 'code of an error (ROLLOUT_LOCKED) or name of a runbook (chain-forked)')
+    .description('explain an error code, or print a runbook')
     .action(run(async () => (await import('../commands/explain.ts')).explain))
 
   program

@@ -65,3 +65,9 @@ test('a value of a workload keeps its random part while the rest changes, and a 
     objectsWith('db://app:q7Hs2kLp@new-host/shop', '2026-01-01 10:00:00.1'),
   )
 })
+
+test('the report of a download before the first object is skipped', () => {
+  const report = 'Pulled: registry.example/app:1.0.0\nDigest: sha256:0123\n'
+  const { objects } = chartObjectsIn(`${report}---\n{ apiVersion: v1, kind: Service, metadata: { name: app } }\n`)
+  expect(objects).toMatchObject([{ kind: 'Service' }])
+})

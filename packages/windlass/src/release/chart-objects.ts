@@ -28,7 +28,8 @@ export interface RenderedChart {
  * such as tests, are left out. Throws if an object has no kind or no name.
  */
 export function chartObjectsIn(output: string): RenderedChart {
-  const objects = parseKubernetesYaml(output)
+  // Helm 4.2.1 to 4.2.4 report the download of an OCI chart before its first object.
+  const objects = parseKubernetesYaml(output.replace(/^((Pulled|Digest): .*\n)+/, ''))
     .flatMap((document) => listSchema.safeParse(document).data?.items ?? [document])
     .map((object) => objectSchema.parse(withName(object)))
     .filter((object) => {

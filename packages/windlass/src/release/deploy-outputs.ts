@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { parseOutputs } from '@windlass/contract/job-outputs'
+import { parseOutputs, writtenOutputs } from '@windlass/contract/job-outputs'
 import { CodedError } from '@windlass/errors/coded-error'
 import { expectedRelease, latestRelease, readRecentReleases } from '@windlass/rollout/history'
 import type { Release } from '@windlass/rollout/release'
@@ -174,7 +174,14 @@ async function withPresentOutputs(
     if ('problem' in parsed || job?.kind !== 'job') continue
     const kept = (key: string, value: string) =>
       job.secretOutputs?.includes(key) ? (target.hide?.(value) ?? '') : value
-    outputs[name] = Object.fromEntries(Object.entries(parsed.values).map(([key, value]) => [key, kept(key, value)]))
+    // A value that an earlier version stored with its quotes or comment stays, because a change would restart its users.
+    const verbatim = writtenOutputs(text ?? lastRun?.text, outputNamesOf(job), { isVerbatim: true }).values
+    const values = Object.entries(parsed.values).map(([key, value]) => {
+      const stored = known[name]?.[key]
+      const isUnchanged = stored !== undefined && stored === kept(key, verbatim.get(key) ?? value)
+      return [key, isUnchanged ? stored : kept(key, value)]
+    })
+    outputs[name] = Object.fromEntries(values)
   }
   return outputs
 }

@@ -1,17 +1,18 @@
-import { existsSync } from 'node:fs'
-import { join } from 'node:path'
+import { relative, sep } from 'node:path'
 import { clustersIn } from '@windlass/stack/load-stack'
 import { type CommandContext, usageError } from '../command.ts'
+import { findStackFile } from '../target/home.ts'
 import { stackFiles } from './text-file.ts'
 
-const fileNames = ['windlass.yaml', 'windlass.yml']
-
-/** The stack file in the working directory, used by commands that name none. */
-export function stackFileHere({ directory }: CommandContext): string | undefined {
-  return fileNames.find((name) => existsSync(join(directory, name)))
+/** The stack file of commands that name none, relative to the working directory. */
+export function stackFileHere({ directory, home }: CommandContext): string | undefined {
+  // The watcher runs in the state directory. It acts on stored releases, never on a file that may have been edited since.
+  if (directory.startsWith(home + sep)) return undefined
+  const path = findStackFile(directory)
+  return path && relative(directory, path)
 }
 
-/** The given stack file, else the one in the working directory. Throws `WINDLASS_USAGE` if there is none. */
+/** The given stack file, else that of the project. Throws `WINDLASS_USAGE` if there is none. */
 export function requiredStackFile(file: string | undefined, context: CommandContext): string {
   const found = file ?? stackFileHere(context)
   if (found !== undefined) return found

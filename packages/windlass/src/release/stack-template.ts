@@ -26,7 +26,7 @@ export async function readTemplate(options: { readonly name: TemplateName; reado
 /** The next step after a description is written. */
 export function nextStep({ name, file }: { readonly name: TemplateName; readonly file: string }): string {
   if (name === 'small-cluster')
-    return `Set its context and registry, then deploy it with: windlass deploy ${shellWord(file)} --env cluster`
+    return `Try it here with \`windlass up ${shellWord(file)}\`. Or set its context and registry, then deploy it with: windlass deploy ${shellWord(file)} --env cluster`
   return name === 'local' || name === 'cometbft' || name.startsWith('programs')
     ? `Start it with: windlass up ${shellWord(file)}`
     : `Adapt it, then check it with: windlass check ${shellWord(file)}`

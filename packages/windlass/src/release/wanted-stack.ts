@@ -25,7 +25,7 @@ interface WantedFlags extends ComposeFlags {
 }
 
 /**
- * The stack of the given file, else of the one in the working directory, else of the last release on this host, else of
+ * The stack of the given file, else of the project's file, else of the last release on this host, else of
  * the compose files in the working directory.
  */
 export async function loadWanted(options: WantedFlags, context: CommandContext): Promise<WantedStack> {

@@ -47,10 +47,10 @@ describe('plain lines', () => {
     using reporter = plainReporter(terminal)
     reporter.emit(started)
     vi.advanceTimersByTime(29_000)
-    expect(stderr()).toMatch(/^core +node: for 25.* s: node must be ready\n$/)
+    expect(stderr()).toMatch(/^core +node: still waiting after 25.* s: node must be ready\n$/)
     reporter.emit(waiting(started.atMs + 29_000, 'node-1 is stopping'))
     vi.advanceTimersByTime(29_000)
-    expect(stderr()).toMatch(/node: for 54.* s: node-1 is stopping\n$/)
+    expect(stderr()).toMatch(/node: still waiting after 54.* s: node-1 is stopping\n$/)
     reporter.emit({ type: 'operation-finished', ...ofNode, tookMs: 58_000 })
     const printed = stderr()
     vi.advanceTimersByTime(60_000)
@@ -72,7 +72,7 @@ describe('plain lines', () => {
     expect(
       linesOf([
         { type: 'release-taken-over', release: 2, atMs: 0 },
-        { type: 'release-started', release: 3, intent: { kind: 'deploy' }, atMs: 0 },
+        { type: 'release-started', release: 3, intent: { kind: 'deploy' }, changes: ['node: image 1 → 2'], atMs: 0 },
         { type: 'plan-started', stage: 'release', operations: 2, warnings: ['Make sure that it is off.'], atMs: 0 },
         { type: 'phase-started', stage: 'release', phase: 'core', atMs: 0 },
         { type: 'operation-started', ...ofNode, kind: 'apply', reason: 'node changes' },
@@ -93,16 +93,11 @@ describe('plain lines', () => {
     ).toEqual([
       'release 2 was interrupted; continuing from the running state',
       'release 3',
+      '  node: image 1 → 2',
       'warning: Make sure that it is off.',
-      'core           begins',
-      'core           node: node changes',
-      'core           node: FAILED: node-0 has failed',
-      'core           node: stopped: something else failed',
-      'evidence: evidence-000003',
+      'core           node changes',
+      'core           node: FAILED; the reason follows below',
       'rolling back release 3 to release 1',
-      'core           node: pass: 1 of 1 answer',
-      'core           done in 1.2 s',
-      'release 3 rolled-back',
     ])
   })
 
@@ -127,12 +122,26 @@ describe('plain lines', () => {
         ...apply('entry', 'entry is created'),
       ]),
     ).toEqual([
-      'core           node: node is created (2 other objects first)',
+      'core           node is created (2 other objects first)',
       'core           node: waiting: connection refused',
-      'core           page: page changes',
+      'core           page changes',
       'core           node: Ingress node is created',
-      'core           done in 1.2 s',
-      'core           entry: entry is created',
+      'core           entry is created',
+    ])
+  })
+
+  test('give the reason of a failure if the command ends without a result', () => {
+    const failure: Failed['failure'] = { ordinals: [0], cause: 'gate-failed', detail: 'node-0 has forked', atMs: 0 }
+    const lines = linesOf([started, { type: 'operation-failed', ...ofNode, tookMs: 900, failure }])
+    expect(lines.at(-1)).toBe('core           node: FAILED: node-0 has forked')
+  })
+
+  test('name the failed probes of a new replica only once its start takes long', () => {
+    const refused = 'node-0 is progressing (Starting): connection refused'
+    const none = 'no replica of node is ready yet'
+    expect(linesOf([started, waiting(3_000, refused), waiting(6_000, none), waiting(21_000, refused)])).toEqual([
+      'core           node: waiting: node-0 is starting',
+      `core           node: waiting: ${refused}`,
     ])
   })
 

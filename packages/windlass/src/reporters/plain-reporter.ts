@@ -10,11 +10,13 @@ const patienceMs = 2_000
 const repeatMs = 25_000
 /** Longest reason in characters: registries and webhooks answer at any length. */
 const longestReason = 200
+/** For this long, it is no news that a new replica does not answer. */
+const usualStartMs = 20_000
 
 /**
- * Prints one line per event, and one per new reason to wait, however often the reasons alternate. If objects of a
- * component are applied in succession, only the last one is printed, with the number of the others. No wait is silent
- * for long.
+ * Prints what changes and what has passed, and one line per new reason to wait, however often the reasons alternate. If objects
+ * of a component are applied in succession, only the last one is printed, with the number of the others. No wait is silent
+ * for long. The result of the command says why a release failed.
  */
 export function plainReporter(terminal: Terminal): RolloutReporter {
   const reported = new Map<string, { readonly shapes: ReadonlySet<string>; readonly atMs: number }>()
@@ -25,6 +27,8 @@ export function plainReporter(terminal: Terminal): RolloutReporter {
   /** Operations that run, with what they do or wait for. */
   const running = new Map<string, RunningOperation>()
   let silence: NodeJS.Timeout | undefined
+  /** The failure of the release, until that has ended with a result that explains it. */
+  let unexplained: Failed | undefined
   const write = (line: string): void => {
     terminal.stderr.write(`${line}\n`)
     clearTimeout(silence)
@@ -52,20 +56,28 @@ export function plainReporter(terminal: Terminal): RolloutReporter {
     }
   }
   const say = (event: RolloutEvent): void => {
-    const text = eventLine(event)
+    if (event.type === 'operation-failed' && event.stage === 'release') unexplained ??= event
+    if (event.type === 'release-finished') unexplained = undefined
+    const text =
+      event === unexplained
+        ? line(event.phase, `${event.component}: FAILED; the reason follows below`)
+        : eventLine(event)
     if (text === undefined && event.type === 'operation-finished') return
     sayApplied('component' in event ? [event.component] : [...applied.keys()])
     if (text !== undefined) write(text)
   }
   const sayWaiting = (event: Progress): void => {
-    const shape = reasonShape(event.verdict.reason)
+    const isEarly = event.atMs - (running.get(event.operation)?.atMs ?? event.atMs) < usualStartMs
+    const reason = isEarly ? withoutUsualStart(event.verdict) : event.verdict.reason
+    if (reason === undefined) return
+    const shape = reasonShape(reason)
     const last = reported.get(event.operation)
     if (event.verdict.state === 'fail' || last?.shapes.has(shape)) return
     const leftMs = last === undefined ? 0 : last.atMs + patienceMs - event.atMs
     const sayNow = () => {
       const shapes = new Set([...(last?.shapes ?? []), shape])
       reported.set(event.operation, { shapes, atMs: event.atMs + Math.max(0, leftMs) })
-      say(event)
+      say({ ...event, verdict: { ...event.verdict, reason } })
     }
     if (leftMs <= 0) sayNow()
     else held.set(event.operation, setTimeout(sayNow, leftMs).unref())
@@ -82,25 +94,43 @@ export function plainReporter(terminal: Terminal): RolloutReporter {
     say: (text) => terminal.stdout.write(`${text}\n`),
     [Symbol.dispose]() {
       sayApplied([...applied.keys()])
+      if (unexplained) write(failureLine(unexplained))
       for (const timer of [silence, ...held.values()]) clearTimeout(timer)
     },
   }
 }
 
 type Progress = Extract<RolloutEvent, { type: 'operation-progress' }>
+type Failed = Extract<RolloutEvent, { type: 'operation-failed' }>
 type Started = Extract<RolloutEvent, { type: 'operation-started' }>
 
-type RunningOperation = Pick<Started, 'phase' | 'component' | 'reason'> & { readonly sinceMs: number }
+type RunningOperation = Pick<Started, 'phase' | 'component' | 'reason' | 'atMs'> & { readonly sinceMs: number }
 
 function runningLine({ phase, component, reason, sinceMs }: RunningOperation, others: number): string {
-  const more = others === 0 ? '' : `, beside ${others} more`
-  return line(phase, `${component}: for ${durationText(Date.now() - sinceMs)}${more}: ${shortened(reason)}`)
+  const more = others === 0 ? '' : ` (and for ${others} other ${others === 1 ? 'step' : 'steps'})`
+  return line(
+    phase,
+    `${component}: still waiting after ${durationText(Date.now() - sinceMs)}${more}: ${shortened(reason)}`,
+  )
+}
+
+/** A reason without the failed probes of a replica that starts; `undefined` if nothing else is left. */
+function withoutUsualStart({ state, reason }: Progress['verdict']): string | undefined {
+  const starting = [...reason.matchAll(/(\S+) is progressing \((?:Starting|BackOff)\)/g)].map(([, name]) => name)
+  if (starting.length > 0) return `${starting.join(', ')} ${starting.length === 1 ? 'is' : 'are'} starting`
+  const isSilent = state === 'unknown' && /^\S+ does not answer/.test(reason)
+  return isSilent || /^no replica of \S+ is ready yet$/.test(reason) ? undefined : reason
+}
+
+function failureLine({ phase, component, failure }: Failed): string {
+  return line(phase, `${component}: FAILED: ${failure.detail}`)
 }
 
 /** The line for one change, with the number of objects that were applied before it. */
 function changeLine({ phase, component, reason }: Started, others = 0): string {
   const before = others === 0 ? '' : ` (${others} other ${others === 1 ? 'object' : 'objects'} first)`
-  return line(phase, `${component}: ${reason}${before}`)
+  const subject = reason.startsWith(`${component} `) ? '' : `${component}: `
+  return line(phase, `${subject}${reason}${before}`)
 }
 
 /** Keeps the start and the end of a long reason: its subject and its cause. */
@@ -108,7 +138,9 @@ function shortened(whole: string): string {
   // Log lines follow when the operation has failed.
   const reason = whole.replace(/\. Its last lines(:.*)?$/s, '')
   if (reason.length <= longestReason) return reason
-  return `${reason.slice(0, longestReason / 2)} … ${reason.slice(-longestReason / 2)}`
+  const start = reason.slice(0, longestReason / 2).replace(/\s+\S*$/, '')
+  const end = reason.slice(-longestReason / 2).replace(/^\S*\s+/, '')
+  return `${start} … ${end}`
 }
 
 /** A reason without its numbers, so that a changed counter is not a new reason. */
@@ -120,15 +152,12 @@ function reasonShape(reason: string): string {
 function eventLine(event: RolloutEvent): string | undefined {
   switch (event.type) {
     case 'release-started':
-      return `release ${event.release}`
+      if (event.intent.kind === 'remove') return undefined
+      return [`release ${event.release}`, ...(event.changes ?? [])].join('\n  ')
     case 'release-taken-over':
       return `release ${event.release} was interrupted; continuing from the running state`
     case 'plan-started':
       return event.warnings.length === 0 ? undefined : event.warnings.map((text) => `warning: ${text}`).join('\n')
-    case 'phase-started':
-      return line(event.phase, event.stage === 'verification' ? 'is being verified' : 'begins')
-    case 'phase-finished':
-      return line(event.phase, `done in ${durationText(event.tookMs)}`)
     case 'operation-started':
       return event.kind === 'gate' ? undefined : changeLine(event)
     case 'operation-progress':
@@ -136,13 +165,11 @@ function eventLine(event: RolloutEvent): string | undefined {
     case 'operation-finished':
       if (event.left) return event.left.map((text) => line(event.phase, `warning: ${text}`)).join('\n')
       if (event.kind !== 'gate' || event.facts === undefined) return undefined
+      // The line about the ready replicas says nearly the same.
+      if (event.facts.kind === 'endpoint') return undefined
       return line(event.phase, `${event.component}: pass: ${factsText(event.facts)}`)
     case 'operation-failed':
-      return line(event.phase, `${event.component}: FAILED: ${event.failure.detail}`)
-    case 'operation-stopped':
-      return line(event.phase, `${event.component}: stopped: ${event.detail}`)
-    case 'evidence-written':
-      return `evidence: ${event.evidence}`
+      return failureLine(event)
     case 'evidence-lost':
       return `cannot store the evidence: ${event.detail}`
     case 'rollback-started':
@@ -151,8 +178,12 @@ function eventLine(event: RolloutEvent): string | undefined {
         : `rolling back release ${event.from} to release ${event.to}`
     case 'chain-kept':
       return `${event.component} ${event.reason}`
+    case 'phase-started':
+    case 'phase-finished':
+    case 'operation-stopped':
+    case 'evidence-written':
     case 'release-finished':
-      return `release ${event.release} ${event.status}`
+      return undefined
   }
 }
 

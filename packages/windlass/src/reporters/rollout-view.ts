@@ -46,6 +46,8 @@ export class RolloutView {
 
 function notesOf(event: RolloutEvent): readonly string[] {
   switch (event.type) {
+    case 'release-started':
+      return event.changes ?? []
     case 'release-taken-over':
       return [`release ${event.release} was interrupted; continuing from the running state`]
     case 'evidence-written':

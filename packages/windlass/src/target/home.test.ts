@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { findHome, unwritableHome } from './home.ts'
+import { findHome, findStackFile, unwritableHome } from './home.ts'
 
 let root: string
 
@@ -40,6 +40,20 @@ test('if there is none, it is created here', () => {
   const directory = join(root, 'elsewhere')
   expect(findHome({ flag: undefined, environment: {}, directory })).toBe(join(directory, '.windlass'))
 })
+
+test.each(['.git', '.windlass', 'compose.yaml'])(
+  'the stack file is found from a subfolder, unless that has %s',
+  (name) => {
+    const project = mkdtempSync(join(root, 'new-'))
+    const directory = join(project, 'api', 'src')
+    mkdirSync(directory, { recursive: true })
+    writeFileSync(join(project, 'windlass.yml'), '')
+    expect(findStackFile(directory)).toBe(join(project, 'windlass.yml'))
+    expect(findHome({ flag: undefined, environment: {}, directory })).toBe(join(project, '.windlass'))
+    writeFileSync(join(project, 'api', name), '')
+    expect(findStackFile(directory)).toBeUndefined()
+  },
+)
 
 const failed = (code: string, path: string) => Object.assign(new Error(`${code}: mkdir '${path}'`), { code, path })
 

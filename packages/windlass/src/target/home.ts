@@ -4,11 +4,13 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { composeFileNames } from '@windlass/stack/compose-description'
 
 const homeName = '.windlass'
+const stackFileNames = ['windlass.yaml', 'windlass.yml']
 
 /**
  * The state directory of the local release: `--home`, else `WINDLASS_HOME`, else the nearest `.windlass` in this
- * directory or above it (so that commands work from anywhere inside a project), else `.windlass` here. If the named
- * directory holds other files, the state is in `.windlass` inside it. The search ends at the folder of a compose project.
+ * directory or above it (so that commands work from anywhere inside a project), else `.windlass` beside the stack file or here.
+ * If the named directory holds other files, the state is in `.windlass` inside it. The search ends
+ * at the folder of a compose project.
  */
 export function findHome(options: {
   readonly flag: string | undefined
@@ -23,14 +25,29 @@ export function findHome(options: {
   for (let directory = options.directory; ; directory = dirname(directory)) {
     const candidate = join(directory, homeName)
     if (existsSync(candidate)) return candidate
-    if (dirname(directory) === directory || isComposeProject(directory)) return join(options.directory, homeName)
+    if (dirname(directory) === directory || isComposeProject(directory)) break
   }
+  const stackFile = findStackFile(options.directory)
+  return join(stackFile === undefined ? options.directory : dirname(stackFile), homeName)
+}
+
+/**
+ * The path of the nearest stack file in a directory or above it. The search ends at the top of a project: a folder with a release,
+ * a Git repository or a compose file. It does not enter a folder of another owner, such as /tmp, because a stack file runs programs.
+ */
+export function findStackFile(directory: string): string | undefined {
+  const has = (name: string) => existsSync(join(directory, name))
+  const name = stackFileNames.find(has)
+  if (name !== undefined) return join(directory, name)
+  const parent = dirname(directory)
+  const isTop = parent === directory || [homeName, '.git', ...composeFileNames].some(has)
+  return isTop || ownerOf(parent) !== ownerOf(directory) ? undefined : findStackFile(parent)
 }
 
 /** A stack file comes before a compose file, and its release may be stored further up. */
 function isComposeProject(directory: string): boolean {
   const has = (names: readonly string[]) => names.some((name) => existsSync(join(directory, name)))
-  return has(composeFileNames) && !has(['windlass.yaml', 'windlass.yml'])
+  return has(composeFileNames) && !has(stackFileNames)
 }
 
 /** Directories in a state directory; loading the local target for them would delay every command. */

@@ -16,6 +16,7 @@ import { commandWords } from '../../release/command-words.ts'
 import { currentUser } from '../../release/confirmations.ts'
 import { drillText, readDrills } from '../../release/drills.ts'
 import { nextSteps } from '../../release/next-steps.ts'
+import { stackFileHere } from '../../release/stack-file.ts'
 import { runningStack } from '../../release/wanted-stack.ts'
 import type { OpenedTarget } from '../../target/opened-target.ts'
 import { CommandActions, type PageFlags } from './command-actions.ts'
@@ -61,7 +62,7 @@ export async function servePage(options: {
     described: stack,
     projectDirectories: [
       context.directory,
-      dirname(resolve(context.directory, flags.described.file ?? 'windlass.yaml')),
+      dirname(resolve(context.directory, flags.described.file ?? stackFileHere(context) ?? 'windlass.yaml')),
     ],
     allowsChanges: flags.allowChanges,
     task: async () => actions.task,

@@ -1,0 +1,40 @@
+import type { Component } from '@windlass/stack/component'
+import type { Stack } from '@windlass/stack/stack'
+import type { ObservedResource } from '@windlass/target/observation'
+
+interface ServiceAddresses {
+  /** The component, or the replica if there are several. */
+  readonly name: string
+  /** By the name of the port: `127.0.0.1:8090`. */
+  readonly addresses: Readonly<Record<string, string>>
+}
+
+/** Where the user's own services, databases and nodes listen on this machine. */
+export function serviceAddresses(
+  { components }: Stack,
+  resources: readonly ObservedResource[],
+): readonly ServiceAddresses[] {
+  return resources
+    .filter(({ component }) => !isBuiltIn(components[component]))
+    .flatMap(({ component, replicas }) =>
+      replicas.map(({ name, addresses }) => ({ name: replicas.length === 1 ? component : name, addresses })),
+    )
+    .filter(({ addresses }) => Object.keys(addresses).length > 0)
+}
+
+/** The services of a compose project are no components of the stack file. */
+function isBuiltIn(component: Component | undefined): boolean {
+  if (component === undefined) return false
+  if (component.kind === 'chain') return component.facts === undefined
+  return component.kind === 'watcher' || ('image' in component && component.image.startsWith('builtin:'))
+}
+
+/** `api: http://127.0.0.1:8090, 127.0.0.1:9100 (metrics)`. Only the name of a port tells its protocol. */
+export function serviceAddressLines(services: readonly ServiceAddresses[]): readonly string[] {
+  return services.map(({ name, addresses }) => {
+    const places = Object.entries(addresses).map(([port, address]) =>
+      port === 'http' || port === 'https' ? `${port}://${address}` : `${address} (${port})`,
+    )
+    return `${name}: ${places.join(', ')}`
+  })
+}
