@@ -83,3 +83,20 @@ test('the watcher, health and the detector work for external nodes, and no addre
   await place.done(['down', '--yes'])
   expect([...network.processes.values()].map(({ exitCode }) => exitCode)).toEqual([null, null, null])
 })
+
+test('a stack with only external nodes has plans, and ends with down', async (context) => {
+  needsNode(context, 'geth')
+  await using place = await Place.make()
+  await using network = new GethNetwork(place.directory, place.ports.rpc)
+  const write = (nodes: object) => {
+    const node = { kind: 'chain', client: 'external', facts: 'evm', blockSeconds: 1, minPeers: 0, nodes }
+    place.write('windlass.yaml', JSON.stringify({ name: 'others', components: { node } }))
+  }
+  write(network.urls)
+  await place.done(['up', '--detach'])
+  expect((await place.done(['plan'])).stdout).toContain('Nothing to do')
+  write({ a: network.urls['a'] })
+  expect((await outcomeOf(place, ['plan']))[1]).toContain('The description of external nodes changes: node.')
+  await place.done(['down', '--yes'])
+  expect((await place.done(['history'])).stdout).toContain('removed')
+})

@@ -1,11 +1,13 @@
 import type { Observation } from '@windlass/target/observation'
 import type { Resource } from '@windlass/target/resource'
 import { sentence } from '../findings/finding.ts'
+import { chainGateOf } from '../plan/chain-gate.ts'
 import type { Plan } from '../plan/plan.ts'
 import { planRemoval } from '../plan/plan-removal.ts'
 import {
   adoptedResources,
   type DamagedRecord,
+  expectedRelease,
   lastDeployed,
   readHistory,
   readUsableReleases,
@@ -111,6 +113,8 @@ interface PreparedRemoval {
  */
 function isRemoved({ plan, history }: PreparedRemoval): boolean {
   const { releases, damaged } = history
+  // External nodes have no operation, but are watched until their release is removed.
+  if (expectedRelease(releases)?.rendered.workloads.some((one) => chainGateOf(one)?.external)) return false
   return plan.operations.length === 0 && unfinishedReleases(releases).length === 0 && damaged.length === 0
 }
 

@@ -130,11 +130,13 @@ export function whyNotServing(node: NodeFacts, facts: ChainFacts, spec: ChainGat
   return behindNetwork(node, facts, spec)
 }
 
-/** Says that a node has marked blocks as invalid which others may hold, since they are ahead of it. */
+/** Says that a node has marked blocks as invalid which others may hold, since they are ahead of it or on another branch. */
 export function whyRejecting({ name, status }: AnsweringNode, facts: ChainFacts): string | undefined {
   const top = status.custom?.rejectedHeight
-  const best = Math.max(...answeringNodes(facts).map((node) => node.status.height))
-  if (top === undefined || best < top) return undefined
+  if (top === undefined) return undefined
+  const mayHold = (other: AnsweringNode) =>
+    other.status.height >= top && (top > status.height || other.hashes[top] !== status.headHash)
+  if (!answeringNodes(facts).some((other) => other.name !== name && mayHold(other))) return undefined
   return `${name} refuses the blocks of the others: it is at height ${status.height} with ${status.peers.length} peers, and has marked a branch up to height ${top} as invalid`
 }
 

@@ -1,3 +1,4 @@
+import { canonicalJson } from '@windlass/target/canonical-json'
 import type { ChainGateSpec } from '@windlass/target/gate-spec'
 import type { Rendered, Workload } from '@windlass/target/resource'
 
@@ -19,4 +20,12 @@ export function haltHeightIn(rendered: Rendered | undefined, component: string):
 export function haltUpgradeOf(workload: Workload, previous: Rendered | undefined): number | undefined {
   const height = chainGateOf(workload)?.custom?.halt?.height
   return height === haltHeightIn(previous, workload.component) ? undefined : height
+}
+
+/** The external chains that two releases describe differently. They have no resource, so no operation shows that. */
+export function changedExternalChains(before: readonly Workload[], after: readonly Workload[]): readonly string[] {
+  const external = [...before, ...after].filter((workload) => chainGateOf(workload)?.external)
+  return [...Map.groupBy(external, ({ component }) => component)]
+    .filter(([, [one, other]]) => other === undefined || canonicalJson(one) !== canonicalJson(other))
+    .map(([component]) => component)
 }

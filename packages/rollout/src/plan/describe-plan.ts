@@ -54,9 +54,16 @@ export function describePlan(plan: Plan): PlanDescription {
   const { restartedPods } = plan
   const objects = operations.filter((operation) => operation.kind === 'apply' && operation.joins).length
   const adoption = restartedPods === undefined ? undefined : { objects, restartedPods }
+  const external =
+    plan.externalChanges && `The description of external nodes changes: ${plan.externalChanges.join(', ')}.`
+  const sentences = [
+    external && operations.length === 0 ? 'Nothing restarts.' : headline(counts, components),
+    external,
+    adoption && `It ${adoptionInWords(adoption)}.`,
+  ]
   return {
-    empty: operations.length === 0,
-    headline: `${headline(counts, components)}${adoption ? ` It ${adoptionInWords(adoption)}.` : ''}`,
+    empty: operations.length === 0 && external === undefined,
+    headline: sentences.filter((sentence) => sentence !== undefined).join(' '),
     adoption,
     counts,
     safety: gravity[Math.max(0, ...operations.map((operation) => gravity.indexOf(operation.safety)))] ?? 'reversible',

@@ -1,4 +1,5 @@
 import { restartedPods } from './adoption.ts'
+import { changedExternalChains } from './chain-gate.ts'
 import { withChainsInTurn } from './chains-in-turn.ts'
 import { reviewExchange, reviewNewJobs } from './guest-losses.ts'
 import { haltedRevisions, withHaltAsOneStep } from './halt-step.ts'
@@ -110,6 +111,7 @@ export function planRelease(options: PlanReleaseOptions): Plan {
   ]
   const adopts = operations.some((one) => one.kind === 'apply' && one.joins)
   if (adopts) reviewNewJobs(context)
+  const external = changedExternalChains(previous?.workloads ?? [], rendered.workloads)
   const halted = haltedRevisions(context)
   return {
     intent: context.intent,
@@ -120,6 +122,7 @@ export function planRelease(options: PlanReleaseOptions): Plan {
     warnings: context.warnings,
     obstacles: context.obstacles,
     failedBefore: context.failedBefore,
+    externalChanges: external.length > 0 ? external : undefined,
     restartedPods: adopts ? restartedPods(context) : undefined,
   }
 }

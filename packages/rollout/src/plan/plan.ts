@@ -173,6 +173,8 @@ export interface Plan {
   readonly leftBehind?: readonly string[]
   /** If it adopts objects: the number of pods that it restarts. */
   readonly restartedPods?: number | undefined
+  /** The external chains that are added, changed or dropped. */
+  readonly externalChanges?: readonly string[] | undefined
   /** Once it has run: the pods that their controllers keep at an earlier template, so that no gate has seen the wanted one. */
   readonly heldPods?: readonly string[] | undefined
 }

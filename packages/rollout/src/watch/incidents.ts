@@ -78,7 +78,7 @@ export function followIncidents(incidents: Incidents, look: IncidentLook): reado
     if (incidents.open.some((incident) => has(incident, trouble))) continue
     const hasLasted = isLasting(incidents.pending[trouble.key]?.looks ?? 0, trouble, look)
     const cause = incidents.open.find((incident) => explains(incident, trouble, look))
-    const isWorse = cause !== undefined && trouble.isCritical && !cause.isCritical
+    const isWorse = cause !== undefined && worsens(cause, trouble)
     if (cause !== undefined && (!isWorse || hasLasted)) {
       if (isWorse && !changes.has(cause)) changes.set(cause, 'worse')
       join(cause, [trouble], incidents)
@@ -97,8 +97,13 @@ export function followIncidents(incidents: Incidents, look: IncidentLook): reado
     if (type === 'lasts') incident.repeatedAtMs = atMs
     else if (type !== 'over') incident.reportedAtMs = atMs
     const seen = troubles.filter((trouble) => has(incident, trouble))
-    return { type, incident, troubles: byCause(seen, look) }
+    const isNews = (trouble: Trouble) => Number(type === 'worse' && fresh.includes(trouble))
+    return { type, incident, troubles: byCause(seen, look).toSorted((a, b) => isNews(b) - isNews(a)) }
   })
+}
+
+function worsens({ isCritical, isShared }: Incident, trouble: Trouble): boolean {
+  return (trouble.isCritical && !isCritical) || (trouble.isSilentNode === true && !isShared)
 }
 
 /** A single message can be overlooked, so a critical problem is repeated daily. */

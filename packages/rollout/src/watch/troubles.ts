@@ -30,6 +30,8 @@ export interface Trouble {
   readonly isEffect?: boolean | undefined
   /** Whether it is a change by others, which explains what else is wrong with its component. */
   readonly isChange?: boolean | undefined
+  /** Whether it is a node that does not answer. Each further one brings its chain closer to a halt. */
+  readonly isSilentNode?: boolean | undefined
   /** One sentence. */
   readonly facts: string
   readonly likely: string
@@ -66,6 +68,7 @@ export function troublesIn(snapshot: ReleaseSnapshot, words: CommandWords): read
       isShared: component === undefined && state !== 'healthy',
       isEffect: !essential.has(`${component} ${cause}`),
       isChange: changes.has(cause),
+      isSilentNode: cause === 'not-answering' && replica !== undefined,
       facts: sentence(withComponent(finding, firstLine(facts))),
       likely,
       next: steps.find(({ command }) => command?.startsWith('windlass'))?.command ?? words.windlass('diagnose'),

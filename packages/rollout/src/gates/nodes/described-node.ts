@@ -116,8 +116,8 @@ async function askStatus(ask: Ask, requests: ChainRequests, name: string): Promi
       custom: {
         missingBlocks,
         forkBlocks: requests.forkBlocks,
-        // Every old node has seen invalid branches. Only one that is ahead of its own chain matters.
-        rejectedHeight: rejectedHeight > height ? rejectedHeight : undefined,
+        // Every old node has seen invalid branches. Only one that is as long as its own chain matters.
+        rejectedHeight: rejectedHeight >= Math.max(1, height) ? rejectedHeight : undefined,
         power,
         id: textOf(id),
       },
