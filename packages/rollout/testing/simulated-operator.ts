@@ -9,6 +9,7 @@ import { removeRelease } from '../src/deploy/remove-release.ts'
 import { type RollOutOptions, rollOut } from '../src/deploy/roll-out.ts'
 import { verifyRelease } from '../src/deploy/verify-release.ts'
 import { expectedRelease } from '../src/releases/history.ts'
+import { planRevert } from '../src/watch/repairs.ts'
 import { type Program, signingStack } from './signing-stack.ts'
 import { type Fault, SimulatedTarget } from './simulated-target.ts'
 import { simulate } from './simulation.ts'
@@ -61,6 +62,8 @@ export class SimulatedOperator {
     () => this.#moveWithConsent(),
     () => this.#moveKeyAway(),
     () => this.#renameEverything(),
+    () => this.#stopAndSignElsewhere(),
+    () => this.#repair(),
   ]
 
   #change(): Promise<string> {
@@ -77,7 +80,13 @@ export class SimulatedOperator {
     if (one === undefined) return [this.#program(name, key)]
     const behaviour = this.#pick(['good', 'good', 'good', 'crash', 'stuck'] as const)
     const next: Program = { ...one, behaviour, version: this.log.length }
-    const inPlace = [[next], [], [{ ...next, key, described: {} }], [{ ...next, volume: volumeOf(this.#pick(names)) }]]
+    const inPlace = [
+      [next],
+      [],
+      [{ ...next, key, described: {} }],
+      [{ ...next, volume: volumeOf(this.#pick(names)) }],
+      [{ ...next, dataPath: '/moved' }],
+    ]
     const withNewName = [
       [{ ...next, name }],
       [{ ...next, name }],
@@ -119,8 +128,11 @@ export class SimulatedOperator {
     )
   }
 
-  #act(what: string, planner: typeof planRestart | typeof planStop): Promise<unknown> {
-    const component = this.#pick(this.#file)?.name
+  #act(
+    what: string,
+    planner: typeof planRestart | typeof planStop,
+    component = this.#pick(this.#file)?.name,
+  ): Promise<string> {
     return this.#run(`${what} ${component}`, (context) =>
       runAction(context, {
         what,
@@ -176,6 +188,32 @@ export class SimulatedOperator {
     if (this.#auditor.running().some((one) => one.key === key)) return
     this.log.push(`${key} signs on another server`)
     this.#auditor.elsewhere.add(key)
+  }
+
+  /** The key signs on another server for a while. Meanwhile the operator does anything but start it here. */
+  async #stopAndSignElsewhere(): Promise<void> {
+    const { name, key } = this.#pick(this.#auditor.running().filter(({ volume }) => volume)) ?? {}
+    if (key === undefined || (await this.#act('stop', planStop, name)) !== 'done' || !this.#isSettled) return
+    this.log.push(`${key} signs on another server for a while`)
+    this.#auditor.elsewhere.add(key)
+    if (this.#chance(50)) await this.#down()
+    await (this.#chance(70) ? this.#change() : this.#rollBack())
+    this.#auditor.audit()
+    this.#auditor.elsewhere.delete(key)
+  }
+
+  /** The watcher brings back what is missing of the release that should run. */
+  async #repair(): Promise<void> {
+    const release = expectedRelease(await this.#simulation.releases())
+    if (release === undefined) return
+    const component = this.#pick(release.rendered.workloads)?.component
+    await this.#run(`repair ${component}`, (context) =>
+      runAction(context, {
+        what: 'repair',
+        release: release.number,
+        plan: ({ observation }) => planRevert(component, release.rendered, observation),
+      }),
+    )
   }
 
   /** A prefix of kustomize renames the Secret too, so that no name shows that the key is the same. */

@@ -10,6 +10,8 @@ export class VoteAuditor {
   readonly #lastVotes = new Map<string, number>()
   /** By volume claim: the last row that was written to it. */
   readonly #lastRows = new Map<string, number>()
+  /** By key: where its program looks for its last vote. */
+  readonly #dataPaths = new Map<string, string | undefined>()
   #rows = 0
 
   constructor(world: SimulatedWorld) {
@@ -28,22 +30,24 @@ export class VoteAuditor {
     for (const [volume, row] of this.#lastRows)
       if (![...storage.volumes.values()].some((rows) => rows.includes(row)))
         this.violations.push(`the only copy of ${volume} is gone`)
-    for (const { name, key, volume } of this.running()) {
+    for (const { name, key, volume, dataPath } of this.running()) {
       if (volume === undefined) continue
       storage.write(volume, ++this.#rows)
       this.#lastRows.set(volume, this.#rows)
       if (key === undefined) continue
       if (signing.has(key)) this.violations.push(`${key} runs twice`)
       const last = this.#lastVotes.get(key)
-      if (last !== undefined && !storage.rowsOf(volume).includes(last))
+      if (last !== undefined && (!storage.rowsOf(volume).includes(last) || this.#dataPaths.get(key) !== dataPath))
         this.violations.push(`${name} votes with ${key} without its last vote`)
       signing.add(key)
+      this.#dataPaths.set(key, dataPath)
       this.#lastVotes.set(key, this.#rows)
     }
   }
 
   /** Does what an operator does before consenting to a move. */
-  copyLastVote({ key = '', volume }: Program): void {
+  copyLastVote({ key = '', volume, dataPath }: Program): void {
+    this.#dataPaths.set(key, dataPath)
     const vote = this.#lastVotes.get(key)
     if (vote !== undefined && volume !== undefined) this.#world.storage.write(volume, vote)
   }

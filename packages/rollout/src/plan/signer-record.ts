@@ -12,6 +12,8 @@ const pastSignerSchema = holderSchema.extend({
   supersedes: z.array(claimSchema),
   /** Whether it has stopped signing in a good release. A validator of Ethereum has then exported its history. */
   isRetired: z.boolean(),
+  /** Whether a user has stopped one of its replicas. A target forgets that when the workload is removed. */
+  wasStopped: z.boolean().optional(),
 })
 
 export type PastSigner = z.infer<typeof pastSignerSchema>

@@ -9,7 +9,7 @@ import { asPastSigner } from './past-signers.ts'
 import { PlanEffects, startsReplicas } from './plan-effects.ts'
 import { type Risk, riskInWords } from './risk.ts'
 import { rules } from './rules.ts'
-import { mayHaveVoted, replicasOf, type Situation } from './situation.ts'
+import { hasStopped, mayHaveVoted, replicasOf, type Situation } from './situation.ts'
 
 export interface Checked {
   readonly clearance: Clearance
@@ -60,6 +60,7 @@ export function checkPlan<Plan extends RunnablePlan & Partial<Pick<Checked, 'obs
       ...sentencesOf(warned),
       ...migrating.warnings,
       ...deletedVotes(plan, situation),
+      ...keptKeys(plan, situation),
       ...unguardedHistories(effects, situation),
     ],
     obstacles: [...refusals, ...(plan.obstacles ?? [])],
@@ -91,6 +92,16 @@ function deletedVotes({ operations }: RunnablePlan, { signers }: Situation): rea
   return [...new Set(names)].map(
     (name) => `This deletes the last vote of ${name}. If its key starts again on the same chain, it can sign twice.`,
   )
+}
+
+function keptKeys({ operations }: RunnablePlan, { wanted }: Situation): readonly string[] {
+  const stopped = operations.flatMap(({ kind, resource }) => (kind === 'stop-replicas' ? resource : []))
+  const isOnlyStop = !operations.some(({ kind }) => startsReplicas[kind])
+  return wanted
+    .filter(({ signs, resource }) => isOnlyStop && signs === 'yes' && stopped.includes(resource))
+    .map(
+      ({ name }) => `${name} keeps its key, and other tools can start it. Remove the key before you use it elsewhere.`,
+    )
 }
 
 /** A refused holder stays as it is, with its secrets. So do those that it would have replaced, with the objects that they need. */
@@ -133,10 +144,14 @@ function clear({ kind, resource }: AnyOperation, review: Review): ClearedOperati
   const running = present.filter((one) => stops && replicasOf(situation, one).length > 0)
   const stopped = running.filter(({ signs }) => maySign(signs)).map((holder) => asPastSigner(situation, holder))
   const handovers = started.flatMap((holder) => effects.handoversTo(holder))
+  const withStop = (signer: PastSigner) => ({
+    ...signer,
+    wasStopped: kind === 'stop-replicas' || (kind !== 'start-replicas' && hasStopped(situation, signer)),
+  })
   return {
     requires: handovers.flatMap((handover) => effects.removalFor(handover) ?? []),
     drainMs: Math.max(0, ...present.map(({ drainMs }) => drainMs)),
-    signers: [...stopped, ...signers.map((holder) => startedSigner(holder, review))],
+    signers: [...stopped, ...signers.map((holder) => startedSigner(holder, review))].map(withStop),
   }
 }
 

@@ -3,6 +3,7 @@ import { type Claim, claimsExcept, type Holder, sharedClaims } from '@windlass/t
 import type { PastSigner } from '../plan/signer-record.ts'
 import {
   dataExcept,
+  hasStopped,
   haveOtherKeys,
   hidesKey,
   isFilled,
@@ -44,6 +45,16 @@ export function signersWithLaterVotes(situation: Situation, holder: Holder): rea
   return [...new Set([...last, ...unknown])].filter(
     (signer) => !runsBeside(situation, signer, holder) && !getsVotes(situation, signer, holder),
   )
+}
+
+/** The signers that last ran with a key that `holder` may get, and that a user has stopped since. */
+export function stoppedSigners(situation: Situation, holder: Holder): readonly PastSigner[] {
+  const voters = situation.signers.filter((signer) => mayHaveVoted(signer) && !haveOtherKeys(signer, holder))
+  const last = linksOf(holder).flatMap((isLinked) => voters.findLast(isLinked) ?? [])
+  return [...new Set(last)].filter((signer) => {
+    if (signer.isRetired || runsBeside(situation, signer, holder)) return false
+    return signer.wasStopped || hasStopped(situation, signer)
+  })
 }
 
 /** Whether the only sign that `holder` has the key of a past signer is that it came after it, with other secrets. */

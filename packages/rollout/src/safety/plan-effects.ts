@@ -39,6 +39,10 @@ export class PlanEffects {
     return this.#on(holder).some(({ kind }) => startsReplicas[kind])
   }
 
+  removes(holder: Holder): boolean {
+    return this.#on(holder).some((one) => one.kind === 'remove' && one.replicas !== 'keep')
+  }
+
   restores(holder: Holder): boolean {
     return this.#on(holder).some(({ kind }) => kind === 'exchange-volumes')
   }

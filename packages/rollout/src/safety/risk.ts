@@ -51,8 +51,11 @@ export function riskInWords(risk: Risk, situation: Situation): Words {
     case 'stopped-key':
       return {
         code: 'WINDLASS_KEY_SIGNS',
-        why: `${name} would start with the key of ${risk.other.name}, which you have stopped`,
-        hint: `Start ${risk.other.name} first. If its key runs nowhere else and its last vote is in place, ${consent}.`,
+        why:
+          risk.other.name === name
+            ? `${name} would start, although you have stopped it`
+            : `${name} would start with the key of ${risk.other.name}, which you have stopped`,
+        hint: `If its key runs nowhere else and its last vote is in place, ${consent}.`,
       }
     case 'outsider':
       return {

@@ -1,16 +1,23 @@
 import { maySign } from '@windlass/contract/signing'
 import { type Holder, sharedClaims } from '@windlass/target/claim'
-import { cannotHaveVoted, isMereSuccessor, movedMount, signersWithLaterVotes, vanishedData } from './past-signers.ts'
+import {
+  cannotHaveVoted,
+  isMereSuccessor,
+  movedMount,
+  signersWithLaterVotes,
+  stoppedSigners,
+  vanishedData,
+} from './past-signers.ts'
 import type { PlanEffects } from './plan-effects.ts'
 import type { Risk } from './risk.ts'
 import {
   dataExcept,
   dataOf,
   getsAllKeysOf,
+  hasStopped,
   haveOtherKeys,
   hidesKey,
   isFilled,
-  isStopped,
   mayHaveVoted,
   outsidersOf,
   replicasOf,
@@ -49,15 +56,6 @@ export const rules: Record<string, Rule> = {
       if (key !== undefined) yield { kind: 'foreign-signer', holder, stranger: name, key }
     }
     if (!mayHaveVoted(holder)) return
-    // A user may have stopped a signer because its key has moved to another machine.
-    for (const { from } of plan.starts(holder) ? plan.handoversTo(holder) : [])
-      if (
-        from.id !== holder.id &&
-        isStopped(situation, from) &&
-        sharedKeys(holder, from).length > 0 &&
-        !holder.slashingHistory
-      )
-        yield { kind: 'stopped-key', holder, other: from }
     const runsAlready = situation.pods.some(({ resource }) => resource === holder.resource)
     for (const outsider of plan.starts(holder) ? outsidersOf(situation, holder) : [])
       yield { kind: 'outsider', holder, ...outsider, isWarning: runsAlready }
@@ -72,6 +70,14 @@ export const rules: Record<string, Rule> = {
     const { original } = situation.observation
     const serves = replicasOf(situation, holder).some(({ readiness }) => readiness.state === 'ready')
     if (original !== undefined && before) yield { kind: 'copied-state', holder, original, isWarning: serves }
+  },
+
+  /** A signer may have been stopped because its key has moved away, so only `start` ends that: no rename, and no `down` and `up`. */
+  *stoppedKeyStaysStopped(holder, plan, situation) {
+    if (!plan.starts(holder) || !mayHaveVoted(holder)) return
+    const keepsStop = hasStopped(situation, holder) && !plan.removes(holder)
+    for (const other of stoppedSigners(situation, holder))
+      if (other.id !== holder.id || !keepsStop) yield { kind: 'stopped-key', holder, other }
   },
 
   /** The replica of a signer is replaced only after it has ended, which a lost machine or a Deployment does not ensure. */

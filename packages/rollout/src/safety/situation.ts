@@ -130,8 +130,7 @@ export function outsidersOf({ pods, wanted, observation }: Situation, holder: Ho
     .filter(({ claims }) => claims.length > 0)
 }
 
-/** Whether a user has stopped all replicas of a holder. */
-export function isStopped(situation: Situation, holder: Holder): boolean {
-  const { stopped = [] } = situation.observation.resources.find(({ id }) => id === holder.resource) ?? {}
-  return stopped.length > 0 && replicasOf(situation, holder).length === 0
+/** Whether a user has stopped a replica of a holder. */
+export function hasStopped({ observation }: Situation, holder: Holder): boolean {
+  return Boolean(observation.resources.find(({ id }) => id === holder.resource)?.stopped?.length)
 }

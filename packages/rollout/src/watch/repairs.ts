@@ -112,7 +112,7 @@ export function driftRepairs(snapshot: ReleaseSnapshot, components: readonly str
 }
 
 /** Plans as a deploy would, but only for what differs. Fields that another tool manages are an obstacle. */
-function planRevert(component: string, whole: Rendered, seen: Observation): RunnablePlan {
+export function planRevert(component: string, whole: Rendered, seen: Observation): RunnablePlan {
   const { resources: observed, differences = [], hidden = [] } = seen
   const differs = ({ id }: Resource) =>
     differences.some((one) => one.id === id) || !observed.some((one) => one.id === id)
