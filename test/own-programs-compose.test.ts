@@ -490,6 +490,40 @@ test('after a takeover, a stop by compose lasts, and a signer never gets a secon
   await place.done(['down', '--volumes', '--yes'])
 })
 
+test('neither Docker nor compose starts a stopped node whose last vote has gone back', async (context) => {
+  requireCompose(context)
+  await using place = await Place.make()
+  const { project, docker, compose } = engineOf(place)
+  const program = `fs.appendFileSync('/data/starts', '.'); process.on('SIGTERM', process.exit)
+http.createServer(({ url }, reply) => reply.end(JSON.stringify({ height: Math.floor(Date.now() / 1000), hash: url }))).listen(8080)`
+  const signer = { image: runnableImage(context, [node]), command: ['node', '-e', program], volumes: ['./data:/data'] }
+  const facts = { head: { get: '/', height: 'height' }, hash: { get: '/{height}', value: 'hash' } }
+  const chains = { signer: { facts, port: 8080, blockSeconds: 1, observeBlocks: 1, lastVote: '/data/vote' } }
+  place.write('compose.yaml', JSON.stringify({ services: { signer } }))
+  place.write('windlass.yaml', JSON.stringify({ name: 'shop', components: { all: { kind: 'compose', chains } } }))
+  mkdirSync(join(place.directory, 'data'))
+  place.write('data/vote', '{"height": 7}')
+  await place.done(['up', '--detach'])
+
+  compose('down')
+  await expect.poll(async () => (await place.run(['status'])).stdout).toMatch(/signer-0 +stopped/)
+  place.write('data/vote', '{"height": 3}')
+  expect(() => docker('start', `${project}-signer-1`)).toThrow('use-windlass-start')
+  expect(() => compose('up', '--detach')).toThrow('already in use')
+  const refused = await place.run(['start', 'signer'])
+  expect(`${refused.stdout}${refused.stderr}`.replaceAll(/\s+/g, ' ')).toContain('It has voted at height 7')
+  expect(place.read('data/starts')).toBe('.')
+
+  place.write('data/vote', '{"height": 7}')
+  await expect.poll(async () => (await place.run(['status'])).stdout).toMatch(/signer-0 +ready/)
+  await place.done(['stop', 'signer'])
+  expect(() => docker('start', `${project}-signer-1`)).toThrow('use-windlass-start')
+  await place.done(['down'])
+  expect(docker('ps', '--all', '--quiet', '--filter', `name=${project}`)).toBe('')
+  expect((await place.run(['up', '--detach'])).stderr).toContain('WINDLASS_KEY_SIGNS')
+  expect(place.read('data/starts')).toBe('..')
+})
+
 test('the volume and the directory of a service get backups without a restart, and are drilled and restored', async (context) => {
   requireCompose(context)
   if (spawnSync('restic', ['version']).status !== 0) context.skip('restic is not installed')

@@ -154,3 +154,25 @@ test('a stopped validator does not return with an older vote, and a second one c
   vote(height + 2)
   await expect.poll(() => healthText(place), { timeout: 60_000 }).toContain(' healthy: release')
 })
+
+test('renamed validators are refused, and keep their votes with their former name', async (context) => {
+  needsNode(context, 'cometbft')
+  await using place = await Place.make()
+  await template(place)
+  await place.done(['up', '--detach'])
+  const stack = parse(place.read('windlass.yaml'))
+  const { keys, node } = stack.components
+  const rename = (more: object) =>
+    place.write('windlass.yaml', stringify({ ...stack, components: { keys, validator: { ...node, ...more } } }))
+  rename({})
+  expect((await outcomeOf(place, ['deploy', '--force-conflicts']))[1]).toContain('--accept-double-signing')
+
+  const before = await heightOf(place)
+  rename({ formerName: 'node' })
+  await place.done(['deploy'])
+  await expect.poll(() => heightOf(place)).toBeGreaterThan(before + 2)
+  for (let height = await heightOf(place); height > 0; height--) {
+    const reply = await fetch(`http://127.0.0.1:${place.ports.rpc}/block?height=${Math.max(1, height - 1)}`)
+    expect(await reply.json()).toMatchObject({ result: { block: { evidence: { evidence: [] } } } })
+  }
+})

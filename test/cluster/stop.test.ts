@@ -37,8 +37,9 @@ test('a service and the middle replica of a database stay stopped over releases'
 const node = `fs.writeFileSync('/data/vote', '{"height": 7}'); process.on('SIGTERM', process.exit)
 http.createServer(({ url }, reply) => reply.end(JSON.stringify({ height: Math.floor(Date.now() / 1000), hash: url }))).listen(8080)`
 
+const facts = { head: { get: '/', height: 'height' }, hash: { get: '/{height}', value: 'hash' } }
+
 test('a node does not restart without its last vote', { tags: 'rare' }, async () => {
-  const facts = { head: { get: '/', height: 'height' }, hash: { get: '/{height}', value: 'hash' } }
   const chain = {
     ...program,
     kind: 'chain',
@@ -50,12 +51,52 @@ test('a node does not restart without its last vote', { tags: 'rare' }, async ()
   }
   const plain = { ...chain, storage: { size: '1Gi' }, pod: { ...pod, command: ['node', '-e', node] } }
   await using place = await CommandPlace.make({ stack: { components: { node: plain } } })
-  const inNode = (script: string) => place.run('exec', 'node', '--', 'sh', '-c', script)
   await place.ends(0, 'deploy')
   place.write({ node: { lastVote: 'vote' } })
+  await expectVoteGuarded(place)
+})
+
+async function expectVoteGuarded(place: CommandPlace): Promise<void> {
+  const inNode = (script: string) => place.run('exec', 'node', '--', 'sh', '-c', script)
   await place.ends(0, 'deploy')
   await inNode('rm /data/vote; kill 1')
   await expect.poll(async () => (await place.run('logs', 'node')).stdout).toContain('has voted at height 7')
   await inNode(`echo '{"height": 7}' >/data/vote`)
   await expect.poll(async () => (await place.run('health')).exitCode).toBe(0)
+}
+
+test('an adopted node does not restart without its last vote', { tags: 'rare' }, async () => {
+  const labels = { app: 'node' }
+  const securityContext = {
+    runAsUser: 1000,
+    runAsNonRoot: true,
+    fsGroup: 1000,
+    seccompProfile: { type: 'RuntimeDefault' },
+  }
+  const container = {
+    name: 'node',
+    image: program.image,
+    command: ['node', '-e', node],
+    volumeMounts: [{ name: 'chain', mountPath: '/data' }],
+    securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
+    resources,
+  }
+  const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } }
+  const spec = {
+    replicas: 1,
+    serviceName: 'node',
+    selector: { matchLabels: labels },
+    template: { metadata: { labels }, spec: { securityContext, containers: [container] } },
+    volumeClaimTemplates: [{ metadata: { name: 'chain' }, spec: claim }],
+  }
+  const objects = [{ apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'node' }, spec }]
+  const gates = { facts, port: 8080, blockSeconds: 1 }
+  await using place = await CommandPlace.make({
+    stack: { components: { files: { kind: 'manifests', objects, chains: { node: gates } } } },
+  })
+  await place.ends(0, 'deploy')
+  place.write({ files: { chains: { node: { ...gates, lastVote: '/data/vote' } } } })
+  await expectVoteGuarded(place)
+  place.write()
+  await place.ends(0, 'deploy')
 })

@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises'
 import type { IncomingMessage } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import { json } from 'node:stream/consumers'
+import { lastVoteVolume } from '@windlass/contract/vote'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { Resource } from '@windlass/target/resource'
 import type { IStatefulSet } from 'kubernetes-models/apps/v1'
@@ -122,6 +123,6 @@ function withVolumeSize(resource: Resource, bytes: number): Resource {
   const body = structuredClone(resource.body) as IStatefulSet
   const resources = { requests: { storage: `${Math.floor(bytes / 2 ** 20)}Mi` } }
   for (const claim of body.spec?.volumeClaimTemplates ?? [])
-    if (claim.metadata?.name !== 'last-vote') claim.spec = { ...claim.spec, resources }
+    if (claim.metadata?.name !== lastVoteVolume) claim.spec = { ...claim.spec, resources }
   return { ...resource, body }
 }

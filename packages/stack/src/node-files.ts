@@ -22,7 +22,7 @@ export function nodeFilesOf({ components }: Stack, name: string): DescribedFiles
     }
     if (component.kind !== 'manifests' && component.kind !== 'chart') continue
     for (const [key, nodes] of Object.entries(component.chains ?? {})) {
-      if (key === name) return filesOf(nodes, undefined)
+      if (key === name) return filesOf(nodes, nodes.lastVote?.split('/').at(-1))
       if (nodes.beacon?.statefulSet === name) return ethereumFiles(nodes.ownFiles)
     }
   }

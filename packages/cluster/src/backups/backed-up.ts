@@ -1,3 +1,4 @@
+import { lastVoteVolume } from '@windlass/contract/vote'
 import { canonicalJson } from '@windlass/target/canonical-json'
 import type { BackupPlace } from '@windlass/target/drill'
 import type { Rendered, Resource } from '@windlass/target/resource'
@@ -37,7 +38,7 @@ export function dataSetsOf({ resources, workloads }: Rendered): readonly DataSet
     if (!set.id.startsWith('apps/v1/StatefulSet/')) return []
     const setName = parseResourceId(set.id).name
     const { spec } = set.body as IStatefulSet
-    const claims = spec?.volumeClaimTemplates ?? []
+    const claims = spec?.volumeClaimTemplates?.filter(({ metadata }) => metadata?.name !== lastVoteVolume) ?? []
     const variables = backupJobOf(resources, setName)?.template.spec?.containers[0]?.env
     const adopted = variables?.find(({ name }) => name === 'BACKUP_VOLUME')?.value
     const volume = adopted ?? (claims.length === 1 ? claims[0]?.metadata?.name : 'data') ?? ''

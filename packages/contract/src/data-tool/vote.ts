@@ -14,3 +14,6 @@ export function voteIn(text: string): Vote | undefined {
 export function isOlder(vote: Vote, other: Vote): boolean {
   return (vote.height - other.height || vote.round - other.round || vote.step - other.step) < 0
 }
+
+/** The claim template that holds the highest vote of a pod, outside its data. */
+export const lastVoteVolume = 'last-vote'

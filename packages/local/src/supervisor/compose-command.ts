@@ -1,5 +1,6 @@
 import { join } from 'node:path'
 import type { ComposeContainer, JoinedNetwork, Mount } from '@windlass/contract/container-settings'
+import { CodedError } from '@windlass/errors/coded-error'
 import { anonymousVolumes } from '../compose/compose-volumes.ts'
 import { composeLabels } from '../compose/engine-containers.ts'
 import { overlaysOf } from '../compose/mounted-files.ts'
@@ -30,6 +31,7 @@ export async function composeProgram(
   const { runtime, name, owner = '', calls } = container
   const isCalling = calls.length > 0 && compose.networks.length > 0
   const prepared = await prepareEngine(start, compose)
+  if (lastVote !== undefined) requireMounted(lastVote, prepared.mounts)
   const gateway = isCalling ? (await connectContainer(container)).gateway : undefined
   const settings = revisionOf({ compose, mounts: prepared.mounts, gateway })
   const filters = [`label=${ownerLabel}=${owner}`, `label=${settingsLabel}=${settings}`].flatMap((one) => [
@@ -46,6 +48,14 @@ export async function composeProgram(
   // `run` would close the input of a container that wants it open. The last vote is read from the created container.
   const mustCreate = compose.options.includes('--interactive=true') || lastVote !== undefined
   return (await createOrRun(start, compose, { ...prepared, gateway, labels, mustCreate })) ?? attached
+}
+
+/** A node with `lastVote` gets a new container at each start, so files outside its mounts do not last. */
+function requireMounted(lastVote: string, mounts: readonly Mount[]): void {
+  if (mounts.some(({ target }) => `${lastVote}/`.startsWith(target.replace(/\/?$/, '/')))) return
+  throw new CodedError('LOCAL_REPLICA_NOT_STARTED', `Its \`lastVote\`, ${lastVote}, is in none of its volumes.`, {
+    hint: 'Name the path of the file as the node sees it, and keep the data of the node in a volume.',
+  })
 }
 
 /** Creates the volumes and networks of a container. Returns its image and its mounts as the engine knows them. */

@@ -1,4 +1,5 @@
 import { describeError } from '@windlass/errors/describe-error'
+import { reserveName } from '../compose/reserved-name.ts'
 import type { Home } from '../files/home.ts'
 import { askRuntimeLater } from '../processes/container-runtime.ts'
 import { drainContainer, ownerLabel } from '../processes/containers.ts'
@@ -42,10 +43,9 @@ export async function recordOutsideStop(
 }
 
 /** Ends the stop of a compose service whose container a user has started. It stops again, to start with all checks. */
-export async function followOutsideStart(
-  home: Home,
-  { name, launch: { container }, care }: DesiredReplica,
-): Promise<void> {
+export async function followOutsideStart(home: Home, replica: DesiredReplica): Promise<void> {
+  const { name, launch, care } = replica
+  const { container } = launch
   if (container?.compose === undefined) return
   const running = await askRuntimeLater(container.runtime, [
     'ps',
@@ -53,4 +53,6 @@ export async function followOutsideStart(
     `--filter=label=${ownerLabel}=${container.owner}`,
   ])
   if (running && (await drainContainer(container, care.stopGraceMs))) forgetStop(home, name)
+  // `docker container prune` removes the reservation.
+  if (running === '') await reserveName(replica)
 }

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { createWakeup } from '@windlass/contract/wakeup'
 import { describeError } from '@windlass/errors/describe-error'
 import { maskSecrets } from '../code/mask-secrets.ts'
+import { reserveName } from '../compose/reserved-name.ts'
 import { beginRun, logPathOf, rotateBySize } from '../logs/log-files.ts'
 import { joinStackNetwork } from '../processes/container-network.ts'
 import { isOfThisBoot } from '../processes/process-identity.ts'
@@ -202,6 +203,7 @@ export class ReplicaRunner {
       if (lostVote !== undefined) {
         this.#place.close()
         if (!launch.container?.compose) stopContainer(home, name)
+        await reserveName(wanted)
         return this.#holdBack(lostVote)
       }
       forgetFinished(home, name)
@@ -322,6 +324,7 @@ export class ReplicaRunner {
     if (cause === 'exited') await recordOutsideStop(this.#context, this.#status, run.launch)
     if (run.wanted) await rememberData(this.#context, run.wanted)
     stopContainer(home, name)
+    if (run.wanted) await reserveName(run.wanted)
     writes.ended(name)
     this.#place.close()
     this.#draining = false

@@ -12,6 +12,7 @@ import { adoptedWorkload } from '../adopted-workload.ts'
 import { ownPrefix } from '../object/context.ts'
 import type { Manifest } from '../object/object.ts'
 import { refuseUnknownSigners } from '../unknown-signers.ts'
+import { guardingVote } from './last-vote.ts'
 
 /** Annotation: the type of update strategy to which a StatefulSet returns once its pods are replaced. */
 const strategyAnnotation = `${ownPrefix}/update-strategy`
@@ -37,6 +38,7 @@ type Refuse = (reason: string, hint: string) => CodedError
  */
 export function withAdoptedChains(stack: Stack, rendered: Rendered): Rendered {
   const workloads = new Map<string, Workload>()
+  const guarded = new Map<string, Resource>()
   for (const [owner, component] of Object.entries(stack.components)) {
     if (component.kind !== 'manifests' && component.kind !== 'chart') continue
     const { chains, objects } = component
@@ -52,6 +54,7 @@ export function withAdoptedChains(stack: Stack, rendered: Rendered): Rendered {
         )
       const own = rendered.resources.filter((resource) => resource.component === owner)
       const nodes = nodeSetOf(own, name, refuse)
+      guarded.set(nodes.resource.id, withGuard(nodes, chain))
       const beacon = chain.beacon && nodeSetOf(rendered.resources, chain.beacon.statefulSet, refuse)
       const gated = beacon ? pairWorkload(chain, { nodes, beacon }, refuse) : singleWorkload(chain, nodes, refuse)
       for (const one of beacon ? [nodes, beacon] : [nodes]) {
@@ -66,11 +69,19 @@ export function withAdoptedChains(stack: Stack, rendered: Rendered): Rendered {
       }
     }
   }
-  if (workloads.size === 0) return rendered
+  if (guarded.size === 0) return rendered
   return {
-    resources: rendered.resources.map((resource) => asNodes(resource, workloads.get(resource.id))),
+    resources: rendered.resources.map((resource) =>
+      asNodes(guarded.get(resource.id) ?? resource, workloads.get(resource.id)),
+    ),
     workloads: [...rendered.workloads, ...workloads.values()],
   }
+}
+
+function withGuard({ resource, set }: NodeSet, { lastVote: path }: StatefulSetChain): Resource {
+  if (path === undefined) return resource
+  const body = guardingVote(set, { name: set.metadata.name, path, commandSetting: 'a `command` in its container' })
+  return { ...resource, body, digest: digestOf(body) }
 }
 
 function asNodes(resource: Resource, workload: Workload | undefined): Resource {

@@ -55,8 +55,20 @@ if ! is_safe; then
   trap - TERM
 fi
 
+# A record that cannot be written would protect nothing.
+if ! touch "$record"; then
+  echo "The node does not start, because it cannot write $record. Give its pod an fsGroup." >&2
+  exit 1
+fi
+
+# This is the ID of this shell, which becomes the node. Kubernetes would rewrite two dollar signs.
+node=$(exec sh -c 'echo "$PPID"')
 while :; do
   remember
+  if read_vote && is_older; then
+    echo "The last vote went back from height $top_height to $height, so the node is stopped." >&2
+    kill "$node" || exit
+  fi
   sleep 1
 done &
 exec "$@"

@@ -158,6 +158,9 @@ export const causes = {
     ['See what it waits for.', 'kubectl describe pod {replica}'],
     ['Check again.', 'windlass status'],
   ),
+  'held-back': advice(null, 'A disk is not mounted, or its data was deleted or replaced, as by a snapshot.', [
+    'Put the missing files back. It then starts by itself.',
+  ]),
   'volume-lost': advice(
     null,
     'The volume of the claim was deleted. Its data is gone unless the storage system still has it.',

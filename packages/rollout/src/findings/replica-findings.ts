@@ -21,6 +21,7 @@ const reasons: Readonly<Record<string, KnownReason>> = {
   ContainerConfig: { cause: 'cannot-start', since: 'something that it is configured with does not exist' },
   ContainerRefused: { cause: 'cannot-start', since: 'its node cannot create its container' },
   CrashLoop: crashes,
+  DataLost: { cause: 'held-back', does: 'is held back, because its data is missing' },
   Detached: { cause: 'missing' },
   Evicted: { cause: 'evicted', since: 'it was evicted from its machine' },
   FailedCreate: { cause: 'refused', since: 'its replicas are refused' },
@@ -44,6 +45,7 @@ const reasons: Readonly<Record<string, KnownReason>> = {
   SecretMissing: cannotStart,
   StartFailed: cannotStart,
   Unschedulable: { cause: 'unschedulable', since: 'no node has room for it' },
+  VoteLost: { cause: 'held-back', does: 'is held back, because its last vote is missing or older' },
   VolumeLost: { cause: 'volume-lost' },
   VolumeMissing: { cause: 'cannot-start', since: 'something that it mounts does not exist' },
 }

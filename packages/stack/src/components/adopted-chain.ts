@@ -2,6 +2,7 @@ import { tcpPortSchema } from '@windlass/contract/quantities'
 import { z } from 'zod'
 import { chainFactsSchema, checkFacts, customChainFields } from './custom-chain.ts'
 import { ethereumFields } from './ethereum.ts'
+import { containerPathSchema } from './name.ts'
 
 /** A port of a container, by its name or its number. */
 export const nodePortSchema = z.union([z.string().min(1), tcpPortSchema])
@@ -30,8 +31,13 @@ export const adoptedChainSchema = z
 
 export type AdoptedChain = z.infer<typeof adoptedChainSchema>
 
+export const adoptedVoteSchema = containerPathSchema
+  .optional()
+  .describe('File with the last vote, in the container; a node does not start while it is missing or older')
+
 const statefulSetChainSchema = adoptedChainSchema
   .safeExtend({
+    lastVote: adoptedVoteSchema,
     beacon: z
       .strictObject({
         statefulSet: z.string().min(1).describe('Its StatefulSet, in any component of the stack'),

@@ -1,18 +1,15 @@
 import { composeContainerSchema } from '@windlass/contract/container-settings'
 import { tcpPortSchema } from '@windlass/contract/quantities'
 import { z } from 'zod'
-import { adoptedChainSchema, adoptedSignsSchema } from './adopted-chain.ts'
+import { adoptedChainSchema, adoptedSignsSchema, adoptedVoteSchema } from './adopted-chain.ts'
 import { serviceBackupsSchema } from './backup.ts'
-import { containerPathSchema } from './name.ts'
 import { placementFields } from './placement.ts'
 
 const pathsSchema = z.array(z.string().min(1))
 
 const composeChainSchema = adoptedChainSchema.safeExtend({
   port: tcpPortSchema.optional().describe('Port in the container that answers; that of the preset by default'),
-  lastVote: containerPathSchema
-    .optional()
-    .describe('File with the last vote, in the container; a node does not start while it is missing or older'),
+  lastVote: adoptedVoteSchema,
   services: z
     .array(z.string().min(1))
     .min(1)
