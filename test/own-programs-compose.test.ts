@@ -261,6 +261,34 @@ test('a service that crashes or hangs late is rolled back, and a changed secret 
   await place.done(['verify', '--strict'])
 })
 
+test('a rare health check is run again after the observation, and a stop during it is rolled back', async (context) => {
+  requireCompose(context)
+  const image = runnableImage(context, [node])
+  await using place = await Place.make()
+  const { project, docker } = engineOf(place)
+  // With the mode `once`, only the first check passes.
+  const healthcheck = { test: 'mkdir /tmp/checked || test $$MODE != once', interval: '1h' }
+  const app = { image, init: true, command: 'sleep 600', env_file: 'app.env', healthcheck }
+  place.write('compose.yaml', JSON.stringify({ services: { app } }))
+  const deploy = (mode: string, seconds: number) => {
+    place.write('app.env', `MODE=${mode}`)
+    return place.start(['up', '--detach', '--strict', '--observe', String(seconds)])
+  }
+  expect(await deploy('always', 1).ended).toMatchObject({ exitCode: 0 })
+  const failing = 'not verified: app-0 still counts as ready, but fails its probe: its health check exits with code 1'
+  expect((await deploy('once', 1).ended).stdout).toContain(failing)
+  expect((await place.done(['verify', '--observe', '1'])).stdout).toContain(failing)
+  const mended = await deploy('always', 1).ended
+  expect([mended.exitCode, mended.stdout + mended.stderr]).toEqual([0, expect.not.stringContaining('takes back')])
+
+  const stopped = deploy('unwanted', 120)
+  await stopped.line(/must stay up/)
+  docker('stop', `${project}-app-1`)
+  expect(await stopped.ended).toMatchObject({ exitCode: 3, stdout: expect.stringContaining('is stopped until') })
+  await place.done(['start', 'app'])
+  expect(docker('exec', `${project}-app-1`, 'printenv', 'MODE')).toBe('always')
+})
+
 test('a takeover needs the files that compose had, and down names what stays with compose', async (context) => {
   requireCompose(context)
   const service = sleeper(runnableImage(context, [node]))

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { runnableImage } from '../packages/local/testing/containers.ts'
-import { expectLateFaultsRolledBack, lateFaults, lateServer } from './harness/late-faults.ts'
+import { expectLateFaultsRolledBack, goPanic, lateFaults, lateServer } from './harness/late-faults.ts'
 import { Place } from './harness/place.ts'
 
 test('a program is verified only after it has stayed up', async () => {
@@ -39,6 +39,14 @@ test('a program is verified only after it has stayed up', async () => {
   const stopped = await place.run(['stop', 'api', '--strict'])
   expect([stopped.exitCode, stopped.stdout]).toEqual([1, expect.stringContaining('not verified: api-0 did not stop')])
   expect(JSON.parse((await place.done(['start', 'api', '--observe', '1', '--json'])).stdout).outcome).toBe('verified')
+})
+
+test('a panic is shown although a long dump of goroutines follows it', async () => {
+  await using place = await Place.make()
+  const api = { kind: 'service', run: ['node', 'api.cjs'], ports: { http: place.ports.api }, healthPath: '/' }
+  place.write('windlass.yaml', JSON.stringify({ name: 'late', components: { api } }))
+  place.write('api.cjs', lateServer(goPanic))
+  expect((await place.run(['up', '--detach', '--observe', '120'])).stdout).toContain('panic: no such store')
 })
 
 test('a container that crashes or hangs late is rolled back', async (context) => {

@@ -3,7 +3,7 @@ import { rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { lateFaults, lateServer } from '../harness/late-faults.ts'
+import { goPanic, lateFaults, lateServer } from '../harness/late-faults.ts'
 import { CommandPlace } from './harness/command-place.ts'
 import { registryImage } from './harness/registry-image.ts'
 import { smallResources, standInImages, standInService } from './harness/stand-in-components.ts'
@@ -70,14 +70,15 @@ describe('an adopted workload', () => {
     ],
   })
   /** Its program ignores SIGTERM, and reads a ConfigMap and a Secret. */
-  const writeTree = (fault: string, value: string) => {
+  const writeTree = (fault: string, value: string, { probe = {}, replicas = 1, report = 'reported' } = {}) => {
     const labels = { app: 'api' }
-    const spec = podSpec(lateServer(fault, 10_000).replace('process.exit(0)', '{}'), {
-      readinessProbe: { httpGet: { path: '/', port: 8080 }, periodSeconds: 1, timeoutSeconds: 2 },
+    const start = 'if (process.env.GREETING === "broken") process.exit(1)'
+    const spec = podSpec(start + lateServer(fault, 10_000).replace('process.exit(0)', '{}'), {
+      readinessProbe: { httpGet: { path: '/', port: 8080 }, periodSeconds: 1, timeoutSeconds: 2, ...probe },
       envFrom: [{ configMapRef: { name: 'settings' } }, { secretRef: { name: 'login' } }],
     })
     const jobTemplate = {
-      spec: { template: { spec: { ...podSpec('console.log("reported")'), restartPolicy: 'Never' } } },
+      spec: { template: { spec: { ...podSpec(`console.log("${report}")`), restartPolicy: 'Never' } } },
     }
     const objects = [
       { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings' }, data: { GREETING: value } },
@@ -86,7 +87,7 @@ describe('an adopted workload', () => {
         apiVersion: 'apps/v1',
         kind: 'Deployment',
         metadata: { name: 'api' },
-        spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec } },
+        spec: { replicas, selector: { matchLabels: labels }, template: { metadata: { labels }, spec } },
       },
       {
         apiVersion: 'batch/v1',
@@ -128,7 +129,7 @@ describe('an adopted workload', () => {
 
   test('is not verified if it is killed instead of stopped', { tags: 'rare' }, async () => {
     expect((await place.ends(0, 'restart', 'tree', '--observe', '10')).stdout).toMatch(
-      /^not verified: api-\S+ did not stop/m,
+      /^not verified: api-\S+ did not stop within `terminationGracePeriodSeconds`/m,
     )
   })
 
@@ -140,5 +141,42 @@ describe('an adopted workload', () => {
   test('has its own logs', { tags: 'rare' }, async () => {
     const logs = async () => (await place.ends(0, 'logs', 'report')).stdout
     await expect.poll(logs, { timeout: 120_000 }).toMatch(/^(report-\S+ \| \S+ reported\n)+$/)
+  })
+
+  const exec = {
+    command: commandOf(
+      "require('http').get('http://127.0.0.1:8080', () => process.exit()); setTimeout(process.exit, 2000, 1)",
+    ),
+  }
+  test.each([
+    ['a request', { failureThreshold: 1_000 }],
+    ['a command', { failureThreshold: 1_000, httpGet: undefined, exec, periodSeconds: 5, timeoutSeconds: 10 }],
+  ])('is not verified if its probe, %s, fails below its threshold', { tags: 'rare' }, async (_, probe) => {
+    writeTree(lateFaults.hang, 'welcome', { probe })
+    expect((await place.ends(0, 'deploy', '--observe', '15')).stdout).toMatch(/^not verified: api-.* fails its probe/m)
+    writeTree('', 'welcome', { probe })
+    expect((await place.ends(0, 'deploy', '--observe', '1')).stdout).not.toContain('its probe')
+  })
+
+  test('shows a panic above a long dump of goroutines', { tags: 'rare' }, async () => {
+    writeTree(goPanic, 'welcome')
+    expect((await place.ends(3, 'deploy', '--observe', '300')).stdout).toContain('panic: no such store')
+  })
+
+  test('gets a new pod when the ConfigMap with which it crashes is rolled back', { tags: 'rare' }, async () => {
+    for (const value of ['welcome', 'broken']) {
+      writeTree('', value)
+      await place.ends(0, 'deploy')
+    }
+    await place.ends(1, 'restart', 'tree')
+    await place.ends(0, 'rollback', '--strict')
+    expect((await place.ends(0, 'status')).stdout).toMatch(/^api +Deployment +tree +ready +1 of 1$/m)
+  })
+
+  test('is not verified if no pod runs its change', { tags: 'rare' }, async () => {
+    writeTree('0', 'welcome', { replicas: 0, report: 'changed' })
+    const { stdout } = await place.ends(1, 'deploy', '--strict')
+    expect(stdout).toContain('not verified: no pod of Deployment api has run the change yet')
+    expect(stdout).toContain('not verified: no pod of CronJob report has run the change yet')
   })
 })

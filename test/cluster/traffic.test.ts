@@ -112,19 +112,23 @@ describe('a new version of a service behind Traefik', () => {
     expect(stdout).toContain('must serve 20 % of requests well')
   })
 
-  test('harms only its share with sticky balancing and one replica', { tags: 'rare' }, async () => {
-    const sticky = { balancing: 'sticky' }
-    place.write({ api: { rollout: undefined, replicas: 1 }, entry: sticky })
-    await place.ends(0, 'deploy')
-    place.write({ api: version(6), entry: sticky })
-    expect((await place.run('plan')).stdout).toContain('may change their replica')
-    const { stdout, failed, served } = await deployed(
-      { replicas: 1, env: { ...version(6).env, CRASHES: '40' } },
-      3,
-      sticky,
-    )
-    expect(Object.keys(failed).filter((answer) => answer.includes('404'))).toEqual([])
-    expect(Object.values(failed).reduce((sum, count) => sum + count, 0)).toBeLessThan(0.2 * served.requests)
-    expect(stdout).toContain('must serve 20 % of requests well')
-  })
+  test.each([1, 2])(
+    'harms only its share with sticky balancing and %i replicas',
+    { tags: 'rare' },
+    async (replicas) => {
+      const sticky = { balancing: 'sticky' }
+      place.write({ api: { rollout: undefined, replicas }, entry: sticky })
+      await place.ends(0, 'deploy')
+      place.write({ api: version(6), entry: sticky })
+      expect((await place.run('plan')).stdout).toContain('may change their replica')
+      const { stdout, failed, served } = await deployed(
+        { replicas, env: { ...version(6).env, CRASHES: '40' } },
+        3,
+        sticky,
+      )
+      expect(Object.keys(failed).filter((answer) => answer.includes('404'))).toEqual([])
+      expect(Object.values(failed).reduce((sum, count) => sum + count, 0)).toBeLessThan(0.2 * served.requests)
+      expect(stdout).toContain('must serve 20 % of requests well')
+    },
+  )
 })

@@ -6,6 +6,9 @@ export const lateFaults = {
   hang: 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)',
 } as const
 
+/** Ends a program as Go does: with the reason, and then 900 lines about its goroutines. */
+export const goPanic = String.raw`console.error('panic:', 'no such store' + '\ngoroutine 7 [select]:\nmain.run()\n\t/src/main.go:12'.repeat(300)); process.exit(2)`
+
 /** A program that serves well for `afterMs` from its first request, and then does what `fault` says. */
 export function lateServer(fault: string, afterMs = 2_000): string {
   return `

@@ -35,6 +35,7 @@ import { killedPods } from './pods/killed-pods.ts'
 import { runningPods } from './pods/pod-claims.ts'
 import { Explainer } from './readiness/explainer.ts'
 import type { PodLimits } from './readiness/object-index.ts'
+import { probePod } from './readiness/probe-pod.ts'
 import { type MissingKind, missingKinds } from './rights/missing-kinds.ts'
 import {
   type BoundResource,
@@ -166,6 +167,7 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
     inspectData: (request) => inspectData(place, request),
     survey: (request) => surveyPlace(context, request),
     watch: ({ signal }) => mirror.watch(signal),
+    probeReplica: (replica) => probePod(place, caller, replica),
     watchKills: (signal) => killedPods(place, informers, signal),
     apply,
     volumes: clusterVolumes({

@@ -93,6 +93,20 @@ export function crashLines(lines: readonly string[]): readonly string[] {
   return error === undefined ? last : [error, '…', ...last.slice(2)]
 }
 
+/** How many of the last lines {@link panicAbove} needs. A node has thousands of goroutines. */
+export const readDumpLines = 100_000
+
+/** Whether the end of a log has stack frames of Go, but not the panic that precedes them. */
+export function lacksPanic(lines: readonly string[]): boolean {
+  return lines.some((line) => /^\s+\S+\.go:\d+/.test(line)) && !lines.some((line) => panicLine.test(line))
+}
+
+/** The first lines of the last panic in a log, to be put above the end of that log. */
+export function panicAbove(lines: readonly string[]): readonly string[] {
+  const panic = lines.findLastIndex((line) => panicLine.test(line))
+  return panic < 0 ? [] : [...lines.slice(panic, panic + shownLines), '…']
+}
+
 const panicLine = /^(panic: |fatal error: |thread '.*' .*panicked at )/
 /** The levels of the usual loggers: in capitals, as a field, as the start of a message, or as the `E[` of CometBFT. */
 const errorLevel = /\b(ERRO?R?|FATAL|FTL|CRIT|PANIC)\b|level"?[=:] ?"?(error|fatal)|(^|\s)([Ee]rror|[Ff]atal): |^E\[/

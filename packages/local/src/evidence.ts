@@ -1,6 +1,6 @@
 import { maskSecrets } from './code/mask-secrets.ts'
 import { type Home, supervisorLogOf } from './files/home.ts'
-import { filesOfRun, lastLines } from './logs/tail-log.ts'
+import { filesOfRun, lastLines, lastLinesWithPanic } from './logs/tail-log.ts'
 import { observeHome } from './observe.ts'
 import { readDesiredSets } from './state/desired-set.ts'
 import { readSetStatuses } from './state/set-status.ts'
@@ -20,8 +20,8 @@ export async function evidenceOf(home: Home, component: string, signal: AbortSig
     'supervisor.log': inLines(lastLines([supervisorLogOf(home)], logLines)),
   }
   for (const { name, run } of statuses.flatMap((status) => status.replicas)) {
-    files[`${name}.log`] = inLines(lastLines(filesOfRun(home, name, run, false), logLines))
-    const previous = lastLines(filesOfRun(home, name, run, true), logLines)
+    files[`${name}.log`] = inLines(lastLinesWithPanic(filesOfRun(home, name, run, false), logLines))
+    const previous = lastLinesWithPanic(filesOfRun(home, name, run, true), logLines)
     if (previous.length > 0) files[`${name}.previous.log`] = inLines(previous)
   }
   return Object.fromEntries(Object.entries(files).map(([name, text]) => [name, maskSecrets(home, text)]))

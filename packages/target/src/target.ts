@@ -98,6 +98,9 @@ export interface Target {
     readonly signal: AbortSignal
   }): Promise<readonly string[]>
 
+  /** Gets a new result of the probe that decides the readiness of a replica. One that has no probe, or has completed, passes. */
+  probeReplica?(replica: ProbedReplica): Promise<ProbeAnswer>
+
   /** Yields the names of replicas that are killed because they do not stop in time, if the target forgets that with them. */
   watchKills?(signal: AbortSignal): AsyncIterable<string>
 
@@ -192,6 +195,16 @@ export interface ChosenReplicas {
   readonly ordinals: readonly number[]
   readonly signal: AbortSignal
 }
+
+/** The replica `name` of the resource `id`. */
+export interface ProbedReplica {
+  readonly id: string
+  readonly name: string
+  readonly signal: AbortSignal
+}
+
+/** The state is `unknown` if the probe could not be run. The detail has no secrets. */
+export type ProbeAnswer = { readonly state: 'pass' } | { readonly state: 'fail' | 'unknown'; readonly detail: string }
 
 export interface Volumes extends VolumeOperations<Target> {
   /** Held by a drill instead of the lock of the release. */

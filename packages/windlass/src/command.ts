@@ -57,3 +57,6 @@ export type Execute<Options> = (options: Options, context: CommandContext) => Co
 export function usageError(message: string, hint: string): CodedError {
   return new CodedError('WINDLASS_USAGE', message, { hint })
 }
+
+/** The error of an action that has begun and failed, unlike that of one that was refused. */
+export class FailedAction extends CodedError {}

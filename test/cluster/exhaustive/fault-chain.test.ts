@@ -69,7 +69,7 @@ describe('a chain whose first updated node', () => {
     )
     expect(stdout).toContain('It was not rolled back; deploy again, or roll back.')
     const { stdout: health } = await place.ends(2, 'health')
-    expect(health).toMatch(/^ {2}degraded: release \d+ is failed: The rollout stopped because the chain is stalled/m)
+    expect(health).toMatch(/^ {2}degraded: release \d+ has failed: The rollout stopped because the chain is stalled/m)
     expect(health).toMatch(/^ {2}unhealthy: node: the network is stalled at height \d+/m)
 
     await place.ends(0, 'rollback')

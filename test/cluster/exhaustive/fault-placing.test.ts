@@ -89,7 +89,7 @@ describe('a change whose new replica', () => {
     const { health } = await place.isLeft(changed, '--timeout', '10')
     expect(health.exitCode).toBe(1)
     expect(health.stdout).toMatch(/^degraded: release \d+ \(test\) is deployed$/m)
-    expect(health.stdout).toMatch(/^ {2}degraded: release \d+ is failed: .*storageclass\S* "nothing" not found/m)
+    expect(health.stdout).toMatch(/^ {2}degraded: release \d+ has failed: .*storageclass\S* "nothing" not found/m)
     await place.comes({})
   })
 })

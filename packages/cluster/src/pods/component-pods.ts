@@ -1,3 +1,4 @@
+import { lacksPanic, panicAbove, readDumpLines } from '@windlass/contract/log-text'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { IDeployment } from 'kubernetes-models/apps/v1'
 import type { ICronJob } from 'kubernetes-models/batch/v1'
@@ -229,6 +230,15 @@ export async function readLog(
     signal,
   })
   return status === 200 && typeof body === 'string' ? body : ''
+}
+
+const dumpBytes = 32 * 2 ** 20
+
+/** If `end`, the end of a log, is a dump of goroutines, this reads its panic and puts that above it. */
+export async function withPanic(place: Place, log: Parameters<typeof readLog>[1], end: string): Promise<string> {
+  if (!lacksPanic(end.split('\n'))) return end
+  const dump = await readLog(place, { ...log, tailLines: readDumpLines, limitBytes: dumpBytes }).catch(() => '')
+  return [...panicAbove(dump.split('\n')), end].join('\n')
 }
 
 /** A port of a pod by its name. Throws `CLUSTER_PORT_UNKNOWN`. */

@@ -1,11 +1,11 @@
 import { failureReasons } from '@windlass/contract/health'
-import { crashLines, readCrashLines } from '@windlass/contract/log-text'
+import { crashLines, lacksPanic, readCrashLines } from '@windlass/contract/log-text'
 import { maskValues } from '@windlass/contract/secret-names'
 import type { CallReply } from '@windlass/target/target'
 import type { IPod } from 'kubernetes-models/v1'
 import { type Live, type LiveEvent, lastEvent } from '../api/live/live-object.ts'
 import type { Place } from '../api/ownership.ts'
-import { readLog } from '../pods/component-pods.ts'
+import { readLog, withPanic } from '../pods/component-pods.ts'
 import { secretsOfPods } from '../pods/referenced.ts'
 import type { SecretValues } from '../state/secrets/secret-values.ts'
 import type { ObservedObjects, PodExplanation } from './object-index.ts'
@@ -103,7 +103,8 @@ export class Explainer {
     const [answer, ...lines] = await Promise.all([
       probe && this.#ask({ pod, ...probe, signal }).catch(() => undefined),
       ...badEnds(pod).map(async ({ name, message }) => {
-        return [name, await mask(message || (await this.#linesOf(pod, name, signal)))] as const
+        const hasReason = message !== '' && !lacksPanic(message.split('\n'))
+        return [name, await mask(hasReason ? message : (await this.#linesOf(pod, name, signal)) || message)] as const
       }),
     ])
     const printed = isProbedInVain(pod) ? lastEvent(events, ['Unhealthy'])?.message : undefined
@@ -116,7 +117,7 @@ export class Explainer {
     const previous = found?.state?.terminated === undefined
     const options = { pod: metadata.name, container, tailLines: readCrashLines, previous, signal }
     const text = await readLog(this.#place, options).catch(() => '')
-    return crashLines(text.split('\n')).join('\n')
+    return crashLines((await withPanic(this.#place, options, text)).split('\n')).join('\n')
   }
 }
 

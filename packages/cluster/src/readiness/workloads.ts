@@ -189,7 +189,9 @@ function workloadReadiness(workload: LiveObject, index: ObjectIndex, { wanted, r
   const { nowMs, limits } = index.seen
   const appliedMs = appliedAtMs(workload)
   if (!isObserved(workload)) return progressing('Pending', 'waiting for its controller', appliedMs)
-  const bad = worst(replicas.map(withName))
+  // An outdated pod only waits for its successor, whose state says more.
+  const waits = ({ reason }: Readiness) => Number(reason === 'Updating')
+  const bad = worst(replicas.map(withName).toSorted((a, b) => waits(a) - waits(b)))
   if (bad?.state === 'failed') return bad
   const { length } = replicas
   // An outdated replica serves until a current pod replaces it, and that pod may be the refused one.

@@ -1,3 +1,4 @@
+import { lacksPanic, panicAbove, readDumpLines } from '@windlass/contract/log-text'
 import type { Home } from '../files/home.ts'
 import { readRange, sizeOf } from './file-ranges.ts'
 import { logPartsOf, logPathOf } from './log-files.ts'
@@ -23,6 +24,12 @@ export function lastTimedLines(files: readonly string[], count: number, endBytes
   const splitter = new LineSplitter()
   const lines = lastChunks(files, count, endBytes).flatMap((chunk) => splitter.split(chunk))
   return withCloserEstimates([...lines, ...splitter.unfinished()].slice(-count))
+}
+
+/** The last `count` lines of a run. If they are the end of a dump of goroutines, its panic precedes them. */
+export function lastLinesWithPanic(files: readonly string[], count: number): string[] {
+  const lines = lastLines(files, count)
+  return lacksPanic(lines) ? [...panicAbove(lastLines(files, readDumpLines)), ...lines] : lines
 }
 
 const chunkBytes = 64 * 1024

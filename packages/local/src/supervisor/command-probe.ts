@@ -5,12 +5,15 @@ import { failedCheckDetail } from '@windlass/target/observation'
 import type { Container } from '../processes/containers.ts'
 import type { HealthFinding } from './watch-health.ts'
 
-interface CommandWatch {
+export interface CommandCheck {
   readonly container: Container
   readonly probe: CommandProbe
   /** Reveals the hidden values in the command, and masks them in its output. */
   readonly reveal: (word: string) => string
   readonly mask: (text: string) => string
+}
+
+interface CommandWatch extends CommandCheck {
   readonly signal: AbortSignal
   readonly onFinding: (finding: HealthFinding) => void
 }
@@ -30,7 +33,7 @@ export async function watchCommand(options: CommandWatch): Promise<never> {
   let hasPassed = false
   let failures = 0
   for (;;) {
-    const detail = await failureOf(options)
+    const detail = await commandFailure(options)
     signal.throwIfAborted()
     failures = detail === undefined ? 0 : failures + 1
     hasPassed ||= detail === undefined
@@ -43,7 +46,9 @@ export async function watchCommand(options: CommandWatch): Promise<never> {
   }
 }
 
-function failureOf({ container, probe, reveal, mask, signal }: CommandWatch): Promise<string | undefined> {
+/** Runs the health check of a container once, and returns why it has failed. */
+export function commandFailure(check: Omit<CommandWatch, 'onFinding'>): Promise<string | undefined> {
+  const { container, probe, reveal, mask, signal } = check
   const words = ['exec', container.name, ...probe.command.map(reveal)]
   return new Promise((resolve) => {
     execFile(

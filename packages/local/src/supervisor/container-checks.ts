@@ -3,21 +3,28 @@ import type { Home } from '../files/home.ts'
 import { containerObjection } from '../processes/containers.ts'
 import type { DesiredReplica } from '../state/desired-set.ts'
 import { HiddenValues } from '../state/hidden-values.ts'
-import { watchCommand } from './command-probe.ts'
+import { type CommandCheck, watchCommand } from './command-probe.ts'
 import type { WatchHealthOptions } from './watch-health.ts'
 
 /** What decides about a container besides the probes of its ports; nothing for a program of this machine. */
 export function containerChecks(
   home: Home,
-  { launch: { container }, care }: DesiredReplica,
+  replica: DesiredReplica,
   watch: Pick<WatchHealthOptions, 'signal' | 'onFinding'>,
 ): Pick<WatchHealthOptions, 'objection' | 'watchCommand'> {
+  const { container } = replica.launch
   if (container === undefined) return {}
-  const { ready, command: probe } = care.probes
-  const reveal = (word: string) => (container.compose ? new HiddenValues(home).reveal(word) : word)
-  const mask = (text: string) => maskSecrets(home, text)
+  const check = commandCheckOf(home, replica)
   return {
-    objection: () => containerObjection(container, container.ports[ready?.port ?? '']),
-    watchCommand: probe && (() => watchCommand({ ...watch, container, probe, reveal, mask })),
+    objection: () => containerObjection(container, container.ports[replica.care.probes.ready?.port ?? '']),
+    watchCommand: check && (() => watchCommand({ ...watch, ...check })),
   }
+}
+
+/** The health check of a replica, if it is a container with a command as its probe. */
+export function commandCheckOf(home: Home, { launch: { container }, care }: DesiredReplica): CommandCheck | undefined {
+  const probe = care.probes.command
+  if (container === undefined || probe === undefined) return undefined
+  const reveal = (word: string) => (container.compose ? new HiddenValues(home).reveal(word) : word)
+  return { container, probe, reveal, mask: (text) => maskSecrets(home, text) }
 }

@@ -1,7 +1,7 @@
 import { crashLines, logText, readCrashLines } from '@windlass/contract/log-text'
 import { maskSecrets } from '../code/mask-secrets.ts'
 import type { Home } from '../files/home.ts'
-import { filesOfRun, lastLines } from '../logs/tail-log.ts'
+import { filesOfRun, lastLinesWithPanic } from '../logs/tail-log.ts'
 
 /** Adds the last lines of a run to what happened. */
 export function withLastLines(
@@ -9,7 +9,7 @@ export function withLastLines(
   { name, run }: { readonly name: string; readonly run: number },
   what: string,
 ): string {
-  const lines = crashLines(lastLines(filesOfRun(home, name, run, false), readCrashLines))
+  const lines = crashLines(lastLinesWithPanic(filesOfRun(home, name, run, false), readCrashLines))
   if (lines.length === 0) return `${what}; it printed nothing`
   return maskSecrets(home, `${what}. Its last lines:\n${lines.map((line) => `  ${logText(line)}`).join('\n')}`)
 }

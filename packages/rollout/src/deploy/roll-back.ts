@@ -1,12 +1,15 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
+import type { Observation } from '@windlass/target/observation'
+import type { Resource } from '@windlass/target/resource'
 import { observeChains } from '../findings/chain-findings.ts'
 import type { Aftermath } from '../findings/paragraph.ts'
 import { type Plan, refuseObstacles } from '../plan/plan.ts'
 import { objectName } from '../plan/plan-context.ts'
 import { planRelease } from '../plan/plan-release.ts'
 import { planRemoval } from '../plan/plan-removal.ts'
-import { failedBefore, notReadyBefore, serves } from '../plan/replica-state.ts'
+import { failedBefore, hasJustEnded, notReadyBefore, serves } from '../plan/replica-state.ts'
+import { withUnverified } from '../plan/unverified.ts'
 import { adoptedIn, writeRelease } from '../releases/history.ts'
 import type { Journal } from '../releases/journal.ts'
 import { keptReason, type Release } from '../releases/release.ts'
@@ -36,6 +39,9 @@ export interface FailedRun extends ReleaseRun {
 /** Number of times that a rollback is tried while the target reports errors. */
 const maxAttempts = 3
 const pauseMs = 2_000
+/** How long a rollback waits to learn why a process has ended. */
+const settleMs = 10_000
+const lookMs = 250
 
 /**
  * Rolls a failed release back to its fallback, with a plan of its own that is recorded, gated and confirmed.
@@ -74,7 +80,7 @@ async function tryRollBack(run: FailedRun): Promise<FailureEnd & { readonly isEr
     for (const chain of restorable?.kept ?? [])
       emit({ type: 'chain-kept', component: chain.component, reason: keptReason(chain), atMs: clock.nowMs() })
 
-    const observation = await target.observe({ wanted: restorable?.release.rendered.resources ?? [], signal: lost })
+    const observation = await settledObservation(run, restorable?.release.rendered.resources ?? [])
     const known = { wanted: restorable?.release, releases: [...run.releases, release], observation }
     // The release has outlasted its migrations, and only it knows which silent replicas have answered before.
     const situation = await readSituation({ target, clock, signal: lost }, { ...known, ignoresMigrations: true })
@@ -95,7 +101,11 @@ async function tryRollBack(run: FailedRun): Promise<FailureEnd & { readonly isEr
     if (restorable && (kept.length > 0 || run.fallback?.isMixed)) await writeMixed(run, restorable.release, plan)
     // The fallback had only been applied; now it has passed its gates.
     else if (fallback?.status === 'applied')
-      await writeRelease({ records: target.records, signal: lost, release: { ...fallback, status: 'deployed' } })
+      await writeRelease({
+        records: target.records,
+        signal: lost,
+        release: { ...fallback, status: 'deployed', paragraph: withUnverified(fallback.paragraph, []) },
+      })
     const givenBack = plan.operations
       .filter((operation) => operation.kind === 'remove' && operation.givesBack)
       .map(({ resource }) => objectName(resource))
@@ -103,6 +113,20 @@ async function tryRollBack(run: FailedRun): Promise<FailureEnd & { readonly isEr
   } catch (error) {
     lost.throwIfAborted()
     return failed(describeError(error).message, !(error instanceof CodedError && error.code.startsWith('ROLLOUT_')))
+  }
+}
+
+/** A replica that has just ended may have been stopped by a user. A plan that did not know that would wait for it in vain. */
+async function settledObservation(
+  { target, clock, lost: signal }: FailedRun,
+  wanted: readonly Resource[],
+): Promise<Observation> {
+  const untilMs = clock.nowMs() + settleMs
+  for (;;) {
+    const observation = await target.observe({ wanted, signal })
+    const isSettled = !observation.resources.some(({ replicas }) => replicas.some(hasJustEnded))
+    if (isSettled || clock.nowMs() >= untilMs) return observation
+    await clock.sleep({ ms: lookMs, signal })
   }
 }
 

@@ -272,7 +272,7 @@ describe('a release that fails', () => {
     expect(world.observe().resources[0]?.replicas[0]?.digest).toBe(broken.resources[0]?.digest)
     const { state, reasons } = await health()
     expect(state).toBe('degraded')
-    expect(reasons.map(({ reason }) => reason).join('\n')).toMatch(/release 2 is failed: node-0 crashes/)
+    expect(reasons.map(({ reason }) => reason).join('\n')).toMatch(/release 2 has failed: node-0 crashes/)
     expect((await deploy(chainRelease({}))).state).toBe('deployed')
     expect(await health()).toMatchObject({ state: 'healthy' })
   })
@@ -400,7 +400,7 @@ describe('an interrupted release', () => {
     expect(untouched).not.toBe(next.resources[0]?.digest)
     expect(await health()).toMatchObject({
       state: 'degraded',
-      reasons: [{ reason: expect.stringContaining('release 2 is interrupted') }],
+      reasons: [{ reason: expect.stringContaining('release 2 was interrupted') }],
     })
   })
 

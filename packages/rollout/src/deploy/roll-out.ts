@@ -1,3 +1,4 @@
+import { hiddenValues } from '@windlass/contract/container-settings'
 import { canonicalJson } from '@windlass/target/canonical-json'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
@@ -325,7 +326,8 @@ export async function takenBackWarnings(options: {
     const before = newestFirst[index + 1]
     if (before === undefined || before.description === null || own.includes(release)) return []
     const fields = fieldDifference({ from: before.description, to: release.description })
-      .filter(({ path, from }) => changes.has(path) && changes.get(path)?.to === from && from !== masked)
+      .filter(({ path, from }) => changes.has(path) && changes.get(path)?.to === from)
+      .filter(({ from, to }) => !isHidden(from) && !isHidden(to))
       .map(({ path }) => path)
       // An upgrade is meant to be removed once it is done.
       .filter((path) => !/^components\.[^.]+\.upgrade\b/.test(path))
@@ -335,4 +337,9 @@ export async function takenBackWarnings(options: {
     const by = release.by.replace(/ \(process \d+\)$/, '')
     return `This takes back what release ${release.number} changed (${intentText(release)}, by ${by}): ${fields.slice(0, shownFields).join(', ')}${more}.`
   })
+}
+
+/** A secret or a value from a file of variables says nothing about the age of the stack file. */
+function isHidden(value = ''): boolean {
+  return value === masked || value.search(hiddenValues) >= 0
 }

@@ -1,5 +1,6 @@
 import { serves } from '../plan/replica-state.ts'
 import { brokenOffRelease, expectedRelease } from '../releases/history.ts'
+import { statusInWords } from '../releases/release.ts'
 import { adoptedWorkloads, withWorkloads } from './adopted-workloads.ts'
 import { keysSharedBetween, nodeFindings, type ObservedChain, stallFindings } from './chain-findings.ts'
 import { crashFindings } from './crash-findings.ts'
@@ -80,7 +81,8 @@ function releaseFindings({ releases, holder, observation }: ReleaseSnapshot): re
   if (newest === undefined) return findings
   const { number, status, by, paragraph } = newest
   const what = newest.intent.kind === 'remove' ? 'the removal' : `release ${number}`
-  if (status !== 'running') add('release-failed', `${what} is ${status}${paragraph ? `: ${briefly(paragraph)}` : ''}`)
+  if (status !== 'running')
+    add('release-failed', `${what} ${statusInWords[status]}${paragraph ? `: ${briefly(paragraph)}` : ''}`)
   else if (holder === undefined)
     add('not-seen', `${what} is under way or was cut off: unknown while the lock cannot be read`, 'unknown')
   else if (holder === 'free') add('cut-off', `${what} was cut off: its command (${by}) is gone; deploy or roll back`)

@@ -16,10 +16,15 @@ export const replicasReady: Gate<Spec> = async function* (context) {
   const resource = rendered.resources.find((candidate) => candidate.id === operation.resource)
   if (!resource) return
   const workload = workloadOf(context)
+  /** A replica that this plan starts may still be reported as stopped at first. */
+  const unstopped = new Set<string>()
   for await (const observation of target.watch({ signal })) {
     const observed = observation.resources.find((candidate) => candidate.id === resource.id)
     const ordinals = workload && ordinalsNow(context, workload, observed)
-    yield judgeReplicas({ resource, observed, ordinals, wanted: workload?.maxReplicas ?? workload?.replicas })
+    for (const { name } of observed?.replicas ?? []) unstopped.add(name)
+    const stopped = observed?.stopped?.find(({ name, ordinal }) => unstopped.has(name) && ordinals?.includes(ordinal))
+    if (stopped) yield { state: 'fail', reason: `${stopped.name} ${stopped.readiness.detail}` }
+    else yield judgeReplicas({ resource, observed, ordinals, wanted: workload?.maxReplicas ?? workload?.replicas })
   }
 }
 

@@ -1,4 +1,5 @@
 import type { Observation } from '@windlass/target/observation'
+import type { Rendered } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import type { Unverified } from '../plan/unverified.ts'
 
@@ -15,14 +16,16 @@ export class KilledReplicas implements Disposable {
   }
 
   /** Those that the target has reported meanwhile, and those that it remembers in its state `after` the plan. */
-  list(after: Observation): readonly Unverified[] {
-    const remembered = after.resources
-      .flatMap(({ replicas, stopped = [] }) => [...replicas, ...stopped])
-      .filter(({ killedAtMs }) => killedAtMs !== undefined && killedAtMs >= this.#before.atMs)
-      .map(({ name }) => killed(name, name))
+  list(after: Observation, rendered: Rendered): readonly Unverified[] {
+    const limitOf = (id: string) => stopLimitOf(rendered, id)
+    const remembered = after.resources.flatMap(({ id, replicas, stopped = [] }) =>
+      [...replicas, ...stopped]
+        .filter(({ killedAtMs }) => killedAtMs !== undefined && killedAtMs >= this.#before.atMs)
+        .map(({ name }) => killed(name, limitOf(id), name)),
+    )
     // The log of a pod is deleted with it, so only its successor can tell.
-    const reported = this.#before.resources.flatMap(({ component, replicas }) =>
-      replicas.filter(({ name }) => this.#names.has(name)).map(({ name }) => killed(name, component)),
+    const reported = this.#before.resources.flatMap(({ id, component, replicas }) =>
+      replicas.filter(({ name }) => this.#names.has(name)).map(({ name }) => killed(name, limitOf(id), component)),
     )
     return [...remembered, ...reported]
   }
@@ -36,9 +39,17 @@ export class KilledReplicas implements Disposable {
   }
 }
 
-function killed(replica: string, logged: string): Unverified {
+/** The setting that limits a stop, by its name in the file that describes the resource. */
+function stopLimitOf({ resources, workloads }: Rendered, id: string): string {
+  const resource = resources.find((one) => one.id === id)
+  const isDescribed = !resource?.isGuest && workloads.some((workload) => workload.resource === id)
+  if (id.startsWith('apps/v1/') && !isDescribed) return 'terminationGracePeriodSeconds'
+  return Object(resource?.body).container?.compose ? 'stop_grace_period' : 'pod.drainSeconds'
+}
+
+function killed(replica: string, limit: string, logged: string): Unverified {
   return {
-    what: `${replica} did not stop within \`pod.drainSeconds\` and was killed, so it may not have saved its data`,
+    what: `${replica} did not stop within \`${limit}\` and was killed, so it may not have saved its data`,
     command: `windlass logs ${logged}`,
   }
 }

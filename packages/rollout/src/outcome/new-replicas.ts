@@ -2,6 +2,7 @@ import type { Observation, ObservedReplica } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
 import type { AnyOperation } from '../plan/action-operation.ts'
 import type { OperationOf } from '../plan/plan.ts'
+import { hasJustEnded } from '../plan/replica-state.ts'
 import type { Failure } from '../run/rollout-event.ts'
 import { crashCondition } from './crash-lines.ts'
 
@@ -26,6 +27,13 @@ const crashReasons = /^(BackOff|CrashLoop|OOMKilled|Restarting)$/
 export function ranAt({ resources }: Observation, { name, readiness }: ObservedReplica): boolean {
   const earlier = resources.flatMap(({ replicas }) => replicas).find((replica) => replica.name === name)
   return earlier?.readiness.sinceMs === readiness.sinceMs
+}
+
+/** Whether the replicas of a resource are meant to end. */
+export function isJob({ workloads }: Rendered, id: string): boolean {
+  return (
+    id.startsWith('batch/') || workloads.some(({ resource, rolling }) => resource === id && rolling.kind === 'once')
+  )
 }
 
 /**
@@ -58,7 +66,7 @@ export class NewReplicas {
 
   /** Adds the replicas of a readiness gate that has passed, except for jobs and for those that have run long enough. */
   add(gate: OperationOf<'gate'>, { resources }: Observation, nowMs: number): void {
-    if (this.#rollingOf(gate) === 'once' || gate.resource.startsWith('batch/')) return
+    if (isJob(this.#rendered, gate.resource)) return
     for (const first of resources.find(({ id }) => id === gate.resource)?.replicas ?? []) {
       const { name, ordinal, readiness } = first
       const isInScope = gate.scope.kind !== 'replicas' || gate.scope.ordinals.includes(ordinal)
@@ -88,12 +96,14 @@ export class NewReplicas {
       const hasPeers = this.#rollingOf(gate) === 'one-at-a-time' || this.#rollingOf(gate) === 'in-turn'
       if (running.some(({ resource }) => hasPeers || resource !== gate.resource))
         known.excusedUntilMs = nowMs + recoveryMs
-      const replica = resources.find(({ id }) => id === gate.resource)?.replicas.find((one) => one.name === name)
+      const observed = resources.find(({ id }) => id === gate.resource)
+      const stopped = observed?.stopped?.find((one) => one.name === name)
+      if (stopped) return failureOf(known, stopped, nowMs)
+      const replica = observed?.replicas.find((one) => one.name === name)
       // An autoscaler or a person may have taken it away. Its time then never passes, so it is reported as not verified.
       if (!replica || replica.readiness.reason === 'Terminating' || replica.readiness.state === 'unknown') continue
-      const { state, reason, detail } = replica.readiness
-      // Its exit code follows in a moment, and tells a crash from a task that is done.
-      if (reason === 'Draining' && detail.startsWith('has ended') && this.leftMs(known) > 0) continue
+      if (hasJustEnded(replica) && this.leftMs(known) > 0) continue
+      const { state } = replica.readiness
       const isDown = state === 'failed' || (state !== 'ready' && nowMs >= known.excusedUntilMs)
       if (isDown || replica.restarts > first.restarts) return failureOf(known, replica, nowMs)
       if (state !== 'ready') known.fromMs = nowMs

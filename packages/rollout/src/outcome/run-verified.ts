@@ -1,14 +1,21 @@
 import { describeError } from '@windlass/errors/describe-error'
-import type { Observation, ObservedReplica } from '@windlass/target/observation'
+import {
+  failedCheckDetail,
+  type Observation,
+  type ObservedReplica,
+  type ObservedResource,
+} from '@windlass/target/observation'
 import { z } from 'zod'
 import { externalProblems } from '../external/answers.ts'
 import { sharedKeyCondition } from '../gates/shared-keys.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
+import type { Plan } from '../plan/plan.ts'
 import type { Unverified } from '../plan/unverified.ts'
 import type { Release } from '../releases/release.ts'
 import { type RunPlanOptions, type RunResult, runPlan } from '../run/run-plan.ts'
 import { KilledReplicas } from './killed-replicas.ts'
-import { NewReplicas, ranAt } from './new-replicas.ts'
+import { lastProbes } from './last-probes.ts'
+import { isJob, NewReplicas, ranAt } from './new-replicas.ts'
 import { ObservedRun } from './observed-run.ts'
 import { stopSecondSigners } from './stop-second-signers.ts'
 import { changedWithoutPods, unusedChanges } from './unused-changes.ts'
@@ -31,6 +38,7 @@ export interface ObserveSettings {
 interface VerifiedRunOptions extends RunPlanOptions {
   /** The release that is being made, or the one that runs. */
   readonly release: Release | undefined
+  readonly plan: RunPlanOptions['plan'] & Partial<Pick<Plan, 'ends'>>
   /** The state before the plan. */
   readonly before: Observation
   readonly observe?: ObserveSettings | undefined
@@ -45,42 +53,75 @@ const describedSchema = z.object({ timeouts: z.object({ observeSeconds: z.number
 export async function runVerified(
   options: VerifiedRunOptions,
 ): Promise<{ readonly ran: RunResult; readonly unverified: readonly Unverified[] }> {
-  const { target, signal, observe, plan } = options
   const found = new Map<string, Unverified>()
   const onUnverified = (one: Unverified) => void found.set(one.what, one)
-  const observeMs = observeMsOf(options)
-  const urgent = observe?.urgent ?? (isFirstDeploy(options) && !observe?.isRequired ? 'a first deploy' : undefined)
   using killed = new KilledReplicas(options)
-  const ran =
-    observeMs > 0 && urgent === undefined
-      ? await new ObservedRun({ ...options, observeMs, cutShort: observe?.cutShort, onUnverified }).run()
-      : await runPlan({ ...options, onUnverified })
-  if (ran.state === 'failed' && ran.failure.condition === sharedKeyCondition && options.stage !== 'verification')
-    return { ran: { ...ran, failure: { ...ran.failure, hint: await stopSecondSigners(options) } }, unverified: [] }
-  const isAwaited =
-    plan.operations.some(({ kind }) => kind === 'gate' || kind === 'stop-replicas') ||
-    options.before.resources.some(({ stopped }) => stopped?.length)
-  if (ran.state !== 'completed') return { ran, unverified: [] }
-  // A release is never rolled back for nodes that others deploy.
-  if (options.stage === 'release' && plan.rendered.workloads.some((one) => chainGateOf(one)?.external)) {
-    for (const what of await externalProblems(options, plan.rendered))
-      onUnverified({ what, command: 'windlass verify' })
-  } else if (!isAwaited) return { ran, unverified: [] }
-  try {
-    const after = await target.observe({ signal })
-    if (urgent !== undefined && hasNewReplicas(options, after)) {
-      const what = `${urgent} does not wait to see that its replicas stay up for ${observeMs / 1000} s`
-      onUnverified({ what, command: 'windlass verify' })
-    }
-    const isRollback = options.stage === 'release' && plan.intent?.kind === 'rollback'
-    const files = options.stage === 'action' ? [] : ((await target.unverifiedFiles?.({ isRollback })) ?? [])
-    const signs =
-      options.stage === 'release' || options.stage === 'verification' ? warningSigns(options.before, after) : []
-    for (const one of [...signs, ...killed.list(after), ...unusedIn(options, after), ...files]) onUnverified(one)
-  } catch (error) {
-    onUnverified({ what: `the final state is unknown: ${describeError(error).message}`, command: 'windlass verify' })
-  }
+  const observed = { observeMs: observeMsOf(options), cutShort: options.observe?.cutShort }
+  const ran = isObserved(options)
+    ? await new ObservedRun({ ...options, ...observed, onUnverified }).run()
+    : await runPlan({ ...options, onUnverified })
+  if (ran.state !== 'completed') return { ran: await withoutSecondSigners(ran, options), unverified: [] }
+  for (const one of await lastLook(options, killed).catch(unknownState)) onUnverified(one)
   return { ran, unverified: [...found.values()] }
+}
+
+/** Stops the signers of a run that has failed for a shared key. A verification changes nothing. */
+async function withoutSecondSigners(ran: RunResult, options: VerifiedRunOptions): Promise<RunResult> {
+  if (ran.state !== 'failed' || ran.failure.condition !== sharedKeyCondition || options.stage === 'verification')
+    return ran
+  return { ...ran, failure: { ...ran.failure, hint: await stopSecondSigners(options) } }
+}
+
+/** Lists what the state after a completed plan leaves open. An action answers only for what it does itself. */
+async function lastLook(options: VerifiedRunOptions, killed: KilledReplicas): Promise<readonly Unverified[]> {
+  const { target, signal, stage, plan, before } = options
+  if (plan.ends === 'applied') return [{ what: 'no gate was awaited', command: 'windlass verify' }]
+  const after = await target.observe({ signal })
+  const ofPlan = [
+    ...unobserved(options, after),
+    ...killed.list(after, plan.rendered),
+    ...(await lastProbes(options, probedIn(options, after))),
+  ]
+  if (stage === 'action') return ofPlan
+  const isRollback = stage === 'release' && plan.intent?.kind === 'rollback'
+  return [
+    ...ofPlan,
+    ...(await externalNodes(options)),
+    ...warningSigns(before, after),
+    ...unusedIn(options, after),
+    ...((await target.unverifiedFiles?.({ isRollback })) ?? []),
+  ]
+}
+
+function unknownState(error: unknown): readonly Unverified[] {
+  return [{ what: `the final state is unknown: ${describeError(error).message}`, command: 'windlass verify' }]
+}
+
+/** The services that were observed, and those whose last probe is known to have failed. */
+function probedIn(options: VerifiedRunOptions, { resources }: Observation): readonly ObservedResource[] {
+  const { plan, stage, observe } = options
+  if (observe?.cutShort?.aborted) return []
+  const gates = isObserved(options) ? plan.operations.filter(({ kind }) => kind === 'gate') : []
+  const gated = new Set(gates.map(({ resource }) => resource).filter((id) => !isJob(plan.rendered, id)))
+  const isSuspect = ({ readiness }: ObservedReplica) => stage !== 'action' && readiness.detail === failedCheckDetail
+  return resources.filter(({ id, replicas }) => gated.has(id) || replicas.some(isSuspect))
+}
+
+/** A release is never rolled back for nodes that others deploy. */
+async function externalNodes(options: VerifiedRunOptions): Promise<readonly Unverified[]> {
+  const { rendered } = options.plan
+  if (options.stage !== 'release' || !rendered.workloads.some((one) => chainGateOf(one)?.external)) return []
+  return (await externalProblems(options, rendered)).map((what) => ({ what, command: 'windlass verify' }))
+}
+
+function isObserved(options: VerifiedRunOptions): boolean {
+  return observeMsOf(options) > 0 && urgentRun(options) === undefined
+}
+
+/** Names the run if it must not wait. */
+function urgentRun(options: VerifiedRunOptions): string | undefined {
+  const { urgent, isRequired } = options.observe ?? {}
+  return urgent ?? (isFirstDeploy(options) && !isRequired ? 'a first deploy' : undefined)
 }
 
 function observeMsOf({ observe, release }: VerifiedRunOptions): number {
@@ -99,17 +140,22 @@ function isFirstDeploy({ stage, before, plan }: VerifiedRunOptions): boolean {
   return running.every(({ id }) => followsJobs && !plan.operations.some(({ resource }) => resource === id))
 }
 
-function hasNewReplicas(options: VerifiedRunOptions, after: Observation): boolean {
+/** Says so if a run that must not wait has started replicas. */
+function unobserved(options: VerifiedRunOptions, after: Observation): readonly Unverified[] {
   const { plan, before, clock } = options
-  const replicas = new NewReplicas(plan.rendered, before, observeMsOf(options))
+  const urgent = urgentRun(options)
+  if (urgent === undefined) return []
+  const observeMs = observeMsOf(options)
+  const replicas = new NewReplicas(plan.rendered, before, observeMs)
   for (const operation of plan.operations) if (operation.kind === 'gate') replicas.add(operation, after, clock.nowMs())
-  return replicas.all.length > 0
+  const what = `${urgent} does not wait to see that its replicas stay up for ${observeMs / 1000} s`
+  return replicas.all.length > 0 ? [{ what, command: 'windlass verify' }] : []
 }
 
-/** An action answers only for what it does itself. A verification answers for the changes of the running release. */
+/** A verification answers for the changes of the running release. */
 function unusedIn(options: VerifiedRunOptions, observation: Observation): readonly Unverified[] {
   const { stage, release, before } = options
-  if (stage === 'action' || release === undefined) return []
+  if (release === undefined) return []
   const isOlder = (replica: ObservedReplica) =>
     stage === 'release' ? ranAt(before, replica) : replica.readiness.sinceMs < release.createdAtMs
   const changes = { rendered: release.rendered, operations: release.operations, observation, isOlder }

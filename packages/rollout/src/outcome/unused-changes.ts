@@ -2,6 +2,7 @@ import type { Observation, ObservedReplica } from '@windlass/target/observation'
 import { type Rendered, storedValuesAnnotation } from '@windlass/target/resource'
 import { adoptedWorkloads } from '../findings/adopted-workloads.ts'
 import type { AnyOperation } from '../plan/action-operation.ts'
+import { readsSettings } from '../plan/pod-settings.ts'
 import type { Unverified } from '../plan/unverified.ts'
 
 /**
@@ -78,20 +79,13 @@ function unreadSettings(operation: AnyOperation, { rendered, observation, isOlde
   const isValue = (path: string) =>
     /^(data|stringData|binaryData)\b/.test(path) || (!operation.joins && path.includes(storedValuesAnnotation))
   if (!operation.difference.some(({ path }) => isValue(path))) return []
-  const readers = rendered.resources.filter(({ id, body }) => id.startsWith('apps/v1/') && refersTo(body, kind, name))
+  const readers = rendered.resources.filter(
+    (one) => one.id.startsWith('apps/v1/') && readsSettings(one, operation.resource),
+  )
   return readers.flatMap(({ id, component }) => {
     const pods = observation.resources.find((resource) => resource.id === id)?.replicas.filter(isOlder) ?? []
     if (pods.length === 0) return []
     const what = `${kind} ${name} has changed since the start of ${pods.map((pod) => pod.name).join(', ')}`
     return [{ what, command: `windlass restart ${component}` }]
   })
-}
-
-/** Whether a part of a pod template takes variables or files from this ConfigMap or Secret. */
-function refersTo(part: unknown, kind: string, name: string): boolean {
-  if (typeof part !== 'object' || part === null) return false
-  const reference = kind === 'Secret' ? /^secret(Ref|KeyRef)?$/ : /^configMap(Ref|KeyRef)?$/
-  return Object.entries(part).some(([field, value]) =>
-    reference.test(field) ? (value?.name ?? value?.secretName) === name : refersTo(value, kind, name),
-  )
 }

@@ -5,6 +5,7 @@ import { counted } from './describe-plan.ts'
 import { runsForNewSecrets } from './finished-jobs.ts'
 import { type ChangeStep, operationSequence, type ResourcePlan } from './operation-sequence.ts'
 import { isRenamed, type ResourceStep, subjectOf } from './plan-context.ts'
+import { crashingOnOldSettings } from './pod-settings.ts'
 import { compareReplicas, failedExtras, type ReplicaComparison, replicaCount, stoppedNotes } from './replica-state.ts'
 import { type ResourceChange, resourceChange } from './resource-change.ts'
 import { planRollingUpdate } from './rolling-waves.ts'
@@ -26,6 +27,8 @@ export function planResource(options: ResourceStep): ResourcePlan {
   // Never recreate an adopted resource: its former state could not be restored.
   const recreates = context.recreate && runs && !context.adopted.has(resource.id) && !observed.stopped
   if (change.way === 'recreate' || recreates || runsForNewSecrets(options)) return planRecreation(known)
+  const crashing = change.drift === undefined ? crashingOnOldSettings(known) : []
+  if (crashing.length > 0) return planNewAttempt(known, crashing)
   if (staysFailed(known)) return { operations: [], exits: options.after }
   if (hadFailed(known) && context.intent.kind === 'rollback') return putBack(known)
   if (workload?.rolling.kind === 'in-turn' && workload.replicas > 1)
@@ -81,6 +84,15 @@ function staysFailed(options: ChangeStep): boolean {
       `${subjectOf(context, resource)} had already failed, and is not changed (${reason}): ${detail}`,
     )
   return true
+}
+
+/** Replaces crashing pods. An automatic rollback does not wait for them, because they may have crashed before the release. */
+function planNewAttempt(options: ChangeStep, ordinals: readonly number[]): ResourcePlan {
+  const sequence = operationSequence(options)
+  for (const ordinal of ordinals) sequence.replace({ ordinals: [ordinal], quorum: 0 })
+  const isAutomaticRollback = options.context.owned === 'yield'
+  if (!isAutomaticRollback) sequence.gate({ kind: 'component' })
+  return sequence.end()
 }
 
 /** A resource that had failed before in this revision: it is restored, and nothing waits for it. */

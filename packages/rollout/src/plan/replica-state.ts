@@ -77,6 +77,11 @@ export function serves({ readiness }: Pick<ObservedReplica, 'readiness'>): boole
   return readiness.state === 'ready' || readiness.reason === 'Updating'
 }
 
+/** Whether a process has ended, and it is not known yet if it has crashed, has completed, or was stopped by a user. */
+export function hasJustEnded({ readiness: { reason, detail } }: ObservedReplica): boolean {
+  return reason === 'Exited' || (reason === 'Draining' && detail.startsWith('has ended'))
+}
+
 /** Whether the node of a replica does not answer, so that the replica may have ended or may still run. */
 export function isOnLostMachine({ reason, detail }: Readiness): boolean {
   return reason === 'NodeLost' || (reason === 'Terminating' && detail.includes('cannot be stopped'))

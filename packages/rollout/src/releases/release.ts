@@ -83,3 +83,15 @@ export interface KeptChain {
 export function keptReason({ fromHeight, release }: KeptChain): string {
   return `keeps the rules of release ${release}: they change at height ${fromHeight}, and a node with the earlier rules would fork`
 }
+
+/** What follows `release 2` in a sentence about its status. */
+export const statusInWords: Readonly<Record<Release['status'], string>> = {
+  running: 'is being rolled out',
+  deployed: 'is deployed',
+  applied: 'was applied',
+  failed: 'has failed',
+  'rolled-back': 'failed and was rolled back',
+  'rollback-failed': 'failed, and so did its rollback',
+  interrupted: 'was interrupted',
+  removed: 'was removed',
+}

@@ -208,6 +208,17 @@ describe('messages', () => {
     expect(messages.map(({ title }) => title)).toEqual([`Release 2 (deploy) ${outcome}.`])
   })
 
+  it('say what a release has not verified', async () => {
+    const { deploy, watchFor, messages } = await watched()
+    await Promise.all([deploy(chainRelease({ app: { version: 2 } }), { until: 'applied' }), watchFor(minuteMs)])
+    expect(messages).toMatchObject([
+      {
+        title: 'Release 2 (deploy) was applied, but not verified.',
+        text: expect.stringContaining('not verified: no gate was awaited; run `windlass verify`'),
+      },
+    ])
+  })
+
   it('report a node that dies while a release changes something else', async () => {
     const { deploy, world, watchFor, types } = await watched()
     const deployed = deploy(chainRelease({ app: { version: 2, behaviour: 'stuck' } }))

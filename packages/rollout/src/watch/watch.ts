@@ -1,14 +1,12 @@
 import { keptHours, type WatchEvent, type WatchReport } from '@windlass/contract/watcher-report'
 import type { CommandWords } from '../findings/advice.ts'
 import { findProblems, unseenParts } from '../findings/find-problems.ts'
-import { briefly } from '../findings/paragraph.ts'
 import type { ReleaseSnapshot } from '../findings/snapshot.ts'
-import { unverifiedIn, unverifiedLine } from '../plan/unverified.ts'
 import type { Action } from '../releases/action-history.ts'
-import { intentText } from '../releases/history.ts'
 import type { Release } from '../releases/release.ts'
 import { addFigures, type FigureRows, figuresBetween } from './figures.ts'
 import { followIncidents, type IncidentChange } from './incidents.ts'
+import { hasFailed, releaseEvent } from './release-event.ts'
 import { withRemembered } from './remembered.ts'
 import { deadNode, excusesIn, firstLine, servingText, type Trouble, troublesIn } from './troubles.ts'
 import type { WatchState } from './watch-state.ts'
@@ -181,18 +179,7 @@ export class Watch {
     const missed = releases
       .filter(({ number, status }) => number > this.lastRelease && status !== 'running')
       .slice(0, -1)
-    for (const release of missed.filter(({ status }) => /failed|rolled-back/.test(status))) {
-      const { number, paragraph = '', by } = release
-      const text = [briefly(paragraph), `By ${by}.`, `Next: ${this.#options.words.windlass(`history ${number}`)}`].join(
-        '\n',
-      )
-      this.announce({
-        type: 'release',
-        severity: 'warning',
-        title: `Release ${number} (${intentText(release)}) failed, and another has followed.`,
-        text,
-      })
-    }
+    for (const release of missed.filter(hasFailed)) this.announce(releaseEvent(release, this.#options.words))
   }
 
   #noteRelease({ releases = [], atMs }: ReleaseSnapshot): void {
@@ -200,23 +187,13 @@ export class Watch {
     const newest = releases.findLast(({ status }) => status !== 'running')
     if (newest === undefined || idOf(newest) === this.state.release) return
     this.state.release = idOf(newest)
-    const { number, status, by, paragraph, finishedAtMs = 0 } = newest
-    if (finishedAtMs < this.state.sinceMs) return
-    const isGood = status === 'deployed' || status === 'applied' || status === 'removed'
-    const outcome = status === 'rolled-back' ? 'failed and was rolled back' : `is ${status}`
-    const unverified = unverifiedIn(paragraph).map(unverifiedLine)
-    const next = isGood ? [] : [`Next: ${this.#options.words.windlass(`history ${number}`)}`]
-    const event = {
-      type: 'release',
-      severity: isGood ? 'info' : 'warning',
-      title: `Release ${number} (${intentText(newest)}) ${outcome}${unverified.length > 0 ? ', but not verified' : ''}.`,
-      text: [...(paragraph && !isGood ? [briefly(paragraph)] : unverified), `By ${by}.`, ...next].join('\n'),
-    } as const
+    if ((newest.finishedAtMs ?? 0) < this.state.sinceMs) return
+    const event = releaseEvent(newest, this.#options.words)
     // The release that continues after a power loss is part of the message about that.
     const isBoot =
       atMs < this.#bootedByMs && this.state.events.findLast(({ type }) => type === 'watcher')?.severity === 'warning'
     // A failure may be mended before it has lasted long enough for an incident.
-    if (/failed|rolled-back/.test(status) || (isGood && !isBoot)) this.announce(event)
+    if (hasFailed(newest) || (event.severity === 'info' && !isBoot)) this.announce(event)
     else this.record(event)
   }
 

@@ -1,9 +1,11 @@
 import { randomBytes } from 'node:crypto'
+import { isCodedError } from '@windlass/errors/coded-error'
 import { backUp } from '@windlass/rollout/back-up'
 import { chooseBackedUp } from '@windlass/rollout/choose-backups'
+import type { Unverified } from '@windlass/rollout/unverified'
 import { backupsOf, copiesIn } from '@windlass/stack/backups'
 import type { FoundBackup } from '@windlass/target/volumes'
-import { type CommandContext, type CommandResult, done } from '../command.ts'
+import { type CommandContext, type CommandResult, done, FailedAction } from '../command.ts'
 import { errorLines } from '../error-report.ts'
 import { backupWarnings } from '../release/backup-warnings.ts'
 import { sayWarningLines } from '../release/loss-warnings.ts'
@@ -26,6 +28,7 @@ export async function backup(options: BackupFlags, context: CommandContext): Pro
   const chosen = chooseBackedUp(volumes.backedUp(rendered), options.component)
   await applyMissing(opened, /./, signal)
   const taken: { readonly component: string; readonly tookMs: number }[] = []
+  const unverified: Unverified[] = []
   const failures: unknown[] = []
   for (const backedUp of chosen) {
     const { component } = backedUp
@@ -33,20 +36,21 @@ export async function backup(options: BackupFlags, context: CommandContext): Pro
     const report = (wait: string) => reporter.step(`${component}: ${wait}`)
     report('taking a backup')
     await backUp(procedureOf('backup', target, context, reporter), { release: opened.release, backedUp, report }).then(
-      () => taken.push({ component, tookMs: Date.now() - startedMs }),
+      (ofAction) => {
+        taken.push({ component, tookMs: Date.now() - startedMs })
+        const what = `the new backup of ${component} has not been restored yet`
+        unverified.push(...ofAction, { what, command: `windlass drill ${component}` })
+      },
       (error: unknown) => failures.push(error),
     )
     signal.throwIfAborted()
   }
   const lines = taken.map(({ component, tookMs }) => `${component} was backed up in ${durationText(tookMs)}`)
-  const unverified = taken.map(({ component }) => ({
-    what: `the new backup of ${component} has not been restored yet`,
-    command: `windlass drill ${component}`,
-  }))
   if (failures.length === 0) return withOutcome(done({ target: target.description, taken }, lines), unverified)
   // One that fails must not cost the others their backup.
   for (const line of [...lines, ...failures.slice(1).flatMap(errorLines)]) reporter.step(line)
-  throw failures[0]
+  const [first] = failures
+  throw isCodedError(first) ? new FailedAction(first.code, first.message, first) : first
 }
 
 /** Where no release runs, applies those of the resources that backups need whose ids match. */

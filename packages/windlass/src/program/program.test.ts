@@ -1,7 +1,7 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { expect, test } from 'vitest'
 import { recordedTerminal } from '../../testing/recorded-terminal.ts'
-import type { CommandContext, CommandResult } from '../command.ts'
+import { type CommandContext, type CommandResult, FailedAction } from '../command.ts'
 import { runCommand } from './program.ts'
 
 async function outcomeOf(
@@ -71,4 +71,10 @@ test('a different failure after an interruption is reported as it is', async () 
     exitCode: 1,
     stderr: expect.stringMatching(/the disk is full/),
   })
+})
+
+test('the error of a failed action has an outcome', async () => {
+  const fail = () => Promise.reject(new FailedAction('ROLLOUT_BACKUP_FAILED', 'The disk is full.', { hint: '' }))
+  const { stdout } = await outcomeOf(fail, { format: 'json' })
+  expect(JSON.parse(stdout)).toMatchObject({ error: { code: 'ROLLOUT_BACKUP_FAILED' }, outcome: 'failed' })
 })

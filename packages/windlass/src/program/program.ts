@@ -2,7 +2,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
 import { Command, CommanderError, Help, type Option } from 'commander'
 import manifest from '../../package.json' with { type: 'json' }
-import { type CommandContext, type CommandResult, type ExitCode, exitCode } from '../command.ts'
+import { type CommandContext, type CommandResult, type ExitCode, exitCode, FailedAction } from '../command.ts'
 import { errorLines, exitCodeOf } from '../error-report.ts'
 import { listenForInterruption } from '../interruption.ts'
 import { commandWords } from '../release/command-words.ts'
@@ -172,7 +172,9 @@ export async function runCommand(
   } catch (error) {
     const explained = fullDisk(error, context.home) ?? unwritableHome(error, context.home) ?? error
     const failure = comesFrom(error, interruption.drain) ? interrupted : explained
-    if (format === 'json') terminal.stdout.write(`${documentLines({ error: describeError(failure) }).join('\n')}\n`)
+    const outcome = failure instanceof FailedAction ? 'failed' : undefined
+    if (format === 'json')
+      terminal.stdout.write(`${documentLines({ error: describeError(failure), outcome }).join('\n')}\n`)
     else terminal.stderr.write(`${errorLines(failure).join('\n')}\n`)
     return exitCodeOf(failure)
   }

@@ -1,7 +1,6 @@
-import { CodedError } from '@windlass/errors/coded-error'
 import type { RunnablePlan } from '@windlass/rollout/action-operation'
 import type { ActionResult } from '@windlass/rollout/run-action'
-import { type CommandResult, done, exitCode } from '../command.ts'
+import { type CommandResult, done, exitCode, FailedAction } from '../command.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 import { withOutcome } from './outcome.ts'
 
@@ -22,7 +21,7 @@ export function undoneResult(
       return { exitCode: exitCode.failed, data, lines: ['nothing was changed'] }
     case 'interrupted': {
       const lines = [`\`${result.action.what}\` was interrupted; run it again to finish it`]
-      return { exitCode: exitCode.interrupted, data: { ...data, action: result.action.number }, lines }
+      return withOutcome({ exitCode: exitCode.interrupted, data: { ...data, action: result.action.number }, lines })
     }
     case 'failed': {
       const { number, what, release, failure, paragraph = '' } = result.action
@@ -38,7 +37,7 @@ export function undoneResult(
 /** Throws the error that made an action fail, if it has a code. */
 export function throwFailure(result: ActionResult): void {
   const failure = result.state === 'failed' ? result.action.failure : undefined
-  if (failure?.code !== undefined) throw new CodedError(failure.code, failure.detail, { hint: failure.hint ?? '' })
+  if (failure?.code !== undefined) throw new FailedAction(failure.code, failure.detail, { hint: failure.hint ?? '' })
 }
 
 /** The steps of an action in the order in which they run. */

@@ -41,9 +41,9 @@ export function deployResult(
     lines: [...resultLines(result, target.description), ...preparedLines(result)],
   }
   if (result.state === 'planned') return shown
-  if (result.state !== 'applied') return withOutcome(shown, unverifiedIn(result.release.paragraph))
-  // Its lines say this already.
-  return { ...withOutcome(shown, [{ what: 'no gate was awaited', command: 'windlass verify' }]), lines: shown.lines }
+  const judged = withOutcome(shown, unverifiedIn(result.release.paragraph))
+  // The lines of an applied release say already that it is not verified.
+  return result.state === 'applied' ? { ...judged, lines: shown.lines } : judged
 }
 
 function preparedLines({ state, plan, prepared }: UpgradingResult): readonly string[] {

@@ -2,6 +2,7 @@ import { relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { CodedError } from '@windlass/errors/coded-error'
 import { createLocalTarget, type LocalTarget } from '@windlass/local/local-target'
+import { probeReplica } from '@windlass/local/probe-replica'
 import { unverifiedFiles } from '@windlass/local/unverified-files'
 import type { CommandContext } from '../command.ts'
 import { referenceCaller } from './call-reference.ts'
@@ -38,6 +39,7 @@ export function openLocal(
     deadlines: deadlinesOf(timeouts),
     callReference: referenceCaller(environment),
     readSecret: secretReader(environment),
+    probeReplica: (replica) => probeReplica(home, replica),
     unverifiedFiles: (options) => unverifiedFiles(home, options),
     forget: (options) => target.deleteHome(options),
   }

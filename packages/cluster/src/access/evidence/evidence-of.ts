@@ -16,7 +16,7 @@ import { collectionPath } from '../../api/live/served-kinds.ts'
 import { claimOwnerLabel, componentAnnotation, formerStateAnnotation, stackSelector } from '../../api/ownership.ts'
 import { claimsPath } from '../../change/apply/claim-sizes.ts'
 import { type ObserveContext, observePlace } from '../../observe/observe-place.ts'
-import { listReplicaPods, type ReplicaPod, readLog } from '../../pods/component-pods.ts'
+import { listReplicaPods, type ReplicaPod, readLog, withPanic } from '../../pods/component-pods.ts'
 import { claimsOfPods, nodesOfPods, secretsOfPods } from '../../pods/referenced.ts'
 import type { SecretValues } from '../../state/secrets/secret-values.ts'
 import { containerRuns } from '../logs/container-runs.ts'
@@ -102,7 +102,8 @@ async function logsOf(attempt: Attempt, pods: readonly ReplicaPod[]): Promise<Fi
         attempt(name, {}, async ({ context, signal }): Promise<Files> => {
           const bounded = AbortSignal.any([signal, AbortSignal.timeout(logMs)])
           const options = { pod, container, tailLines: logLines, limitBytes: logBytes, previous, signal: bounded }
-          return { [name]: (await readLog(context.place, options)).slice(-logLength) }
+          const end = (await readLog(context.place, options)).slice(-logLength)
+          return { [name]: await withPanic(context.place, options, end) }
         })
       const last = read(`${pod}.${container}.log`, false)
       // While a container waits for its restart, the current and the previous log are the same.
