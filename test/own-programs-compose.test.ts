@@ -546,7 +546,7 @@ http.createServer(({ url }, reply) => reply.end(JSON.stringify({ height: Math.fl
   await expect.poll(async () => (await place.run(['status'])).stdout).toMatch(/signer-0 +ready/)
   await place.done(['stop', 'signer'])
   expect(() => docker('start', `${project}-signer-1`)).toThrow('use-windlass-start')
-  await place.done(['down'])
+  await place.done(['down', '--yes'])
   expect(docker('ps', '--all', '--quiet', '--filter', `name=${project}`)).toBe('')
   expect((await place.run(['up', '--detach'])).stderr).toContain('WINDLASS_KEY_SIGNS')
   expect(place.read('data/starts')).toBe('..')
