@@ -33,7 +33,7 @@ test('the watcher upgrades a validator and its sentries, despite a reboot at the
   describe()
   await place.done(['up', '--detach'])
 
-  const height = (await network.height()) + 35
+  const height = (await network.height()) + 45
   await network.proposeUpgrade(height)
   const warning = `sentry and validator: no release is prepared for the upgrade "v2" at height ${height}. It is due at about`
   await expect.poll(messages, patiently).toContain(warning)
@@ -45,7 +45,10 @@ test('the watcher upgrades a validator and its sentries, despite a reboot at the
   describe({ ...upgrade, height: height + 1 })
   expect((await outcomeOf(place, ['deploy', '--at-halt']))[1]).toContain(`plans its upgrade for height ${height}`)
   describe(upgrade)
-  await place.done(['deploy', '--at-halt'])
+  expect(await outcomeOf(place, ['deploy', '--at-halt'])).toEqual([
+    0,
+    expect.stringContaining('not verified: the start script'),
+  ])
   describe()
   expect((await outcomeOf(place, ['deploy']))[1]).toContain('or pass --cancel-upgrade')
   describe(upgrade, 6)

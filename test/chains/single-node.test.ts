@@ -31,16 +31,22 @@ test('the only node of a chain may fetch its blocks again and spell their hashes
   ])
 })
 
-test('a node that migrates is left running, and its last line is quoted without secrets', async () => {
+test('a node that migrates is stopped by no time limit and no backup, and its last line is quoted without secrets', async () => {
   await using place = await Place.make()
   const change = (prelude: string) => {
     const facts = { head: { get: '/', height: 'height' }, hash: { get: '/{height}', value: 'hash' } }
     const run = ['sh', '-ec', `${prelude}; exec "$0" -e "$1"`, process.execPath, program]
     const ports = { rpc: place.ports.rpc, p2p: place.ports.p2p }
     const secrets = { token: { from: 'file', path: 'token' } }
-    const node = { kind: 'chain', client: 'custom', replicas: 1, blockSeconds: 1, facts, run, ports, secrets }
+    const backup = {
+      method: 'copy',
+      stop: true,
+      copies: { to: join(place.directory, 'copies'), password: secrets.token },
+    }
+    const node = { kind: 'chain', client: 'custom', replicas: 1, blockSeconds: 1, facts, run, ports, secrets, backup }
+    const watcher = { kind: 'watcher', ports: { api: place.ports.api } }
     const environments = { local: { target: 'local' } }
-    place.write('windlass.yaml', stringify({ name: 'single', components: { node }, environments }))
+    place.write('windlass.yaml', JSON.stringify({ name: 'single', components: { node, watcher }, environments }))
   }
   place.write('token', 'correct-horse-battery')
   change('true')
@@ -51,6 +57,9 @@ test('a node that migrates is left running, and its last line is quoted without 
   const [exitCode, report] = await outcomeOf(place, ['deploy', '--timeout', '10'])
   expect([exitCode, report]).toEqual([1, expect.stringMatching(/nothing was stopped.*converting with \S/s)])
   expect(report).not.toContain('correct-horse-battery')
+  expect(await outcomeOf(place, ['backup'])).toEqual([1, expect.stringContaining('this would stop it')])
+  expect((await outcomeOf(place, ['restart', 'node', '--dry-run']))[1]).toContain('ROLLOUT_MIGRATING')
+  expect((await outcomeOf(place, ['stop', 'node', '--dry-run']))[1]).toContain('This stops it')
   writeFileSync(join(place.home, 'data/node-0/converted'), '')
   await place.done(['deploy'])
 })

@@ -1,6 +1,6 @@
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -37,9 +37,9 @@ export class CosmosNetwork implements AsyncDisposable {
   readonly #ids = new Map<NodeName, string>()
   #others: ChildProcess | undefined
 
-  static async start(): Promise<CosmosNetwork> {
+  static async start({ votingSeconds = 10 } = {}): Promise<CosmosNetwork> {
     const network = new CosmosNetwork(await freePortRange(2))
-    await network.#createHomes()
+    await network.#createHomes(votingSeconds)
     await network.startOthers(versions.v1)
     return network
   }
@@ -99,7 +99,12 @@ export class CosmosNetwork implements AsyncDisposable {
     return Number(status?.sync_info.latest_block_height ?? 0)
   }
 
-  /** Proposes the upgrade `v2` and votes for it. The proposal passes within ten seconds. */
+  /** Whether the other operators have stopped for an upgrade. */
+  hasHalted(): boolean {
+    return existsSync(join(this.homes, 'others/data/upgrade-info.json'))
+  }
+
+  /** Proposes the upgrade `v2` and votes for it. The proposal passes after `votingSeconds`. */
   async proposeUpgrade(height: number): Promise<void> {
     const file = join(this.homes, 'proposal.json')
     const plan = { name: 'v2', height: String(height) }
@@ -144,7 +149,7 @@ export class CosmosNetwork implements AsyncDisposable {
     return (await promisify(execFile)('minid', [...words, '--home', join(this.homes, name)])).stdout.trim()
   }
 
-  async #createHomes(): Promise<void> {
+  async #createHomes(votingSeconds: number): Promise<void> {
     const names = Object.keys(stakes) as NodeName[]
     for (const name of names) {
       await this.#minid(name, ['init', name, ...chainId])
@@ -154,7 +159,7 @@ export class CosmosNetwork implements AsyncDisposable {
     await this.#minid('others', ['genesis', 'collect-gentxs'])
     const file = join(this.homes, 'genesis.json')
     const genesis = JSON.parse(readFileSync(join(this.homes, 'others/config/genesis.json'), 'utf8'))
-    Object.assign(genesis.app_state.gov.params, { voting_period: '10s', expedited_voting_period: '5s' })
+    Object.assign(genesis.app_state.gov.params, { voting_period: `${votingSeconds}s`, expedited_voting_period: '5s' })
     genesis.app_state.slashing.params.signed_blocks_window = '10000'
     writeFileSync(file, JSON.stringify(genesis))
     for (const name of names) {

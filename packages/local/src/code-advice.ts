@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
 import type { FileChange } from '@windlass/target/observation'
 import { changesToUndo } from './code/changes-to-undo.ts'
-import { latestVersions } from './code/code-store.ts'
+import { latestVersions, wasReleased } from './code/code-store.ts'
 import { earlierCode, writtenCopies } from './code/earlier-copies.ts'
 import { fileAt, ifReadable, isInside } from './code/file-facts.ts'
 import { isDotenv, isSource } from './code/file-kinds.ts'
@@ -55,10 +55,12 @@ export async function deployAdvice(options: {
   const entries = Array.isArray(rule.follows) ? rule.follows.filter((entry) => !entry.startsWith('!')) : []
   const unmatched = entries.filter((entry) => chosenBy([entry], rule.directory).length === 0)
   const wasReplaced =
+    isChanged &&
     known !== undefined &&
     latestVersions(home).some((one) => one.component === component && one.content !== content) &&
     content !== undefined &&
-    existsSync(manifestPath(home, { component, content, digest: '' }))
+    existsSync(manifestPath(home, { component, content, digest: '' })) &&
+    wasReleased(home, content)
   const warnings = [
     wasReplaced && `${component} gets code again that was rolled back or replaced before, because your files have it.`,
     present.isTooLarge &&

@@ -1,5 +1,6 @@
-import { closeSync, openSync, writeFileSync } from 'node:fs'
+import { closeSync, openSync, write, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import { ByteReader } from './byte-reader.ts'
 import { decompress } from './decompress.ts'
 import { download } from './download.ts'
@@ -9,6 +10,9 @@ import type { Report, UnpackTask } from './task.ts'
 
 /** Others write to the disk too, so the free space is checked again within a large file. */
 const checkedBytes = 64 * 2 ** 20
+/** A smaller piece is written sooner than another thread could take it. */
+const largePieceBytes = 2 ** 18
+const writeInPool = promisify(write)
 
 /** Streams an archive into an empty directory. */
 export async function unpack(task: UnpackTask, report: Report): Promise<void> {
@@ -39,9 +43,15 @@ async function writeFile({ path, mode, bytes }: TarEntry, reader: ByteReader, st
   try {
     for (let left = bytes; left > 0; left -= checkedBytes) {
       staging.requireRoom(left)
-      for await (const piece of reader.pieces(Math.min(left, checkedBytes))) writeFileSync(file, piece)
+      for await (const piece of reader.pieces(Math.min(left, checkedBytes))) await writePiece(file, piece)
     }
   } finally {
     closeSync(file)
   }
+}
+
+/** The digest keeps this thread busy, so another one writes the large pieces. */
+async function writePiece(file: number, piece: Buffer): Promise<void> {
+  const written = piece.length < largePieceBytes ? 0 : (await writeInPool(file, piece)).bytesWritten
+  if (written < piece.length) writeFileSync(file, piece.subarray(written))
 }

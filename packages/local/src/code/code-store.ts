@@ -108,6 +108,13 @@ export function latestManifests(home: Home): readonly Manifest[] {
   return latestVersions(home).flatMap((version) => readManifestAt(manifestPath(home, version)) ?? [])
 }
 
+/** Whether a release of the history has this code. That of a prepared upgrade is stored before any has. */
+export function wasReleased({ records }: Home, content: string): boolean {
+  return listDocuments(records, 'release-').some((name) =>
+    readFileIfPresent(join(records, fileOfName(name)))?.includes(content),
+  )
+}
+
 /** Deletes the stored code that neither a release of the history nor the wanted state refers to. */
 export function pruneCode(home: Home): void {
   const documents = [home.records, home.desired].flatMap((directory) =>

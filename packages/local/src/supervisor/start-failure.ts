@@ -43,6 +43,15 @@ export function whyUnusable(program: Program): string | undefined {
   return `\`${file}\` is not on the PATH; ${isHere ? `write ./${file} for the file in its directory` : 'install it, or give its path'}`
 }
 
+const longestScriptBytes = 2 ** 16
+
+/** The text of a program that is a script; undefined for any other. */
+export function scriptOf(program: Program): string | undefined {
+  const found = whyUnusable(program) === undefined ? fileOf(program) : undefined
+  const text = found && readRange(found, 0, longestScriptBytes).toString()
+  return text?.startsWith('#!') ? text : undefined
+}
+
 function reasonOf(program: Program): string | undefined {
   const { file } = program
   const [unusable, found] = [whyUnusable(program), fileOf(program)]

@@ -3,6 +3,7 @@ import type { DataSource } from '@windlass/target/volumes'
 import type { KeptFiles, RunnablePlan } from '../plan/action-operation.ts'
 import { type Restore, readRestore } from '../plan/restore-record.ts'
 import { latestRelease } from '../releases/history.ts'
+import { forgetMissedHalts } from '../releases/missed-halts.ts'
 import { withLock } from '../releases/with-lock.ts'
 import { deletedVolumes, discardFilled, noRestore, requireReplaced, volumesOf } from '../run/volume-operations.ts'
 import { appliedRendered } from './applied-rendered.ts'
@@ -64,7 +65,9 @@ export async function resyncNode(context: ActionContext, request: ResyncRequest)
     if (!('action' in result) || exchange === undefined) return { result }
     // A stream cannot be continued by another command, so what it has filled must not block deploys.
     await discardFilled(result.plan, target, lost)
-    const { component, keeps } = exchange
+    const { component, keeps, replicas } = exchange
+    const rebuilt = replicas.map(({ name }) => name)
+    if (result.state === 'done') await forgetMissedHalts({ target, signal: lost }, rebuilt)
     const restore = await readRestore({ records: target.records, purpose: 'restore', component, signal: lost })
     const fill = result.plan.operations.find((operation) => operation.kind === 'fill-volumes')
     if (restore === undefined || (fill && fill.restore.id !== restore.id)) return { result }

@@ -15,6 +15,7 @@ import {
   unfinishedReleases,
 } from '../releases/history.ts'
 import { Journal } from '../releases/journal.ts'
+import { upgradesWhileDown } from '../releases/missed-halts.ts'
 import type { Release } from '../releases/release.ts'
 import { withLock } from '../releases/with-lock.ts'
 import type { Failure } from '../run/rollout-event.ts'
@@ -72,7 +73,10 @@ async function removeLocked(context: LockedContext & RemoveOptions): Promise<Rem
   if (isRemoved(prepared)) return { state: 'unchanged', plan }
   for (const precondition of context.preconditions ?? [])
     await precondition({ plan, rendered: plan.rendered, observation, releases, chains: async () => [] })
-  const checked = checkPlan(plan, await readSituation({ target, clock, signal: lost }, { releases, observation }))
+  // A record that cannot be read must not keep a stack from being stopped.
+  const upgrades = await upgradesWhileDown({ target, signal: lost }, releases).catch(() => [])
+  const situation = await readSituation({ target, clock, signal: lost }, { releases, observation })
+  const checked = checkPlan({ ...plan, warnings: [...plan.warnings, ...upgrades] }, situation)
   const release = await startRelease(context, {
     releases,
     number: history.nextNumber,

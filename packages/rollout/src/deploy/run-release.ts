@@ -9,6 +9,7 @@ import { removalPhase } from '../plan/plan-removal.ts'
 import { withUnverified } from '../plan/unverified.ts'
 import { lastDeployed, writeRelease } from '../releases/history.ts'
 import { Journal } from '../releases/journal.ts'
+import { recordMissedHalts } from '../releases/missed-halts.ts'
 import { type Release, recordName } from '../releases/release.ts'
 import { Migrations } from '../run/migrations.ts'
 import type { Failure, RolloutEvent } from '../run/rollout-event.ts'
@@ -45,6 +46,7 @@ export async function runRelease(run: ReleaseRun, timeoutMs: number | undefined)
   // Under `up --watch`, a program that does not answer is a mistake in the last edit.
   const good = run.observe?.cutShort ? undefined : (lastDeployed(run.releases) ?? run.fallback?.release)
   const migrations = new Migrations(run.release, good, before)
+  await recordMissedHalts({ target, signal: lost }, plan, before)
   const { ran, unverified } = await runVerified({
     ...part,
     migrations,

@@ -1,6 +1,7 @@
 import { errorLines } from '@windlass/contract/log-text'
+import { haltUpgradeOf } from '../plan/chain-gate.ts'
 import type { TargetContext } from '../plan/clock.ts'
-import { brokenOffRelease, canRollBack } from '../releases/history.ts'
+import { brokenOffRelease, canRollBack, readUsableReleases, rollbackDestination } from '../releases/history.ts'
 import type { Release } from '../releases/release.ts'
 import { logIn, readMaskedLogs } from '../run/replica-log.ts'
 import { type Advice, type AdvisedStep, adviceOn, type CommandWords } from './advice.ts'
@@ -68,7 +69,9 @@ export async function diagnoseRelease(options: DiagnoseOptions): Promise<Release
   const isRollback = ({ command }: AdvisedStep) => command === words.windlass('rollback')
   const advisesRollback = symptoms.some(({ steps }) => steps.some(isRollback))
   // Before the second good release there is none to go back to.
-  const isPossible = !advisesRollback || (await canRollBack({ records: target.records, signal }))
+  const isPossible =
+    !advisesRollback ||
+    ((await canRollBack({ records: target.records, signal })) && !(await isPastHalt(options).catch(() => false)))
   return {
     // A consumer that falls behind is a problem long before it affects health.
     state: worstState([...problems, ...findings]),
@@ -81,6 +84,13 @@ export async function diagnoseRelease(options: DiagnoseOptions): Promise<Release
       ...silent.map(({ replica }) => `not seen: ${replica} does not report its sources and cache`),
     ],
   }
+}
+
+/** Whether a rollback would be refused, because it returns to the program from before an upgrade. */
+async function isPastHalt({ target, signal }: TargetContext): Promise<boolean> {
+  const history = await readUsableReleases({ records: target.records, signal, good: 2 })
+  const { rendered } = rollbackDestination(history)
+  return history.releases.at(-1)?.rendered.workloads.some((one) => haltUpgradeOf(one, rendered) !== undefined) ?? false
 }
 
 /** A failed release with the cause of its failure, so that the advice is specific. */

@@ -116,6 +116,13 @@ function judgePrepared(
   const watcher = watcherIn(base?.description)
   if (seen.observation?.resources.some(({ component, stopped }) => component === watcher && stopped?.length))
     return { facts: `${facts}, but nobody will perform it while ${watcher} is stopped`, remedy: `Start ${watcher}.` }
+  const upgraded = seen.observation?.resources.filter(({ component }) => Object.hasOwn(prepared.settings, component))
+  const stopped = upgraded?.flatMap((resource) => resource.stopped ?? []).map(({ name }) => name) ?? []
+  if (stopped.length > 0)
+    return {
+      facts: `${facts}, but ${listed(stopped)} will miss it while stopped`,
+      remedy: 'Run `windlass start` before then. Afterwards, such a node needs `windlass resync`.',
+    }
   return { facts }
 }
 

@@ -12,7 +12,7 @@ export interface BackupChoice {
 }
 
 /**
- * One component, one replica of it (`database-0`), or without `name` all components. Throws `CLUSTER_NO_BACKUP` if there
+ * One component, one replica of it (`database-0`), a compose service that is a node of a chain, or without `name` all components. Throws `CLUSTER_NO_BACKUP` if there
  * is none of this name with backups.
  */
 export function chooseBackedUp(
@@ -23,7 +23,8 @@ export function chooseBackedUp(
   if (whole.length > 0) return whole
   for (const backedUp of all) {
     const replicas = backedUp.replicas.filter(
-      (one) => `${backedUp.component}-${one.ordinal}` === name || one.name === name,
+      (one) =>
+        `${backedUp.component}-${one.ordinal}` === name || one.name === name || one.name.replace(/-\d+$/, '') === name,
     )
     if (replicas.length > 0) return [{ ...backedUp, replicas }]
   }

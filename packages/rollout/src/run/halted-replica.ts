@@ -1,4 +1,6 @@
-import { hasLoggedHalt, isCometBft } from '../gates/nodes/cosmos-upgrade.ts'
+import type { ObservedReplica } from '@windlass/target/observation'
+import { hasLoggedHalt, isCometBft, loggedHeight } from '../gates/nodes/cosmos-upgrade.ts'
+import type { AskedNode } from '../gates/nodes/node-report.ts'
 import { sourceOf } from '../gates/nodes/node-source.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
@@ -8,7 +10,7 @@ import type { OperationOf } from '../plan/plan.ts'
 const askAgainMs = 1_000
 
 /**
- * Yields why a node of CometBFT keeps its old program although the chain has halted: it is behind, starts or hangs. Only the
+ * Yields why a node keeps its old program although the chain has halted: it is behind, starts or hangs. Only the
  * old program can bring it to the halt height. Returns whether the node is such a one, and has now arrived.
  */
 export async function* untilReplicaHalts(
@@ -17,22 +19,31 @@ export async function* untilReplicaHalts(
 ): AsyncGenerator<{ readonly state: 'waiting'; readonly reason: string }, boolean> {
   const { plan, target, clock, signal } = context
   const spec = chainGateOf(plan.rendered.workloads.find((workload) => workload.resource === resource))
-  if (!plan.halted?.has(resource) || spec?.custom?.halt === undefined || !isCometBft(spec)) return false
+  if (!plan.halted?.has(resource) || spec?.custom?.halt === undefined) return false
   const { height } = spec.custom.halt
+  // Other programs may stop before that block.
+  const lastHeight = isCometBft(spec) ? height : height - 1
   const node = { target, clock, signal, component, ordinal, spec }
   for (let hasWaited = false; ; hasWaited = true) {
     const { resources } = await target.observe({ isQuick: true, signal })
     const replica = resources.find(({ id }) => id === resource)?.replicas.find((one) => one.ordinal === ordinal)
     if (replica === undefined || replica.digest !== plan.halted.get(resource)) return false
     const head = await sourceOf(spec).head(node)
-    const hasHalted =
-      head.state === 'answered'
-        ? head.height >= height
-        : replica.readiness.state === 'failed' || (await hasLoggedHalt(node, height))
+    const hasHalted = head.state === 'answered' ? head.height >= lastHeight : await hasEndedAt(height, node, replica)
     // A node reports the height a moment before it has written the file that the new program needs.
     if (hasWaited) await clock.sleep({ ms: askAgainMs, signal })
     if (hasHalted) return true
     const where = head.state === 'answered' ? `is at height ${head.height}` : 'does not answer'
     yield { state: 'waiting', reason: `${replica.name} ${where}, and keeps the old program until it reaches ${height}` }
   }
+}
+
+/** Whether a silent node is taken to be at the height. Some programs exit there without a word, but so does one that crashes earlier. */
+async function hasEndedAt(
+  height: number,
+  node: AskedNode & TargetContext,
+  { readiness }: ObservedReplica,
+): Promise<boolean> {
+  if (!isCometBft(node.spec) || (await hasLoggedHalt(node, height))) return true
+  return readiness.state === 'failed' && ((await loggedHeight(node)) ?? height) >= height - 1
 }

@@ -1,4 +1,5 @@
 import { appliedRendered } from '@windlass/rollout/applied-rendered'
+import { forgetMissedHalts, refuseMissedHalts } from '@windlass/rollout/missed-halts'
 import { planStart, planStop } from '@windlass/rollout/plan-stop'
 import { runAction } from '@windlass/rollout/run-action'
 import { unverifiedIn } from '@windlass/rollout/unverified'
@@ -14,6 +15,7 @@ interface StopFlags extends RunningFlags {
   readonly component: string
   readonly dryRun: boolean
   readonly acceptQuorumLoss?: boolean
+  readonly acceptConsensusRisk?: boolean
   readonly acceptDoubleSigning?: boolean
 }
 
@@ -42,19 +44,22 @@ async function stopOrStart(command: keyof typeof commands, options: StopFlags, c
     what: `${command} ${name}`,
     isDryRun,
     acceptDoubleSigning: options.acceptDoubleSigning,
-    plan(facts) {
+    async plan(facts) {
       const { observation, signal } = facts
       const chosen = replicaSelection(name, observation.resources)
-      return plan(
+      const planned = await plan(
         { rendered: appliedRendered(facts), observation, acceptQuorumLoss, ...chosen },
         { ...procedure, signal },
       )
+      if (!options.acceptConsensusRisk) await refuseMissedHalts({ target, signal }, planned)
+      return planned
     },
   })
   throwFailure(result)
   const names = result.plan.operations.flatMap((one) =>
     one.kind === 'stop-replicas' || one.kind === 'start-replicas' ? one.replicas.map((replica) => replica.name) : [],
   )
+  if (command === 'start' && result.state === 'done') await forgetMissedHalts(procedure, names)
   const summary = names.length === 0 ? `${name} ${unchanged}` : `${outcome} ${names.join(', ')}`
   const unverified = 'action' in result ? unverifiedIn(result.action.paragraph) : []
   const others = (target.secondInstances?.() ?? [])

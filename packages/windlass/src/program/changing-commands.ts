@@ -65,6 +65,7 @@ export function addChangingCommands(program: Command, run: Run): void {
     .argument('<component>', 'a component, or one replica of it: node, node-0')
     .option('--dry-run', 'only show the plan', false)
     .option('--accept-double-signing', 'start a key that may run elsewhere, or without its last vote', false)
+    .option('--accept-consensus-risk', 'start a node that was stopped during an upgrade at a halt height', false)
     .showHelpAfterError('hint: Name a component or a replica, or use `up`, which starts a stack.')
     .description('start replicas that `stop` has stopped, verified by their gates')
     .action(run(async () => (await import('../commands/stop.ts')).start))

@@ -1,7 +1,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import { CodedError } from '@windlass/errors/coded-error'
-import { whyUnusable } from '@windlass/local/start-failure'
+import { scriptOf, whyUnusable } from '@windlass/local/start-failure'
 import type { Precondition } from '@windlass/rollout/release-context'
+import type { Unverified } from '@windlass/rollout/unverified'
 import type { ComponentOf } from '@windlass/stack/component'
 import { parseStack, type Stack } from '@windlass/stack/stack'
 import type { Target } from '@windlass/target/target'
@@ -51,10 +52,34 @@ function whyUpgradeCannotStart({
         whyNot(old) === undefined)
     )
   }
-  return upgrade?.run
-    ?.filter((word, index) => isProgram(word, index) && !word.includes('$('))
-    .map(whyNot)
-    .find(Boolean)
+  const named = upgrade?.run?.filter((word, index) => isProgram(word, index) && !word.includes('$(')) ?? []
+  const started = named.flatMap((file) => binaryBehind({ file, directory, path }) ?? [])
+  return [...named, ...started].map(whyNot).find(Boolean)
+}
+
+const wrapper = /(^|\/)((ba|da|z)?sh|env|nice|ionice|taskset|sudo)$/
+
+/** The binary that a program is, or that a script runs by a plain `exec /PATH`. Undefined if only running it would tell. */
+function binaryBehind(program: Parameters<typeof scriptOf>[0]): string | undefined {
+  const script = scriptOf(program)
+  const binary = script === undefined ? program.file : /^exec +(["']?)(\/[\w./@+-]+)\1(?=\s|$)/m.exec(script)?.[2]
+  if (binary === undefined || binary.includes('$(') || wrapper.test(binary)) return undefined
+  // A script that names the file twice may install it.
+  return script?.indexOf(binary) === script?.lastIndexOf(binary) ? binary : undefined
+}
+
+/** The upgrades whose binary {@link checkNewPrograms} cannot find. */
+export function uncheckedPrograms({ components }: Stack): readonly Unverified[] {
+  return Object.entries(components).flatMap(([name, chain]) => {
+    if (chain.kind !== 'chain' || chain.directory === undefined) return []
+    const [file] = chain.upgrade?.run ?? []
+    const path = chain.env['PATH'] ?? process.env['PATH']
+    if (file === undefined || binaryBehind({ file, directory: chain.directory, path }) !== undefined) return []
+    return {
+      what: `the start script of ${name} may name a program that is not installed, because only a line "exec /PATH" is checked`,
+      command: 'PROGRAM version',
+    }
+  })
 }
 
 /** Refuses a description that returns to the program from before an upgrade. Throws `WINDLASS_OLD_PROGRAM`. */

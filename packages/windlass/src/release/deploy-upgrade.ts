@@ -13,11 +13,12 @@ import {
 } from '@windlass/rollout/prepared-upgrade'
 import type { Release } from '@windlass/rollout/release'
 import type { DeployResult, Precondition } from '@windlass/rollout/release-context'
+import { unverifiedIn, withUnverified } from '@windlass/rollout/unverified'
 import { busyError } from '@windlass/rollout/with-lock'
 import { parseStack, type Stack } from '@windlass/stack/stack'
 import { usageError } from '../command.ts'
 import { sayLines } from './compose-takeover.ts'
-import { checkNewPrograms } from './custom-chains.ts'
+import { checkNewPrograms, uncheckedPrograms } from './custom-chains.ts'
 import type { DeployOptions } from './deploy-stack.ts'
 import { cannotPrepare, mayUpgrade, preparableHeight, prepareUpgrade, type Upgrades } from './prepare-upgrade.ts'
 import { stackFileHere } from './stack-file.ts'
@@ -52,6 +53,7 @@ export async function deployAroundUpgrade(options: DeployOptions, deploy: Deploy
       'Wait for its message, or take over with `windlass deploy --cancel-upgrade`.',
     )
   const described = upgradesAhead(stack, releases)
+  if (flags.atHalt && !waiting && Object.keys(described).length === 0) refusePassedUpgrade(stack)
   if (flags.atHalt || (waiting && !(await isDue(options, waiting, described))))
     return deployAndPrepare(options, deploy, { described, waiting })
   const result = await deploy(options)
@@ -77,18 +79,33 @@ async function deployAndPrepare(
   const result = await deploy(now)
   const prepared = { height, components, notes: [] }
   if (result.state === 'planned') return { ...result, prepared }
+  if (result.state === 'failed' && waiting && (await isDue(options, waiting, upgrades))) {
+    const why = `The nodes have reached the upgrade at height ${height}, where their old program stops. The watcher performs it now; \`windlass health\` shows the result.`
+    return { ...result, release: { ...result.release, paragraph: `${why}\n\n${result.release.paragraph}` } }
+  }
   if (!['deployed', 'unchanged', 'applied'].includes(result.state)) return result
   const isUntouched = waiting && Object.keys(described).length === 0 && fitsRelease(waiting, result.release.rendered)
   if (isUntouched) return { ...result, prepared }
   const backup = flags.atHalt ? flags.backup !== false : waiting?.backsUp !== false
   try {
     const notes = await prepareUpgrade({ ...options, flags: { ...flags, backup } }, result.release, upgrades)
-    return { ...result, prepared: { ...prepared, notes } }
+    const unverified = [...unverifiedIn(result.release.paragraph), ...uncheckedPrograms(stack)]
+    const release = { ...result.release, paragraph: withUnverified(result.release.paragraph, unverified) }
+    return { ...result, release, prepared: { ...prepared, notes } }
   } catch (cause) {
     if (!isCodedError(cause) || result.state === 'unchanged') throw cause
     const message = `Release ${result.release.number} runs, but without a newly prepared upgrade. ${cause.message}`
     throw new CodedError(cause.code, message, { hint: cause.hint.replace('Nothing was changed. ', ''), cause })
   }
+}
+
+function refusePassedUpgrade({ components }: Stack): void {
+  for (const [name, component] of Object.entries(components))
+    if (component.kind === 'chain' && component.upgrade)
+      throw cannotPrepare(
+        `${name} has reached height ${component.upgrade.height} already`,
+        'Deploy without --at-halt. Once the upgrade is done, move its program to the component, and remove `upgrade`.',
+      )
 }
 
 function upgradesAhead({ components }: Stack, releases: readonly Release[]): Upgrades {

@@ -20,15 +20,21 @@ function remind({ watch, clock }: Watching, message: NewEvent): void {
 
 /** Warns of upgrades that need a person: every day, and as critical in the last three hours. */
 export function upgradeWarnings(watching: Watching): Duty {
-  const { watch, clock } = watching
+  const { watch, clock, config } = watching
+  let seenSinceMs = new Map<string, number>()
   return {
     name: 'upgrade warnings',
     everyMs: watch.everyMs,
     async run() {
       // The command at work may be a deploy that waits for the halt.
-      if (watch.latest?.holder !== 'free') return
-      for (const notice of watch.latest.upgrades?.notices ?? []) {
-        if (notice.remedy === undefined) continue
+      if (watch.latest?.holder !== 'free') return seenSinceMs.clear()
+      const { atMs, upgrades } = watch.latest
+      const notices = upgrades?.notices ?? []
+      seenSinceMs = new Map(notices.map(({ facts }) => [facts, seenSinceMs.get(facts) ?? atMs]))
+      for (const notice of notices) {
+        // `deploy --at-halt` leaves the lock free between its release, which may start the watcher, and the preparation.
+        const hasLasted = atMs - (seenSinceMs.get(notice.facts) ?? atMs) >= config.afterSeconds * 1_000
+        if (notice.remedy === undefined || !hasLasted) continue
         const isClose = notice.dueAtMs !== undefined && notice.dueAtMs - clock.nowMs() < 3 * hourMs
         const text = outlookOf(notice).join('\n')
         remind(watching, {

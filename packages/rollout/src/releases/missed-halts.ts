@@ -1,0 +1,76 @@
+import { CodedError } from '@windlass/errors/coded-error'
+import type { Observation } from '@windlass/target/observation'
+import { z } from 'zod'
+import type { RunnablePlan } from '../plan/action-operation.ts'
+import { chainGateOf, haltHeightIn } from '../plan/chain-gate.ts'
+import type { TargetContext } from '../plan/clock.ts'
+import { readPreparedUpgrade } from './prepared-upgrade.ts'
+import type { Release } from './release.ts'
+
+const name = 'missed-halts'
+
+/** The nodes that were stopped while their component was upgraded. `oldDigest` is its revision from before the height. */
+const recordSchema = z.object({
+  version: z.literal(1),
+  nodes: z.array(z.object({ resource: z.string(), replica: z.string(), height: z.int(), oldDigest: z.string() })),
+})
+
+type MissedHalts = z.infer<typeof recordSchema>['nodes']
+type Context = Pick<TargetContext, 'target' | 'signal'>
+
+async function readMissed({ target, signal }: Context): Promise<MissedHalts> {
+  return recordSchema.safeParse(await target.records.read({ name, signal })).data?.nodes ?? []
+}
+
+function writeMissed({ target, signal }: Context, nodes: MissedHalts): Promise<void> {
+  return target.records.write({ name, value: { version: 1, nodes }, signal })
+}
+
+/** A stopped node starts with the newest revision, so an upgrade first records those that it leaves behind. */
+export async function recordMissedHalts(context: Context, plan: RunnablePlan, before: Observation): Promise<void> {
+  const missed = before.resources.flatMap(({ id: resource, component, stopped = [] }) => {
+    const [oldDigest, height] = [plan.halted?.get(resource), haltHeightIn(plan.rendered, component)]
+    if (oldDigest === undefined || height === undefined) return []
+    return stopped.map(({ name: replica }) => ({ resource, replica, height, oldDigest }))
+  })
+  if (missed.length > 0) await writeMissed(context, [...(await readMissed(context)), ...missed])
+}
+
+/** Forgets nodes that have got other data, or that the user has started. */
+export async function forgetMissedHalts(context: Context, replicas: readonly string[]): Promise<void> {
+  const missed = await readMissed(context)
+  const left = missed.filter(({ replica }) => !replicas.includes(replica))
+  if (left.length < missed.length) await writeMissed(context, left)
+}
+
+/** Throws `ROLLOUT_HALT_HEIGHT` if a plan starts the new program on data that may end before its height. */
+export async function refuseMissedHalts(context: Context, { operations, rendered }: RunnablePlan): Promise<void> {
+  const started = operations.flatMap((one) => (one.kind === 'start-replicas' ? one.replicas : []))
+  if (started.length === 0) return
+  for (const { resource, replica, height, oldDigest } of await readMissed(context)) {
+    const isOld = rendered.resources.some(({ id, digest }) => id === resource && digest === oldDigest)
+    if (isOld || !started.some((one) => one.name === replica)) continue
+    const message = `${replica} was stopped during the upgrade at height ${height}, and the new program cannot run the blocks before it.`
+    throw new CodedError('ROLLOUT_HALT_HEIGHT', message, {
+      hint: `Nothing was changed. Give it newer data with \`windlass resync ${replica} --from SIBLING\`, and start it then. If it had reached the height, pass --accept-consensus-risk.`,
+    })
+  }
+}
+
+/** What a user should know of upgrades before the stack of these releases goes down. */
+export async function upgradesWhileDown(
+  context: Context,
+  releases: readonly Pick<Release, 'rendered'>[],
+): Promise<readonly string[]> {
+  if (!releases.some(({ rendered }) => rendered.workloads.some((one) => chainGateOf(one)?.custom))) return []
+  const prepared = await readPreparedUpgrade({ records: context.target.records, signal: context.signal })
+  const warnings = (await readMissed(context)).map(
+    ({ replica, height }) =>
+      `${replica} has missed the upgrade at height ${height}. The next deploy starts the new program on its old data, so it needs \`windlass resync\` then.`,
+  )
+  if (prepared)
+    warnings.push(
+      `The upgrade at height ${prepared.height} stays prepared, but is performed only when the stack runs again.`,
+    )
+  return [...new Set(warnings)]
+}

@@ -1,0 +1,31 @@
+import type { Target } from '@windlass/target/target'
+import { expect, test } from 'vitest'
+import { goodBody, simulatedResource } from '../../testing/simulated-body.ts'
+import { chainGate, workload } from '../../testing/simulated-release.ts'
+import { systemClock as clock } from '../plan/clock.ts'
+import { untilReplicaHalts } from './halted-replica.ts'
+
+const head = { get: '/status', height: 'result.sync_info.latest_block_height' }
+const requests = { head, hash: { get: '/{height}', value: 'hash' } }
+const custom = { quorum: 'none', requests, halt: { height: 50, resumeMs: 1 } } as const
+const node = simulatedResource({ id: 'sim/node', body: goodBody })
+const rendered = { resources: [node], workloads: [{ ...workload(node, 1), gates: [{ ...chainGate, custom }] }] }
+
+test.each([
+  ['INF committed state block_app_hash=AB height=31 module=state', false],
+  ['INF ABCI Replay Blocks appHeight=31 module=consensus stateHeight=31 storeHeight=31', false],
+  ['INF committed state block_app_hash=AB height=49 module=state', true],
+  ['ERR UPGRADE "v2" NEEDED at height: 50', true],
+  ['exiting', true],
+])('a crashing node that has logged `%s` gets the program for height 50: %s', async (text, isReplaced) => {
+  const replicas = [{ name: 'node-0', ordinal: 0, digest: 'old', readiness: { state: 'failed' } }]
+  const target = {
+    observe: async () => ({ resources: [{ id: node.id, replicas }] }),
+    call: () => Promise.reject(new Error('connection refused')),
+    logs: () => [{ text }],
+  } as unknown as Target
+  const plan = { rendered, halted: new Map([[node.id, 'old']]) }
+  const { signal } = new AbortController()
+  const waits = untilReplicaHalts({ resource: node.id, component: 'node', ordinal: 0 }, { target, clock, signal, plan })
+  expect((await waits.next()).value).toEqual(isReplaced || expect.objectContaining({ state: 'waiting' }))
+})

@@ -1,0 +1,32 @@
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { Stack } from '@windlass/stack/stack'
+import { expect, test } from 'vitest'
+import { checkNewPrograms, uncheckedPrograms } from './custom-chains.ts'
+
+/** Checks an upgrade to the start script `v2`, and returns what is not verified. */
+function check(script: string, run = ['./v2']) {
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'windlass-script-'))
+  writeFileSync(join(directory.path, 'v2'), `#!/bin/sh\n${script}\n`, { mode: 0o755 })
+  const node = { kind: 'chain', directory: directory.path, env: {}, run: ['./v1'], upgrade: { height: 9, run } }
+  const stack = { components: { node } } as unknown as Stack
+  checkNewPrograms(stack)
+  return uncheckedPrograms(stack)
+}
+
+test('the program that a start script names by its path must be installed', () => {
+  expect(() => check('exec /absent/chaind start')).toThrow('the file /absent/chaind does not exist')
+  expect(check(`exec "${process.execPath}" start`)).toEqual([])
+  expect(check('', [process.execPath])).toEqual([])
+})
+
+test.each([
+  ['exec "$PROGRAM" start', undefined],
+  ['exec /absent/$VERSION/chaind', undefined],
+  ['cp chaind /absent/chaind\nexec /absent/chaind', undefined],
+  ['exec /usr/bin/env chaind', undefined],
+  ['', ['sh', '-c', 'chaind start']],
+])('the program of %j or %j is not verified', (script, run) => {
+  expect(check(script, run)).toMatchObject([{ what: expect.stringContaining('start script of node') }])
+})
