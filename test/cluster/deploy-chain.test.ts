@@ -108,7 +108,8 @@ describe('a chain on a cluster', () => {
       await shows('Release 3 failed and was rolled back; release 2 runs with 3 ready replicas.')
       await shows(/All 3 nodes agree, at height \d+/)
       await shows(/its image is not in the registry/)
-      await browser.page.getByText('The evidence').click()
+      await browser.page.locator('.cause > summary').click()
+await browser.page.getByText('The evidence').click()
       await shows('node: pods.yaml')
     },
   )

@@ -227,10 +227,14 @@ export interface ReleaseRow {
   readonly number: number
   readonly status: string
   readonly what: string
+  /** What it changed: `node: image 1.4 → 1.5`. */
+  readonly changes?: readonly string[]
+  /** Earlier releases in which the same deploy ran its jobs. They have no row of their own. */
+  readonly includes?: readonly number[]
   readonly by: string
   readonly createdAtMs: number
-  readonly tookMs?: number
-  readonly unverified?: readonly { readonly what: string; readonly command: string }[]
+  readonly tookMs?: number | undefined
+ readonly unverified?: readonly { readonly what: string; readonly command: string }[]
   /** Why it failed, or what it has not verified. */
   readonly paragraph?: string | undefined
 }

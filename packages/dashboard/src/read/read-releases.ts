@@ -1,6 +1,6 @@
 import { describePlan, type PlanDescription } from '@windlass/rollout/describe-plan'
 import { fieldDifference, shortenedChange } from '@windlass/rollout/field-difference'
-import { readRelease, releaseSummary } from '@windlass/rollout/history'
+import { isHalfway, readRelease, releaseSummary } from '@windlass/rollout/history'
 import type { Release } from '@windlass/rollout/release'
 import { withoutContentHash } from '@windlass/rollout/secrets'
 import type { Target } from '@windlass/target/target'
@@ -12,9 +12,25 @@ import { rolloutOf, rolloutState, type Words } from './rollout-of.ts'
 /** More fields of one change are not sent: a new dashboard has thousands. */
 const shownFields = 40
 
-/** The timeline, the latest first. */
+/** Returns the timeline, the latest first. A deploy that made several releases has one row. */
 export function releaseRows(releases: readonly Release[]): readonly ReleaseRow[] {
-  return releases.toReversed().map((one) => ({ ...releaseSummary(one, releases), paragraph: one.paragraph }))
+  return releases.filter((release) => !isHalfway(release, releases)).map((release) => rowOf(release, releases)).toReversed()
+}
+
+function rowOf(release: Release, releases: readonly Release[]): ReleaseRow {
+  const { intent, paragraph, finishedAtMs } = release
+  const row = { ...releaseSummary(release, releases), paragraph }
+  const begun = releases.find(({ number }) => intent.kind === 'deploy' && number === intent.completes)
+  if (begun === undefined || !isHalfway(begun, releases)) return row
+  const { what, createdAtMs, changes = [], includes = [] } = rowOf(begun, releases)
+  return {
+    ...row,
+    what,
+    createdAtMs,
+    tookMs: finishedAtMs === undefined ? undefined : finishedAtMs - createdAtMs,
+    changes: [...new Set([...changes, ...(row.changes ?? [])])],
+    includes: [...includes, begun.number],
+  }
 }
 
 const evidenceSchema = z.object({

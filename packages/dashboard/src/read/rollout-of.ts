@@ -99,7 +99,7 @@ export type Words = (command: string, file?: string) => string
 
 /** The steps to take after a release that did not succeed. */
 function nextReleaseSteps({ release, state, file, words }: Described): readonly NextStep[] {
-  const correct = { what: 'Correct the stack file, then see what it would change.', command: words('plan', file) }
+  const correct = { what: 'Correct the cause, then see what a deploy would change.', command: words('plan', file) }
   // The rollback comes next by itself.
   if (state === 'running') return []
   if (state === 'rolled-back') {

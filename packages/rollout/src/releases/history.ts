@@ -129,7 +129,7 @@ function followsFailed({ intent }: Release): boolean {
 }
 
 /** Whether the release was only a step of a deploy that went on. */
-function isHalfway({ number }: Release, releases: readonly Release[]): boolean {
+export function isHalfway({ number }: Release, releases: readonly Release[]): boolean {
   return releases.some(
     ({ intent, status }) => intent.kind === 'deploy' && intent.completes === number && status !== 'rolled-back',
   )

@@ -4,7 +4,7 @@ import type { ReleaseSnapshot } from '../findings/snapshot.ts'
 import { fullShare } from '../findings/usage-findings.ts'
 import { answeringNodes } from '../gates/chain-facts.ts'
 
-/** Oldest first. A value is named by its kind and its subject: `height node-0`. */
+/** The rows are oldest first, each at the time of its latest measurement. A value is named by kind and subject: `height node-0`. */
 export const figureRowsSchema = z.array(z.object({ atMs: z.number(), values: z.record(z.string(), z.number()) }))
 
 export type FigureRows = z.infer<typeof figureRowsSchema>
@@ -19,10 +19,11 @@ const mostPoints = 360
 
 /** Adds what a look has measured, in place, and drops what is older than a week. */
 export function addFigures(rows: FigureRows, snapshot: ReleaseSnapshot): void {
-  const atMs = Math.floor(snapshot.atMs / minuteMs) * minuteMs
+  const { atMs } = snapshot
   const last = rows.at(-1)
   // The clock may have been set back.
-  if (last !== undefined && last.atMs >= atMs) {
+  if (last !== undefined && last.atMs >= stepStart(atMs, minuteMs)) {
+ last.atMs = Math.max(last.atMs, atMs)
     last.values = merged(last.values, valuesOf(snapshot))
     return
   }
@@ -72,19 +73,23 @@ function merged(earlier: Values, later: Values): Values {
   return values
 }
 
+function stepStart(atMs: number, stepMs: number): number {
+ return atMs - (atMs % stepMs)
+}
+
 /** Merges the rows that fall into the same step of time. */
 function inSteps(rows: FigureRows, stepOf: (atMs: number) => number): FigureRows {
   const result: FigureRows = []
   for (const row of rows) {
-    const atMs = row.atMs - (row.atMs % stepOf(row.atMs))
+    const { atMs, values } = row
     const last = result.at(-1)
-    if (last?.atMs === atMs) result[result.length - 1] = { atMs, values: merged(last.values, row.values) }
-    else result.push(atMs === row.atMs ? row : { atMs, values: row.values })
+    if (last === undefined || last.atMs < stepStart(atMs, stepOf(atMs))) result.push(row)
+    else result[result.length - 1] = { atMs, values: merged(last.values, values) }
   }
   return result
 }
 
-/** The figures of a span of time in even steps, with gaps where nothing was measured. */
+/** Returns one point for each step of a span of time. A point has the time of its latest measurement, or is a gap. */
 export function figuresBetween(
   rows: FigureRows,
   fromMs: number,
@@ -93,15 +98,15 @@ export function figuresBetween(
   const within = rows.filter(({ atMs }) => atMs >= fromMs - minuteMs && atMs <= toMs)
   const spanMs = toMs - (within[0]?.atMs ?? toMs)
   const stepMs = spanMs <= detailedMs + minuteMs ? minuteMs : Math.ceil(spanMs / mostPoints / coarseMs) * coarseMs
-  const stepped = new Map(inSteps(within, () => stepMs).map(({ atMs, values }) => [atMs, values]))
-  const timesMs: number[] = []
+  const stepped = new Map(inSteps(within, () => stepMs).map((row) => [stepStart(row.atMs, stepMs), row]))
+ const points: FigureRows = []
   const [firstMs = Number.POSITIVE_INFINITY] = stepped.keys()
-  for (let atMs = firstMs; atMs <= toMs; atMs += stepMs) timesMs.push(atMs)
-  const keys = new Set([...stepped.values()].flatMap((values) => Object.keys(values)))
+  for (let atMs = firstMs; atMs <= toMs; atMs += stepMs) points.push(stepped.get(atMs) ?? { atMs, values: {} })
+  const keys = new Set(points.flatMap(({ values }) => Object.keys(values)))
   const figures = [...keys].map((key) => ({
     kind: key.slice(0, key.indexOf(' ')) as FigureKind,
     name: key.slice(key.indexOf(' ') + 1),
-    values: timesMs.map((atMs) => stepped.get(atMs)?.[key] ?? null),
+    values: points.map(({ values }) => values[key] ?? null),
   }))
-  return { timesMs, figures }
+  return { timesMs: points.map(({ atMs }) => atMs), figures }
 }

@@ -266,6 +266,15 @@ describe('messages', () => {
 })
 
 describe('figures', () => {
+  it('have the time at which they were measured', async () => {
+    const seen = await (await watched()).snapshot()
+    const rows: FigureRows = []
+    for (const atMs of [40_000, 55_000, 70_000, 190_000]) addFigures(rows, { ...seen, atMs })
+    const { timesMs, figures } = figuresBetween(rows, 0, 200_000)
+    expect(timesMs).toEqual([55_000, 70_000, 120_000, 190_000])
+    expect(figures.find(({ kind }) => kind === 'peers')?.values).toEqual([2, 2, null, 2])
+  })
+
   it('keep a week within a fixed number of rows, with its worst values and its gaps', async () => {
     const { snapshot } = await watched()
     const seen = await snapshot()
@@ -279,7 +288,8 @@ describe('figures', () => {
     }
     expect(rows.length).toBeLessThan(1_050)
     const { timesMs, figures } = figuresBetween(rows, 0, lastMinute * minuteMs)
-    expect(timesMs[0]).toBe(24 * 60 * minuteMs)
+    // The first point covers half an hour, and has the time of its last minute.
+ expect(timesMs[0]).toBe((24 * 60 + 29) * minuteMs)
     expect(new Set(figures.find(({ kind }) => kind === 'disk')?.values)).toEqual(new Set([50, 99, null]))
     expect(figures.find(({ kind, name }) => kind === 'peers' && name === 'node-1')?.values.at(-1)).toBe(2)
   })

@@ -33,7 +33,7 @@ function ChainPanels({ chain }: { readonly chain: Chain }) {
         title="Blocks on each node"
         aside={component}
         class="wide"
-        about="The newest block is on the right. Another colour in a column is another block at the same height: a fork. A gap is a node that is behind."
+        about="The newest block is on the right. The number in a block counts its transactions. Another colour in a column is another block at the same height: a fork. A gap is a node that is behind."
       >
         <p class="finding">
           <Mark tone={tone} /> {sentence}

@@ -44,8 +44,8 @@ export function EventsView() {
             </p>
           ) : (
             <>
-              <FiguresPanel report={report} />
               <EventsPanel report={report} />
+<FiguresPanel report={report} />
             </>
           )
         }

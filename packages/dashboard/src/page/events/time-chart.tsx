@@ -1,11 +1,16 @@
 import { useEffect, useRef } from 'preact/hooks'
 import Plot from 'uplot'
 import { plotColor } from '../parts/line-chart.tsx'
+import { numberText } from '../words.ts'
 
 const heightPx = 140
 const axisWidthPx = 62
 const colors = ['--link', '--good', '--warn', '--violet', '--teal', '--faint']
 const dayMs = 86_400_000
+/** Labels show minutes, so a shorter step would repeat them. */
+const timeStepsMs = [1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720, 1_440, 2_880, 5_760, 10_080].map((minutes) => minutes * 60_000)
+/** All figures are whole numbers. */
+const valueSteps = Array.from({ length: 12 }, (_, power) => [1, 2, 5].map((digit) => digit * 10 ** power)).flat()
 
 /** What is drawn behind the lines of every chart, so that they can be compared. */
 export interface Backdrop {
@@ -28,6 +33,8 @@ interface Props {
 const timeText = (atMs: number, hasDay: boolean) =>
   new Date(atMs).toLocaleString('en-GB', { weekday: hasDay ? 'short' : undefined, hour: '2-digit', minute: '2-digit' })
 
+const valueText = (value: number | null | undefined) => (value == null ? 'no value' : numberText(value))
+
 /** Figures over time, with a line for each release and a red band for each problem. */
 export function TimeChart({ timesMs, lines, backdrop, isFromZero, label }: Props) {
   const frame = useRef<HTMLDivElement>(null)
@@ -38,7 +45,9 @@ export function TimeChart({ timesMs, lines, backdrop, isFromZero, label }: Props
     const { fromMs, toMs } = backdrop
     const hasDay = toMs - fromMs > dayMs
     const axis = { stroke: color('--faint'), font: '12px system-ui', ticks: { show: false } }
-    const points = { show: timesMs.length < 3 }
+    // Without a pointer, the legend shows the last measurement. A node that was silent then has no value.
+const latest = timesMs.findLastIndex((_, index) => lines.some(({ values }) => values[index] !== null))
+const points = { show: timesMs.length < 3 }
     const plot = new Plot(
       {
         ...size(),
@@ -57,15 +66,17 @@ export function TimeChart({ timesMs, lines, backdrop, isFromZero, label }: Props
             ...axis,
             size: 26,
             space: 90,
+incrs: timeStepsMs,
             grid: { show: false },
             values: (_plot, marks) => marks.map((at) => timeText(at, hasDay)),
           },
-          { ...axis, size: axisWidthPx, space: 35, grid: { stroke: color('--line'), width: 1 } },
+          { ...axis, size: axisWidthPx, space: 35, incrs: valueSteps, grid: { stroke: color('--line'), width: 1 } },
         ],
         series: [
-          { label: 'Time', value: (_plot, atMs: number | null) => (atMs === null ? '--' : timeText(atMs, hasDay)) },
-          ...lines.map(({ name }, index) => ({
-            label: name,
+          { label: 'Time', value: (_plot, atMs: number | null) => (atMs === null ? 'latest' : timeText(atMs, hasDay)) },
+          ...lines.map(({ name, values }, index): Plot.Series => ({
+label: name,
+value: (_plot, value, _series, pointed) => valueText(pointed === null ? values[latest] : value),
             stroke: color(colors[index % colors.length] ?? ''),
             width: 1.5,
             points,

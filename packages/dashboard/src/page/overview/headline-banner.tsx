@@ -1,30 +1,29 @@
-import type { Overview, Reason } from '../../dashboard-state.ts'
+import type { Overview, Reason, Rollout } from '../../dashboard-state.ts'
 import { ActionButton } from '../actions/action-dialog.tsx'
 import { useLive } from '../live-state.ts'
 import { Mark, MarkedItem } from '../parts/mark.tsx'
-import { headlineOf, placeOf } from './headline.ts'
+import { FailureCause } from './failure-cause.tsx'
+import { headlineOf } from './headline.ts'
 
 /** Of a large release with a lost machine, hundreds of reasons say the same. */
 const shownReasons = 8
 
-/** The state in one sentence, with every reason. */
-export function HeadlineBanner({ overview }: { readonly overview: Overview }) {
+/** Shows the state in one sentence, with every reason. `failed` is the release whose failure explains the state. */
+export function HeadlineBanner({ overview, failed }: { readonly overview: Overview; readonly failed: Rollout | undefined }) {
   const { tone, sentence } = headlineOf(useLive())
-  const { target, stack, reasons, notes, checks } = overview
-  // The stack of this machine often has the name of its target.
-  const isNamed = stack !== undefined && !target.startsWith(`${placeOf(stack)} `)
+  const { target, reasons, notes, checks } = overview
   // While a release is made, much is not there yet: that is no alarm.
   const shown = tone === 'busy' ? 0 : shownReasons
   return (
     <section class={`headline ${tone}`} aria-label="State">
       <p class="place">
-        {isNamed && `${placeOf(stack)} · `}
         {target}
       </p>
       <h1 aria-live="polite">
         <Mark tone={tone} />
         <span>{sentence}</span>
       </h1>
+{failed !== undefined && <FailureCause key={failed.release} rollout={failed} />}
       {tone !== 'idle' && shown > 0 && reasons.length > 0 && <ReasonList reasons={reasons.slice(0, shown)} />}
       {reasons.length > shown && (
         <details>

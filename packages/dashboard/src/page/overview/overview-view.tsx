@@ -23,7 +23,8 @@ export function OverviewView() {
   if (overview === undefined) return <Pending>Loading the release</Pending>
   // A release that was rolled back is history, and must not stand above what is wrong now.
   const isPast = rollout?.state === 'succeeded' || (rollout?.state === 'rolled-back' && overview.reasons.length > 0)
-  const isNew = rollout != null && !isPast
+  const isRunning = rollout?.state === 'running'
+ const failed = rollout == null || isPast || isRunning ? undefined : rollout
   // One that did not succeed stays until something else has happened.
   const current = actions.filter(
     ({ status, createdAtMs }, index) =>
@@ -31,10 +32,10 @@ export function OverviewView() {
   )
   return (
     <div class="view">
-      <HeadlineBanner overview={overview} />
+      <HeadlineBanner overview={overview} failed={failed} />
       <ClustersPanel />
       <ActionsPanel actions={current} />
-      {isNew && <RolloutPanel rollout={rollout} />}
+      {isRunning && <RolloutPanel rollout={rollout} />}
       {chains.length + detectors.length > 0 && (
         <div class="side">
           {chains.map((chain) => (
@@ -48,7 +49,7 @@ export function OverviewView() {
       {overview.components.length > 0 && <ComponentsPanel {...overview} />}
       <DrillsPanel />
       {chains.length > 0 && overview.isChanging !== true && <WalletPanels />}
-      {rollout != null && !isNew && <RolloutPanel rollout={rollout} />}
+      {rollout != null && isPast && <RolloutPanel rollout={rollout} />}
     </div>
   )
 }

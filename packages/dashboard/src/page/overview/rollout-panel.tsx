@@ -1,6 +1,7 @@
 import type { Rollout, Stage } from '../../dashboard-state.ts'
 import { StepNotice } from '../actions/step-notice.tsx'
 import { Ago, Elapsed } from '../parts/ago.tsx'
+import { FailureText } from '../parts/failure-text.tsx'
 import { Mark } from '../parts/mark.tsx'
 import { Panel } from '../parts/panel.tsx'
 import { linkTo } from '../route.ts'
@@ -79,12 +80,11 @@ export function FailureNotice(options: {
   readonly release: number
 }) {
   const { failure, release } = options
-  const { component, paragraph, hint, hasEvidence, steps } = failure
+  const { paragraph, hint, hasEvidence, steps } = failure
   return (
     <div class="notice bad">
-      <h3>Cause{component !== undefined && `: ${component}`}</h3>
-      <p class="text">{paragraph}</p>
-      {hint !== undefined && <p class="text">{hint}</p>}
+      <FailureText text={paragraph} />
+      {hint !== undefined && !paragraph.includes(hint) && <p class="text">{hint}</p>}
       {hasEvidence && (
         <p>
           <a href={linkTo('releases', release)}>The evidence: logs, processes and answers of that moment</a>

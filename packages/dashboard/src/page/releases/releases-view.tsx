@@ -3,6 +3,7 @@ import type { ReleaseRow } from '../../dashboard-state.ts'
 import { ActionButton } from '../actions/action-dialog.tsx'
 import { useLive } from '../live-state.ts'
 import { Ago } from '../parts/ago.tsx'
+import { FailureText } from '../parts/failure-text.tsx'
 import { Mark, type Tone } from '../parts/mark.tsx'
 import { Panel } from '../parts/panel.tsx'
 import { linkTo } from '../route.ts'
@@ -73,7 +74,8 @@ const tones: Readonly<Record<string, Tone>> = {
 
 /** One release of the timeline: what, who, when, how long, and the button that goes back to it. */
 function ReleaseItem({ release, isRunning }: { readonly release: ReleaseRow; readonly isRunning: boolean }) {
-  const { number, status, what, by, createdAtMs, tookMs, paragraph, unverified } = release
+  const { number, status, what, by, createdAtMs, tookMs, paragraph, unverified, changes = [], includes = [] } = release
+ const verb = useLive().state.overview?.allowsChanges ? 'Roll back' : 'Plan a rollback'
   const canReturn = !isRunning && (status === 'superseded' || status === 'deployed')
   return (
     <li>
@@ -88,17 +90,19 @@ function ReleaseItem({ release, isRunning }: { readonly release: ReleaseRow; rea
             {status.replace('-', ' ')}
             {unverified && ', not verified'} · <Ago atMs={createdAtMs} />
             {tookMs !== undefined && ` · took ${durationText(tookMs)}`}
+{includes.map((earlier) => (<span key={earlier}> · includes <a href={linkTo('releases', earlier)}>release {earlier}</a></span>))}
           </span>
         </p>
-        <p class="faint text">{by}</p>
+        {changes.map((change) => <p key={change} class="text">{change}</p>)}
+<p class="faint text">{by.replace(/ \(process \d+\)$/, '')}</p>
         {paragraph !== undefined && (
           <details>
             <summary>Why it {status === 'deployed' || status === 'superseded' ? 'has a warning' : 'failed'}</summary>
-            <p class="text">{paragraph}</p>
+            <FailureText text={paragraph} />
           </details>
         )}
       </div>
-      {canReturn && <ActionButton action={{ kind: 'rollback', release: number }}>Roll back to {number}</ActionButton>}
+      {canReturn && <ActionButton action={{ kind: 'rollback', release: number }}>{verb} to {number}</ActionButton>}
     </li>
   )
 }
