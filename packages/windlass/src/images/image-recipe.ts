@@ -26,20 +26,29 @@ const programs: Readonly<Record<string, string>> = {
 
 const base = 'docker.io/library/node:24-bookworm-slim'
 
-/** No step runs a program, so any machine builds it for any architecture. The package has native modules for all of them. */
+/**
+ * The image has Node.js, the libraries of its base and the package, but no shell and no package manager. No step runs a program, so
+ * any machine builds it for any architecture. The package has native modules for all of them. Node.js expects the dynamic loader
+ * in /lib64 on amd64, and in /lib on arm64.
+ */
 function ownInstructions(program: string | undefined): string {
-  return `FROM ${base}
+  return `FROM ${base} AS base
+FROM scratch
+COPY --from=base /usr/lib/*-linux-gnu /lib/
+COPY --from=base /usr/lib/*-linux-gnu/ld*.so.* /lib64/
+COPY --from=base /etc/passwd /etc/group /etc/
+COPY --from=base /usr/local/bin/node /usr/local/bin/
 COPY --chown=1000:1000 . /app/
 USER 1000:1000
 WORKDIR /app
-ENV NODE_ENV=production WINDLASS_DATA_DIR=/data WINDLASS_LISTEN_HOST=0.0.0.0
+ENV PATH=/usr/local/bin NODE_ENV=production WINDLASS_DATA_DIR=/data WINDLASS_LISTEN_HOST=0.0.0.0
 ENTRYPOINT ["/usr/local/bin/node", "/app/app/src/programs/${program}.mjs"]
 `
 }
 
 const kubectlVersion = 'v1.34.2'
 
-/** For backups. Kubernetes' own image has no shell; the base is one that the registry has already. */
+/** Backups are shell scripts, and Kubernetes' own image has no shell. */
 const kubectlInstructions = `FROM ${base}
 COPY --from=registry.k8s.io/kubectl:${kubectlVersion} /bin/kubectl /usr/local/bin/kubectl
 `
