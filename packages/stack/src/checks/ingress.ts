@@ -97,6 +97,13 @@ function controllerRules({ form, controller, basicAuth, balancing, ...draft }: I
       message: 'has no `class` and defaults to `nginx`, the class of ingress-nginx, which was retired in March 2026',
       hint: 'Use the class of a maintained controller, such as `class: traefik` with `controller: {kind: traefik, namespace: traefik}`.',
     },
+    {
+      severity: 'warning',
+      path: ['class'],
+      isBroken: draft.class === 'traefik' && controller?.kind === 'nginx' && controller.namespace === 'ingress-nginx',
+      message: 'names Traefik, but `controller` defaults to ingress-nginx: Traefik would get no limits, and no network policy admits it',
+      hint: 'Add `controller: {kind: traefik, namespace: traefik}`, with the namespace of its pods.',
+    },
   ]
 }
 
