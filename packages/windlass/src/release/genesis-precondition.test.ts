@@ -1,0 +1,62 @@
+import type { PreconditionFacts } from '@windlass/rollout/release-context'
+import { loadStack } from '@windlass/stack/load-stack'
+import { expect, test } from 'vitest'
+import { genesisPrecondition } from './genesis-precondition.ts'
+
+interface Version {
+  readonly settings?: object
+  /** The `config` of a genesis.json in the ConfigMap `network`. */
+  readonly config?: object
+  readonly mountedMap?: string
+  readonly halt?: { readonly height: number }
+  readonly changedFile?: string
+}
+
+async function releaseOf({ settings, config, mountedMap = 'network', halt }: Version) {
+  const text = JSON.stringify({ name: 'net', components: { node: { kind: 'chain', ...settings } } })
+const loaded = await loadStack({ path: 'windlass.yaml', readFile: async () => text })
+const description = loaded.ok ? loaded.stack : expect.fail(JSON.stringify(loaded.problems))
+  const data = { 'genesis.json': JSON.stringify({ config: { chainId: 7, ...config } }) }
+  const resources = [
+    { id: 'nodes', body: { volumes: [{ configMap: { name: mountedMap } }] } },
+    { id: 'map', body: { kind: 'ConfigMap', metadata: { name: 'network' }, data } },
+  ]
+  const gates = [{ kind: 'chain', observeBlocks: 3, blockTimeSeconds: 5, custom: { halt } }]
+  return { description, rendered: { resources, workloads: [{ component: 'node', resource: 'nodes', replicas: 3, gates }] } }
+}
+
+async function deploy(from: Version, to: Version, nodes: readonly object[] = [{ state: 'answers', status: { height: 100 } }]) {
+  const { description, rendered } = await releaseOf(to)
+  const observation = { fileChanges: { nodes: [{ path: to.changedFile ?? 'config.toml', from: 'a', to: 'b' }] } }
+  const chains = async () => [{ resource: 'nodes', facts: { nodes } }]
+  return genesisPrecondition(description)({ current: await releaseOf(from), rendered, observation, chains } as unknown as PreconditionFacts)
+}
+
+const year2100 = 4_102_444_800
+const mounted = (text: string) => ({ settings: { client: 'custom', facts: 'cometbft', image: 'example.com/node:1', mounts: { '/genesis.json': { text } } } })
+const ethereum = (network: string) => ({ settings: { network, client: 'geth', beacon: { client: 'lodestar' } } })
+const signersFrom = (block: number) => ({ config: { transitions: { clique: [{ block, validators: [] }] } } })
+
+test.each<[string, Version, Version]>([
+  ['network', ethereum('mainnet'), ethereum('hoodi')],
+  ['/genesis.json (chain_id)', mounted('{"chain_id":"a"}'), mounted('{"chain_id":"b"}')],
+  ['genesis.json (config.clique.period)', { config: { clique: { period: 5 } } }, { config: { clique: { period: 2 } } }],
+  ['genesis.json (config.londonBlock)', {}, { config: { londonBlock: 105 } }],
+  ['genesis.json (config.cancunTime)', { config: { cancunTime: 1 } }, { config: { cancunTime: year2100 } }],
+  ['genesis.json (config.transitions)', {}, signersFrom(90)],
+  ['config/genesis.json', {}, { changedFile: 'config/genesis.json' }],
+])('a change of %s is refused while the chain runs', async (key, from, to) => {
+  await expect(deploy(from, to)).rejects.toMatchObject({ code: 'WINDLASS_CONSENSUS_CHANGE', details: { key, head: 100 } })
+  await expect(deploy(from, to, [])).resolves.toBeUndefined()
+})
+
+test.each<[string, Version, Version]>([
+  ['a later fork by height', {}, { config: { londonBlock: 500 } }],
+  ['a later fork by time', {}, { config: { cancunTime: year2100, blobSchedule: { cancun: { max: 6 } } } }],
+  ['a later change of signers', {}, signersFrom(500)],
+  ['another layout', mounted('{"a":1,"b":2}'), mounted('{ "b": 2, "a": 1 }')],
+  ['a new genesis at a halt height', {}, { config: { chainId: 8 }, halt: { height: 100 } }],
+  ['the genesis of another workload', { mountedMap: 'other' }, { mountedMap: 'other', config: { chainId: 8 } }],
+])('%s passes', async (_, from, to) => {
+  await expect(deploy(from, to)).resolves.toBeUndefined()
+})

@@ -1,0 +1,60 @@
+import { CodedError } from '@windlass/errors/coded-error'
+import { chainGateOf, haltUpgradeOf } from '@windlass/rollout/chain-gate'
+import type { Precondition } from '@windlass/rollout/release-context'
+import { rolloutBlocks } from '@windlass/rollout/upgrade-guard'
+import { describedGenesis, type GenesisDocuments, genesisFiles, isGenesisFile, type RolloutEnd, unscheduledChanges } from '@windlass/stack/genesis-difference'
+import { parseStack, type Stack } from '@windlass/stack/stack'
+import type { Rendered, Workload } from '@windlass/target/resource'
+
+const never: RolloutEnd = { height: Number.POSITIVE_INFINITY, timeSeconds: Number.POSITIVE_INFINITY }
+
+/**
+ * Refuses to change the genesis or the network of a running chain node by node, whatever its client. Forks that lie far enough
+ * ahead pass, and so does an upgrade at a halt height, which replaces all nodes together. Throws `WINDLASS_CONSENSUS_CHANGE`.
+ */
+export function genesisPrecondition(next: Stack): Precondition {
+  return async ({ current, rendered, observation, chains }) => {
+    if (current === undefined) return
+    for (const workload of rendered.workloads) {
+      const spec = chainGateOf(workload)
+      if (spec === undefined || haltUpgradeOf(workload, current.rendered) !== undefined) continue
+      const previous = current.description === null ? undefined : parseStack(current.description)
+      const [before, after] = [genesisOf(workload, previous, current.rendered), genesisOf(workload, next, rendered)]
+      // The files of this machine are known only by their hashes, so a scheduled fork looks like any other change.
+      const files = (observation.fileChanges?.[workload.resource] ?? [])
+        .filter(({ path, from, to }) => isGenesisFile(path) && from !== undefined && to !== undefined)
+        .map(({ path }) => path)
+      const changesBefore = (end: RolloutEnd) => [...files, ...unscheduledChanges(before, after, end)]
+      if (changesBefore(never).length === 0) continue
+      const nodes = (await chains()).find(({ resource }) => resource === workload.resource)?.facts.nodes ?? []
+      const head = Math.max(0, ...nodes.map((node) => (node.state === 'answers' ? node.status.height : 0)))
+      // A chain that is stopped, or has no blocks, must be able to get a corrected genesis.
+      if (head === 0) continue
+      const blocks = rolloutBlocks(workload, spec)
+      const end = { height: head + blocks, timeSeconds: Math.ceil(Date.now() / 1_000 + blocks * spec.blockTimeSeconds) }
+      const [key] = changesBefore(end)
+      if (key === undefined) continue
+      const { component } = workload
+      const remedy = files.length > 0
+        ? `If the file only schedules a fork well above height ${end.height}, pass --accept-consensus-risk.`
+        : `Schedule a fork well after height ${end.height} or Unix time ${end.timeSeconds}, or pass --accept-consensus-risk.`
+      const message = `The ${key} of ${component} would change, but the chain is already at ${head}: nodes with the old and the new rules would fork.`
+      throw new CodedError('WINDLASS_CONSENSUS_CHANGE', message, {
+        hint: `Nothing was changed. ${remedy} To change all nodes together, run \`windlass down\` first.`,
+        details: { component, key, head },
+      })
+    }
+  }
+}
+
+/** Collects the genesis from the settings of a chain, and from the ConfigMaps that its workload names. */
+function genesisOf({ component, resource }: Workload, stack: Stack | undefined, { resources }: Rendered): GenesisDocuments {
+  const chain = stack?.components[component]
+  const workloadText = JSON.stringify(resources.find(({ id }) => id === resource)?.body ?? null)
+  const texts = resources.flatMap(({ body }) => {
+    const { kind, metadata, data, binaryData } = Object(body)
+    return kind === 'ConfigMap' && workloadText.includes(`"${metadata.name}"`) ? Object.entries({ ...data, ...binaryData }) : []
+  })
+  const described = chain?.kind === 'chain' ? describedGenesis(chain) : {}
+  return { ...genesisFiles(texts), ...described }
+}
