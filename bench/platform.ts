@@ -37,6 +37,8 @@ export const measure: Benchmark = async ({ version, directory }) => {
       'health check, s (budget 120)': await windlass('health'),
     }
   } finally {
-    await windlass('down', '--volumes', '--yes').finally(() => kubectl('delete', 'namespace', namespace, '--ignore-not-found'))
+    await windlass('down', '--volumes', '--yes').finally(() =>
+      kubectl('delete', 'namespace', namespace, '--ignore-not-found'),
+    )
   }
 }

@@ -109,7 +109,7 @@ describe('a chain on a cluster', () => {
       await shows(/All 3 nodes agree, at height \d+/)
       await shows(/its image is not in the registry/)
       await browser.page.locator('.cause > summary').click()
-await browser.page.getByText('The evidence').click()
+      await browser.page.getByText('The evidence').click()
       await shows('node: pods.yaml')
     },
   )

@@ -234,7 +234,7 @@ export interface ReleaseRow {
   readonly by: string
   readonly createdAtMs: number
   readonly tookMs?: number | undefined
- readonly unverified?: readonly { readonly what: string; readonly command: string }[]
+  readonly unverified?: readonly { readonly what: string; readonly command: string }[]
   /** Why it failed, or what it has not verified. */
   readonly paragraph?: string | undefined
 }

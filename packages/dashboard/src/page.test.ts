@@ -222,11 +222,11 @@ test('leaves a number alone that is half typed, and starts nothing until it is v
 test('names the failed release while the one before it works, and is not green', async () => {
   await withPage(simulatedSource(typical, { rollout: failedRollout }), async () => {
     await browser.page.locator('.headline.warn h1', { hasText: 'Release 9 failed and was rolled back' }).waitFor()
-const log = browser.page.locator('.cause pre')
-expect(await log.isVisible()).toBe(false)
-await browser.page.getByText('node-0 crashes').click()
-expect(await log.innerText()).toBe('open(device)\n     ^')
-expect(await browser.page.locator('main').getByText('failed and was rolled back').count()).toBe(1)
+    const log = browser.page.locator('.cause pre')
+    expect(await log.isVisible()).toBe(false)
+    await browser.page.getByText('node-0 crashes').click()
+    expect(await log.textContent()).toBe('open(device)\n     ^')
+    expect(await browser.page.locator('main').getByText('failed and was rolled back').count()).toBe(1)
   })
 })
 

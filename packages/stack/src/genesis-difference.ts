@@ -36,7 +36,11 @@ export function describedGenesis({ genesis, network, mounts = {} }: ComponentOf<
  * Names the changes that take effect before `end`, such as `genesis.json (config.chainId)`. A document that only one side has is
  * not compared, because the nodes may have got the same one in another way.
  */
-export function unscheduledChanges(previous: GenesisDocuments, next: GenesisDocuments, end: RolloutEnd): readonly string[] {
+export function unscheduledChanges(
+  previous: GenesisDocuments,
+  next: GenesisDocuments,
+  end: RolloutEnd,
+): readonly string[] {
   return Object.entries(next).flatMap(([name, wanted]) => {
     if (previous[name] === undefined || wanted === undefined) return []
     const path = firstDifference(inEffect(previous[name], end), inEffect(wanted, end))
@@ -51,9 +55,15 @@ function inEffect(genesis: unknown, end: RolloutEnd): unknown {
   const { blobSchedule, transitions, ...settings } = genesis['config']
   const isLater = (key: string, value: unknown) =>
     (/block$/i.test(key) && Number(value) >= end.height) || (/time$/i.test(key) && Number(value) >= end.timeSeconds)
-  const config = Object.fromEntries(Object.entries(settings).filter(([key, value]) => value !== null && !isLater(key, value)))
-  config['blobSchedule'] = Object.fromEntries(Object.entries(blobSchedule ?? {}).filter(([fork]) => `${fork}Time` in config))
-  config['transitions'] = Object.values(transitions ?? {}).flat().filter((one) => !isLater('block', valueAt(one, ['block'])))
+  const config = Object.fromEntries(
+    Object.entries(settings).filter(([key, value]) => value !== null && !isLater(key, value)),
+  )
+  config['blobSchedule'] = Object.fromEntries(
+    Object.entries(blobSchedule ?? {}).filter(([fork]) => `${fork}Time` in config),
+  )
+  config['transitions'] = Object.values(transitions ?? {})
+    .flat()
+    .filter((one) => !isLater('block', valueAt(one, ['block'])))
   return { ...genesis, config }
 }
 

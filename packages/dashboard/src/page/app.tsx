@@ -30,7 +30,11 @@ export function App() {
         <a class="brand" href={linkTo('overview')} title={headline.sentence}>
           <Mark tone={headline.tone} label={headline.sentence} /> Windlass
         </a>
-{overview?.stack && <strong class="stack-name" title="Stack and environment">{placeOf(overview.stack)}</strong>}
+        {overview?.stack && (
+          <strong class="stack-name" title="Stack and environment">
+            {placeOf(overview.stack)}
+          </strong>
+        )}
         <nav aria-label="Views">
           {views.map((view) => (
             <a key={view} href={linkTo(view)} aria-current={view === route.view ? 'page' : undefined}>

@@ -1,3 +1,4 @@
+import { runbookCommand } from '@windlass/rollout/advice'
 import { describePlan, type PlanDescription } from '@windlass/rollout/describe-plan'
 import { fieldDifference, shortenedChange } from '@windlass/rollout/field-difference'
 import { isHalfway, readRelease, releaseSummary } from '@windlass/rollout/history'
@@ -14,7 +15,10 @@ const shownFields = 40
 
 /** Returns the timeline, the latest first. A deploy that made several releases has one row. */
 export function releaseRows(releases: readonly Release[]): readonly ReleaseRow[] {
-  return releases.filter((release) => !isHalfway(release, releases)).map((release) => rowOf(release, releases)).toReversed()
+  return releases
+    .filter((release) => !isHalfway(release, releases))
+    .map((release) => rowOf(release, releases))
+    .toReversed()
 }
 
 function rowOf(release: Release, releases: readonly Release[]): ReleaseRow {
@@ -68,7 +72,7 @@ export async function readReleaseDetail(options: {
     rollout: rolloutOf({ release, journal, state: rolloutState(release, holder !== undefined), words }),
     plan: plannedComponents(describePlan({ ...release, ...unstored })),
     evidence: [...files, ...more],
-    runbook: release.runbook,
+    runbook: release.runbook && runbookCommand(release.runbook),
   }
 }
 

@@ -23,7 +23,7 @@ export function addFigures(rows: FigureRows, snapshot: ReleaseSnapshot): void {
   const last = rows.at(-1)
   // The clock may have been set back.
   if (last !== undefined && last.atMs >= stepStart(atMs, minuteMs)) {
- last.atMs = Math.max(last.atMs, atMs)
+    last.atMs = Math.max(last.atMs, atMs)
     last.values = merged(last.values, valuesOf(snapshot))
     return
   }
@@ -74,7 +74,7 @@ function merged(earlier: Values, later: Values): Values {
 }
 
 function stepStart(atMs: number, stepMs: number): number {
- return atMs - (atMs % stepMs)
+  return atMs - (atMs % stepMs)
 }
 
 /** Merges the rows that fall into the same step of time. */
@@ -99,7 +99,7 @@ export function figuresBetween(
   const spanMs = toMs - (within[0]?.atMs ?? toMs)
   const stepMs = spanMs <= detailedMs + minuteMs ? minuteMs : Math.ceil(spanMs / mostPoints / coarseMs) * coarseMs
   const stepped = new Map(inSteps(within, () => stepMs).map((row) => [stepStart(row.atMs, stepMs), row]))
- const points: FigureRows = []
+  const points: FigureRows = []
   const [firstMs = Number.POSITIVE_INFINITY] = stepped.keys()
   for (let atMs = firstMs; atMs <= toMs; atMs += stepMs) points.push(stepped.get(atMs) ?? { atMs, values: {} })
   const keys = new Set(points.flatMap(({ values }) => Object.keys(values)))

@@ -289,7 +289,7 @@ describe('figures', () => {
     expect(rows.length).toBeLessThan(1_050)
     const { timesMs, figures } = figuresBetween(rows, 0, lastMinute * minuteMs)
     // The first point covers half an hour, and has the time of its last minute.
- expect(timesMs[0]).toBe((24 * 60 + 29) * minuteMs)
+    expect(timesMs[0]).toBe((24 * 60 + 29) * minuteMs)
     expect(new Set(figures.find(({ kind }) => kind === 'disk')?.values)).toEqual(new Set([50, 99, null]))
     expect(figures.find(({ kind, name }) => kind === 'peers' && name === 'node-1')?.values.at(-1)).toBe(2)
   })

@@ -101,7 +101,8 @@ function controllerRules({ form, controller, basicAuth, balancing, ...draft }: I
       severity: 'warning',
       path: ['class'],
       isBroken: draft.class === 'traefik' && controller?.kind === 'nginx' && controller.namespace === 'ingress-nginx',
-      message: 'names Traefik, but `controller` defaults to ingress-nginx: Traefik would get no limits, and no network policy admits it',
+      message:
+        'names Traefik, but `controller` defaults to ingress-nginx: Traefik would get no limits, and no network policy admits it',
       hint: 'Add `controller: {kind: traefik, namespace: traefik}`, with the namespace of its pods.',
     },
   ]

@@ -6,11 +6,11 @@ import { type CommandContext, type CommandResult, usageError } from '../command.
 import { backupsFor, restoreOffer } from '../migrations/release-backups.ts'
 import { commandWords } from '../release/command-words.ts'
 import { consensusPrecondition } from '../release/consensus-rules.ts'
-import { genesisPrecondition } from '../release/genesis-precondition.ts'
 import { deployResult } from '../release/deploy-result.ts'
 import { deployRendered } from '../release/deploy-stack.ts'
 import { cancelUpgrade, keepsPreparedUpgrade } from '../release/deploy-upgrade.ts'
 import { onEveryCluster } from '../release/every-cluster.ts'
+import { genesisPrecondition } from '../release/genesis-precondition.ts'
 import { rollbackClusters } from '../release/joint-history.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 import { runningStack } from '../release/wanted-stack.ts'
@@ -68,7 +68,10 @@ export async function rollBackTarget(
       ...(options.cancelUpgrade ? [] : [keepsPreparedUpgrade({ records: target.records, signal }, destination)]),
       ...(acceptConsensusRisk || destination.description === null
         ? []
-        : [consensusPrecondition(parseStack(destination.description)), genesisPrecondition(parseStack(destination.description))]),
+        : [
+            consensusPrecondition(parseStack(destination.description)),
+            genesisPrecondition(parseStack(destination.description)),
+          ]),
     ],
   } as const
   const { rendered } = destination

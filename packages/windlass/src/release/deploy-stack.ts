@@ -25,10 +25,10 @@ import { commandWords } from './command-words.ts'
 import { readComposeProjects } from './compose-projects.ts'
 import { confirmTakeover, sayLines } from './compose-takeover.ts'
 import { consensusPrecondition, keepRules } from './consensus-rules.ts'
-import { genesisPrecondition } from './genesis-precondition.ts'
 import { accessPrecondition, addressPrecondition, restorePrecondition } from './copies-preconditions.ts'
 import { checkNewPrograms, loginPrecondition, upgradedProgramPrecondition } from './custom-chains.ts'
 import { fundingBeforeJobs } from './fund-before-jobs.ts'
+import { genesisPrecondition } from './genesis-precondition.ts'
 import { heldPodsInWords, heldPodsOf } from './held-pods.ts'
 import { keepingOutputs } from './kept-outputs.ts'
 import { lossWarnings, sayWarningLines } from './loss-warnings.ts'
@@ -141,7 +141,9 @@ export async function deployStack(options: DeployOptions): Promise<DeployResult>
     preconditions: [
       sameStackPrecondition(stack),
       renamePrecondition(stack),
-      ...(acceptConsensusRisk ? [] : [consensusPrecondition(stack), genesisPrecondition(stack), upgradedProgramPrecondition(stack)]),
+      ...(acceptConsensusRisk
+        ? []
+        : [consensusPrecondition(stack), genesisPrecondition(stack), upgradedProgramPrecondition(stack)]),
       () => checkNewPrograms(stack),
       addressPrecondition(stack),
     ],

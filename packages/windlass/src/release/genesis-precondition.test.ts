@@ -14,26 +14,40 @@ interface Version {
 
 async function releaseOf({ settings, config, mountedMap = 'network', halt }: Version) {
   const text = JSON.stringify({ name: 'net', components: { node: { kind: 'chain', ...settings } } })
-const loaded = await loadStack({ path: 'windlass.yaml', readFile: async () => text })
-const description = loaded.ok ? loaded.stack : expect.fail(JSON.stringify(loaded.problems))
+  const loaded = await loadStack({ path: 'windlass.yaml', readFile: async () => text })
+  const description = loaded.ok ? loaded.stack : expect.fail(JSON.stringify(loaded.problems))
   const data = { 'genesis.json': JSON.stringify({ config: { chainId: 7, ...config } }) }
   const resources = [
     { id: 'nodes', body: { volumes: [{ configMap: { name: mountedMap } }] } },
     { id: 'map', body: { kind: 'ConfigMap', metadata: { name: 'network' }, data } },
   ]
   const gates = [{ kind: 'chain', observeBlocks: 3, blockTimeSeconds: 5, custom: { halt } }]
-  return { description, rendered: { resources, workloads: [{ component: 'node', resource: 'nodes', replicas: 3, gates }] } }
+  return {
+    description,
+    rendered: { resources, workloads: [{ component: 'node', resource: 'nodes', replicas: 3, gates }] },
+  }
 }
 
-async function deploy(from: Version, to: Version, nodes: readonly object[] = [{ state: 'answers', status: { height: 100 } }]) {
+async function deploy(
+  from: Version,
+  to: Version,
+  nodes: readonly object[] = [{ state: 'answers', status: { height: 100 } }],
+) {
   const { description, rendered } = await releaseOf(to)
   const observation = { fileChanges: { nodes: [{ path: to.changedFile ?? 'config.toml', from: 'a', to: 'b' }] } }
   const chains = async () => [{ resource: 'nodes', facts: { nodes } }]
-  return genesisPrecondition(description)({ current: await releaseOf(from), rendered, observation, chains } as unknown as PreconditionFacts)
+  return genesisPrecondition(description)({
+    current: await releaseOf(from),
+    rendered,
+    observation,
+    chains,
+  } as unknown as PreconditionFacts)
 }
 
 const year2100 = 4_102_444_800
-const mounted = (text: string) => ({ settings: { client: 'custom', facts: 'cometbft', image: 'example.com/node:1', mounts: { '/genesis.json': { text } } } })
+const mounted = (text: string) => ({
+  settings: { client: 'custom', facts: 'cometbft', image: 'example.com/node:1', mounts: { '/genesis.json': { text } } },
+})
 const ethereum = (network: string) => ({ settings: { network, client: 'geth', beacon: { client: 'lodestar' } } })
 const signersFrom = (block: number) => ({ config: { transitions: { clique: [{ block, validators: [] }] } } })
 
@@ -46,7 +60,10 @@ test.each<[string, Version, Version]>([
   ['genesis.json (config.transitions)', {}, signersFrom(90)],
   ['config/genesis.json', {}, { changedFile: 'config/genesis.json' }],
 ])('a change of %s is refused while the chain runs', async (key, from, to) => {
-  await expect(deploy(from, to)).rejects.toMatchObject({ code: 'WINDLASS_CONSENSUS_CHANGE', details: { key, head: 100 } })
+  await expect(deploy(from, to)).rejects.toMatchObject({
+    code: 'WINDLASS_CONSENSUS_CHANGE',
+    details: { key, head: 100 },
+  })
   await expect(deploy(from, to, [])).resolves.toBeUndefined()
 })
 

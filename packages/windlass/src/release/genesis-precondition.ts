@@ -2,7 +2,14 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { chainGateOf, haltUpgradeOf } from '@windlass/rollout/chain-gate'
 import type { Precondition } from '@windlass/rollout/release-context'
 import { rolloutBlocks } from '@windlass/rollout/upgrade-guard'
-import { describedGenesis, type GenesisDocuments, genesisFiles, isGenesisFile, type RolloutEnd, unscheduledChanges } from '@windlass/stack/genesis-difference'
+import {
+  describedGenesis,
+  type GenesisDocuments,
+  genesisFiles,
+  isGenesisFile,
+  type RolloutEnd,
+  unscheduledChanges,
+} from '@windlass/stack/genesis-difference'
 import { parseStack, type Stack } from '@windlass/stack/stack'
 import type { Rendered, Workload } from '@windlass/target/resource'
 
@@ -35,9 +42,10 @@ export function genesisPrecondition(next: Stack): Precondition {
       const [key] = changesBefore(end)
       if (key === undefined) continue
       const { component } = workload
-      const remedy = files.length > 0
-        ? `If the file only schedules a fork well above height ${end.height}, pass --accept-consensus-risk.`
-        : `Schedule a fork well after height ${end.height} or Unix time ${end.timeSeconds}, or pass --accept-consensus-risk.`
+      const remedy =
+        files.length > 0
+          ? `If the file only schedules a fork well above height ${end.height}, pass --accept-consensus-risk.`
+          : `Schedule a fork well after height ${end.height} or Unix time ${end.timeSeconds}, or pass --accept-consensus-risk.`
       const message = `The ${key} of ${component} would change, but the chain is already at ${head}: nodes with the old and the new rules would fork.`
       throw new CodedError('WINDLASS_CONSENSUS_CHANGE', message, {
         hint: `Nothing was changed. ${remedy} To change all nodes together, run \`windlass down\` first.`,
@@ -48,12 +56,18 @@ export function genesisPrecondition(next: Stack): Precondition {
 }
 
 /** Collects the genesis from the settings of a chain, and from the ConfigMaps that its workload names. */
-function genesisOf({ component, resource }: Workload, stack: Stack | undefined, { resources }: Rendered): GenesisDocuments {
+function genesisOf(
+  { component, resource }: Workload,
+  stack: Stack | undefined,
+  { resources }: Rendered,
+): GenesisDocuments {
   const chain = stack?.components[component]
   const workloadText = JSON.stringify(resources.find(({ id }) => id === resource)?.body ?? null)
   const texts = resources.flatMap(({ body }) => {
     const { kind, metadata, data, binaryData } = Object(body)
-    return kind === 'ConfigMap' && workloadText.includes(`"${metadata.name}"`) ? Object.entries({ ...data, ...binaryData }) : []
+    return kind === 'ConfigMap' && workloadText.includes(`"${metadata.name}"`)
+      ? Object.entries({ ...data, ...binaryData })
+      : []
   })
   const described = chain?.kind === 'chain' ? describedGenesis(chain) : {}
   return { ...genesisFiles(texts), ...described }

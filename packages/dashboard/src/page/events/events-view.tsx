@@ -45,7 +45,7 @@ export function EventsView() {
           ) : (
             <>
               <EventsPanel report={report} />
-<FiguresPanel report={report} />
+              <FiguresPanel report={report} />
             </>
           )
         }

@@ -8,7 +8,9 @@ const axisWidthPx = 62
 const colors = ['--link', '--good', '--warn', '--violet', '--teal', '--faint']
 const dayMs = 86_400_000
 /** Labels show minutes, so a shorter step would repeat them. */
-const timeStepsMs = [1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720, 1_440, 2_880, 5_760, 10_080].map((minutes) => minutes * 60_000)
+const timeStepsMs = [1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720, 1_440, 2_880, 5_760, 10_080].map(
+  (minutes) => minutes * 60_000,
+)
 /** All figures are whole numbers. */
 const valueSteps = Array.from({ length: 12 }, (_, power) => [1, 2, 5].map((digit) => digit * 10 ** power)).flat()
 
@@ -46,8 +48,8 @@ export function TimeChart({ timesMs, lines, backdrop, isFromZero, label }: Props
     const hasDay = toMs - fromMs > dayMs
     const axis = { stroke: color('--faint'), font: '12px system-ui', ticks: { show: false } }
     // Without a pointer, the legend shows the last measurement. A node that was silent then has no value.
-const latest = timesMs.findLastIndex((_, index) => lines.some(({ values }) => values[index] !== null))
-const points = { show: timesMs.length < 3 }
+    const latest = timesMs.findLastIndex((_, index) => lines.some(({ values }) => values[index] !== null))
+    const points = { show: timesMs.length < 3 }
     const plot = new Plot(
       {
         ...size(),
@@ -66,7 +68,7 @@ const points = { show: timesMs.length < 3 }
             ...axis,
             size: 26,
             space: 90,
-incrs: timeStepsMs,
+            incrs: timeStepsMs,
             grid: { show: false },
             values: (_plot, marks) => marks.map((at) => timeText(at, hasDay)),
           },
@@ -74,13 +76,15 @@ incrs: timeStepsMs,
         ],
         series: [
           { label: 'Time', value: (_plot, atMs: number | null) => (atMs === null ? 'latest' : timeText(atMs, hasDay)) },
-          ...lines.map(({ name, values }, index): Plot.Series => ({
-label: name,
-value: (_plot, value, _series, pointed) => valueText(pointed === null ? values[latest] : value),
-            stroke: color(colors[index % colors.length] ?? ''),
-            width: 1.5,
-            points,
-          })),
+          ...lines.map(
+            ({ name, values }, index): Plot.Series => ({
+              label: name,
+              value: (_plot, value, _series, pointed) => valueText(pointed === null ? values[latest] : value),
+              stroke: color(colors[index % colors.length] ?? ''),
+              width: 1.5,
+              points,
+            }),
+          ),
         ],
         cursor: { y: false, drag: { x: false }, sync: { key: 'events' } },
         hooks: { drawAxes: [(drawn) => drawBackdrop(drawn, backdrop, color)] },

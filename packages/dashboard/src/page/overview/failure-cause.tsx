@@ -10,7 +10,7 @@ export function FailureCause({ rollout: { release, state, failure } }: { readonl
   const rest = failure.paragraph.slice(firstSentence.length)
   return (
     // Without a good rollback, the operator has to act.
-<details class="cause" open={state !== 'rolled-back'}>
+    <details class="cause" open={state !== 'rolled-back'}>
       <summary>
         {firstSentence}
         {changes.length > 0 && <span class="faint">The release changed {changes.join('; ')}.</span>}

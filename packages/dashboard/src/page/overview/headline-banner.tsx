@@ -9,21 +9,25 @@ import { headlineOf } from './headline.ts'
 const shownReasons = 8
 
 /** Shows the state in one sentence, with every reason. `failed` is the release whose failure explains the state. */
-export function HeadlineBanner({ overview, failed }: { readonly overview: Overview; readonly failed: Rollout | undefined }) {
+export function HeadlineBanner({
+  overview,
+  failed,
+}: {
+  readonly overview: Overview
+  readonly failed: Rollout | undefined
+}) {
   const { tone, sentence } = headlineOf(useLive())
   const { target, reasons, notes, checks } = overview
   // While a release is made, much is not there yet: that is no alarm.
   const shown = tone === 'busy' ? 0 : shownReasons
   return (
     <section class={`headline ${tone}`} aria-label="State">
-      <p class="place">
-        {target}
-      </p>
+      <p class="place">{target}</p>
       <h1 aria-live="polite">
         <Mark tone={tone} />
         <span>{sentence}</span>
       </h1>
-{failed !== undefined && <FailureCause key={failed.release} rollout={failed} />}
+      {failed !== undefined && <FailureCause key={failed.release} rollout={failed} />}
       {tone !== 'idle' && shown > 0 && reasons.length > 0 && <ReasonList reasons={reasons.slice(0, shown)} />}
       {reasons.length > shown && (
         <details>

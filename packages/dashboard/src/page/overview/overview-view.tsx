@@ -24,7 +24,7 @@ export function OverviewView() {
   // A release that was rolled back is history, and must not stand above what is wrong now.
   const isPast = rollout?.state === 'succeeded' || (rollout?.state === 'rolled-back' && overview.reasons.length > 0)
   const isRunning = rollout?.state === 'running'
- const failed = rollout == null || isPast || isRunning ? undefined : rollout
+  const failed = rollout == null || isPast || isRunning ? undefined : rollout
   // One that did not succeed stays until something else has happened.
   const current = actions.filter(
     ({ status, createdAtMs }, index) =>

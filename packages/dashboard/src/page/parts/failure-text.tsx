@@ -7,7 +7,9 @@ export function FailureText({ text }: { readonly text: string }) {
         part.startsWith('  ') ? (
           <pre key={part}>{part.replaceAll(/^ {2}/gm, '').trimEnd()}</pre>
         ) : (
-          <p key={part} class="text">{part.trim()}</p>
+          <p key={part} class="text">
+            {part.trim()}
+          </p>
         ),
       )}
     </>

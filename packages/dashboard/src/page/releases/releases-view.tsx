@@ -75,7 +75,7 @@ const tones: Readonly<Record<string, Tone>> = {
 /** One release of the timeline: what, who, when, how long, and the button that goes back to it. */
 function ReleaseItem({ release, isRunning }: { readonly release: ReleaseRow; readonly isRunning: boolean }) {
   const { number, status, what, by, createdAtMs, tookMs, paragraph, unverified, changes = [], includes = [] } = release
- const verb = useLive().state.overview?.allowsChanges ? 'Roll back' : 'Plan a rollback'
+  const verb = useLive().state.overview?.allowsChanges ? 'Roll back' : 'Plan a rollback'
   const canReturn = !isRunning && (status === 'superseded' || status === 'deployed')
   return (
     <li>
@@ -90,11 +90,20 @@ function ReleaseItem({ release, isRunning }: { readonly release: ReleaseRow; rea
             {status.replace('-', ' ')}
             {unverified && ', not verified'} · <Ago atMs={createdAtMs} />
             {tookMs !== undefined && ` · took ${durationText(tookMs)}`}
-{includes.map((earlier) => (<span key={earlier}> · includes <a href={linkTo('releases', earlier)}>release {earlier}</a></span>))}
+            {includes.map((earlier) => (
+              <span key={earlier}>
+                {' '}
+                · includes <a href={linkTo('releases', earlier)}>release {earlier}</a>
+              </span>
+            ))}
           </span>
         </p>
-        {changes.map((change) => <p key={change} class="text">{change}</p>)}
-<p class="faint text">{by.replace(/ \(process \d+\)$/, '')}</p>
+        {changes.map((change) => (
+          <p key={change} class="text">
+            {change}
+          </p>
+        ))}
+        <p class="faint text">{by.replace(/ \(process \d+\)$/, '')}</p>
         {paragraph !== undefined && (
           <details>
             <summary>Why it {status === 'deployed' || status === 'superseded' ? 'has a warning' : 'failed'}</summary>
@@ -102,7 +111,11 @@ function ReleaseItem({ release, isRunning }: { readonly release: ReleaseRow; rea
           </details>
         )}
       </div>
-      {canReturn && <ActionButton action={{ kind: 'rollback', release: number }}>{verb} to {number}</ActionButton>}
+      {canReturn && (
+        <ActionButton action={{ kind: 'rollback', release: number }}>
+          {verb} to {number}
+        </ActionButton>
+      )}
     </li>
   )
 }
