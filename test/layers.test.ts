@@ -46,7 +46,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'files',
     'supervisor-entry.ts',
   ],
-  render: ['workflow', 'kubernetes', 'dashboards', 'processes', 'promql', 'object', '.'],
+  render: ['workflow', 'charts', 'kubernetes', 'dashboards', 'processes', 'promql', 'object', '.'],
   'render/kubernetes': ['.', 'kustomize', 'network', 'components', 'ingress', 'monitoring', 'objects', 'pods'],
   rollout: [
     '.',

@@ -6,7 +6,7 @@ import { deleteOwn } from '@windlass/contract/own-files'
 import { maskValues } from '@windlass/contract/secret-names'
 import { CodedError } from '@windlass/errors/coded-error'
 import { systemCode } from '@windlass/errors/describe-error'
-import { lastWill } from './last-will.ts'
+import { runOnKill } from './run-on-kill.ts'
 
 /** A repository with what opens it. */
 export interface Repository {
@@ -73,7 +73,7 @@ export async function restic(
     using _ =
       child.pid === undefined
         ? undefined
-        : lastWill(['/bin/sh', '-c', 'kill -INT "$1"', 'sh', String(child.pid)], { env: {} })
+        : runOnKill(['/bin/sh', '-c', 'kill -INT "$1"', 'sh', String(child.pid)], { env: {} })
     const ended = new Promise<number>((resolve, reject) =>
       child.on('error', reject).on('close', (code) => resolve(code ?? 1)),
     )

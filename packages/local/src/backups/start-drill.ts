@@ -8,14 +8,14 @@ import type { DrillRequest } from '@windlass/target/volumes'
 import { askRuntime } from '../processes/container-runtime.ts'
 import { type Care, readDesiredSet, readDesiredSets } from '../state/desired-set.ts'
 import { type BackupContext, backedUpSet } from './backup-context.ts'
+import { dataPlaceOf } from './data-place.ts'
 import {
-  type ClosedReplica,
   drillContainerOf,
   drillFailure,
-  startClosed,
-  startClosedService,
-} from './closed-replica.ts'
-import { dataPlaceOf } from './data-place.ts'
+  type IsolatedReplica,
+  startIsolated,
+  startIsolatedService,
+} from './isolated-replica.ts'
 import { partsOf } from './staged-data.ts'
 
 /** The keys that Windlass's node and CometBFT keep among their data. Both make new ones. */
@@ -34,32 +34,32 @@ export async function startDrill(context: BackupContext, live: Target, request: 
   const restored = parts.flatMap(({ mount, path }) => (mount && path ? { ...mount, directory: path } : []))
   for (const { directory: files } of restored.length > 0 ? restored : [dataPlaceOf(directory)])
     for (const key of globSync(keyFiles, { cwd: files })) deleteOwn(join(files, key))
-  using closed = await (restored.length > 0
-    ? startClosedService(context, replica.launch, restored)
-    : startClosed(context, replica.launch, directory))
-  const signal = AbortSignal.any([request.signal, closed.ended, AbortSignal.timeout(allowedMs)])
+  using isolated = await (restored.length > 0
+    ? startIsolatedService(context, replica.launch, restored)
+    : startIsolated(context, replica.launch, directory))
+  const signal = AbortSignal.any([request.signal, isolated.ended, AbortSignal.timeout(allowedMs)])
   const timer = setInterval(() => report('waiting for the restored replica'), 15_000)
   try {
     const call = ({ port, request: asked }: CallOptions) =>
-      closed.ask({ kind: 'call', ...asked, port: closed.ports[port] ?? 0 }) as Promise<CallReply>
-    const proof = judge ? await judge({ ...live, call }, signal) : await untilReady(closed, replica.care, signal)
+      isolated.ask({ kind: 'call', ...asked, port: isolated.ports[port] ?? 0 }) as Promise<CallReply>
+    const proof = judge ? await judge({ ...live, call }, signal) : await untilReady(isolated, replica.care, signal)
     if (check === undefined) return proof
-    await until(() => closed.run(check), AbortSignal.any([signal, AbortSignal.timeout(checkMs)]), 'its check fails')
+    await until(() => isolated.run(check), AbortSignal.any([signal, AbortSignal.timeout(checkMs)]), 'its check fails')
     return `${proof}, and its check passes`
   } catch (error) {
-    closed.ended.throwIfAborted()
+    isolated.ended.throwIfAborted()
     throw error
   } finally {
     clearInterval(timer)
   }
 }
 
-async function untilReady(closed: ClosedReplica, { probes, probing }: Care, signal: AbortSignal): Promise<string> {
+async function untilReady(isolated: IsolatedReplica, { probes, probing }: Care, signal: AbortSignal): Promise<string> {
   const { command, ready } = probes
-  if (command) await until(() => closed.run(command.command), signal, 'it does not become ready')
+  if (command) await until(() => isolated.run(command.command), signal, 'it does not become ready')
   else if (ready)
     await until(
-      () => closed.ask({ kind: 'probe', probe: ready, ports: closed.ports }),
+      () => isolated.ask({ kind: 'probe', probe: ready, ports: isolated.ports }),
       signal,
       'it does not become ready',
     )

@@ -19,8 +19,8 @@ import { type DataMount, dataMountsOf } from './compose-mounts.ts'
 import { deleteOldCopies, openRepository, writeCopy } from './copies.ts'
 import { dataPlaceOf } from './data-place.ts'
 import { dataTool } from './data-tool.ts'
-import { lastWill } from './last-will.ts'
 import { recordUsed, refuseLinkedData, refuseMissingDisk } from './refusals.ts'
+import { runOnKill } from './run-on-kill.ts'
 
 /** The name that the snapshot of a node has in a copy. */
 export const nodeSnapshotFile = 'windlass-node.snapshot'
@@ -99,7 +99,7 @@ async function copy(work: Work, places: readonly DataMount[] = placesOf(work)): 
 async function copyBetweenCommands(work: Work): Promise<void> {
   const { before, after } = work.backup
   const resuming = after && inReplica(work, after)
-  using _ = resuming && lastWill(resuming.command, resuming.options)
+  using _ = resuming && runOnKill(resuming.command, resuming.options)
   try {
     if (before) await runInReplica(work, before, work.signal)
     await copy(work)

@@ -15,7 +15,7 @@ export interface NewReplica {
   fromMs: number
   toMs: number
   /** Until then, another step of the plan may be the reason why it is not ready. */
-  excusedUntilMs: number
+  graceUntilMs: number
 }
 
 /** Time in which a replica must be ready again after the plan has replaced one of its peers, or a service that it calls. */
@@ -74,7 +74,7 @@ export class NewReplicas {
       const hasPassed = readiness.state === 'ready' || (!isOlder && crashReasons.test(readiness.reason))
       if (!isInScope || !hasPassed || finishedReasons.test(readiness.reason) || this.#byName.has(name)) continue
       const fromMs = isOlder ? Math.min(nowMs, readiness.sinceMs) : nowMs
-      const replica = { gate, first, fromMs, toMs: nowMs, excusedUntilMs: 0 }
+      const replica = { gate, first, fromMs, toMs: nowMs, graceUntilMs: 0 }
       if (this.leftMs(replica) > 0) this.#byName.set(name, replica)
     }
   }
@@ -95,7 +95,7 @@ export class NewReplicas {
       const { gate, first } = known
       const hasPeers = this.#rollingOf(gate) === 'one-at-a-time' || this.#rollingOf(gate) === 'in-turn'
       if (running.some(({ resource }) => hasPeers || resource !== gate.resource))
-        known.excusedUntilMs = nowMs + recoveryMs
+        known.graceUntilMs = nowMs + recoveryMs
       const observed = resources.find(({ id }) => id === gate.resource)
       const stopped = observed?.stopped?.find((one) => one.name === name)
       if (stopped) return failureOf(known, stopped, nowMs)
@@ -104,7 +104,7 @@ export class NewReplicas {
       if (!replica || replica.readiness.reason === 'Terminating' || replica.readiness.state === 'unknown') continue
       if (hasJustEnded(replica) && this.leftMs(known) > 0) continue
       const { state } = replica.readiness
-      const isDown = state === 'failed' || (state !== 'ready' && nowMs >= known.excusedUntilMs)
+      const isDown = state === 'failed' || (state !== 'ready' && nowMs >= known.graceUntilMs)
       if (isDown || replica.restarts > first.restarts) return failureOf(known, replica, nowMs)
       if (state !== 'ready') known.fromMs = nowMs
       known.toMs = nowMs

@@ -1,14 +1,7 @@
 import type { ResourceDifference } from '@windlass/target/difference'
+import { scalingOf } from '@windlass/target/object-traits'
 import type { Resource } from '@windlass/target/resource'
 import { objectName, type PlanContext } from './plan-context.ts'
-
-interface Scaled {
-  readonly spec?: {
-    readonly replicas?: number
-    readonly volumeClaimTemplates?: readonly unknown[]
-    readonly persistentVolumeClaimRetentionPolicy?: { readonly whenScaled?: string }
-  }
-}
 
 /**
  * Reviews a StatefulSet that loses replicas whose volumes Kubernetes then deletes: a rollback would bring them back empty. The
@@ -17,10 +10,9 @@ interface Scaled {
 export function reviewScaledVolumes(context: PlanContext, resource: Resource, { from, to }: ResourceDifference): void {
   const name = /^apps\/v1\/StatefulSet\/(.+)$/.exec(resource.id)?.[1]
   if (name === undefined) return
-  const { replicas: before = 0 } = (from as Scaled).spec ?? {}
-  const { replicas = before, volumeClaimTemplates, persistentVolumeClaimRetentionPolicy } = (to as Scaled).spec ?? {}
-  const deletes = volumeClaimTemplates?.length && persistentVolumeClaimRetentionPolicy?.whenScaled === 'Delete'
-  if (!deletes || replicas >= before) return
+  const { replicas: before = 0 } = scalingOf(from)
+  const { replicas = before, deletesVolumes } = scalingOf(to)
+  if (!deletesVolumes || replicas >= before) return
   const why = `StatefulSet ${name} goes from ${before} to ${replicas} replicas with \`whenScaled: Delete\`: Kubernetes deletes the volumes of the others, and no rollback brings them back`
   if (!resource.isGuest || context.intent.kind === 'rollback') context.warnings.push(`${why}.`)
   else {

@@ -1,13 +1,7 @@
 import type { ResourceDifference } from '@windlass/target/difference'
+import { whyPodsAreHeld } from '@windlass/target/object-traits'
 import type { Resource } from '@windlass/target/resource'
 import type { PlanContext } from './plan-context.ts'
-
-interface Updated {
-  readonly spec?: {
-    readonly paused?: boolean
-    readonly updateStrategy?: { readonly type?: string; readonly rollingUpdate?: { readonly partition?: number } }
-  }
-}
 
 /**
  * Reviews a workload of manifests or a chart whose controller does not give a new pod template to all pods. The gates would judge
@@ -20,7 +14,7 @@ export function reviewHeldPods(context: PlanContext, resource: Resource, differe
   const [, kind, name] = /^apps\/v1\/(\w+)\/(.+)$/.exec(id) ?? []
   const pods = holder.kind === 'others' ? holder.pods : context.observed.get(id)?.replicas.length
   if (kind === undefined || !pods || replicas !== 'restart' || way.kind === 'recreate') return
-  const held = heldPods(body as Updated) ?? heldPods(to as Updated)
+  const held = whyPodsAreHeld(body) ?? whyPodsAreHeld(to)
   if (held === undefined) return
   const why = `${kind} ${name} ${held} would not be replaced, so the change is not verified on them`
   if (!isGuest || context.gates === 'none' || context.intent.kind === 'rollback') {
@@ -30,11 +24,4 @@ export function reviewHeldPods(context: PlanContext, resource: Resource, differe
   const gated = kind === 'StatefulSet' ? ', or name it under `chains` if its pods are nodes' : ''
   const hint = `Remove that setting${gated}. To replace the pods yourself, deploy with \`--wait=false\`, then run \`windlass verify\`.`
   context.obstacles.push({ resource: id, code: 'ROLLOUT_PODS_HELD', why, hint })
-}
-
-function heldPods({ spec: { paused, updateStrategy } = {} }: Updated): string | undefined {
-  if (paused) return 'is paused: its pods'
-  if (updateStrategy?.type === 'OnDelete') return 'has the update strategy OnDelete: its pods'
-  const partition = updateStrategy?.rollingUpdate?.partition ?? 0
-  return partition > 0 ? `has the partition ${partition}: its pods with a lower number` : undefined
 }

@@ -1,3 +1,4 @@
+import { needsEndpoints } from '@windlass/target/object-traits'
 import type { Resource, Trial, Workload } from '@windlass/target/resource'
 import type { Operation, TrialGate } from './plan.ts'
 import { objectName, operationOn, type PlanContext } from './plan-context.ts'
@@ -136,10 +137,4 @@ export function abandonedTrials({ rendered, previous, observed, intent }: PlanCo
     return trial && observed.has(trial.resource) ? [[trial.resource, { workload, trial }] as const] : []
   })
   return [...new Map(found).values()]
-}
-
-/** Whether a resource divides requests among single pods of the new version. Traefik drops it while none of them is ready. */
-function needsEndpoints({ body }: Resource): boolean {
-  const services: readonly { readonly nativeLB?: boolean }[] = Object(body).spec?.weighted?.services ?? []
-  return services.some(({ nativeLB }) => nativeLB === false)
 }

@@ -100,7 +100,7 @@ export const failureSchema = z.strictObject({
   code: z.string().optional(),
   /** Reason of the readiness that caused the failure: `ImageNotFound`. */
   condition: z.string().optional(),
-  /** Set if the judged replicas are not at fault. */
+  /** The replicas are not at fault if this is set. Stored releases and `--json` have the field under this name. */
   excuse: z.enum(['stalled-network']).optional(),
   /** The finding, or the condition that was waited for, in words. */
   detail: z.string(),

@@ -45,7 +45,7 @@ export interface IncidentLook {
   readonly atMs: number
   readonly troubles: readonly Trouble[]
   /** Whether nothing can be said about a component now: a command changes it, or the target does not answer. */
-  readonly isExcused: (component: string | undefined) => boolean
+  readonly isSuppressed: (component: string | undefined) => boolean
   readonly uses: Readonly<Record<string, readonly string[]>>
   readonly afterMs: number
   /** Time between two looks. */
@@ -223,13 +223,13 @@ function outlastsCause(incident: Incident, look: IncidentLook): boolean {
 }
 
 /** Notes whether an incident is quiet. Each time that it comes back, it must stay away four times as long. */
-function isOver(incident: Incident, { atMs, troubles, isExcused, afterMs }: IncidentLook): boolean {
+function isOver(incident: Incident, { atMs, troubles, isSuppressed, afterMs }: IncidentLook): boolean {
   if (troubles.some((trouble) => has(incident, trouble))) {
     if (incident.quietSinceMs !== undefined) incident.returns++
     incident.quietSinceMs = undefined
     return false
   }
-  if (incident.members.some(({ component }) => isExcused(component))) return false
+  if (incident.members.some(({ component }) => isSuppressed(component))) return false
   incident.quietSinceMs ??= atMs
   const quietMs = Math.min(afterMs * 4 ** incident.returns, Math.max(afterMs, longestQuietMs))
   return atMs - incident.quietSinceMs >= quietMs

@@ -136,7 +136,7 @@ const longestSilenceMs = 10 * 60_000
  * Tells which troubles a command at work may be causing. It answers for the components that it works on and for their users, or
  * for a limited time for all if these are not known.
  */
-export function excusesIn(
+export function componentsUnderChange(
   snapshot: ReleaseSnapshot,
   actions: readonly Action[],
   uses: Readonly<Record<string, readonly string[]>>,

@@ -9,7 +9,7 @@ import { takeSnapshot } from '../findings/snapshot.ts'
 import { readActions } from '../releases/action-history.ts'
 import { addFigures, type FigureRows, figuresBetween } from './figures.ts'
 import { StuckNodes, volumeRepairs } from './repairs.ts'
-import { excusesIn } from './troubles.ts'
+import { componentsUnderChange } from './troubles.ts'
 import { Watch } from './watch.ts'
 import { watchStateSchema } from './watch-state.ts'
 
@@ -105,7 +105,7 @@ describe('messages', () => {
     const seen = await (await watched()).snapshot()
     const isSilentAfter = (minutes: number) => {
       const holder = { holder: 'a restore', acquiredAtMs: seen.atMs - minutes * minuteMs, expiresAtMs: seen.atMs }
-      return excusesIn({ ...seen, holder }, [], {})('node')
+      return componentsUnderChange({ ...seen, holder }, [], {})('node')
     }
     expect([9, 11].map(isSilentAfter)).toEqual([true, false])
   })

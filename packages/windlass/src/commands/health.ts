@@ -70,8 +70,8 @@ export function healthExitCode(
   { state, reasons }: ReleaseHealth,
   { ignoreExternal }: Pick<HealthFlags, 'ignoreExternal'>,
 ): CommandResult['exitCode'] {
-  const isExcused = ignoreExternal && reasons.every(({ isExternal }) => isExternal)
-  return isExcused ? exitCode.done : exitCodes[state]
+  const isIgnored = ignoreExternal && reasons.every(({ isExternal }) => isExternal)
+  return isIgnored ? exitCode.done : exitCodes[state]
 }
 
 /** The health of the release with every reason and note; `verbose` adds each part and the usage per component. */

@@ -3,14 +3,8 @@ import type { Capabilities } from '@windlass/cluster/capabilities'
 import type { ClusterTarget } from '@windlass/cluster/cluster-target'
 import { CodedError } from '@windlass/errors/coded-error'
 import { runProgram } from '@windlass/local/run-program'
-import { namespaceOf } from '@windlass/render/object/context'
-import type { ComponentOf } from '@windlass/stack/component'
-import { rulesOf } from '@windlass/stack/namespace-rules'
-import { recordAt, valueAt } from '@windlass/stack/path'
-import type { Stack } from '@windlass/stack/stack'
-import { asStored, isSecret, withoutNulls } from './adopt/source-objects.ts'
-import { installedChart, isInstallHook, updatedChart } from './chart-hooks.ts'
-import { releaseNameOf } from './chart-identity.ts'
+import { installedChart, isInstallHook, updatedChart } from '@windlass/render/chart-hooks'
+import { releaseNameOf } from '@windlass/render/chart-identity'
 import {
   type ChartObject,
   chartObjectsIn,
@@ -18,8 +12,14 @@ import {
   withGeneratedMarked,
   withoutGeneratedMark,
   withRunningValues,
-} from './chart-objects.ts'
-import { type Renderings, randomObjects, withKeptValues } from './kept-values.ts'
+} from '@windlass/render/chart-objects'
+import { type Renderings, randomObjects, withKeptValues } from '@windlass/render/kept-values'
+import { namespaceOf } from '@windlass/render/object/context'
+import type { ComponentOf } from '@windlass/stack/component'
+import { rulesOf } from '@windlass/stack/namespace-rules'
+import { recordAt, valueAt } from '@windlass/stack/path'
+import type { Stack } from '@windlass/stack/stack'
+import { asStored, isSecret, withoutNulls } from './adopt/source-objects.ts'
 
 /** Without a cluster, charts are rendered for the newest version that Windlass was tested with. */
 const usualCapabilities: Capabilities = { version: 'v1.35.0', apiVersions: [] }

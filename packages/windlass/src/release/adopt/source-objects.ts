@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util'
+import type { ChartObject } from '@windlass/render/chart-objects'
 import { clusterKinds } from '@windlass/stack/cluster-kinds'
 import { isRecord, recordAt, valueAt } from '@windlass/stack/path'
 import type { Problem } from '@windlass/stack/problem'
-import type { ChartObject } from '../chart-objects.ts'
 import type { SourceDocument } from './manifest-files.ts'
 
 export interface SourceObject extends SourceDocument {

@@ -1,6 +1,6 @@
-import { stackSchema } from '@windlass/stack/stack'
 import { expect, test } from 'vitest'
 import { clientsFirst } from './clients-first.ts'
+import { stackSchema } from './stack.ts'
 
 function orderOf(links: Readonly<Record<string, object>>) {
   const components = Object.entries(links).map(([name, link]) => [

@@ -18,9 +18,11 @@ function renderings(one: string, other: string): Renderings {
   return [rendering(one), rendering(other)]
 }
 
-/** The value that a chart gets, if the cluster or earlier releases have the `formers`. */
-function kept(one: string, other: string, ...formers: string[]): unknown {
-  const sources = formers.map((text) => [secret('login', { data: { key: Buffer.from(text).toString('base64') } })])
+/** The value that a chart gets, if the cluster or earlier releases have the `earlierValues`. */
+function kept(one: string, other: string, ...earlierValues: string[]): unknown {
+  const sources = earlierValues.map((text) => [
+    secret('login', { data: { key: Buffer.from(text).toString('base64') } }),
+  ])
   const refuse = ({ metadata }: ChartObject, key: string) => new Error(`${metadata.name} ${key}`)
   const [rendered, again] = withKeptValues(renderings(one, other), sources, refuse)
   expect(again).toEqual(rendered)

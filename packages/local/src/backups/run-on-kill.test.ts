@@ -8,9 +8,9 @@ test('a last will runs when its process is killed, unless it was withdrawn', asy
   const cwd = mkdtempSync(join(tmpdir(), 'windlass-will-'))
   onTestFinished(() => rmSync(cwd, { recursive: true }))
   const program = `
-    const { lastWill } = await import(${JSON.stringify(new URL('last-will.ts', import.meta.url))})
-    lastWill(['touch', 'withdrawn'], { env: process.env })[Symbol.dispose]()
-    lastWill(['touch', 'left open'], { env: process.env })
+    const { runOnKill } = await import(${JSON.stringify(new URL('run-on-kill.ts', import.meta.url))})
+    runOnKill(['touch', 'withdrawn'], { env: process.env })[Symbol.dispose]()
+    runOnKill(['touch', 'left open'], { env: process.env })
     process.kill(process.pid, 'SIGKILL')`
   spawnSync(process.execPath, ['--input-type=module', '--eval', program], { cwd })
   await expect.poll(() => readdirSync(cwd), { timeout: 20_000 }).toEqual(['left open'])

@@ -40,10 +40,10 @@ export function withKeptValues(
   for (const one of ones.objects) {
     const other = counterpartIn(others.objects, one)
     for (const { field, key } of randomValuesOf(one, other)) {
-      const formers = sources.flatMap((objects) => bytesOf(counterpartIn(objects, one), key) ?? [])
-      if (formers.length === 0) continue
+      const earlierValues = sources.flatMap((objects) => bytesOf(counterpartIn(objects, one), key) ?? [])
+      if (earlierValues.length === 0) continue
       const [first = '', second = ''] = [one, other].map((object) => bytesOf(object, key))
-      const kept = formers
+      const kept = earlierValues
         .map((former) => withFormerRandomParts(first, second, former))
         .find((text) => text !== undefined)
       if (kept === undefined) throw refuse(one, key)

@@ -138,10 +138,10 @@ function merged(values: {
   if (typeof one === 'string' && typeof other === 'string' && !/\d:\d\d/.test(one))
     return withFormerRandomParts(one, other, String(former)) ?? former
   if (typeof one !== 'object' || one === null) return former
-  const [others, formers] = [other, former] as Readonly<Record<string, unknown>>[]
+  const [others, earlierValues] = [other, former] as Readonly<Record<string, unknown>>[]
   const entries = Object.entries(one).map(([key, value]) => [
     key,
-    isKept(key) ? merged({ one: value, other: others?.[key], former: formers?.[key], isKept }) : value,
+    isKept(key) ? merged({ one: value, other: others?.[key], former: earlierValues?.[key], isKept }) : value,
   ])
   return Array.isArray(one) ? entries.map(([, value]) => value) : Object.fromEntries(entries)
 }

@@ -20,7 +20,9 @@ const isWord = (index: number) => index % 2 === 1
  * much that they cannot be found in it.
  */
 export function withFormerRandomParts(one: string, other: string, former: string): string | undefined {
-  const [ones = [], others = [], formers = []] = [one, other, former].map((text) => partsOf(text, one.includes('://')))
+  const [ones = [], others = [], earlierParts = []] = [one, other, former].map((text) =>
+    partsOf(text, one.includes('://')),
+  )
   const hasPattern =
     ones.length === others.length &&
     ones.every((part, index) => isWord(index) || part === others[index]) &&
@@ -32,14 +34,14 @@ export function withFormerRandomParts(one: string, other: string, former: string
   const fixed = [-1, ...random].map((after, index) => ones.slice(after + 1, random[index]).join(''))
   const unchanged = new RegExp(`^${fixed.map(escaped).join('(-----BEGIN.+?-----END|\\S*?)')}$`, 's').exec(former)
   const chosen = new Set(ones.filter((part, index) => part === others[index]))
-  const unknown = [...formers.keys()].filter((index) => isWord(index) && !chosen.has(formers[index] ?? ''))
-  const [masked = [], maskedFormers = []] = [ones, formers].map((parts) =>
+  const unknown = [...earlierParts.keys()].filter((index) => isWord(index) && !chosen.has(earlierParts[index] ?? ''))
+  const [masked = [], maskedEarlier = []] = [ones, earlierParts].map((parts) =>
     parts.map((part, index) => (isWord(index) && !chosen.has(part) ? '*'.repeat(part.length) : part)),
   )
   const formerWord = (index: number, likeness: typeof byName) => {
     const wanted = random.filter((at) => likeness(masked, at) === likeness(masked, index))
-    const present = unknown.filter((at) => likeness(maskedFormers, at) === likeness(masked, index))
-    return wanted.length === present.length ? formers[present[wanted.indexOf(index)] ?? -1] : undefined
+    const present = unknown.filter((at) => likeness(maskedEarlier, at) === likeness(masked, index))
+    return wanted.length === present.length ? earlierParts[present[wanted.indexOf(index)] ?? -1] : undefined
   }
   const parts = ones.map((part, index) => {
     if (!random.includes(index)) return part

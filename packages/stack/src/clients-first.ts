@@ -1,4 +1,4 @@
-import type { Stack } from '@windlass/stack/stack'
+import type { Stack } from './stack.ts'
 
 /** Orders components so that each comes before those that it calls. Of two that call each other, `needs` decides. */
 export function clientsFirst<C extends { readonly component: string }>(stack: Stack, all: readonly C[]): readonly C[] {

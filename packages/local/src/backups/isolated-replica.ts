@@ -18,12 +18,12 @@ import { withSecretVariables } from '../state/secret-files.ts'
 import { createOrRun, prepareEngine } from '../supervisor/compose-command.ts'
 import { supervisorEntry } from '../supervisor-entry.ts'
 import type { BackupContext } from './backup-context.ts'
-import type { AgentRequest } from './closed-agent.ts'
 import type { DataMount } from './compose-mounts.ts'
 import { engineCommand } from './data-place.ts'
+import type { AgentRequest } from './drill-agent.ts'
 
 /** A replica with restored data, in a network that has only loopback. */
-export interface ClosedReplica extends Disposable {
+export interface IsolatedReplica extends Disposable {
   readonly ports: Readonly<Record<string, number>>
   /** Aborts with an error that has its last lines, when it ends. */
   readonly ended: AbortSignal
@@ -37,19 +37,23 @@ const keyVariables = ['signerKeyFile', 'identityKeyFile'].map(variableOfKey)
 export const drillContainerOf = ({ home }: BackupContext) => `windlass-drill-${digestOf(home.root).slice(0, 8)}`
 
 /** Starts a replica as it runs, but with the data in `directory` and without the keys of a node. */
-export async function startClosed(context: BackupContext, running: Launch, directory: string): Promise<ClosedReplica> {
+export async function startIsolated(
+  context: BackupContext,
+  running: Launch,
+  directory: string,
+): Promise<IsolatedReplica> {
   const launch = withSecretVariables(context.home, running)
   const environment = Object.fromEntries(
     Object.entries(launch.environment).filter(([name]) => !keyVariables.includes(name)),
   )
-  const closed = { ...launch, environment }
+  const isolated = { ...launch, environment }
   return launch.container
-    ? startContainer(context, closed, launch.container, directory)
-    : startProgram(context, closed, directory)
+    ? startContainer(context, isolated, launch.container, directory)
+    : startProgram(context, isolated, directory)
 }
 
 /** The restored data lies over that of the replica, and an empty directory over the sockets in /tmp. */
-async function startProgram(context: BackupContext, launch: Launch, directory: string): Promise<ClosedReplica> {
+async function startProgram(context: BackupContext, launch: Launch, directory: string): Promise<IsolatedReplica> {
   const { entry, dataDirectory, ports } = launch
   const cwd = launch.directory ?? dataDirectory
   const temporary = `${directory}/.tmp`
@@ -72,7 +76,7 @@ async function startContainer(
   launch: Launch,
   { runtime, dataPath, ports, user, command = [], mounts = [] }: NonNullable<Launch['container']>,
   directory: string,
-): Promise<ClosedReplica> {
+): Promise<IsolatedReplica> {
   const name = drillContainerOf(context)
   const variables = { ...launch.environment, [dataDirectoryVariable]: dataPath }
   const files = [launch.environment[configFileVariable] ?? [], Object.values(launch.secretFiles)].flat()
@@ -97,17 +101,17 @@ async function startContainer(
 const sharingOption = /^--(network|volumes-from|pid|ipc|uts|link|dns|add-host|mac-address|device|privileged|restart)\b/
 
 /** Starts a compose service on restored directories. It can read its other mounts, except for sockets and paths of the system. */
-export async function startClosedService(
+export async function startIsolatedService(
   context: BackupContext,
   launch: Launch,
   restored: readonly DataMount[],
-): Promise<ClosedReplica> {
+): Promise<IsolatedReplica> {
   const { container } = launch
   if (container?.compose === undefined) throw drillFailure('it is no longer a compose service')
   const { runtime, compose } = container
   const name = drillContainerOf(context)
   const options = [...compose.options.filter((option) => !sharingOption.test(option)), '--network=none']
-  const closed = { ...compose, name, project: name, networks: [], published: [], options }
+  const isolated = { ...compose, name, project: name, networks: [], published: [], options }
   const start = { ...context, launch, container }
   const prepared = await prepareEngine(start, compose)
   const mounts = prepared.mounts.flatMap((mount): Mount[] => {
@@ -117,14 +121,17 @@ export async function startClosedService(
     if (mount.kind === 'text') return [mount]
     return mount.kind === 'path' && pathClaims(mount.source).length === 0 ? [] : [{ ...mount, options: ['ro'] }]
   })
-  await createOrRun(start, closed, { ...prepared, mounts, gateway: undefined, labels: {}, mustCreate: true })
+  await createOrRun(start, isolated, { ...prepared, mounts, gateway: undefined, labels: {}, mustCreate: true })
   await commandRuntime(runtime, ['start', name])
   // A service in the network of the host has the same ports inside.
   return { ...(await joinContainer(context, runtime)), ports: { ...launch.ports, ...container.ports } }
 }
 
 /** Starts the agent in the network of the drill's container. */
-async function joinContainer(context: BackupContext, runtime: ContainerRuntime): Promise<Omit<ClosedReplica, 'ports'>> {
+async function joinContainer(
+  context: BackupContext,
+  runtime: ContainerRuntime,
+): Promise<Omit<IsolatedReplica, 'ports'>> {
   const name = drillContainerOf(context)
   const readPid = () => askRuntime(runtime, ['inspect', '--format', '{{.State.Pid}}', name]) ?? '0'
   const agent = startAgent(context, (own) => [
@@ -153,7 +160,7 @@ function endedWith({ home }: Pick<BackupContext, 'home'>, output: string): Coded
 function startAgent(
   { home, inherited }: BackupContext,
   inside: (command: readonly string[]) => readonly string[],
-): Omit<ClosedReplica, 'ports' | 'run'> {
+): Omit<IsolatedReplica, 'ports' | 'run'> {
   const [file = '', ...words] = inside([process.execPath, supervisorEntry, home.root, 'drill'])
   const child: ChildProcess = spawn(file, words, {
     env: inherited,

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 
 /** Runs a command if this process is killed before it has disposed of the result. */
-export function lastWill(
+export function runOnKill(
   command: readonly string[],
   options: { readonly env: Readonly<Record<string, string | undefined>>; readonly cwd?: string },
 ): Disposable {

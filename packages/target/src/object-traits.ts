@@ -1,0 +1,55 @@
+import type { Resource } from './resource.ts'
+
+/* The planner needs a few facts about Kubernetes objects. They are read here, so that it need not know their fields. */
+
+interface Controller {
+  readonly spec?: {
+    readonly replicas?: number
+    readonly paused?: boolean
+    readonly updateStrategy?: { readonly type?: string; readonly rollingUpdate?: { readonly partition?: number } }
+    readonly volumeClaimTemplates?: readonly unknown[]
+    readonly persistentVolumeClaimRetentionPolicy?: { readonly whenScaled?: string }
+  }
+}
+
+interface Job {
+  readonly metadata?: { readonly annotations?: Record<string, string> }
+  readonly spec?: { template: { spec: { containers: { env?: { name: string; value?: string }[] }[] } } }
+}
+
+/** Returns the replicas that a workload asks for, and whether Kubernetes deletes the volumes of those that it loses. */
+export function scalingOf(body: unknown): { readonly replicas: number | undefined; readonly deletesVolumes: boolean } {
+  const { replicas, volumeClaimTemplates, persistentVolumeClaimRetentionPolicy } = (body as Controller).spec ?? {}
+  const hasVolumes = Boolean(volumeClaimTemplates?.length)
+  return { replicas, deletesVolumes: hasVolumes && persistentVolumeClaimRetentionPolicy?.whenScaled === 'Delete' }
+}
+
+/** Says why a controller keeps a new template from some pods, and from which. The words follow its name in a sentence. */
+export function whyPodsAreHeld(body: unknown): string | undefined {
+  const { paused, updateStrategy } = (body as Controller).spec ?? {}
+  if (paused) return 'is paused: its pods'
+  if (updateStrategy?.type === 'OnDelete') return 'has the update strategy OnDelete: its pods'
+  const partition = updateStrategy?.rollingUpdate?.partition ?? 0
+  return partition > 0 ? `has the partition ${partition}: its pods with a lower number` : undefined
+}
+
+export function isJobObject({ id }: Resource): boolean {
+  return id.startsWith('batch/v1/Job/')
+}
+
+/** Returns the events of a hook that Windlass has made from a chart and named after its content. Other resources have none. */
+export function hookEventsOf(resource: Resource): string | undefined {
+  if (!isJobObject(resource) || !/-[0-9a-f]{8}$/.test(resource.id)) return undefined
+  return (resource.body as Job).metadata?.annotations?.['helm.sh/hook']
+}
+
+export function jobVariableOf({ body }: Resource, variable: string): string | undefined {
+  const variables = (body as Job).spec?.template.spec.containers.flatMap(({ env = [] }) => env)
+  return variables?.find(({ name }) => name === variable)?.value
+}
+
+/** Whether a resource divides requests among single pods of the new version. Traefik drops it while none of them is ready. */
+export function needsEndpoints({ body }: Resource): boolean {
+  const services: readonly { readonly nativeLB?: boolean }[] = Object(body).spec?.weighted?.services ?? []
+  return services.some(({ nativeLB }) => nativeLB === false)
+}
