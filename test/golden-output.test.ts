@@ -14,7 +14,7 @@ console.log('listening')
 require('node:http').createServer((_, response) => response.end()).listen(process.env.WINDLASS_HTTP_PORT, '127.0.0.1')
 `
 
-/** The service needs the job, so that their lines have one order. */
+/** The service needs the job, so that their lines have one order. It has one gate, so that no two race to report a crash. */
 const stackFile = (port: number, database: string) => `name: shop
 components:
   setup:
@@ -26,7 +26,6 @@ components:
     run: [node, api/server.cjs]
     needs: [setup]
     ports: { http: ${port} }
-    healthPath: /
     env: { DATABASE: ${database} }
 `
 

@@ -1,5 +1,5 @@
-import { existsSync } from 'node:fs'
-import { join, relative, resolve } from 'node:path'
+import { existsSync, readFileSync } from 'node:fs'
+import { dirname, join, relative, resolve } from 'node:path'
 import type { FileChange } from '@windlass/target/observation'
 import { changesToUndo } from './code/changes-to-undo.ts'
 import { latestVersions, wasReleased } from './code/code-store.ts'
@@ -69,6 +69,7 @@ export async function deployAdvice(options: {
     isChanged &&
       turnedData.length > 0 &&
       `${component} has data that changed while programs wrote files, and is neither deployed nor rolled back: ${listed(turnedData.map(([name]) => name))}. If it is code, name it under \`files\`.`,
+    isChanged && needlessRestartWarning(component, present),
     isChanged && !isStored && `The running code of ${component} is not stored, so a rollback cannot bring it back.`,
     isChanged && known && known.packages !== packages && packagesWarning(component, 'a rollback runs the old code'),
   ]
@@ -76,6 +77,22 @@ export async function deployAdvice(options: {
     changes: isChanged ? fileChanges(present.changes) : [],
     warnings: warnings.filter((one) => typeof one === 'string'),
   }
+}
+
+/** Folders that hold a part of a program, not a whole one. */
+const sourceFolders = /(^|\/)(src|dist|build|bin|lib|out|scripts|target)(\/.*)?$/
+
+/** Suggests `directory` for a program in a folder of its own, when it restarts only for files outside of that. */
+function needlessRestartWarning(component: string, { manifest, changes }: PreparedCode['present']): string | undefined {
+  const { directory, command, follows } = manifest.rule
+  const script = command
+    .map((word) => relative(directory, resolve(directory, word)))
+    .find((path) => Object.hasOwn(manifest.files, path))
+  const folder = dirname(script ?? '').replace(sourceFolders, '')
+  if (follows !== 'directory' || folder === '' || folder.startsWith('.')) return undefined
+  const paths = changes.map(({ path }) => path)
+  if (paths.length === 0 || paths.some((path) => path.startsWith(`${folder}/`) || isDotenv(path))) return undefined
+  return `${component} restarts because ${listed(paths)} changed. If all its code and data are in ${folder}, set \`directory: ${folder}\`, and make the paths in \`run\` relative to that.`
 }
 
 /** About a stored version that replaces the running one, as in a rollback. */
@@ -147,14 +164,19 @@ export function codeNotes(home: Home, from: string): readonly string[] {
     const state = ifReadable(() => readRunState(home, replica))
     if (state === undefined) return []
     const place = Object.keys(state.directories).length === 0 ? '' : `, in ${shown(state.root)}`
+    // The user may have checked out the code of the release since.
+    const differs = (path: string) =>
+      !isSource(path) || !ifReadable(() => readFileSync(path).equals(readFileSync(join(state.root, path))))
+    const replaced = state.replaced.filter((name) => differs(resolve(state.directory, name)))
     // A mount ends when the file below it is replaced.
     const isUncovered = (path: string) =>
       (fileAt(path)?.birthtimeMs ?? 0) > (fileAt(join(state.root, path))?.birthtimeMs ?? 0)
-    const uncovered = Object.keys(state.mounted).filter(isUncovered).map(shown)
+    const uncovered = Object.keys(state.mounted).filter(isUncovered).filter(differs).map(shown)
     if (uncovered.length > 0)
       return `${replica} runs stored code, but can read ${listed(uncovered)} as you have replaced it since. Deploy, or \`windlass restart ${replica}\`.`
     const late = place === '' ? '' : ' A database that it creates arrives there only when the program ends.'
-    return `${replica} runs with the stored code of its release instead of your ${listed(state.replaced)}${place}. What it writes to these files is kept apart; its other data goes to your directory.${late}`
+    if (replaced.length === 0) return place === '' ? [] : `${replica} runs a copy of your code${place}.${late}`
+    return `${replica} runs with the stored code of its release instead of your ${listed(replaced)}${place}. What it writes to these files is kept apart; its other data goes to your directory.${late}`
   })
   return [
     ...running,

@@ -248,6 +248,14 @@ describe('after a rollback', () => {
     expect(project.target.notes('/')).toEqual([expect.stringContaining('instead of your config.yaml, s.js')])
   })
 
+  test('the note about stored code ends when the user has that code again', async () => {
+    await using project = await rolledBack({ 'fee.js': '1' }, {}, { 'fee.js': '22' })
+    expect(project.target.notes('/')).toEqual([expect.stringContaining('instead of your fee.js, s.js')])
+    for (const name of ['fee.js', 's.js'])
+      fs.writeFileSync(join(project.root, name), await project.obey(`fs.readFileSync('${name}')`))
+    expect(project.target.notes('/').join()).not.toContain('stored code')
+  })
+
   test('a file that the program has consumed does not come back at a restart', async () => {
     await using project = await rolledBack({ 'queue/j1.json': '{}' }, {}, {})
     await project.obey("fs.rmSync('queue/j1.json')")

@@ -51,7 +51,7 @@ describe('a chain whose first updated node', () => {
     expect(report).toMatch(
       /^xai-blockchain-node-0 has different rules than xai-blockchain-node-1 and xai-blockchain-node-2 and left the chain at height 1, where rules change: .+ rejects block \S+ \(gas-limit: .+: expected 29000000, found 30000000\)\./m,
     )
-    expect(report).toContain('what to do: docs/runbooks/chain-forked.md')
+    expect(report).toContain('what to do: windlass explain chain-forked')
   })
 
   test('finds no peers is rolled back', async () => {
@@ -59,7 +59,7 @@ describe('a chain whose first updated node', () => {
     expect(report).toMatch(
       /^xai-blockchain-node-0 cannot peer: it runs, at height \d+, with 0 of at least 1 peers\. It says: .*0 connected, 1 needed\./m,
     )
-    expect(report).toContain('what to do: docs/runbooks/chain-peers-low.md')
+    expect(report).toContain('what to do: windlass explain chain-peers-low')
   })
 
   test('is not the cause of a stall: no node is blamed, and the next release resolves it', async () => {

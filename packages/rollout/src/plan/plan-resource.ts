@@ -180,9 +180,10 @@ function planRolling(
 }
 
 /** Why a resource is applied; `undefined` if the applied version is right. */
-function applyReason({ context, resource, change }: ChangeStep, comparison: ReplicaComparison | undefined) {
+function applyReason(step: ChangeStep, comparison: ReplicaComparison | undefined) {
+  const { context, resource, change } = step
   const observed = context.observed.get(resource.id)
-  if (!observed) return change.adopts ? 'exists already and is adopted by the release' : 'is created'
+  if (!observed) return creationInWords(step)
   const isRemoved = observed.digest === ''
   if (change.way === 'around-replicas' || (isRemoved && comparison && comparison.serving.length > 0))
     return 'is recreated around its replicas'
@@ -194,6 +195,17 @@ function applyReason({ context, resource, change }: ChangeStep, comparison: Repl
   if (comparison.missing.length > 0) return `lacks ${counted(comparison.missing.length, 'replica')}`
   if (comparison.extra.length > 0) return `has ${counted(comparison.extra.length, 'replica')} too many`
   return undefined
+}
+
+/** Why a resource is applied that is no part of the release yet. */
+function creationInWords({ context, resource, workload, change }: ChangeStep): string {
+  if (change.adopts) return 'exists already and is adopted by the release'
+  const holder = context.differences.get(resource.id)?.holder.kind
+  if (holder === 'others' || holder === 'another-release') return 'exists already and cannot be adopted'
+  // One machine remembers its completed jobs after `down`.
+  const isLocalJob = workload?.rolling.kind === 'once' && resource.id.startsWith('processes/')
+  const runsOnce = isLocalJob && Object(resource.body).schedule === undefined
+  return runsOnce ? 'is created, and runs unless this version has completed before' : 'is created'
 }
 
 function changeInWords({ restarts }: ResourceChange): string {

@@ -1,3 +1,4 @@
+import { runbookCommand } from '@windlass/rollout/advice'
 import { adoptionInWords, describePlan, type PlanDescription } from '@windlass/rollout/describe-plan'
 import { shortenedChange } from '@windlass/rollout/field-difference'
 import type { FieldChange } from '@windlass/rollout/plan'
@@ -105,7 +106,7 @@ function resultLines(result: DeployResult, target: string): readonly string[] {
         `release ${number} failed${outcome[result.state]}`,
         ...(paragraph === undefined ? [] : ['', paragraph]),
         ...(evidence === undefined ? [] : ['', `evidence: windlass history ${number} --json`]),
-        ...(runbook === undefined ? [] : [`what to do: ${runbook}`]),
+        ...(runbook === undefined ? [] : [`what to do: ${runbookCommand(runbook)}`]),
       ]
     }
   }

@@ -56,7 +56,11 @@ export function plainReporter(terminal: Terminal): RolloutReporter {
     }
   }
   const say = (event: RolloutEvent): void => {
-    if (event.type === 'operation-failed' && event.stage === 'release') unexplained ??= event
+    if (event.type === 'operation-failed' && event.stage === 'release') {
+      // Several gates of a component may see the same fault.
+      if (unexplained?.component === event.component) return
+      unexplained ??= event
+    }
     if (event.type === 'release-finished') unexplained = undefined
     const text =
       event === unexplained
