@@ -39,7 +39,7 @@ export async function findStartObstacle(
 ): Promise<StartObstacle | undefined> {
   const { name: replica, launch, care } = wanted
   const { entry, secretFiles, ports } = launch
-  // Its next backup would hide the last good one.
+  // If the replica started empty, its next backup would hide the last good one.
   const loss = care.isBackedUp ? await lostData(replica, launch) : undefined
   if (loss !== undefined)
     return { finding: { state: 'failed', reason: 'DataLost', detail: loss }, retryMs: takenPortRetryMs }

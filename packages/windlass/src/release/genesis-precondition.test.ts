@@ -1,7 +1,7 @@
 import type { PreconditionFacts } from '@windlass/rollout/release-context'
 import { loadStack } from '@windlass/stack/load-stack'
 import { expect, test } from 'vitest'
-import { genesisPrecondition } from './genesis-precondition.ts'
+import { changedGenesisFiles, genesisPrecondition } from './genesis-precondition.ts'
 
 interface Version {
   readonly settings?: object
@@ -9,7 +9,6 @@ interface Version {
   readonly config?: object
   readonly mountedMap?: string
   readonly halt?: { readonly height: number }
-  readonly changedFile?: string
 }
 
 async function releaseOf({ settings, config, mountedMap = 'network', halt }: Version) {
@@ -34,12 +33,10 @@ async function deploy(
   nodes: readonly object[] = [{ state: 'answers', status: { height: 100 } }],
 ) {
   const { description, rendered } = await releaseOf(to)
-  const observation = { fileChanges: { nodes: [{ path: to.changedFile ?? 'config.toml', from: 'a', to: 'b' }] } }
   const chains = async () => [{ resource: 'nodes', facts: { nodes } }]
   return genesisPrecondition(description)({
     current: await releaseOf(from),
     rendered,
-    observation,
     chains,
   } as unknown as PreconditionFacts)
 }
@@ -58,7 +55,6 @@ test.each<[string, Version, Version]>([
   ['genesis.json (config.londonBlock)', {}, { config: { londonBlock: 105 } }],
   ['genesis.json (config.cancunTime)', { config: { cancunTime: 1 } }, { config: { cancunTime: year2100 } }],
   ['genesis.json (config.transitions)', {}, signersFrom(90)],
-  ['config/genesis.json', {}, { changedFile: 'config/genesis.json' }],
 ])('a change of %s is refused while the chain runs', async (key, from, to) => {
   await expect(deploy(from, to)).rejects.toMatchObject({
     code: 'WINDLASS_CONSENSUS_CHANGE',
@@ -76,4 +72,10 @@ test.each<[string, Version, Version]>([
   ['the genesis of another workload', { mountedMap: 'other' }, { mountedMap: 'other', config: { chainId: 8 } }],
 ])('%s passes', async (_, from, to) => {
   await expect(deploy(from, to)).resolves.toBeUndefined()
+})
+
+test('a changed genesis file on one machine gets a warning', async () => {
+  const nodes = ['config.toml', 'config/genesis.json'].map((path) => ({ path, from: 'a', to: 'b' }))
+  const facts = { ...(await releaseOf({})), observation: { fileChanges: { nodes } } } as unknown as PreconditionFacts
+  expect(changedGenesisFiles(facts)).toEqual([expect.stringContaining('node gets a changed config/genesis.json')])
 })

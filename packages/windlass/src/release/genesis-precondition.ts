@@ -1,6 +1,6 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { chainGateOf, haltUpgradeOf } from '@windlass/rollout/chain-gate'
-import type { Precondition } from '@windlass/rollout/release-context'
+import type { Precondition, PreconditionFacts } from '@windlass/rollout/release-context'
 import { rolloutBlocks } from '@windlass/rollout/upgrade-guard'
 import {
   describedGenesis,
@@ -20,18 +20,14 @@ const never: RolloutEnd = { height: Number.POSITIVE_INFINITY, timeSeconds: Numbe
  * ahead pass, and so does an upgrade at a halt height, which replaces all nodes together. Throws `WINDLASS_CONSENSUS_CHANGE`.
  */
 export function genesisPrecondition(next: Stack): Precondition {
-  return async ({ current, rendered, observation, chains }) => {
+  return async ({ current, rendered, chains }) => {
     if (current === undefined) return
     for (const workload of rendered.workloads) {
       const spec = chainGateOf(workload)
       if (spec === undefined || haltUpgradeOf(workload, current.rendered) !== undefined) continue
       const previous = current.description === null ? undefined : parseStack(current.description)
       const [before, after] = [genesisOf(workload, previous, current.rendered), genesisOf(workload, next, rendered)]
-      // The files of this machine are known only by their hashes, so a scheduled fork looks like any other change.
-      const files = (observation.fileChanges?.[workload.resource] ?? [])
-        .filter(({ path, from, to }) => isGenesisFile(path) && from !== undefined && to !== undefined)
-        .map(({ path }) => path)
-      const changesBefore = (end: RolloutEnd) => [...files, ...unscheduledChanges(before, after, end)]
+      const changesBefore = (end: RolloutEnd) => unscheduledChanges(before, after, end)
       if (changesBefore(never).length === 0) continue
       const nodes = (await chains()).find(({ resource }) => resource === workload.resource)?.facts.nodes ?? []
       const head = Math.max(0, ...nodes.map((node) => (node.state === 'answers' ? node.status.height : 0)))
@@ -42,10 +38,7 @@ export function genesisPrecondition(next: Stack): Precondition {
       const [key] = changesBefore(end)
       if (key === undefined) continue
       const { component } = workload
-      const remedy =
-        files.length > 0
-          ? `If the file only schedules a fork well above height ${end.height}, pass --accept-consensus-risk.`
-          : `Schedule a fork well after height ${end.height} or Unix time ${end.timeSeconds}, or pass --accept-consensus-risk.`
+      const remedy = `Schedule a fork well after height ${end.height} or Unix time ${end.timeSeconds}, or pass --accept-consensus-risk.`
       const message = `The ${key} of ${component} would change, but the chain is already at ${head}: nodes with the old and the new rules would fork.`
       throw new CodedError('WINDLASS_CONSENSUS_CHANGE', message, {
         hint: `Nothing was changed. ${remedy} To change all nodes together, run \`windlass down\` first.`,
@@ -53,6 +46,22 @@ export function genesisPrecondition(next: Stack): Precondition {
       })
     }
   }
+}
+
+/** The files of this machine are known only by their hashes. A scheduled fork looks like any other change, so none is refused. */
+export function changedGenesisFiles({
+  rendered,
+  observation,
+}: Pick<PreconditionFacts, 'rendered' | 'observation'>): readonly string[] {
+  const chains = rendered.workloads.filter((workload) => chainGateOf(workload))
+  return chains.flatMap(({ component, resource }) =>
+    (observation.fileChanges?.[resource] ?? [])
+      .filter(({ path, from, to }) => isGenesisFile(path) && from !== undefined && to !== undefined)
+      .map(
+        ({ path }) =>
+          `${component} gets a changed ${path}. Its nodes fork unless the change applies only to later blocks.`,
+      ),
+  )
 }
 
 /** Collects the genesis from the settings of a chain, and from the ConfigMaps that its workload names. */

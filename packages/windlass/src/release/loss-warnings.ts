@@ -8,6 +8,7 @@ import { type Stack, stackSchema } from '@windlass/stack/stack'
 import type { CommandContext } from '../command.ts'
 import { backupWarnings } from './backup-warnings.ts'
 import { sayLines } from './compose-takeover.ts'
+import { changedGenesisFiles } from './genesis-precondition.ts'
 import { operatorVolumes, outdatedGuards, replacedSecrets } from './object-warnings.ts'
 
 export function sayWarningLines(warnings: readonly string[], context: CommandContext): void {
@@ -19,7 +20,7 @@ export function sayWarningLines(warnings: readonly string[], context: CommandCon
 
 /** Warns, in a plan and before a release begins, of what it may lose for good. */
 export function lossWarnings(stack: Stack, warn: (text: string) => void): Precondition {
-  return ({ plan, releases, current }) => {
+  return ({ plan, releases, current, rendered, observation }) => {
     if (plan.obstacles.length > 0) return
     const latest = stackSchema.safeParse(latestRelease(releases)?.description).data
     const running = current?.rendered.resources ?? []
@@ -35,6 +36,7 @@ export function lossWarnings(stack: Stack, warn: (text: string) => void): Precon
       ...(latest ? replacedOutputs(stack, latest, (job) => runsJob(plan, job, releases)) : []),
       ...backupWarnings(stack).filter((text) => !known.includes(text)),
       ...replacedSecrets(stack, plan, running),
+      ...changedGenesisFiles({ rendered, observation }),
       ...operatorVolumes(removed),
       ...outdatedGuards(plan.rendered.resources),
       ...forgottenAlerts(

@@ -13,6 +13,7 @@ import { type FixedField, fixedFields, fixedInWords, isImmutable, recipeOf } fro
 import { type FieldConflict, isAutoscaled, tryApply } from '../../change/apply/server-side-apply.ts'
 import { type WantedObject, withClaimsLike } from '../../change/apply/wanted-object.ts'
 import { forDryRun } from '../../pods/stateful-set.ts'
+import { standInsForNewClaims } from './new-claims.ts'
 
 export interface DifferenceOptions {
   readonly id: string
@@ -158,9 +159,10 @@ async function fixedDifference(place: Place, options: Refused): Promise<Resource
     const states = comparableStates(live, overlaid(live, object) as object, object)
     return { ...plain, ...states, replicas: way.kind === 'recreate' ? 'restart' : 'stay', way }
   }
-  const { applied, ...tried } = await tryChange(place, { ...options, object: changeable })
+  const standIns = standInsForNewClaims(live, object)
+  const { applied, ...tried } = await tryChange(place, { ...options, object: standIns.add(changeable) })
   const whole = overlaid(applied, object) as object
-  const states = comparableStates(live, withTemplateOf(applied, whole), object)
+  const states = comparableStates(live, withTemplateOf(standIns.remove(applied), whole), object)
   return { ...plain, ...states, ...tried, way, volumes }
 }
 
