@@ -32,7 +32,9 @@ export interface CodeAdvice {
   readonly warnings: readonly string[]
 }
 
-/** About the code that a deploy has read from disk. `running` is the applied set, if there is one. */
+/**
+ * Returns advice on the code that a deploy has read from disk. `running` is the applied process set, if there is one.
+ */
 export async function deployAdvice(options: {
   readonly home: Home
   readonly component: string
@@ -82,7 +84,10 @@ export async function deployAdvice(options: {
 /** Folders that hold a part of a program, not a whole one. */
 const sourceFolders = /(^|\/)(src|dist|build|bin|lib|out|scripts|target)(\/.*)?$/
 
-/** Suggests `directory` for a program in a folder of its own, when it restarts only for files outside of that. */
+/**
+ * Suggests the setting `directory` if a program has its own folder and restarts only because files outside the folder
+ * changed.
+ */
 function needlessRestartWarning(component: string, { manifest, changes }: PreparedCode['present']): string | undefined {
   const { directory, command, follows } = manifest.rule
   const script = command
@@ -95,7 +100,7 @@ function needlessRestartWarning(component: string, { manifest, changes }: Prepar
   return `${component} restarts because ${listed(paths)} changed. If all its code and data are in ${folder}, set \`directory: ${folder}\`, and make the paths in \`run\` relative to that.`
 }
 
-/** About a stored version that replaces the running one, as in a rollback. */
+/** Returns advice on a stored version of the code that replaces the running version, as in a rollback. */
 export async function returnAdvice(
   home: Home,
   version: CodeVersion,

@@ -89,18 +89,18 @@ export interface LocalTarget extends Target, AsyncDisposable {
    * has no value, unless a missing one may keep the value that runs.
    */
   prepare(rendered: Rendered, options: PrepareOptions): Promise<Rendered>
-  /** What stands in a release for a value that is stored apart. It is stored with the first change. */
+  /** Returns a placeholder for `value` in a release. The value is stored separately with the first change. */
   hide(value: string): string
   /** What the release that was prepared last takes over from compose, for a user to agree to; empty if nothing runs there. */
   takeover(): readonly string[]
   /** Starts those containers of compose again whose successors are gone, and says which. */
   giveBack(): readonly string[]
-  /** Call it before a removal. The result names what the compose projects still have afterwards. */
+  /** Call this method before a removal. The returned function lists what is left of the compose projects. */
   remains(): ReturnType<typeof remainsOfProjects>
   /** Lets systemd continue the release at boot, and supervise it from now on. Returns the name of the unit. */
   startAtBoot(options: { readonly stack: string; readonly signal: AbortSignal }): Promise<string>
   serverFacts(): ServerFacts
-  /** What runs a command in a replica. */
+  /** Returns the command line that runs `command` in a replica. */
   commandIn(options: { readonly replica: string; readonly command: readonly string[] }): AttachedCommand
   /** Names the processes that run without a record, so that no removal ends them. */
   forgotten(): readonly string[]

@@ -27,23 +27,23 @@ import { processSetOf } from './state/render-desired.ts'
 import type { RevisionRecord } from './state/revision-record.ts'
 import { readSetStatus } from './state/set-status.ts'
 
-/** What only the description knows about the code of its programs. */
+/** The facts from the stack file and the command that decide which code is deployed. */
 export interface CodeOptions {
-  /** The components that are services: by default, all of their directory is code. */
+  /** The components that are services. By default, every file in the directory of a service counts as code. */
   readonly services: readonly string[]
   /** The components that may sign. */
   readonly signers?: readonly string[] | undefined
   /** Absolute paths that are never code: the stack file and secret files. */
   readonly excluded: readonly string[]
-  /** That of the stack file: the base of a relative `build`. */
+  /** The directory of the stack file, against which a relative `build` path is resolved. */
   readonly directory?: string | undefined
   /** The components whose changed code is deployed; all if omitted. The others keep the code that runs. */
   readonly changing?: readonly string[] | undefined
   /** The compose projects whose files were read. The others keep their images and mounted files. */
   readonly projects?: readonly string[] | undefined
-  /** The paths of the files from which they were read. */
+  /** The paths of the compose files from which `projects` were read. */
   readonly projectFiles?: readonly string[] | undefined
-  /** Whether their containers may lose what they have written to stored copies of mounted files. */
+  /** Whether compose containers may lose what they have written to stored copies of mounted files. */
   readonly dropsWrites?: boolean | undefined
   /** Whether the release is only planned. */
   readonly isPlanned?: boolean | undefined
@@ -61,7 +61,7 @@ export interface PreparedCode {
   readonly written: WrittenFiles
 }
 
-/** The version of a set's code that is applied. */
+/** Returns the version of the code that was last applied to a process set. */
 export function appliedVersion({ component, applied: [first] }: DesiredSet): CodeVersion | undefined {
   return first && { component, content: first.launch.content, digest: first.digest }
 }
@@ -104,7 +104,10 @@ export async function prepareCode(
   }
 }
 
-/** Plans and the history show the digest of the code, so no value of a `.env` may be guessed from it. */
+/**
+ * Returns the digest of the code that plans and the history show. If the code includes a `.env` file, the digest is
+ * keyed, so that nobody can use it to guess the values in the file.
+ */
 function shownContent(manifest: Manifest, revisions: RevisionRecord): string | undefined {
   const content = contentOf(manifest)
   return content && Object.keys(manifest.files).some(isDotenv) ? digestOf(revisions.fingerprint(content)) : content
@@ -134,7 +137,10 @@ function hasCommand({ applied: [first] }: DesiredSet, set: ProcessSet): boolean 
   return entry === set.program && directory === set.directory && set.arguments.every(isSame)
 }
 
-/** Whether a program that an earlier version of Windlass started runs these files. That version stored few of them, or none. */
+/**
+ * Whether the files are unchanged since an earlier version of Windlass started the program. Earlier versions stored few
+ * files or none, so the other files are judged by their modification time.
+ */
 async function isUnchangedSinceStart(home: Home, desired: DesiredSet, { rule, files }: Manifest): Promise<boolean> {
   const launch = desired.applied[0]?.launch
   const earlier = launch && (await earlierCode({ home, content: launch.content, rule, program: launch }))

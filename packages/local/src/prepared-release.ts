@@ -32,7 +32,7 @@ interface ReadCode {
 /** A release with the content of its programs, so that changed code is a change of the release. */
 export interface PreparedRelease {
   readonly resources: readonly Resource[]
-  /** By the digest of its resource. */
+  /** The code of each resource, by the digest of the resource. */
   readonly code: ReadonlyMap<string, ReadCode>
   /** Which files are not deployed. */
   readonly remarks: readonly string[]
@@ -108,7 +108,9 @@ export async function prepareRelease(options: {
   }
 }
 
-/** Windlass's own programs have none, nor has a client of Ethereum from the PATH. */
+/**
+ * Whether a process set has code to store. Containers, built-in programs and Ethereum clients from the PATH have none.
+ */
 function hasCode({ program, directory, container }: ProcessSet): boolean {
   return !container && !program.startsWith('builtin:') && (directory !== undefined || program.includes('/'))
 }

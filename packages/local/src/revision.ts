@@ -80,7 +80,8 @@ function ownParts(resource: Resource, options: ReviseOptions): Parts {
   const recorded = { ...revisions.baselineOf(id).parts, ...runningParts }
   const marked = Object.entries(wanted).map(([name, fingerprint]) => {
     if (!recorded[name]?.startsWith(fingerprint)) return [name, fingerprint]
-    // After a rollback that did not bring a value back, the revision names one that does not run. A plus makes it a change.
+    // If a rollback did not restore a value, the revision names a value that is not in use. The added `+` changes the
+    // revision, so that the wanted value is applied.
     return [name, (ran[name] ?? fingerprint) === fingerprint ? recorded[name] : `${recorded[name]}+`]
   })
   return beyondBaseline(id, Object.fromEntries(marked), revisions)
@@ -109,7 +110,10 @@ function partOf({ name, source }: ProcessSecret): string {
   return `${name}/${encodeURIComponent(source.from === 'env' ? source.variable : basename(source.path))}`
 }
 
-/** The code and the secret values of the components under `before` and `after`. The job has their settings already. */
+/**
+ * Returns the parts of a job's revision that cover the code and secret values of the components under `before` and
+ * `after`. The settings of these components are already part of the job.
+ */
 function partsOfJob(job: Resource, resources: readonly Resource[], { home, revisions }: RevisionContext): Parts {
   const jobSet = processSetOf(job)
   if (hasOutputs(jobSet)) return {}

@@ -18,7 +18,7 @@ export async function stopReplicas(context: Context, choice: ChosenReplicas): Pr
 /** Lets stopped replicas start. From now on they are observed as pending. */
 export async function startReplicas(context: Context, choice: ChosenReplicas): Promise<void> {
   const replicas = (await chosenReplicas(context, choice)).filter(({ name }) => isStopped(context.home, name))
-  // A rolling update has passed them by. They get its revision first, so that the older one never starts.
+  // Rolling updates skip stopped replicas. They get the applied revision first, so that an older one never starts.
   await restart(context, choice, replicas)
   for (const { name } of replicas) forgetStop(context.home, name)
 }
@@ -29,7 +29,10 @@ async function chosenReplicas({ home, until }: Context, { id, ordinals, signal }
   return readDesiredSet(home, id)?.replicas.filter(({ ordinal }) => ordinals.includes(ordinal)) ?? []
 }
 
-/** Gives replicas a new revision, and waits until the supervisor holds that back. */
+/**
+ * Gives stopped replicas a new revision, and waits until the supervisor reports them at this revision without a
+ * process.
+ */
 async function restart({ home, until }: Context, { id, signal }: ChosenReplicas, replicas: readonly DesiredReplica[]) {
   const wanted = replicas.map(({ ordinal }) => wantReplaced(home, id, ordinal, { restart: true }).replica)
   for (const { revision } of wanted) {

@@ -77,7 +77,7 @@ export async function pauseReplica(
   await context.until(id, (status) => status.generation >= generation && isPaused(status), signal)
 }
 
-/** Ends the pause of replicas, and waits until the supervisor has turned to them. */
+/** Ends the pause of replicas, and waits until the supervisor no longer reports them as paused. */
 export async function resumeReplicas(
   context: BackupContext,
   { id, names }: { readonly id: string; readonly names: readonly string[] },

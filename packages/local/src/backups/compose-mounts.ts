@@ -118,12 +118,15 @@ const usersSchema = z.array(
   z.object({ Name: z.string(), Mounts: z.array(z.object({ Name: z.string().optional(), Source: z.string() })) }),
 )
 
-/** A container that runs meanwhile, under Windlass or not, would go on with the replaced files. Throws `LOCAL_DATA_SHARED`. */
+/**
+ * Throws `LOCAL_DATA_SHARED` if another running container uses these directories, whether Windlass manages it or not.
+ * Such a container would keep using the old files after they are replaced.
+ */
 export function refuseOtherUsers(home: Home, stopped: readonly string[], directories: readonly string[]): void {
   const runtime = findContainerRuntime('a compose service gets other data')
   const replicas = readDesiredSets(home).flatMap((set) => set.replicas)
   const ids = askRuntime(runtime, ['ps', '--quiet'])?.split('\n').filter(Boolean) ?? []
-  // Each is asked alone, because one that has ended since would fail the whole request.
+  // Each container is inspected separately, because one that has been removed meanwhile would fail a joint request.
   const users = ids.flatMap((id) => usersSchema.parse(jsonIn(askRuntime(runtime, ['inspect', id]) ?? '[]')))
   for (const { Name, Mounts } of users) {
     const container = Name.replace(/^\//, '')

@@ -14,7 +14,7 @@ const snapshotsSchema = z.array(
   z.object({ id: z.string(), time: z.string(), hostname: z.string(), tags: z.array(z.string()).nullish() }),
 )
 
-/** What restic does not keep by itself. It is a tag of the copy; copies of earlier versions lack it. */
+/** Metadata that restic does not record, stored as a tag of the copy. Copies made by earlier versions lack the tag. */
 const originSchema = z.object({
   /** The state directory of the project. */
   home: z.string(),
@@ -22,7 +22,7 @@ const originSchema = z.object({
     z.object({
       /** For a compose service, the path in the container; otherwise empty. */
       target: z.string(),
-      /** Where it is in the copy, unless it is the top. */
+      /** The path of the directory inside the copy; omitted if the directory is the root of the copy. */
       path: z.string().optional(),
       ownership: z.object({ mode: z.int(), uid: z.int(), gid: z.int() }).optional(),
     }),
@@ -143,7 +143,7 @@ export async function writeCopy(
   ]
   const { code, output } = await restic(repository, words, { ...run, allowed: [resticExit.incomplete] })
   if (code === 0) return true
-  // A destination may refuse to delete it.
+  // The incomplete copy is marked as such first, because the destination may refuse to delete it.
   const id = /"snapshot_id":"(\w+)"/.exec(output)?.[1] ?? ''
   await restic(repository, ['backup', '--stdin', '--tag', `windlass-local,incomplete=${id}`], run)
   await restic(repository, ['forget', id], { ...run, allowed: [1, resticExit.incomplete] })

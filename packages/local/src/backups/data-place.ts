@@ -21,7 +21,7 @@ export function dataPlaceOf(directory: string): DataPlace {
     throw new CodedError('LOCAL_BACKUP_FAILED', `The volume ${name} does not exist.`, {
       hint: 'Restore it with `windlass restore`.',
     })
-  // A restore has made it, or a version of Windlass that kept no such record.
+  // The volume has no record yet if a restore or an earlier version of Windlass created it.
   recordVolumeMade(directory)
   return { directory: path, prefix }
 }
@@ -33,7 +33,10 @@ export function presentPlaceOf(directory: string): DataPlace | undefined {
   return exists ? dataPlaceOf(directory) : undefined
 }
 
-/** What runs a program with the rights of the engine. Throws `LOCAL_BACKUP_FAILED` if nothing does. */
+/**
+ * Returns the command prefix that gives a program access to the volumes of the container engine. Throws
+ * `LOCAL_BACKUP_FAILED` for Docker without root.
+ */
 export function engineCommand(runtime: ContainerRuntime): readonly string[] {
   if (userInfo().uid === 0) return []
   if (runtime === 'podman') return ['podman', 'unshare']

@@ -24,11 +24,14 @@ export async function dataTool(task: DataTask, run: ToolRun): Promise<DataResult
   return result
 }
 
-/** The task goes through the input, because a URL may be secret. The tool ends when that closes, so also with this process. */
+/**
+ * Runs the data tool as a child process. The task is sent through stdin, because it may contain a secret URL. The tool
+ * exits when its stdin closes, which also happens when this process ends.
+ */
 async function inOwnProcess(task: DataTask, { prefix, report, signal }: ToolRun): Promise<DataResult> {
   signal?.throwIfAborted()
   const [file = '', ...words] = [...prefix, process.execPath, entry]
-  // In a process group of its own, Ctrl-C does not end it in the middle of an exchange.
+  // The tool gets its own process group, so that Ctrl-C cannot stop it in the middle of an exchange.
   const child = spawn(file, words, { detached: true })
   const stop = () => child.stdin.end()
   signal?.addEventListener('abort', stop)

@@ -20,7 +20,7 @@ import { partsOf, type VolumePart } from './staged-data.ts'
 interface Move extends VolumePart {
   readonly replica: ProcessReplica
   readonly to: string
-  /** Whether the replica gets this directory. Otherwise it gives it up. */
+  /** True for a directory that the replica receives, and false for one that the replica gives up. */
   readonly isTaken: boolean
 }
 
@@ -90,9 +90,12 @@ interface Carrying extends Pick<ExchangeRequest, 'signal'> {
   readonly carried: Carried
 }
 
-/** Copies what a stopped node takes along. Returns whether it may start. */
+/**
+ * Copies the files that a stopped node keeps, such as its keys and last vote, into its new data. Returns whether the
+ * node may start.
+ */
 async function carryFiles(home: Home, { replica: { name, compose }, moves, carried, signal }: Carrying) {
-  // A node that has its new data may have voted with it, so nothing is carried to that again.
+  // Directories that are already in place are skipped, because the node may have written a newer vote there.
   const pending = moves.filter(({ isTaken, path, to }) => isTaken && path !== to)
   if (pending.length === 0) return true
   const exchanged = pending.map(({ path = '', to, mount }) => {

@@ -25,7 +25,8 @@ export async function fillFromCopy(
   const targets = copied?.map(({ target }) => target) ?? ['']
   return stageData(context, { ...request, replica: backup.claim, targets }, async (places) => {
     const bytes = await bytesOfCopy(repository, backup.id, request)
-    // Of several disks, each needs room for an unknown part only.
+    // Free space is checked only for a single disk, because the share of the copy that each of several disks gets is
+    // unknown.
     if (new Set(places.map(({ directory }) => statSync(directory).dev)).size === 1)
       refuseTooLarge(places[0]?.directory ?? '', bytes)
     for (const { target, directory, prefix } of places) {
@@ -63,7 +64,7 @@ export function fillFromSource(context: BackupContext, request: SourceRequest): 
     const { directory: to, prefix, target } = onlyMount(replica, places)
     for (const name of [replica, ...(source.kind === 'sibling' ? [source.name] : [])])
       refuseLinkedDirectory(join(context.home.data, name), files.own)
-    // The exchange would find this too, but only after the download.
+    // The exchange also refuses data that other containers use, but only after the download.
     const suffix = request.claim.slice(replica.length)
     if (target !== '') refuseOtherUsers(context.home, [replica], [to.slice(0, -suffix.length)])
     if (source.kind === 'sibling') await copySibling(context, { ...request, files, source }, { directory: to, prefix })

@@ -25,7 +25,7 @@ import type { AgentRequest } from './drill-agent.ts'
 /** A replica with restored data, in a network that has only loopback. */
 export interface IsolatedReplica extends Disposable {
   readonly ports: Readonly<Record<string, number>>
-  /** Aborts with an error that has its last lines, when it ends. */
+  /** This signal aborts when the replica exits. Its reason is an error with the last lines of the replica's output. */
   readonly ended: AbortSignal
   ask(request: AgentRequest): Promise<unknown>
   /** Runs a command where the program runs. */
@@ -70,7 +70,7 @@ async function startProgram(context: BackupContext, launch: Launch, directory: s
   return { ...agent, ports, run: (check) => agent.ask({ kind: 'run', command: check, env, cwd }) }
 }
 
-/** It gets neither the directories nor the shared volumes of the live one. */
+/** Starts the container of a drill, without the mounted directories and shared volumes of the live container. */
 async function startContainer(
   context: BackupContext,
   launch: Launch,

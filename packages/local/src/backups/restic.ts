@@ -8,7 +8,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { systemCode } from '@windlass/errors/describe-error'
 import { runOnKill } from './run-on-kill.ts'
 
-/** A repository with what opens it. */
+/** A restic repository with its credentials. */
 export interface Repository {
   readonly address: string
   /** The state directory of the project that uses it. */
@@ -69,7 +69,7 @@ export async function restic(
     child.stderr.on('data', (text) => {
       problems = `${problems}${text}`.slice(-65_536)
     })
-    // Left alone, it would finish a copy of files that are in use again.
+    // If this process is killed, restic must stop too. Otherwise it would go on copying files that are in use again.
     using _ =
       child.pid === undefined
         ? undefined

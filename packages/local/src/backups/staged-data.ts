@@ -33,7 +33,7 @@ function identityOf(path: string): string | undefined {
 
 /** One directory of a volume. */
 export interface VolumePart {
-  /** Where it is now; `undefined` if it was deleted. */
+  /** The current path of the directory; `undefined` if the directory was deleted. */
   readonly path: string | undefined
   /** Set for a compose service: the mount that it belongs to. */
   readonly mount?: DataMount
@@ -98,7 +98,7 @@ export async function stageData(
   }
 }
 
-/** It is outside the staged data, which may come from anywhere. */
+/** The path of the record about staged data. The record is kept outside the data, whose source may be untrusted. */
 export const stagedRecordOf = (home: Home, claim: string) => join(home.volumes, `${claim}.staged`)
 
 async function stageMounts(
@@ -110,7 +110,7 @@ async function stageMounts(
   const { name, claim, targets, signal } = request
   const { id } = setOf(request).resource
   const desired = readDesiredSet(home, id)?.replicas.find((replica) => replica.name === name)
-  // It would start on the empty volume that is created now.
+  // A replica that has lost a volume is paused, or it would start on the empty volume that `ensureMounts` creates.
   const why = 'has lost a volume, and waits for `windlass restore`'
   if (desired && lacksVolume(home, request))
     await pauseReplica(context, { ...desired, id }, { why, data: 'unfinished', signal })

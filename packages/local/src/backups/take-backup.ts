@@ -75,7 +75,7 @@ async function copy(work: Work, places: readonly DataMount[] = placesOf(work)): 
   const { name } = work.replica
   const paths = places.map(({ directory }) => directory)
   const prefix = places[0]?.prefix ?? []
-  // It would be the newest copy, and the first choice of a restore.
+  // An empty backup is refused, because a restore would choose it as the newest one.
   if (prefix.length === 0 && paths.every((path) => listFiles(path).length === 0))
     throw failed(
       `${name} has no data in ${paths.join(', ')}.`,

@@ -11,9 +11,9 @@ import type { PresentCode } from './read-code.ts'
 const tables = /^\.(csv|tsv|jsonl|ndjson|parquet|xlsx?|pkl|pickle|dat)$/
 
 /**
- * The differences that a program must not see when it runs the code of `manifest`. Not among them are new files other than
- * source code, and what looks like data although no program of the stack wrote it: a table, a text that has only grown, or a
- * deleted file, which a program may have consumed. A key never returns.
+ * Returns the file changes that must be hidden from a program when it runs the code of `manifest`. New files other than
+ * source code stay visible. So do changes that look like data, even if no program of the stack made them: a table, a
+ * text that has only grown, or a deleted file, which a program may have consumed. A key file is never restored.
  */
 export async function changesToUndo(
   home: Home,

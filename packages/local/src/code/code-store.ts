@@ -108,7 +108,9 @@ export function latestManifests(home: Home): readonly Manifest[] {
   return latestVersions(home).flatMap((version) => readManifestAt(manifestPath(home, version)) ?? [])
 }
 
-/** Whether a release of the history has this code. That of a prepared upgrade is stored before any has. */
+/**
+ * Whether a release in the history has this code. The code of a prepared upgrade is stored before any release has it.
+ */
 export function wasReleased({ records }: Home, content: string): boolean {
   return listDocuments(records, 'release-').some((name) =>
     readFileIfPresent(join(records, fileOfName(name)))?.includes(content),

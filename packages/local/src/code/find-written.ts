@@ -10,27 +10,30 @@ import { isInstalledProgram, namedFiles } from './named-files.ts'
 import { walkDirectory } from './walk-directory.ts'
 import type { WrittenFiles } from './written-files.ts'
 
-/** A time in which a program wrote files. The system does not tell which. */
+/** A time span in which a program wrote files. The operating system does not report which files. */
 export interface WriteWindow {
   readonly fromMs: number
   readonly untilMs: number
-  /** Whether the program was starting, or is a job: only then is it expected to generate code. */
+  /** Whether the program was starting, or is a job. Only in these cases is it expected to generate code. */
   readonly isStarting: boolean
-  /** For an installed program: the files that it names. It is not expected to change other code of the directory. */
+  /** The only code files that the program is expected to change; `undefined` if it may change any. */
   readonly only?: ReadonlySet<string> | undefined
 }
 
-/** The `only` of the windows of a program. */
+/**
+ * Returns the code files that a program is expected to change. An installed program is limited to the files that its
+ * command names. Any other program has no limit, and the result is `undefined`.
+ */
 export function writableCodeOf(launch: Launch): WriteWindow['only'] {
   const command = [launch.entry, ...launch.arguments]
   const directory = codeDirectory(launch.entry, launch.directory)
   return isInstalledProgram(command, directory) ? new Set(namedFiles(command, directory)) : undefined
 }
 
-/** The times of files come from a coarse clock. */
+/** Modification times come from a coarse clock, so a write may seem to precede its window by this much. */
 const clockSlackMs = 20
 
-/** Marks the files among the code of these programs that were changed within a window. */
+/** Marks files in the code directories as written by a program, if they were modified during one of the `windows`. */
 export function markWritten(options: {
   readonly home: Home
   readonly manifests: readonly Manifest[]
@@ -47,7 +50,7 @@ export function markWritten(options: {
   const sinceMs = Math.min(...windows.map(({ fromMs }) => fromMs)) - clockSlackMs
   const isNewData = (path: string) => !isDocument(path) && !isSource(path) && (fileAt(path)?.mtimeMs ?? 0) >= sinceMs
   let isExplained: boolean | undefined
-  // Source code last, when the directories with data are known.
+  // Source files are checked last, because the other files reveal which directories hold data.
   const { other = [], source = [] } = Object.groupBy(candidates, ([path]) => (isSource(path) ? 'source' : 'other'))
   for (const [path, directory] of [...other, ...source]) {
     const stats = isAllowed(path) && !written.isAlwaysData(path) ? fileAt(path) : undefined
@@ -70,7 +73,7 @@ export function markWritten(options: {
       continue
     }
     if (isDocument(path) && (code.has(path) || written.wasEverWritten(path))) {
-      // A page or setting is the user's edit if the program has written data at that time.
+      // If new data files explain the program's writes, a changed page or configuration file counts as the user's edit.
       isExplained ??= [...candidates.keys()].some(isNewData) || hasNewData(home, sinceMs)
       if (!isExplained) markFile(written, path, stats)
       continue
@@ -87,7 +90,10 @@ function hasNewData(home: Home, sinceMs: number): boolean {
   return files.some(({ parentPath, name }) => (fileAt(join(parentPath, name))?.mtimeMs ?? 0) >= sinceMs)
 }
 
-/** Marks a file that a program has written. What people usually write is code again after their next change. */
+/**
+ * Marks a file as written by a program. A source file or document counts as code again after the user's next edit; any
+ * other file remains data.
+ */
 export function markFile(written: WrittenFiles, path: string, stats: Stats): void {
   written.mark(path, isDocument(path) || isSource(path, isExecutable(stats)) ? stats.mtimeMs : 'always')
 }
@@ -96,7 +102,7 @@ function filesOf({ rule, files }: Manifest): readonly string[] {
   return Object.keys(files).map((name) => resolve(rule.directory, name))
 }
 
-/** The files that are code or would become it, each with the directory of its program. */
+/** Maps each file that is code, or could become code at the next deploy, to the directory of its program. */
 function candidatesOf(manifests: readonly Manifest[]): ReadonlyMap<string, string> {
   const candidates = new Map<string, string>()
   for (const directory of new Set(manifests.map(({ rule }) => rule.directory))) {
@@ -117,8 +123,8 @@ function candidatesOf(manifests: readonly Manifest[]): ReadonlyMap<string, strin
 const writebackMs = 60_000
 
 /**
- * Writes recently changed files that may be data to disk, before their program starts: the system counts a write only if
- * its page was unchanged.
+ * Flushes recently changed files that may be data to disk before their program starts. Linux does not count a write to
+ * a page that is already dirty, so the program's writes could otherwise go unnoticed.
  */
 export function flushRecentFiles(manifest: Manifest): void {
   for (const path of filesOf(manifest)) {

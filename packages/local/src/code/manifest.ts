@@ -24,9 +24,9 @@ const codeRuleSchema = z.strictObject({
 const codeFileSchema = z.strictObject({
   hash: z.string(),
   isExecutable: z.boolean(),
-  /** Size, times and inode when it was hashed: while they stay, so does the hash. */
+  /** The size, timestamps and inode of the file when it was hashed. The hash is reused while they are unchanged. */
   stamp: z.string(),
-  /** The relative paths that it imports. */
+  /** The relative paths that the file imports. */
   imports: z.array(z.string()).optional(),
 })
 

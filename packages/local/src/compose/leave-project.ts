@@ -35,7 +35,10 @@ export function removeEnded({ applied }: DesiredSet): void {
   }
 }
 
-/** Stands where compose has the hash of the settings of a container, so that it always creates a new one. */
+/**
+ * A placeholder container has this value as its configuration hash. It never matches, so compose always recreates the
+ * container.
+ */
 const placeholderHash = 'windlass-placeholder'
 
 /**

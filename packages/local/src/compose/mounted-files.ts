@@ -68,7 +68,10 @@ function configurationOf(mount: PathMount, written: readonly string[]): string[]
   return isNamed || (isReadOnly && !isDataByName(source)) ? [source] : []
 }
 
-/** Programs keep records in YAML too, as Teku does its last signatures. Where they can write, only its place marks one as settings. */
+/**
+ * Whether a YAML file may hold a program's state, such as the last signatures of Teku. In a writable mount, a YAML file
+ * counts as configuration only if its path suggests so.
+ */
 function mayBeRecords(path: string, { source, target }: PathMount): boolean {
   const place = join(target, relative(dirname(source), path))
   return /\.ya?ml$/i.test(path) && !/^\/etc\/|conf|setting|option/i.test(place)
@@ -178,7 +181,7 @@ export async function refuseLostWrites(home: Home, replicas: readonly string[]):
   for (const replica of replicas)
     for (const { source, original } of readDocument(latestOf(join(home.data, replica)), overlaysSchema) ?? []) {
       const hash = fileAt(source)?.size ? await hashOf(source) : undefined
-      // A copy is named after what it had at first.
+      // The name of a stored copy begins with the hash of its original content.
       if (hash !== undefined && !basename(source).startsWith(hash) && hash !== (await hashOf(original)))
         written.push(`${replica} has written to ${source}, which it sees instead of ${original}`)
     }

@@ -18,7 +18,7 @@ import { composeLabels, type EngineContainer, hasEnded, labelOf, listContainers 
 const predecessorSchema = z.strictObject({
   id: z.string(),
   name: z.string(),
-  /** As `--restart` takes it. */
+  /** The restart policy of the container, in the format of `--restart`. */
   restart: z.string(),
   isRunning: z.boolean(),
   startedAt: z.string(),
@@ -66,7 +66,10 @@ export function exclusiveOneOff(
   return listContainers(runtime, [`label=${excludesLabel}=${project}/${service}`])[0]
 }
 
-/** Whether a container is a copy of this one. Of more copies than the file has, the first container takes the rest. */
+/**
+ * Whether `found` is the instance of a compose service that the given container replaces. Instances with a number above
+ * `count` are assigned to the first container.
+ */
 export function isCopyOf(
   found: EngineContainer,
   { project, service, number }: ComposeContainer,
@@ -124,8 +127,9 @@ export async function retire(runtime: ContainerRuntime, found: EngineContainer, 
 const blockingNetworkOf = (id: string) => `windlass-runs-this-service-${id.slice(0, 12)}`
 
 /**
- * `docker compose start` would run a kept container beside its successor. Docker starts no container with a network that is gone,
- * so it gets one. That fails for a container without a network of its own, and Podman removes no network that is in use.
+ * Keeps `docker compose start` from running a kept container beside its successor. Docker cannot start a container
+ * whose network is missing, so the container is connected to a network that is then deleted. This does not work for a
+ * container without its own network, nor with Podman, which deletes no network that is in use.
  */
 async function blockStart(runtime: ContainerRuntime, id: string): Promise<void> {
   if (runtime !== 'docker') return

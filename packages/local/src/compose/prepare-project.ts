@@ -124,7 +124,7 @@ function refuseMissing(runtime: ContainerRuntime, containers: readonly ComposeCo
 const imageSchema = z.object({
   Id: z.string().transform((id) => id.replace(/^sha256:/, '')),
   Config: z.object({ Healthcheck: z.unknown().optional() }).nullish(),
-  /** Where Podman has it. */
+  /** Podman reports the health check here instead of under `Config`. */
   Healthcheck: z.unknown().optional(),
 })
 

@@ -24,7 +24,10 @@ export interface ReadProject {
 
 const composePrograms = [['docker', 'compose'], ['docker-compose'], ['podman', 'compose']] as const
 const maxOutputBytes = 64 * 2 ** 20
-/** The YAML of compose is no way out: it leaves long hexadecimal texts, such as addresses, unquoted. */
+/**
+ * Reading the YAML output of compose is no workaround, because it leaves long hexadecimal strings, such as addresses,
+ * unquoted.
+ */
 const sshKeyHint =
   'Your file is valid, but compose cannot pass on a path under `build.ssh`. Add the key with `ssh-add`, and write `ssh: [default]`.'
 
@@ -82,7 +85,10 @@ function withExplicitCreation(json: string, version: string): string {
   return JSON.stringify(JSON.parse(json, explicit))
 }
 
-/** Without a list, those that compose may have found. */
+/**
+ * Reads the given compose files. If none are given, it reads every YAML file in `directory`, since compose may have
+ * used any.
+ */
 function textsOf(files: readonly string[], directory: string): string[] {
   const found = () => entriesOf(directory).flatMap(({ name }) => (/\.ya?ml$/.test(name) ? join(directory, name) : []))
   return (files.length > 0 ? files : found()).filter(fileAt).map((file) => readFileIfPresent(file) ?? '')

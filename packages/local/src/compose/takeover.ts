@@ -23,7 +23,7 @@ import { abandonedData, sharedData, sharedKeyMount } from './storage-conflicts.t
 /** What compose has started for the services of a release. */
 export interface Takeover {
   readonly runtime: ContainerRuntime
-  /** By the name of the replica that follows them. */
+  /** The containers that compose has started, by the name of the replica that replaces them. */
   readonly predecessors: ReadonlyMap<string, readonly Predecessor[]>
   /** The names of running containers of these projects whose services the release does not have. */
   readonly others: readonly string[]
@@ -42,7 +42,7 @@ export interface Takeover {
 export function findTakeover(options: {
   readonly home: Home
   readonly runtime: ContainerRuntime
-  /** By the name of the replica. */
+  /** The wanted containers, by replica name. */
   readonly containers: ReadonlyMap<string, ComposeContainer>
   readonly values: HiddenValues
 }): Takeover {

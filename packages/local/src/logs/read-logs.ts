@@ -82,7 +82,7 @@ export class LogCursor {
   /** The lines that were completed since the last call. */
   *read(): Generator<TimedLine> {
     for (;;) {
-      // A new part is the file that was being read, or its start, under another name.
+      // After a rotation, the new part holds the file that was being read, or the start of that file.
       const part = logPartsOf(this.#home, this.#replica).find((one) => compareParts(one, this.#finished) > 0)
       const path = part?.path ?? logPathOf(this.#home, this.#replica)
       const startBytes = this.#offset

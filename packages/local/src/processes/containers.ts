@@ -21,7 +21,10 @@ export type Container = z.infer<typeof containerSchema>
 
 /** The program in each container, by the process of its client. */
 const programs = new Map<number, number>()
-/** When the engine last knew no program of a client. A release looks at all containers with every change of one. */
+/**
+ * When the engine last reported no process for a container, by the PID of the container's client. This limits repeated
+ * queries, because a release observes all containers whenever one changes.
+ */
 const askedAtMs = new Map<number, number>()
 const askAgainMs = 30_000
 
@@ -50,7 +53,9 @@ export function ownContainers({ runtime, owner }: Container): string[] {
   return ids ? ids.split('\n') : []
 }
 
-/** Ends a container at once, and removes it; one of compose only `for good`. Does nothing if it does not exist. */
+/**
+ * Kills and removes a container, if it exists. A container of a compose project is removed only if `how` is `for good`.
+ */
 export function removeContainer(container: Container, how?: 'for good'): void {
   const { runtime, name, owner } = container
   for (const one of owner === undefined ? [name] : ownContainers(container)) {

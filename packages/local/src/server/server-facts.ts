@@ -10,7 +10,7 @@ import { hasSystemd, startsAtBoot } from './systemd-unit.ts'
 export interface ServerFacts {
   readonly hasSystemd: boolean
   readonly startsAtBoot: boolean
-  /** Of the disk with the state directory. */
+  /** The free space on the disk that holds the state directory. */
   readonly freeBytes: number
   /** The first numbers that `PROGRAM version` prints; undefined if it is not installed. */
   versionOf(program: 'restic' | 'caddy'): readonly number[] | undefined

@@ -34,7 +34,7 @@ export function composeReplica(options: {
     environment: {},
     ports,
     dataDirectory,
-    // How its image was made and what it waits for do not change a container.
+    // A change of the build settings or the dependencies alone must not replace the container.
     container: {
       runtime,
       name: compose.name,
@@ -66,7 +66,10 @@ export function composeReplica(options: {
   }
 }
 
-/** A service that compose does not always restart may be meant to end: at once, or at any time if nothing asks it. */
+/**
+ * Returns the restart policy of a compose container. Unless compose always restarts a service, the service may be meant
+ * to exit: right after its start, or at any time if it has neither a health check nor a published port.
+ */
 function restartOf({ kind, restart, retries }: ComposeContainer, isUnasked: boolean): Care['restart'] {
   const budget = restart === 'no' ? 0 : (retries ?? restartBudget)
   if (kind === 'job') return { policy: 'on-failure', budget, windowMs: restartWindowMs }

@@ -19,7 +19,10 @@ export function containerDirectories(home: Home): readonly string[] {
     .filter((directory) => existsSync(join(directory, containerRecord)))
 }
 
-/** The container of a replica, by its data directory. That of a copied home still belongs to the original. */
+/**
+ * Returns the container that is recorded in a data directory. In a copied state directory it returns `undefined`,
+ * because the container still belongs to the original.
+ */
 export function containerOf(directory: string): z.infer<typeof containerSchema> | undefined {
   const found = readDocument(join(directory, containerRecord), containerRecordSchema)
   const isOurs = found?.directory === directory || !existsSync(join(found?.directory ?? '', containerRecord))
@@ -73,7 +76,10 @@ export function volumeOf(directory: string): z.infer<typeof containerSchema> | u
   return restored?.name.startsWith('windlass-') ? restored : undefined
 }
 
-/** Names the volume of a directory once that exists. The engine makes a deleted one again, empty and without a word. */
+/**
+ * This file records that the volume of a data directory has been created. A loss would otherwise go unnoticed, because
+ * the engine silently recreates a deleted volume as an empty one.
+ */
 const madeRecord = 'volume-made'
 
 export function recordVolumeMade(directory: string): void {

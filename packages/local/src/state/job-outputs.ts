@@ -5,10 +5,15 @@ import { readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
 import { dataDirectoryOf, type Home } from '../files/home.ts'
 import { type DesiredSet, type Launch, readDesiredSets } from './desired-set.ts'
 
-/** A container has it mounted at the path in its variable. */
+/**
+ * The file to which a job writes its outputs. In a container, the file is mounted at the path in `outputsFileVariable`.
+ */
 export const outputsFileOf = (dataDirectory: string) => join(dataDirectory, 'outputs')
 
-/** Before each run, so that no output of an earlier one counts. The job may run as any user. */
+/**
+ * Empties the outputs file before a run, so that no earlier output counts. Everyone may write the file, because the job
+ * may run as any user.
+ */
 export function clearOutputs({ environment, dataDirectory }: Launch): void {
   if (!(outputsFileVariable in environment)) return
   setAside(outputsFileOf(dataDirectory), 'replaced')
@@ -32,7 +37,7 @@ export function leaveOutputsToRelease({ dataDirectory }: Launch): void {
   writeFileAtomic(file, onRecord, { durable: true })
 }
 
-/** `null` if only the release has them. */
+/** Reads the outputs of a job. Returns `null` if they are stored only in the release record. */
 export function readOutputs(home: Home, id: string): string | null {
   const text = readFileIfPresent(outputsFileOf(dataDirectoryOf(home, id, 0))) ?? ''
   return text === onRecord ? null : text

@@ -12,7 +12,7 @@ const baselineSchema = z.object({ parts: z.record(z.string(), z.string()), maySi
 const recordSchema = z.object({
   version: z.literal(1),
   key: z.string(),
-  /** By the id of a resource. */
+  /** The baseline of each resource, by resource id. */
   baselines: z.record(z.string(), baselineSchema),
 })
 

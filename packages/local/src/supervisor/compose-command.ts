@@ -117,7 +117,7 @@ export async function createOrRun(
     ...mountOptions(mounts, directory),
     ...compose.options.map(reveal),
     ...Object.entries(labels).map(([key, value]) => `--label=${key}=${value}`),
-    // For when the engine stops it, as at a shutdown.
+    // This timeout applies when the engine itself stops the container, as at a shutdown.
     `--stop-timeout=${Math.ceil(compose.stopGraceMs / 1_000)}`,
     // The supervisor runs the check itself: the engine's option takes only a command for a shell.
     '--no-healthcheck',
@@ -133,7 +133,7 @@ export async function createOrRun(
   return undefined
 }
 
-/** The name of the image while that stands for the one of the release; else its ID. */
+/** Returns the name of the image if the name still refers to the image of the release, and otherwise the image ID. */
 async function referenceOf(runtime: ContainerRuntime, { image, imageId }: ComposeContainer): Promise<string> {
   if (imageId === undefined) return image
   const present = await askRuntimeLater(runtime, ['image', 'inspect', '--format', '{{.Id}}', image])

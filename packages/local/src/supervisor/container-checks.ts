@@ -6,7 +6,9 @@ import { HiddenValues } from '../state/hidden-values.ts'
 import { type CommandCheck, watchCommand } from './command-probe.ts'
 import type { WatchHealthOptions } from './watch-health.ts'
 
-/** What decides about a container besides the probes of its ports; nothing for a program of this machine. */
+/**
+ * Returns the readiness checks that a container has besides its port probes. A process outside a container has none.
+ */
 export function containerChecks(
   home: Home,
   replica: DesiredReplica,

@@ -11,7 +11,10 @@ export interface EndJudgement {
 
 export const completed = { state: 'ready', reason: 'Completed', detail: 'completed with exit code 0' } as const
 
-/** It may have been stopped from outside, so the next supervisor starts it again. */
+/**
+ * The state of a service that has exited without an error. It may have been stopped from outside, so the next
+ * supervisor starts it again.
+ */
 const ended = { ...completed, reason: 'Ended' } as const
 
 const endedWellHint = ' (a service must stay in the foreground, also when its input is closed, as it is here)'
@@ -33,7 +36,7 @@ export function judgeEnd(options: {
   /** Whether this run has been ready, and whether an earlier one ran until it was stopped. */
   readonly wasReady?: boolean
   readonly hasServed?: boolean
-  /** How often in a row it has been tried again after it had used up its budget. */
+  /** The number of consecutive retries since the replica used up its restart budget. */
   readonly loops?: number
 }): EndJudgement {
   const { exits, exit, unwell } = options

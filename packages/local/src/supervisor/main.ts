@@ -19,7 +19,7 @@ process.on('SIGTERM', () => stop.abort())
 process.on(haltSignal, () => halt.abort())
 process.on('SIGHUP', () => {})
 
-/** Its output is its log. */
+/** The supervisor logs to stdout, which is redirected to its log file. */
 const log: SupervisorLog = (event, facts) => {
   try {
     limitSupervisorLog(home)

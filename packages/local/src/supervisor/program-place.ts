@@ -30,7 +30,7 @@ export interface Program extends Pick<Launch, 'entry' | 'arguments' | 'directory
 
 /** Changes that follow each other within this time are passed on together. */
 const settleMs = 20
-/** For what no notification has reported. */
+/** A full synchronisation at this interval catches the changes that file notifications have missed. */
 const fullSyncMs = 10_000
 
 function ownDirectory(described: string, { rule }: Manifest): string {
@@ -62,7 +62,7 @@ export class ProgramPlace {
     const { written } = writes
     const present = await readCode({ home, rule: manifest.rule, known: manifest, written })
     const changes = await changesToUndo(home, manifest, present)
-    // Its directory may be a link that leads to another version now.
+    // The working directory may be a symbolic link that now points to another version of the code.
     const inPlace = { ...launch, directory: launch.directory && ownDirectory(launch.directory, manifest) }
     if (changes.length === 0) return inPlace
     const earlier = { home, replica: this.#replica, manifest, changes }
@@ -87,7 +87,7 @@ export class ProgramPlace {
     if (state) this.#follow(state)
   }
 
-  /** After the end of the program: passes on the rest of what it wrote. */
+  /** Synchronises the last files that the program wrote. Call this method after the program has exited. */
   close(): void {
     const { home, writes } = this.#context
     clearTimeout(this.#timer)

@@ -62,7 +62,7 @@ export class ReplicaRunner {
   #restUntilMs = 0
   /** Exits before this time do not count against the budget. */
   #budgetFromMs = 0
-  /** How often in a row it has been tried again after it had used up its budget. */
+  /** The number of consecutive retries since the replica used up its restart budget. */
   #loops = 0
   /** Whether a scheduled job starts once its rest is over. */
   #isDue = false
@@ -132,7 +132,7 @@ export class ReplicaRunner {
     if (JSON.stringify(before?.care) !== JSON.stringify(wanted.care)) this.#watch(this.#run, wanted)
   }
 
-  /** Does for an adopted process what its supervisor did. */
+  /** Resumes the supervision of a process that an earlier supervisor started. */
   #continueWith(run: Run, launch: Launch): void {
     run.launch = launch
     const { pid } = run.handle.identity

@@ -68,11 +68,12 @@ export async function supervise(options: {
         set.want(stays ? wanted : undefined, undefined)
         continue
       }
-      // A command that changes a set has decided on its turn.
+      // A set that a command has changed no longer waits, because the command decides the start order.
       const isFound = wanted !== undefined && waiting.get(set.id) === wanted.generation && !set.isOutdatedBy(wanted)
       const awaited = isFound ? awaitedSet(wanted, desired, sets) : undefined
       if (awaited === undefined) waiting.delete(set.id)
-      // A set that is being removed is there without replicas. If it is missing, its file was lost, and what serves stays.
+      // A removal leaves a desired set without replicas. A missing set means that its file was lost, so its replicas
+      // keep running.
       if (wanted !== undefined || set.replicas.length === 0) set.want(wanted, awaited)
       if (wanted === undefined && set.replicas.length === 0) forget(set.id)
     }
@@ -126,7 +127,7 @@ async function stopStrays(home: Home, known: ReadonlySet<number>, log: Superviso
     log('stopped leftover process', { pid: stray.pid })
     signalProcess(stray, 'SIGTERM')
   }
-  // They are not children of this process, so it must poll for their end.
+  // Stray processes are not children of the supervisor, so it must poll until they have exited.
   for (const deadline = Date.now() + strayGraceMs; strays.some(isRunning); await delay(strayLookMs)) {
     if (Date.now() > deadline) for (const stray of strays) killGroup(stray)
   }

@@ -22,7 +22,7 @@ interface Writer {
   /** Processes of its group whose parent has ended. */
   orphans: readonly number[]
   last: { readonly atMs: number; readonly counts: WriteCounts | undefined; readonly logBytes: number }
-  /** Since when it has written files that were not looked for yet. */
+  /** The start of the program's writes for which no scan of the files has run yet. */
   pending: Pick<WriteWindow, 'fromMs' | 'isStarting'> | undefined
 }
 
@@ -135,7 +135,7 @@ export class WriteWatch implements Disposable {
     if (counts && last.counts) {
       const chars = counts.chars - last.counts.chars
       const hasOnlyLogged = chars > 0 && chars === logBytes - last.logBytes
-      // Characters also go to sockets, so pages say more.
+      // The character count includes writes to sockets, so the page count is more reliable.
       const hasWritten = countsPages ? counts.pageBytes !== last.counts.pageBytes : chars !== 0
       if (hasOnlyLogged || !hasWritten) return
     }
@@ -146,7 +146,7 @@ export class WriteWatch implements Disposable {
     const beganMs = Date.now()
     const writers = [...this.#writers.values()]
     const open = writers.flatMap(({ pending, only }) => (pending ? [{ ...pending, only }] : []))
-    // Files with a time in the future were not written by them.
+    // Open windows end shortly after now, so that files dated in the future are not attributed to a program.
     const windows = [...this.#ended, ...open.map((window) => ({ ...window, untilMs: beganMs + sampleMs }))]
     if (windows.length === 0) return
     markWritten({ home: this.#home, manifests: latestManifests(this.#home), windows, written: this.written })

@@ -14,7 +14,7 @@ import { type ActionContext, type ActionFacts, runLockedAction, type WantedActio
 export interface Site {
   readonly name: string
   readonly context: ActionContext
-  /** Its record when the failover was decided. */
+  /** The roles that this cluster had on record when the failover was decided. */
   readonly roles: Roles | undefined
   readonly isActiveOnly: (resource: ObservedResource) => boolean
   /** Called with what the planning waits for. */
@@ -25,7 +25,7 @@ export interface Move {
   readonly sites: readonly Site[]
   /** The record of this failover. */
   readonly roles: Roles
-  /** Whether an earlier command has begun it. */
+  /** Whether an earlier command has begun this failover. */
   readonly isContinued: boolean
   readonly next: ActiveRelease & { readonly site: Site }
   /** The active cluster, if it takes a last backup. */
@@ -46,7 +46,7 @@ interface DataTime {
 
 /** A move while it holds the locks of all clusters. */
 interface LockedMove extends Move {
-  /** Aborts when one of them is lost. */
+  /** This signal aborts when the lock of any cluster is lost. */
   readonly held: AbortSignal
 }
 
@@ -68,7 +68,7 @@ async function moveLocked(move: LockedMove): Promise<Roles> {
     await runStep(move, last.site, 'prove', (facts) => planProof(last, activeOnly(last.site, facts)))
   }
   await recordRoles(move, roles)
-  // The next one too: if it was lost before, it may still have the replicas of its time as the active one.
+  // If data moves, the destination cluster is stopped too: it may still run replicas from when it was last active.
   for (const site of sites.filter((other) => isMoved || other !== next.site)) {
     const how = { last: site === last?.site ? last : undefined, isLost: move.lost.includes(site.name) }
     await runStep(move, site, 'stop', (facts) => planFence(activeOnly(site, facts), how))

@@ -17,7 +17,7 @@ export interface RestartOptions {
   readonly component?: string | undefined
   /** Ordinal of the only replica to restart. */
   readonly replica?: number | undefined
-  /** Its name, if the component has several workloads. */
+  /** The name of the replica to restart, if the component has several workloads. */
   readonly replicaName?: string | undefined
   readonly acceptQuorumLoss?: boolean | undefined
 }

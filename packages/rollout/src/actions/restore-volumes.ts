@@ -24,7 +24,7 @@ export interface BackedUpRelease {
   readonly description?: unknown
   /** `false` if no release runs: `rendered` is then what a deploy would apply. */
   readonly isApplied: boolean
-  /** Its number, if the command has read it before it took the lock. */
+  /** The release number, if the command read the release before it took the lock. */
   readonly number?: number | undefined
 }
 
@@ -34,7 +34,10 @@ export interface RestoreRequest extends BackupChoice, Pick<WantedAction, 'isDryR
   readonly name?: string | undefined
   readonly mode: 'restore' | 'beside' | 'undo'
   readonly acceptQuorumLoss?: boolean | undefined
-  /** Without it, no vote is carried, so the safety rules refuse a signer. */
+  /**
+   * Finds the files that nodes keep. If it is omitted, no last vote is carried over, so the safety rules refuse to
+   * restore a signer.
+   */
   readonly filesOf?: FilesOf | undefined
   readonly toolImage?: string | undefined
   /** Asks the user whether these restores may be made, or undone. */
@@ -83,7 +86,7 @@ export async function restoreVolumes(
 
 interface ComponentStep extends RestoreRequest {
   readonly target: Target
-  /** With the chosen replicas only. */
+  /** The component, limited to the chosen replicas. */
   readonly backedUp: BackedUpComponent
   readonly warnings: string[]
   readonly signal: AbortSignal

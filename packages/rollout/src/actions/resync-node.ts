@@ -63,7 +63,7 @@ export async function resyncNode(context: ActionContext, request: ResyncRequest)
     const result = await runLockedAction(context, wanted, lost)
     const exchange = result.plan.operations.find((operation) => operation.kind === 'exchange-volumes')
     if (!('action' in result) || exchange === undefined) return { result }
-    // A stream cannot be continued by another command, so what it has filled must not block deploys.
+    // Another command cannot resume the transfer, so unused volumes are discarded. They would otherwise block deploys.
     await discardFilled(result.plan, target, lost)
     const { component, keeps, replicas } = exchange
     const rebuilt = replicas.map(({ name }) => name)
@@ -73,7 +73,8 @@ export async function resyncNode(context: ActionContext, request: ResyncRequest)
     if (restore === undefined || (fill && fill.restore.id !== restore.id)) return { result }
     const hadData = restore.volumes.every(({ replaced }) => replaced !== undefined)
     const returns = result.state === 'failed' && hadData && result.action.failure?.code !== 'ROLLOUT_VOTE_MISSING'
-    // With the wrong data, the node may report no voting power. So it returns under the conditions that it left with.
+    // With the wrong data, the node may report no voting power. The undo therefore reuses `keeps` from the first
+    // exchange.
     return { result, restore, undone: returns ? await runLockedAction(context, undo(true, keeps), lost) : undefined }
   }
   return withLock({ ...context, task })
@@ -127,7 +128,7 @@ async function newResync(planning: Planning, { node, donor, from, keeps, last }:
   const ofDonor =
     donor && donor.backedUp.resource !== node.backedUp.resource ? await listedFiles(planning, donor) : keeps
   const atMs = volumesOf(context.target).nowMs()
-  // The fill of a killed command starts again under its name, which deletes what it has left.
+  // If a command was killed while it filled volumes, its id is reused, so that its partial data is deleted.
   const killed = last?.state === 'filling' ? last : undefined
   return {
     version: 2,

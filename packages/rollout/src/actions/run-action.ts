@@ -81,7 +81,7 @@ export async function runLockedAction(
 
   const stored = { records: target.records, signal: lost }
   const hasOwnLock = wanted.lock && true
-  // This command holds the lock, so the commands of these were killed.
+  // This command holds the lock, so any other action that is still `running` under the same lock was killed.
   const wasKilled = (other: Action) => other.status === 'running' && other.hasOwnLock === hasOwnLock
   for (const killed of (await readActions(stored)).filter(wasKilled))
     await writeAction(stored, { ...killed, status: 'interrupted' })

@@ -104,6 +104,6 @@ export interface Fallback {
   readonly release: Release
   /** Whether the target differs from the recorded release of its number. If so, it is recorded once it runs. */
   readonly isMixed: boolean
-  /** Whether it was stopped, and the failed release starts the same again: there is nothing to go back to. */
+  /** Whether the failed release only started this stopped release again, so that there is nothing to roll back to. */
   readonly isContinued?: boolean
 }

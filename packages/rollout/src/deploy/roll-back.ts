@@ -82,7 +82,8 @@ async function tryRollBack(run: FailedRun): Promise<FailureEnd & { readonly isEr
 
     const observation = await settledObservation(run, restorable?.release.rendered.resources ?? [])
     const known = { wanted: restorable?.release, releases: [...run.releases, release], observation }
-    // The release has outlasted its migrations, and only it knows which silent replicas have answered before.
+    // The release has already waited for its migrations. A new check could not tell which unresponsive replicas had
+    // answered before.
     const situation = await readSituation({ target, clock, signal: lost }, { ...known, ignoresMigrations: true })
     // The consent for a release does not cover the way back: the successor may have voted since.
     const plan = checkPlan(planRollBack(run, restorable, situation), situation)

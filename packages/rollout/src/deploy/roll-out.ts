@@ -163,7 +163,10 @@ async function rollOutLocked(
   return result
 }
 
-/** What a rollback leaves to its owners: it was adopted after the release to which it returns, and ran without Windlass then. */
+/**
+ * Returns the ids of the resources that were adopted after the release to which a rollback returns. They ran without
+ * Windlass at that time, so the rollback leaves them to their owners.
+ */
 async function adoptedSince(
   { target, signal }: ProcedureOptions,
   known: readonly Release[],
@@ -277,8 +280,8 @@ function once<T>(task: () => Promise<T>): () => Promise<T> {
 }
 
 /**
- * The plan of a release that is not verified, without the removal of anything that its successors may not replace yet:
- * what the running release contains, and everything as long as that release does not run.
+ * Drops removals from a plan that will not be verified, because the replacements may not work. The resources of the
+ * running release are kept. If that release is not fully running, all observed resources are kept.
  */
 function keepUnverified(plan: Plan, running: Pick<Release, 'rendered'> | undefined, observation: Observation): Plan {
   if (plan.ends === 'verified') return plan

@@ -50,7 +50,7 @@ export async function runRelease(run: ReleaseRun, timeoutMs: number | undefined)
   const { ran, unverified } = await runVerified({
     ...part,
     migrations,
-    // All that can start again does.
+    // When a stopped release is started again, one failure must not keep the other components from starting.
     onFailure: run.fallback?.isContinued ? 'go-on' : 'stop',
     numbers: { next: run.release.number, old: run.fallback?.release.number ?? run.release.number - 1 },
     plan: { ...plan, operations: plan.operations.filter((operation) => !isLast(operation)) },
@@ -80,7 +80,8 @@ export async function runRelease(run: ReleaseRun, timeoutMs: number | undefined)
     ...ended,
     paragraph: withUnverified(remarks.paragraph ?? ended.paragraph, unverified),
   })
-  // Only now: until its success is recorded, the release must be able to restore what it has adopted.
+  // The adoption is completed last, because the release must be able to restore adopted objects until its success is
+  // recorded.
   const incomplete = status === 'deployed' ? await completeAdoption(target, release, lost) : undefined
   if (incomplete === undefined) return { state: status, plan, release }
   const paragraph = [release.paragraph ?? [], incomplete].flat().join('\n')

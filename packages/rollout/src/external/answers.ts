@@ -21,7 +21,7 @@ export interface Answer {
   readonly answer: 'yes' | 'no' | 'cannot-tell'
   readonly reasons: readonly string[]
   readonly facts: ChainFacts
-  /** Whether waiting cannot change it. */
+  /** Whether waiting longer cannot change the answer. */
   readonly isFinal?: boolean
 }
 

@@ -7,7 +7,7 @@ import { compareChains } from '../gates/same-hash.ts'
 import { judgeReturn } from './judge-return.ts'
 
 export interface NodeReadiness {
-  /** `undecided` means that the judge has just started, and has found neither a yes nor a no. */
+  /** `undecided` means that the checks have just begun, and the node has neither passed nor failed them. */
   readonly state: 'ready' | 'not-ready' | 'undecided'
   readonly reason: string
   /** The number of looks in a row at which a node that is not ready has passed its gate. */
@@ -16,7 +16,7 @@ export interface NodeReadiness {
 
 export interface ChainReadiness {
   readonly progress: ChainProgress
-  /** By name. */
+  /** The readiness of each node, by node name. */
   readonly nodes: ReadonlyMap<string, NodeReadiness>
 }
 
@@ -35,7 +35,7 @@ export function judgeReadiness(
     const known = before?.nodes.get(node.name)
     const fault = definiteFault(node, facts, spec)
     if (fault !== undefined) {
-      // The blocks that it must add are counted from its return.
+      // The progress of the node is reset, so that only blocks added after its recovery count.
       followed.delete(node.ordinal)
       return { state: 'not-ready', reason: fault, passes: 0 }
     }
@@ -56,8 +56,9 @@ export function judgeReadiness(
 }
 
 /**
- * The nodes that an own entry passes over, each with the reason: those that are not ready, and those of `others` that were not
- * judged. The last node always stays; if none is ready, that is the one with the highest block.
+ * Returns the nodes that must get no client requests, each with the reason: nodes that are not ready, and nodes in
+ * `others` that were not checked. If no node is ready, the one with the highest block keeps serving. If none answers,
+ * none is withdrawn.
  */
 export function withdrawnNodes(
   { nodes, progress }: ChainReadiness,

@@ -8,8 +8,8 @@ import type { Release } from '../releases/release.ts'
 import { type ObservedChain, observeChains } from './chain-findings.ts'
 
 /**
- * Adds what nodes have now to what they had. A release accepts a node without peers. It accepts one without its voting power
- * only under `signs: false`, so that an unrelated release does not hide a jailed validator.
+ * Updates the baseline of each node with its current state. A release accepts that a node has lost its peers. It
+ * accepts lost voting power only with `signs: false`, so that an unrelated release does not hide a jailed validator.
  */
 export function nodeBaselines(
   known: Baseline['nodes'],

@@ -117,7 +117,8 @@ export function nodeFindings(chain: ObservedChain, suspects: readonly number[] =
     const phase = phaseOf(node, view)
     if (phase === 'standing-still' && comparison !== 'diverges')
       return { cause: 'stands-still', facts: describeStandstill(node, chain) }
-    // Only Windlass's own node says why it is on a chain of its own; any other is not just behind then.
+    // Only Windlass's own node reports why it has forked. Any other node with diverging blocks must not be reported as
+    // merely behind.
     if (lag > spec.maxLagBlocks && (sourceOf(spec).knowsReadiness || comparison !== 'diverges')) {
       const where = `it is at height ${height} with ${peers.length} peers, ${lag} blocks behind the best head`
       return { cause: 'behind', facts: `${name} does not keep up: ${where}` }

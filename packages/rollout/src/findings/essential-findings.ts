@@ -48,7 +48,7 @@ export function essentialFindings(findings: readonly Finding[]): readonly Findin
 
 /** Whether `other` follows from `one`, or is the same problem described less precisely. */
 function explains(one: Finding, other: Finding): boolean {
-  // Whatever is missing is deleted with it, and cannot be created until it is gone.
+  // Missing objects were deleted with the namespace, and cannot be recreated until the namespace is gone.
   if (one.cause === 'namespace-terminating') return true
   if (one.workload && other.workload && one.workload !== other.workload) return false
   if (one.cause === other.cause) return isMorePrecise(one, other)
@@ -59,7 +59,9 @@ function explains(one: Finding, other: Finding): boolean {
   return other.component !== undefined && one.state !== 'healthy' && isSameReplica && bySpecificity(one, other) < 0
 }
 
-/** Such as the claim that a replica waits for, or the replica that made a release fail. */
+/**
+ * Whether `one` locates a problem more precisely than `other`, for example by naming the volume claim or the replica.
+ */
 function isMorePrecise(one: Finding, other: Finding): boolean {
   if (other.component === undefined) return one.component !== undefined
   if (one.component !== other.component || other.subject !== undefined) return false

@@ -11,7 +11,7 @@ import { listed, sentence } from './finding.ts'
 /** How a failure was handled. */
 export type Aftermath =
   | { readonly kind: 'left' }
-  /** It was left as it is, because these replicas may be migrating their data. */
+  /** The failed release was left in place, because these replicas may be migrating their data. */
   | { readonly kind: 'migrating'; readonly replicas: readonly string[]; readonly lastLine: string }
   | { readonly kind: 'nothing-changed' }
   /** The release only started a stopped one again. */

@@ -30,7 +30,7 @@ export interface ReleaseSnapshot {
   readonly duties?: readonly Finding[] | undefined
   readonly upgrades?: UpgradesSeen | undefined
   readonly survey: Survey | undefined
-  /** What was true of its nodes and disks before. */
+  /** The earlier state of the release's nodes and disks, for comparison. */
   readonly baseline?: Baseline | undefined
   /** Holder of the lock; `'free'` if it has none. */
   readonly holder: LeaseHolder | 'free' | undefined

@@ -3,7 +3,10 @@ import { z } from 'zod'
 import { isDamage } from '../plan/record-damage.ts'
 import { nodeBaselineSchema } from './node-baseline.ts'
 
-/** What was true when the last release passed. It is a record of its own, which earlier versions never read. */
+/**
+ * The state of nodes and disks when the last release passed. It is a separate record, which earlier versions of
+ * Windlass never read.
+ */
 export const baselineSchema = z.object({
   version: z.literal(5).default(5),
   /** By the name of the replica. */

@@ -15,7 +15,7 @@ interface EarlierNode extends NodeBaseline {
 /** The condition of a gate that failed for the keys or the history of a node. */
 export const harmCondition = 'KeyOrHistoryChanged'
 
-/** By ordinal. */
+/** The state of each node before a release, by ordinal. */
 export type EarlierNodes = ReadonlyMap<number, EarlierNode>
 
 interface Chain extends NodeContext {

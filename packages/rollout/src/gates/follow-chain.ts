@@ -52,7 +52,7 @@ export function followChain(options: {
 
 function followNode(options: {
   readonly known: NodeProgress | undefined
-  /** It may have restarted, so its time limits begin again. */
+  /** Whether the node answers again after a silence. It may have restarted, so its time limits begin again. */
   readonly isBack: boolean
   readonly node: AnsweringNode
   readonly facts: ChainFacts

@@ -5,18 +5,18 @@ import { chainSpanMs } from './chain-times.ts'
 import { bestHeightOf } from './same-hash.ts'
 
 export type NodePhase =
-  /** Its process lives, but has not answered yet. It may be migrating its data. */
+  /** The node's process runs, but has not answered yet. It may be migrating its data. */
   | 'starting'
-  /** It does not answer, and is not known to be starting. */
+  /** The node does not answer, and is not known to be starting. */
   | 'down'
-  /** It fetches the chain, or a snapshot of its state, for the first time. */
+  /** The node fetches the chain, or a state snapshot, for the first time. */
   | 'first-sync'
   | 'catching-up'
-  /** It has the newest blocks of its network, which may have stalled. */
+  /** The node has the newest blocks of its network, which may have stalled. */
   | 'following'
-  /** It is at the height of an upgrade, which its network has not passed. */
+  /** The node is at the height of an upgrade, which its network has not passed. */
   | 'halted'
-  /** It adds no blocks, although its network has newer ones. */
+  /** The node adds no blocks, although its network has newer ones. */
   | 'standing-still'
 
 /** What is known about a node besides its answers. Only the facts are required, so a node may be a mere address. */
@@ -27,7 +27,7 @@ export interface NodeView {
   readonly motion?: 'advances' | 'still' | undefined
   /** Whether it had blocks before the present release. */
   readonly hadBlocks?: boolean | undefined
-  /** Its process, if that has not been seen to answer. */
+  /** The replica that runs the node, if the node has not been seen to answer yet. */
   readonly unanswered?: ObservedReplica | undefined
   /** The height of an upgrade; by default that of `spec`. */
   readonly haltHeight?: number | undefined

@@ -17,7 +17,7 @@ const unseenCodes: ReadonlySet<string> = new Set([
   'WINDLASS_LOGIN_MISSING',
 ])
 
-/** What it takes to ask nodes. External ones need no target that runs anything. */
+/** The context for querying nodes. It needs only part of a target, because no target runs external nodes. */
 export interface NodeContext extends Omit<TargetContext, 'target'> {
   readonly target: Pick<Target, 'call' | 'callReference'> & { readonly readSecret?: Target['readSecret'] }
 }

@@ -5,7 +5,7 @@ import type { GateReport } from './verdict.ts'
 
 /** A validator that has started looks for a doppelganger for up to three epochs, and attests in the one after. */
 const silentEpochs = 4
-/** Until that attestation is settled, from any moment of the epoch in which it started. */
+/** The most epochs that pass between the start of a validator and the settlement of its first attestation. */
 const waitedEpochs = silentEpochs + settledEpochs + 1
 /** Time in which the nodes of a first release start. */
 const nodeStartMs = 60_000

@@ -15,7 +15,9 @@ export class KilledReplicas implements Disposable {
     if (before.resources.some(({ replicas }) => replicas.length > 0)) this.#watch(target).catch(() => undefined)
   }
 
-  /** Those that the target has reported meanwhile, and those that it remembers in its state `after` the plan. */
+  /**
+   * Lists the killed replicas that the target reported during the plan, or still shows in the observation `after` it.
+   */
   list(after: Observation, rendered: Rendered): readonly Unverified[] {
     const limitOf = (id: string) => stopLimitOf(rendered, id)
     const remembered = after.resources.flatMap(({ id, replicas, stopped = [] }) =>

@@ -14,7 +14,7 @@ export interface NewReplica {
   /** Start and end of the time in which it was seen to be ready. */
   fromMs: number
   toMs: number
-  /** Until then, another step of the plan may be the reason why it is not ready. */
+  /** Until this time, another step of the plan may be the reason why the replica is not ready. */
   graceUntilMs: number
 }
 
@@ -100,7 +100,8 @@ export class NewReplicas {
       const stopped = observed?.stopped?.find((one) => one.name === name)
       if (stopped) return failureOf(known, stopped, nowMs)
       const replica = observed?.replicas.find((one) => one.name === name)
-      // An autoscaler or a person may have taken it away. Its time then never passes, so it is reported as not verified.
+      // An autoscaler or a user may have removed the replica. Its observation then never completes, so it is reported
+      // as not verified.
       if (!replica || replica.readiness.reason === 'Terminating' || replica.readiness.state === 'unknown') continue
       if (hasJustEnded(replica) && this.leftMs(known) > 0) continue
       const { state } = replica.readiness

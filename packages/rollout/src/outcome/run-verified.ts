@@ -72,7 +72,7 @@ async function withoutSecondSigners(ran: RunResult, options: VerifiedRunOptions)
   return { ...ran, failure: { ...ran.failure, hint: await stopSecondSigners(options) } }
 }
 
-/** Lists what the state after a completed plan leaves open. An action answers only for what it does itself. */
+/** Lists what is still not verified after a plan has completed. For an action, only its own effects are checked. */
 async function lastLook(options: VerifiedRunOptions, killed: KilledReplicas): Promise<readonly Unverified[]> {
   const { target, signal, stage, plan, before } = options
   if (plan.ends === 'applied') return [{ what: 'no gate was awaited', command: 'windlass verify' }]
@@ -140,7 +140,7 @@ function isFirstDeploy({ stage, before, plan }: VerifiedRunOptions): boolean {
   return running.every(({ id }) => followsJobs && !plan.operations.some(({ resource }) => resource === id))
 }
 
-/** Says so if a run that must not wait has started replicas. */
+/** Reports as not verified that an urgent run has started replicas without waiting to see them stay up. */
 function unobserved(options: VerifiedRunOptions, after: Observation): readonly Unverified[] {
   const { plan, before, clock } = options
   const urgent = urgentRun(options)
@@ -152,7 +152,7 @@ function unobserved(options: VerifiedRunOptions, after: Observation): readonly U
   return replicas.all.length > 0 ? [{ what, command: 'windlass verify' }] : []
 }
 
-/** A verification answers for the changes of the running release. */
+/** Lists the changes of a release that no replica runs. A verification checks the changes of the running release. */
 function unusedIn(options: VerifiedRunOptions, observation: Observation): readonly Unverified[] {
   const { stage, release, before } = options
   if (release === undefined) return []

@@ -75,7 +75,7 @@ export type AnyOperationOf<Kind extends AnyOperation['kind']> = Extract<AnyOpera
 /** What `runPlan` runs: the plan of a release, or of an action. */
 export interface RunnablePlan extends Pick<Plan, 'rendered' | 'warnings' | 'halted'>, Partial<Pick<Plan, 'intent'>> {
   readonly operations: readonly AnyOperation[]
-  /** Without it, the plan may only have gates. */
+  /** The permission from `checkPlan`. A plan without a clearance may contain only gates. */
   readonly clearance?: Clearance
   /** The whole URL of the archive of a resync. It may be secret, so it is no part of the operations, which are stored. */
   readonly archiveUrl?: string | undefined

@@ -2,17 +2,20 @@ import type { PastSigner } from './signer-record.ts'
 
 /** The checker's permission to run the changes of a plan. Only `checkPlan` gives it, and `runPlan` changes nothing without it. */
 export interface Clearance {
-  /** By the id of an operation. */
+  /** The conditions for each permitted operation, by operation id. */
   readonly operations: ReadonlyMap<string, ClearedOperation>
   /** What was known about signers when the plan was checked. */
   readonly signers: readonly PastSigner[]
 }
 
 export interface ClearedOperation {
-  /** Ids of the removals that must have succeeded before it starts. Neither an expired nor a failed one counts. */
+  /**
+   * Ids of the removals that must succeed before the operation starts. A removal that timed out or failed does not
+   * count.
+   */
   readonly requires: readonly string[]
-  /** The time that the replicas which it stops may take. */
+  /** The time that replicas may take to drain when the operation stops them. */
   readonly drainMs: number
-  /** The signers that it stops or starts, in this order. They are recorded first. */
+  /** The signers that the operation stops or starts, in this order. They are recorded before the operation runs. */
   readonly signers: readonly PastSigner[]
 }

@@ -128,7 +128,7 @@ function headline(counts: PlanDescription['counts'], components: readonly Compon
   const restarting = components
     .filter((component) => component.changes.some(restarts))
     .map(({ component }) => component)
-  // Among hundreds of changed texts, this is what matters.
+  // The summary names the restarts, because they are easy to miss among hundreds of changed fields.
   const restart = restarting.length === 0 ? '' : ` Replicas restart: ${[...new Set(restarting)].join(', ')}.`
   return `${counted(changed, 'component')} ${verb}: ${counted(changes, 'operation')} and ${counted(counts.gate, 'gate')}.${restart}`
 }

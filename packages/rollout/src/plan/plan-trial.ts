@@ -86,7 +86,7 @@ export function planTrial(
     )
   for (const { percent, route: divided } of steps.slice(Math.max(0, reached))) {
     add(apply(divided, `${percent}`, `${percent} % of requests go to ${component}`))
-    // The old version stays for its time only once the new one gets everything.
+    // The time for which the old version is kept applies only once the new version gets all requests.
     const keepMs = percent === 100 ? trial.keepMs : 0
     gate(
       { kind: 'traffic', percent, trial: { ...rest, component, keepMs } },

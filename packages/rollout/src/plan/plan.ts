@@ -169,13 +169,16 @@ export interface Plan {
   readonly obstacles: readonly Obstacle[]
   /** Resources that had failed before. They do not fail the release unless the plan changes them. */
   readonly failedBefore: FailedBefore
-  /** Those of the warnings that name data which stays behind. The result repeats them. */
+  /** The warnings about data that stays behind. The result repeats them. */
   readonly leftBehind?: readonly string[]
-  /** If it adopts objects: the number of pods that it restarts. */
+  /** The number of pods that the plan restarts. It is set only if the plan adopts objects. */
   readonly restartedPods?: number | undefined
   /** The external chains that are added, changed or dropped. */
   readonly externalChanges?: readonly string[] | undefined
-  /** Once it has run: the pods that their controllers keep at an earlier template, so that no gate has seen the wanted one. */
+  /**
+   * The pods that their controllers keep at an earlier template, so that no gate has seen the wanted one. The field is
+   * set after the plan has run.
+   */
   readonly heldPods?: readonly string[] | undefined
 }
 

@@ -15,7 +15,7 @@ const actionSchema = z.object({
   what: z.string(),
   /** The release that ran meanwhile. */
   release: z.int().optional(),
-  /** Set if it held a lock of its own instead of that of the release. */
+  /** Whether the action held its own lock instead of the release lock. */
   hasOwnLock: z.literal(true).optional(),
   by: z.string(),
   createdAtMs: z.number(),

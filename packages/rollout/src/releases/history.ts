@@ -17,7 +17,7 @@ import {
 } from './release.ts'
 import { releaseChanges } from './release-changes.ts'
 
-/** A release with one of these leaves nothing unfinished, and its record does not change any more. */
+/** A release with one of these statuses leaves nothing unfinished, and its record no longer changes. */
 const settledStatuses: readonly ReleaseStatus[] = ['deployed', 'removed', 'rolled-back']
 
 interface HistoryOptions {

@@ -10,7 +10,9 @@ import type { Release } from './release.ts'
 
 const name = 'prepared-upgrade'
 
-/** It holds only the upgraded components, so that it reverts no later release of the others. */
+/**
+ * A prepared upgrade holds only the upgraded components, so that it cannot revert later releases of other components.
+ */
 const preparedUpgradeSchema = z.object({
   version: z.literal(1),
   height: z.int(),
@@ -21,9 +23,9 @@ const preparedUpgradeSchema = z.object({
   by: z.string(),
   /** The setting `upgrade` of each component. */
   settings: z.record(z.string(), z.unknown()),
-  /** These components from the height on. */
+  /** The upgraded components as they run from the halt height on. */
   rendered: renderedSchema,
-  /** The digest of these components before the height. */
+  /** The digest of the same components before the upgrade. */
   replaces: z.string(),
 })
 

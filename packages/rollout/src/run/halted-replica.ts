@@ -10,8 +10,9 @@ import type { OperationOf } from '../plan/plan.ts'
 const askAgainMs = 1_000
 
 /**
- * Yields why a node keeps its old program although the chain has halted: it is behind, starts or hangs. Only the
- * old program can bring it to the halt height. Returns whether the node is such a one, and has now arrived.
+ * Waits until a node has reached the halt height, and yields the reason for waiting: the node is behind, starting or
+ * hanging. Only the old program can bring it to that height. Returns true once the node is there, and false if it does
+ * not run the old program of an upgrade.
  */
 export async function* untilReplicaHalts(
   { resource, component, ordinal }: Pick<OperationOf<'replace-replica'>, 'resource' | 'component' | 'ordinal'>,
@@ -21,7 +22,7 @@ export async function* untilReplicaHalts(
   const spec = chainGateOf(plan.rendered.workloads.find((workload) => workload.resource === resource))
   if (!plan.halted?.has(resource) || spec?.custom?.halt === undefined) return false
   const { height } = spec.custom.halt
-  // Other programs may stop before that block.
+  // Programs other than CometBFT may stop one block before the halt height.
   const lastHeight = isCometBft(spec) ? height : height - 1
   const node = { target, clock, signal, component, ordinal, spec }
   for (let hasWaited = false; ; hasWaited = true) {

@@ -25,7 +25,7 @@ export type RolloutEvent =
       readonly type: 'release-started'
       readonly release: number
       readonly intent: Intent
-      /** What it changes, as the history says it. */
+      /** The changes of the release, in the words of the history. */
       readonly changes?: readonly string[]
     })
   | (Timed & { readonly type: 'release-taken-over'; readonly release: number })

@@ -23,7 +23,7 @@ export interface OperationJournal {
 
 export interface RunPlanOptions {
   readonly plan: RunnablePlan
-  /** Only a plan that has them can try new versions. */
+  /** The numbers of the new and the old release. A plan needs them to run a trial of a new version. */
   readonly numbers?: ReleaseNumbers
   readonly stage: Stage
   readonly target: Target

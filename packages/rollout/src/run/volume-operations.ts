@@ -87,7 +87,8 @@ export async function exchangeVolumes(operation: AnyOperationOf<'exchange-volume
   const record = recordOf(work, 'restore')
   const found = await readRestore(record)
   if (found === undefined) throw noRestore(work.component)
-  // Filling may have taken hours. An exchange that has begun is finished in any case.
+  // The quorum is checked again, because filling the volumes may have taken hours. An exchange that has begun is always
+  // finished.
   const hasBegun = found.state === 'filled' || found.state === 'undoing'
   if (operation.keepsQuorum && !hasBegun) await requireQuorum(operation, work)
   const isUndo = direction === 'undo'

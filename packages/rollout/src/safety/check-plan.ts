@@ -35,7 +35,7 @@ export function checkPlan<Plan extends RunnablePlan & Partial<Pick<Checked, 'obs
   const risks = situation.wanted.flatMap((holder) =>
     Object.values(rules).flatMap((rule) => [...rule(holder, effects, situation)]),
   )
-  // There is always a way to stop a holder first, so no consent replaces that.
+  // The user cannot accept the risk `still-running`, because the earlier holder can always be stopped first.
   const isAccepted = (risk: Risk) => risk.isAccepted || (acceptsDoubleSigning && risk.kind !== 'still-running')
   const refused = risks.filter((risk) => !risk.isWarning && !isAccepted(risk))
   const warned = risks.filter((risk) => !refused.some(({ holder }) => holder === risk.holder))
@@ -104,7 +104,10 @@ function keptKeys({ operations }: RunnablePlan, { wanted }: Situation): readonly
     )
 }
 
-/** A refused holder stays as it is, with its secrets. So do those that it would have replaced, with the objects that they need. */
+/**
+ * Returns a predicate for the operations that must not run. A refused holder and its secrets stay unchanged. So do the
+ * holders that it would have replaced, and the objects that they need.
+ */
 function withheldBy(refused: readonly Risk[], effects: PlanEffects, { wanted }: Situation) {
   const holders = refused.flatMap((risk) => [
     risk.holder,
@@ -112,7 +115,7 @@ function withheldBy(refused: readonly Risk[], effects: PlanEffects, { wanted }: 
     ...effects.handoversTo(risk.holder).map(({ from }) => from),
   ])
   const resources = new Set(holders.flatMap((holder) => [holder.resource, ...secretIdsOf(holder)]))
-  // A holder that waits for the end of one that stays cannot start either.
+  // A holder cannot start either if it waits for a withheld resource to stop.
   for (const resource of resources)
     for (const holder of wanted)
       if (effects.handoversTo(holder).some(({ present }) => present === resource)) resources.add(holder.resource)

@@ -11,7 +11,7 @@ import { lastLineOf, type Migration, Migrations } from '../run/migrations.ts'
 /** A migration that an earlier command has left running. */
 export interface LeftMigration extends Migration {
   readonly lastLine: string
-  /** Whether its release has ended as failed, so that it has had its time. */
+  /** Whether the release that began the migration has failed, so that the migration's time is up. */
   readonly isOverdue: boolean
 }
 

@@ -21,7 +21,7 @@ interface Known {
   readonly observation: Observation
 }
 
-/** What a removal wants. */
+/** The wanted state of a removal is an empty release. */
 const nothing: DescribedRelease = { rendered: { resources: [], workloads: [] }, description: null }
 
 /** Finds out who holds which claims, which keys have voted, and which data exists. Changes nothing. */

@@ -29,7 +29,7 @@ export interface Situation {
   readonly strangers: readonly Signer[]
   /** The pods of all deployers. They are listed only if a signer is about to start anew. */
   readonly pods: readonly RunningPod[]
-  /** By the id of a claim. */
+  /** The state of the data of each claim, by claim id. */
   readonly data: ReadonlyMap<string, DataState>
   readonly migrations?: readonly LeftMigration[] | undefined
   readonly observation: Observation

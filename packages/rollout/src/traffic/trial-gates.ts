@@ -163,10 +163,11 @@ async function* trafficServed(
       startedMs,
       nowMs: clock.nowMs(),
     })
-    // Without it, the last step has no measure and says so.
+    // The last step compares with these counts of the old version. If the write fails, that step reports that it has no
+    // baseline.
     if (report.state === 'pass' && percent < 100) await writeUsual(kept, old).catch(() => undefined)
     const isOver = report.state === 'fail' || (report.state === 'pass' && percent === 100)
-    // It only informs others, and is written again at the next look.
+    // A failed write is ignored, because the record only informs other commands and is written again at the next check.
     await writeStep(stored, isOver ? null : { ...step, reason: report.reason, backAtMs }).catch(() => undefined)
     if (report.state === 'pass' && trial.rpcPort !== undefined && trial.queries === undefined) {
       const what = `the JSON-RPC errors of ${component} have the status 200, so only \`rollout.queries\` would count them`

@@ -25,10 +25,10 @@ const incidentSchema = z.object({
 type Incident = z.infer<typeof incidentSchema>
 
 export const incidentsSchema = z.object({
-  /** Troubles that have not lasted yet, by key. */
+  /** The problems that have not lasted long enough to open an incident, by key. */
   pending: z.record(z.string(), z.object({ sinceMs: z.number(), looks: z.number() })).default({}),
   open: z.array(incidentSchema).default([]),
-  /** Those that ended within the last hour. */
+  /** The incidents that ended within the last hour. */
   closed: z.array(incidentSchema).default([]),
 })
 
@@ -37,7 +37,7 @@ export type Incidents = z.infer<typeof incidentsSchema>
 export interface IncidentChange {
   readonly type: 'problem' | 'worse' | 'remains' | 'lasts' | 'over'
   readonly incident: Incident
-  /** Those that are seen now, the likely cause first. */
+  /** The problems of the incident that are seen now, with the likely cause first. */
   readonly troubles: readonly Trouble[]
 }
 
@@ -60,7 +60,10 @@ const spreadMs = 10 * minuteMs
 const repeatMs = 24 * 60 * minuteMs
 const rememberedMs = 60 * minuteMs
 const longestQuietMs = 30 * minuteMs
-/** What a look without a trouble takes from its count, so that one which is there more than a fifth of the time adds up. */
+/**
+ * Each check that does not find a pending problem lowers its count by this much. The count of an intermittent problem
+ * therefore grows if the problem is present more than a fifth of the time.
+ */
 const forgetting = 0.25
 const mostMembers = 200
 

@@ -90,7 +90,7 @@ export function watcherRecords({ summary, repairs }: SharedStores): RecordStore 
     async read(request) {
       return (ofWatcher.test(request.name) ? await repairs.read(request) : undefined) ?? summary.read(request)
     },
-    // Evidence would not fit.
+    // Other records are dropped, because evidence would be too large for the watcher's store.
     write: async (request) => (ofWatcher.test(request.name) ? repairs.write(request) : undefined),
     remove: (request) => repairs.remove(request),
   }

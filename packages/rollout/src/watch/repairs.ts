@@ -18,7 +18,7 @@ export interface Repair {
   /** In words, as `history` shows it: `restart node-1`. */
   readonly what: string
   readonly component: string
-  /** Pure. Gets an observation with differences. */
+  /** Plans the repair without side effects. The observation must include the differences from the wanted state. */
   plan(rendered: Rendered, observation: Observation): RunnablePlan
 }
 
@@ -128,6 +128,6 @@ export function planRevert(component: string, whole: Rendered, seen: Observation
   const observation = { ...seen, resources: observed.filter(({ id }) => isChosen(id)), tightQuota: undefined }
   const plan = planRelease({ rendered, observation, intent: { kind: 'deploy' }, earlier: { previous: rendered } })
   refuseObstacles(plan)
-  // What could only be restored by deleting it is left to a person.
+  // A repair that would have to delete a resource is left to the operator.
   return plan.operations.some(({ kind }) => kind === 'remove') ? { ...plan, operations: [] } : plan
 }

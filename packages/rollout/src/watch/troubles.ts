@@ -14,23 +14,23 @@ import { expectedRelease } from '../releases/history.ts'
 
 /** A problem as the watcher follows it from one look to the next. */
 export interface Trouble {
-  /** The same for as long as it lasts, even if its cause is named differently meanwhile. */
+  /** The key stays the same while the problem lasts, even if its reported cause changes. */
   readonly key: string
   readonly component?: string | undefined
   /** The adopted workload, which has incidents of its own. */
   readonly workload?: string | undefined
   readonly isCritical: boolean
-  /** Whether it mostly passes by itself, like a replica that starts, so that it must last for minutes. */
+  /** Whether the problem usually resolves itself, as when a replica starts. It is then reported only after minutes. */
   readonly isSlow?: boolean | undefined
-  /** Whether it is certain at the first look. */
+  /** Whether a single check is enough to confirm the problem. */
   readonly isCertain?: boolean | undefined
-  /** Whether it can cause problems in every component, like a full disk. */
+  /** Whether the problem can affect every component, like a full disk. */
   readonly isShared?: boolean | undefined
-  /** Whether another one explains it. */
+  /** Whether another problem explains this one. */
   readonly isEffect?: boolean | undefined
-  /** Whether it is a change by others, which explains what else is wrong with its component. */
+  /** Whether the problem is a change made outside Windlass, which explains the other problems of the component. */
   readonly isChange?: boolean | undefined
-  /** Whether it is a node that does not answer. Each further one brings its chain closer to a halt. */
+  /** Whether the problem is an unresponsive node. Each further such node brings the chain closer to a halt. */
   readonly isSilentNode?: boolean | undefined
   /** One sentence. */
   readonly facts: string
@@ -56,7 +56,7 @@ export function troublesIn(snapshot: ReleaseSnapshot, words: CommandWords): read
   return findings.map((finding): Trouble => {
     const { cause, state, component, workload, replica, subject, facts } = finding
     const { likely, steps } = (cause === 'cut-off' && trialAdvice(snapshot, words)) || adviceOn(finding, words)
-    // What writes to a full volume stops.
+    // A full volume is critical, because it stops the programs that write to it.
     const isCritical = state === 'unhealthy' || fullVolumes.has(cause)
     const topic = component === undefined || risks.has(cause) ? cause : changes.has(cause) ? 'change' : 'serving'
     return {
@@ -133,8 +133,8 @@ export function dependsOn(uses: Readonly<Record<string, readonly string[]>>, use
 const longestSilenceMs = 10 * 60_000
 
 /**
- * Tells which troubles a command at work may be causing. It answers for the components that it works on and for their users, or
- * for a limited time for all if these are not known.
+ * Returns a predicate for the components whose problems a running command may be causing: the components that it
+ * changes, and their dependents. If the changed components are unknown, all components match for a limited time.
  */
 export function componentsUnderChange(
   snapshot: ReleaseSnapshot,

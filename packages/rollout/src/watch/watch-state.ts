@@ -6,11 +6,14 @@ import { incidentsSchema } from './incidents.ts'
 /** What a watcher remembers across restarts, besides its figures. */
 export const watchStateSchema = z.object({
   version: z.literal(1).default(1),
-  /** When it first ran. */
+  /** When the watcher first ran. */
   sinceMs: z.number(),
-  /** Its last sign of life; omitted once it has been stopped in order. */
+  /** When the watcher was last known to run; omitted after a clean shutdown. */
   aliveAtMs: z.number().optional(),
-  /** What it has seen of nodes and disks, and when the release was created that ran at its last look. */
+  /**
+   * The state of nodes and disks that the watcher has seen, and the creation time of the release that ran at its last
+   * check.
+   */
   baseline: baselineSchema.prefault({}),
   baselineReleaseAtMs: z.number().optional(),
   /** Events and incidents are numbered together. */

@@ -61,7 +61,10 @@ export class Watch {
     return this.#latest
   }
 
-  /** Replaces what another duty has found: troubles, which count like those of `health`, and what it cannot see. */
+  /**
+   * Replaces the results of one periodic task of the watcher. `troubles` count like the findings of `health`, and
+   * `notes` say what the task could not observe.
+   */
   setFound(duty: string, troubles: readonly Trouble[], notes: readonly string[] = []): void {
     this.#found.set(duty, { troubles, notes })
   }
@@ -138,7 +141,9 @@ export class Watch {
     return { ...reportOf(this, this.#options.nowMs(), hours), notes }
   }
 
-  /** Differs from those of a watcher that has lost its state. */
+  /**
+   * Returns a new id. It includes the time of the first run, so that a watcher that has lost its state repeats no id.
+   */
   #newId(): string {
     return `${this.state.sinceMs.toString(36)}-${++this.state.lastId}`
   }
@@ -205,7 +210,7 @@ export class Watch {
     )
     const restarted = all.filter(({ replica: { name, restarts, lastEnd } }) => {
       const before = this.#restarts.get(name)
-      // A restart by a command has no end of its own.
+      // A restart by a command does not change `lastEnd`, and is therefore not reported.
       return before !== undefined && restarts > before.restarts && lastEnd?.atMs !== before.endedAtMs
     })
     this.#restarts = new Map(

@@ -47,7 +47,7 @@ export async function backup(options: BackupFlags, context: CommandContext): Pro
   }
   const lines = taken.map(({ component, tookMs }) => `${component} was backed up in ${durationText(tookMs)}`)
   if (failures.length === 0) return withOutcome(done({ target: target.description, taken }, lines), unverified)
-  // One that fails must not cost the others their backup.
+  // The first failure is thrown only now, so that it does not prevent the backups of the other components.
   for (const line of [...lines, ...failures.slice(1).flatMap(errorLines)]) reporter.step(line)
   const [first] = failures
   throw isCodedError(first) ? new FailedAction(first.code, first.message, first) : first

@@ -56,7 +56,7 @@ export async function health(options: HealthFlags, context: CommandContext): Pro
 
 async function restoreNotes(target: OpenedTarget, { state }: ReleaseHealth, signal: AbortSignal) {
   if (target.volumes === undefined || state === 'unknown') return []
-  // A release on this machine must not wait for this to load.
+  // The restore module is imported on demand, because loading it delays the command.
   const { openRestores } = await import('@windlass/rollout/restore-volumes')
   const open = await openRestores(target, signal).catch(() => [])
   return open.map(({ message, hint }) => `${message} ${hint}`)

@@ -53,7 +53,7 @@ export async function up(flags: UpFlags, context: CommandContext): Promise<Comma
   const unit = options.boot ? await target.startAtBoot({ stack: stack.name, signal: interruption.drain }) : undefined
   const hasPage = !options.detach && format !== 'json'
   let opening: Promise<ServedPage> | undefined
-  // Loading its server before it is wanted would delay the deploy that it shows.
+  // The web server is loaded on demand, because loading it at once would delay the deploy.
   const page = () => (opening ??= openPage(options, target, context))
   await using _ = {
     [Symbol.asyncDispose]: async () => opening?.then((served) => served[Symbol.asyncDispose](), failsLater),

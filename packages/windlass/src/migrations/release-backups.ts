@@ -16,13 +16,16 @@ import { changedNodes } from './changed-nodes.ts'
 const name = 'backups-before-releases'
 const keptBackups = 50
 
-/** `component` is its first name. `release` ran while it was taken, from the first replica at `sinceMs` to the last one at `atMs`. */
+/**
+ * A backup from before a migration. `component` is the component's name before any rename, and `release` is the release
+ * that was running. The first replica was backed up at `sinceMs`, and the last at `atMs`.
+ */
 const backupSchema = z.object({
   component: z.string(),
   release: z.int(),
   sinceMs: z.number(),
   atMs: z.number(),
-  /** Whether `keep` leaves it alone. */
+  /** Whether the backup is exempt from the retention setting `keep`. */
   isHeld: z.boolean().optional(),
 })
 const recordSchema = z.object({ version: z.literal(1), backups: z.array(backupSchema) })

@@ -10,7 +10,7 @@ export function addBackupCommands(program: Command, run: Run): void {
     .argument('[component]', 'only this component')
     .description('back up the volumes of a release now')
     .action(run(async () => onEveryCluster((await import('../commands/backup.ts')).backup)))
-  // Options that the outer command has too are read by it, wherever they are.
+  // Commander gives an option that `backup` shares with a subcommand to `backup`, wherever it is on the command line.
   const inner = (name: string, execute: 'backupList' | 'backupPassword') =>
     running(backup.command(name))
       .argument('[component]', 'only this component')

@@ -95,7 +95,7 @@ export function addChangingCommands(program: Command, run: Run): void {
     .option('--no-backup', 'do not back up data that the rollback may migrate')
     .option('--cancel-upgrade', 'cancel the prepared upgrade first', false)
     .option('--emergency', 'delete and recreate all workloads; nothing serves meanwhile', false)
-    // Scripts pass it to every command that changes something. A rollback asks nothing.
+    // A rollback asks nothing, but accepts `--yes` because scripts pass it to every command that changes something.
     .addOption(new Option('--yes').hideHelp())
     .description('roll back to an earlier release, verified like a deploy')
     .action(run(async () => (await import('../commands/rollback.ts')).rollback))

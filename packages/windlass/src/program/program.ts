@@ -71,7 +71,7 @@ export function createProgram(host: NodeJS.Process): { run(): Promise<ExitCode> 
         interruption,
         verification: { observeSeconds: options.observe, isStrict: options.strict },
       }
-      // An environment is one of a stack file.
+      // `--env` names an environment of a stack file, so the project's stack file is used if none is given.
       if (options.env !== undefined && command.options.some(({ long }) => long === '--file'))
         options.file ??= (await import('../release/stack-file.ts')).stackFileHere(context)
       // Exit only after the other listeners have stopped the processes that would be left behind.

@@ -64,7 +64,8 @@ async function deployInStages(options: DeployOptions): Promise<DeployResult> {
     if (open.length === 0) return flags.dryRun ? planned : deployLast()
     const running = await runningStack(target.records, signal)
     if (flags.dryRun) {
-      // What these jobs wrote last is never passed on: they run first.
+      // These jobs will run again before their latest outputs are used, so the plan shows the outputs of the running
+      // release.
       const shown = { ...outputs, ...pick(running?.outputs ?? {}, new Set(open)) }
       const result = isDeepStrictEqual(shown, outputs)
         ? planned
@@ -91,7 +92,10 @@ async function deployInStages(options: DeployOptions): Promise<DeployResult> {
   }
 }
 
-/** What the jobs of the latest release wrote. If that is the first part of a deploy, only the second part has it, failed or not. */
+/**
+ * Returns the outputs of the jobs of the latest release. If a deploy made two releases, the outputs of the first are
+ * recorded only in the second, even if the second failed.
+ */
 function recordedOutputs(stack: Stack, releases: readonly Release[]): Outputs {
   const latest = latestRelease(releases)
   if (latest === undefined) return {}

@@ -83,7 +83,7 @@ export async function prepareUpgrade(
       'Correct `upgrade.height`. If the nodes stop there for another reason, pass --accept-consensus-risk.',
     )
   const task = async (lost: AbortSignal) => {
-    // On this machine, that stores the programs and secrets of the plan.
+    // On the local target, `supervise` also stores the programs and secrets of the plan.
     await target.supervise({ signal })
     await writePreparedUpgrade(
       { records: target.records, signal: lost },

@@ -17,7 +17,7 @@ export function renamePrecondition(stack: Stack): Precondition {
 /** The stack file itself has to keep the first name, because a restore on another machine has no history to find it in. */
 function refuseForgottenName(stack: Stack, latest: Stack): void {
   for (const [name, { formerName }] of Object.entries(stack.components)) {
-    // With its own name as `formerName`, a user takes back a wrong one.
+    // A user corrects a wrong `formerName` by setting it to the component's own name.
     if (formerName === name) continue
     const continued = originalNameOf(stack, name)
     const original = originalNameOf(latest, continued)

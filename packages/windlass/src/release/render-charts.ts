@@ -68,7 +68,10 @@ export async function renderChart(options: ChartOptions): Promise<ChartWithObjec
   }
 }
 
-/** What the cluster has comes first: a password may have been changed by hand, or its Secret kept while the chart lacked it. */
+/**
+ * Renders a chart that is already deployed. Random values in the cluster take precedence over stored ones: a password
+ * may have been changed by hand, or its Secret may have been kept while the chart lacked it.
+ */
 async function renderUpdate(options: ChartOptions, before: ChartWithObjects): Promise<ChartWithObjects> {
   const { name, component, existing, signal } = options
   const kept = before.isGuest ? { isGuest: true, releaseName: component.releaseName ?? before.releaseName } : {}
@@ -83,7 +86,7 @@ async function renderUpdate(options: ChartOptions, before: ChartWithObjects): Pr
   const updated = updatedChart(...withKeptValues(renderings, [live, former], lostRandomPart(name)), former)
   const isInstalled = updated === former && former.some(isInstallHook) && (await hasOnlyDataLeft(options, former))
   const objects = isInstalled ? former.filter((object) => !isInstallHook(object)) : updated
-  // A mark alone is no reason for a release.
+  // Unchanged objects stay as stored, because marking Secrets as generated must not cause a release by itself.
   return { ...chart, objects: objects === former ? stored : withGeneratedMarked(objects, random) }
 }
 
@@ -126,8 +129,8 @@ function renderTwice(options: ChartOptions, isUpgrade: boolean): Promise<Renderi
 const workloadKinds: ReadonlySet<string> = new Set(['StatefulSet', 'Deployment', 'DaemonSet'])
 
 /**
- * The release of Helm that a chart continues. If the file names none, that of the same chart: under another name all of its
- * pods would run twice.
+ * Finds the Helm release that a chart takes over. If the stack file names none, a release of the same chart is used,
+ * because under another release name all pods would run twice.
  */
 async function helmReleaseOf({ stack, name, component, existing, signal }: ChartOptions, isVisitor: boolean) {
   const releases = (await existing?.helmReleases(signal)) ?? []

@@ -18,7 +18,7 @@ export interface OpenedTarget extends Target, AsyncDisposable {
    */
   prepare(rendered: Rendered, options: PrepareOptions & { readonly signal: AbortSignal }): Promise<Rendered>
   readonly commandIn: LocalTarget['commandIn']
-  /** Only on this machine. */
+  /** Only the local target has this method. */
   readonly remarks?: LocalTarget['remarks']
   readonly oneOff?: LocalTarget['oneOff']
   readonly forgotten?: LocalTarget['forgotten']

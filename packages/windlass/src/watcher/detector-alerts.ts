@@ -12,7 +12,7 @@ const alertsSchema = z.object({
     z.object({
       hash: z.string(),
       severity: severitySchema,
-      /** Of its block, in seconds. */
+      /** The time of the block that the alert is about, in seconds. */
       timestamp: z.coerce.number(),
       explanation: z.string().optional(),
       nextStep: z.string().optional(),

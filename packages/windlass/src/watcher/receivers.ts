@@ -14,7 +14,10 @@ export interface Receiver {
   readonly name: string
   /** Least time between two messages. */
   readonly pauseMs: number
-  /** The request for a message; `undefined` if this receiver does not get it. `chat` replaces that of Telegram. */
+  /**
+   * Returns the request for a message, or `undefined` if this receiver does not get it. `chat` overrides the Telegram
+   * chat id.
+   */
   request(message: WatchEvent, chat?: string): { readonly url: string; readonly body: unknown } | undefined
 }
 

@@ -110,7 +110,7 @@ export async function startWatcher(options: {
   return {
     async [Symbol.asyncDispose]() {
       const closed = server.close()
-      // A repair that does not end in time is left like that of a killed command.
+      // A repair that does not finish in time is abandoned, as if its command had been killed.
       await Promise.race([running, clock.sleep({ ms: 4_000, signal: new AbortController().signal })])
       watch.record({ type: 'watcher', severity: 'info', title: 'The watcher was stopped.', text: '' })
       state.aliveAtMs = undefined

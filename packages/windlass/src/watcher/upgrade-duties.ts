@@ -62,7 +62,8 @@ export function preparedUpgrades(watching: Watching): Duty {
       const key = JSON.stringify(prepared)
       // Nodes that exit at the halt cannot be asked again, so a second attempt must remember their height.
       if (followed?.key !== key) followed = { key, halt: new HaltWatch({ height, workloads: rendered.workloads }) }
-      // Most watchers never need the code of a deploy, and this one must not load it while the chain waits.
+      // The deploy code is loaded late because most watchers never need it, but before the halt so that the chain does
+      // not wait.
       const { performUpgrade } = await import('./perform-upgrade.ts')
       if (!(await untilHalt(watching, { prepared, halt: followed.halt }, signal))) return
       try {
@@ -90,7 +91,7 @@ async function untilHalt(
   signal: AbortSignal,
 ): Promise<boolean> {
   const key = JSON.stringify(prepared)
-  // A signal remembers all that were derived from it, so a run does not last for days.
+  // The loop is bounded, because an AbortSignal retains every signal derived from it and would grow for days.
   for (let looks = 0; looks < 1_000; looks++) {
     const { upgrades, releases = [], observation } = watch.latest ?? {}
     if (observation === undefined || JSON.stringify(upgrades?.prepared) !== key) return false

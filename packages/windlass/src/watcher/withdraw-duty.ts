@@ -13,7 +13,10 @@ export function withdrawWrongNodes(watching: Watching, component: string): Duty 
   const workload = () =>
     expectedRelease(watch.latest?.releases ?? [])?.rendered.workloads.find((one) => one.component === component)
   let replicas: readonly ObservedReplica[] = []
-  /** By name: what was last applied, and to which run of the replica. */
+  /**
+   * The last applied state of each replica, by name. `sinceMs` identifies the run of the replica that it was applied
+   * to.
+   */
   const applied = new Map<string, { readonly isWithdrawn: boolean; readonly sinceMs: number }>()
 
   const apply = async (withdrawn: ReadonlyMap<string, string>, signal: AbortSignal) => {
@@ -45,7 +48,7 @@ export function withdrawWrongNodes(watching: Watching, component: string): Duty 
         if (JSON.stringify(chainGateOf(workload())) !== JSON.stringify(spec)) return
       }
     } finally {
-      // Without a judge, every replica gets requests.
+      // When these checks stop, every replica gets requests again.
       await apply(new Map(), AbortSignal.timeout(stopMs))
     }
   }

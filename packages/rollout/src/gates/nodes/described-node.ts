@@ -78,11 +78,13 @@ async function whyHashUnusable(ask: Ask, fact: Fact, height: number): Promise<Si
   }
 }
 
-/** A larger number is a wrong path, and must not fill the memory. */
+/**
+ * A larger peer count means that the description selects the wrong field. The limit keeps it from exhausting memory.
+ */
 const mostPeers = 10_000
 
 async function askStatus(ask: Ask, requests: ChainRequests, name: string): Promise<NodeReport> {
-  // Asked before the head, so that a block that arrives in between does not count as missing.
+  // The sync target is requested before the head, so that a block that arrives in between does not count as missing.
   const first = requests.target && (await ask(requests.target))
   // A node that hangs must cost the time of one call, not of two.
   if (first?.state === 'silent' && !first.isUnseen && requests.target?.port === requests.head.port) return first

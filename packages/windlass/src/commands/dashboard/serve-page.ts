@@ -38,7 +38,7 @@ export async function servePage(options: {
   readonly clusters?: ((signal: AbortSignal) => Promise<ClusterRows>) | undefined
   /** The header with the key for the detectors, if they require one. It never reaches the browser. */
   readonly authorization: Readonly<Record<string, string>>
-  /** 0 takes a free one. */
+  /** The port to listen on; 0 selects a free port. */
   readonly port: number
   readonly context: CommandContext
 }): Promise<ServedPage> {
@@ -70,7 +70,8 @@ export async function servePage(options: {
     answers: {
       plan: (action) => actions.plan(action),
       run: ({ action, plan }) => actions.start(action, plan),
-      // Not an action, of which only one runs at a time: the deploy that waits may be one.
+      // A decision is not run as an action: only one action runs at a time, and the deploy that awaits the decision may
+      // be one.
       async decide(decision, ended) {
         actions.refuseUnlessAllowed()
         await writeDecision({ records: target.records, signal: ended }, { ...decision, by: currentUser() })

@@ -25,7 +25,9 @@ export interface SourceChoice {
   /** Folder of the stack file. */
   readonly directory: string
   readonly namespace?: string | undefined
-  /** Of a chart: the name of its release, and absolute paths of files with its values. */
+  /**
+   * For a chart, `release` is the name of the Helm release, and `values` are the absolute paths of its values files.
+   */
   readonly release?: string | undefined
   readonly values: readonly string[]
   readonly signal: AbortSignal

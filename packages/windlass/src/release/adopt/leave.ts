@@ -51,7 +51,9 @@ export async function leave(
   ])
 }
 
-/** Half a release holds pods at two versions, with an update strategy that kubectl and Helm would never take back. */
+/**
+ * An unfinished release may hold pods at two versions, with an update strategy that kubectl and Helm would never reset.
+ */
 function refuseUnfinished({ releases }: { readonly releases: readonly Release[] }): void {
   const unfinished = unfinishedReleases(releases).find(({ rendered }) => rendered.workloads.length > 0)
   if (unfinished === undefined || lastDeployed(releases) === undefined) return
