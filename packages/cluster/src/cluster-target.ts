@@ -36,6 +36,7 @@ import { runningPods } from './pods/pod-claims.ts'
 import { Explainer } from './readiness/explainer.ts'
 import type { PodLimits } from './readiness/object-index.ts'
 import { probePod } from './readiness/probe-pod.ts'
+import { probeService } from './readiness/probe-service.ts'
 import { type MissingKind, missingKinds } from './rights/missing-kinds.ts'
 import {
   type BoundResource,
@@ -167,6 +168,7 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
     inspectData: (request) => inspectData(place, request),
     survey: (request) => surveyPlace(context, request),
     watch: ({ signal }) => mirror.watch(signal),
+    probeService: (name, signal) => probeService(place, name, signal),
     probeReplica: (replica) => probePod(place, caller, replica),
     watchKills: (signal) => killedPods(place, informers, signal),
     apply,

@@ -49,16 +49,21 @@ function visiblePartOf(path: string): string | undefined {
   return undefined
 }
 
+/** Below this share of free inodes, they count instead of the bytes. */
+const fewInodes = 0.2
+
 function usageOf(path: string, name: string, component: string): VolumeUse {
-  const { bsize, blocks, bavail } = statfsSync(path)
+  const { bsize, blocks, bavail, files, ffree } = statfsSync(path)
+  // A disk without free inodes takes no new file, however many bytes are left. Some file systems have no such limit.
+  const lacksInodes = files > 0 && ffree / files < Math.min(fewInodes, bavail / blocks)
   return {
-    name,
+    name: lacksInodes ? `${name} (by its inodes)` : name,
     component,
     state: 'bound',
     detail: '',
     requestedBytes: 0,
     capacityBytes: blocks * bsize,
-    availableBytes: bavail * bsize,
+    availableBytes: (lacksInodes ? Math.floor((blocks * ffree) / files) : bavail) * bsize,
     expandable: false,
   }
 }

@@ -1,3 +1,4 @@
+import { lastVoteVolume } from '@windlass/contract/vote'
 import type { Resource } from './resource.ts'
 
 /* The planner needs a few facts about Kubernetes objects. They are read here, so that it need not know their fields. */
@@ -7,7 +8,7 @@ interface Controller {
     readonly replicas?: number
     readonly paused?: boolean
     readonly updateStrategy?: { readonly type?: string; readonly rollingUpdate?: { readonly partition?: number } }
-    readonly volumeClaimTemplates?: readonly unknown[]
+    readonly volumeClaimTemplates?: readonly { readonly metadata?: { readonly name?: string } }[]
     readonly persistentVolumeClaimRetentionPolicy?: { readonly whenScaled?: string }
   }
 }
@@ -31,6 +32,12 @@ export function whyPodsAreHeld(body: unknown): string | undefined {
   if (updateStrategy?.type === 'OnDelete') return 'has the update strategy OnDelete: its pods'
   const partition = updateStrategy?.rollingUpdate?.partition ?? 0
   return partition > 0 ? `has the partition ${partition}: its pods with a lower number` : undefined
+}
+
+/** Whether the pods of a StatefulSet check their last vote before they start. */
+export function guardsVote({ id, body }: Resource): boolean {
+  const claims = id.startsWith('apps/v1/StatefulSet/') ? (body as Controller).spec?.volumeClaimTemplates : []
+  return claims?.some(({ metadata }) => metadata?.name === lastVoteVolume) ?? false
 }
 
 export function isJobObject({ id }: Resource): boolean {

@@ -98,3 +98,11 @@ export const stoppedReason = 'StoppedByUser'
 
 /** The detail of a replica that is still ready only because its health check may fail several times. */
 export const failedCheckDetail = 'has failed its last health check'
+
+/** The detail of a scheduled job that has succeeded begins with this, and ends with the time. */
+export const lastSuccessDetail = 'last succeeded at '
+
+/** Returns when a scheduled job last succeeded, or 0. */
+export function lastSuccessMs({ detail }: Readiness): number {
+  return detail.startsWith(lastSuccessDetail) ? Date.parse(detail.slice(lastSuccessDetail.length)) : 0
+}

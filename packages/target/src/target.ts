@@ -100,6 +100,8 @@ export interface Target {
 
   /** Gets a new result of the probe that decides the readiness of a replica. One that has no probe, or has completed, passes. */
   probeReplica?(replica: ProbedReplica): Promise<ProbeAnswer>
+  /** Checks that the ports of a Service lead to replicas that listen. */
+  probeService?(name: string, signal: AbortSignal): Promise<ProbeAnswer>
 
   /** Yields the names of replicas that are killed because they do not stop in time, if the target forgets that with them. */
   watchKills?(signal: AbortSignal): AsyncIterable<string>

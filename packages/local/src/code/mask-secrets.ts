@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { parseEnv } from 'node:util'
-import { looksSecret, maskValues, passwordOfAddress } from '@windlass/contract/secret-names'
+import { looksSecret, maskValues } from '@windlass/contract/secret-names'
 import { listFiles, readFileIfPresent } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
 import { storedHiddenValues } from '../state/hidden-values.ts'
@@ -20,12 +20,13 @@ export function maskSecrets(home: Home, text: string): string {
   ])
 }
 
-/** The values in the deployed `.env` files whose names look like those of secrets. */
+/** Any value in a deployed `.env` file may be secret. Only a plain word or number under a harmless name is left readable. */
 function dotenvSecrets(home: Home): readonly string[] {
   return latestManifests(home)
     .flatMap(({ files }) => Object.entries(files).filter(([name]) => isDotenv(name)))
     .flatMap(([, { hash }]) => Object.entries(parseEnv(readFileIfPresent(storedFile(home, hash)) ?? '')))
-    .flatMap(([name, value = '']) => (looksSecret(name) ? value : (value.match(passwordOfAddress) ?? [])))
+    .flatMap(([name, value = '']) => (looksSecret(name) || !plainValue.test(value) ? value : []))
 }
 
 const shortestMasked = 4
+const plainValue = /^([a-z]{1,12}|[\d.:]{1,21})$/

@@ -22,20 +22,28 @@ const lookMs = 50
 
 /**
  * Sends SIGTERM to every process of a group, kills those that still run after `graceMs`, and waits until none is left. With
- * `first`, the others get the signal only after the leader has ended, which passes it on.
+ * `first`, the others get the signal only after the leader has ended, which passes it on. Returns whether any was killed.
  */
-export async function drainGroup(group: ProcessGroup, graceMs: number, order: 'all' | 'first' = 'all'): Promise<void> {
+export async function drainGroup(
+  group: ProcessGroup,
+  graceMs: number,
+  order: 'all' | 'first' = 'all',
+): Promise<boolean> {
   const deadlineMs = Date.now() + graceMs
   if (order === 'first' && signalProcess(group.leader, 'SIGTERM'))
     while (isRunning(group.leader) && Date.now() < deadlineMs) await delay(lookMs)
   let members = signalAll(group, 'SIGTERM')
+  let hasKilled = false
   while (members.length > 0 || (process.platform !== 'linux' && signalGroup(group.leader.pid, 0))) {
     await delay(lookMs)
     members = members.filter(isRunning)
+    const isOverdue = Date.now() >= deadlineMs
+    hasKilled ||= isOverdue && members.length > 0
     // Those that have ended may have started others.
-    if (Date.now() >= deadlineMs) members = signalAll(group, 'SIGKILL')
+    if (isOverdue) members = signalAll(group, 'SIGKILL')
     else if (members.length === 0) members = membersOf(group)
   }
+  return hasKilled
 }
 
 /** Kills every process of a group at once. */

@@ -20,7 +20,7 @@ import { containerChecks } from './container-checks.ts'
 import { connectContainer, containerProgram } from './container-command.ts'
 import { findLostVote, rememberData } from './data-guard.ts'
 import { completed, judgeEnd, restsForGood } from './judge-end.ts'
-import { withLastLines } from './last-lines.ts'
+import { withLastLines, withMaskedAnswer } from './last-lines.ts'
 import { recordOutsideStop } from './outside-stops.ts'
 import { type Program, ProgramPlace } from './program-place.ts'
 import {
@@ -384,7 +384,7 @@ export class ReplicaRunner {
   }
 
   #find(found: HealthFinding, changes: Partial<ReplicaStatus> = {}): void {
-    const finding = found.state === 'failed' ? found : (this.#failedRun ?? found)
+    const finding = withMaskedAnswer(this.#context.home, found.state === 'failed' ? found : (this.#failedRun ?? found))
     const { state, reason, sinceMs } = this.#status.readiness
     const same = state === finding.state && reason === finding.reason
     this.#update({ ...changes, readiness: { ...finding, sinceMs: same ? sinceMs : Date.now() } })

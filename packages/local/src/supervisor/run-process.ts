@@ -111,8 +111,15 @@ export async function drainReplica(options: {
   }
   // The processes that an engine starts for a container inherit the variables of its client, but are the engine's.
   const group = { leader: identity, dataDirectory: container ? undefined : dataDirectory }
-  await drainGroup(group, Math.max(0, deadlineMs - Date.now()), launch && runsEthereumNode(launch) ? 'first' : 'all')
-  return handle.ended
+  const wasRunning = isRunning(identity)
+  const hasKilled = await drainGroup(
+    group,
+    Math.max(0, deadlineMs - Date.now()),
+    launch && runsEthereumNode(launch) ? 'first' : 'all',
+  )
+  const end = await handle.ended
+  // A wrapper such as `npm start` ends at once, and leaves the real program to be killed.
+  return wasRunning && hasKilled ? { code: null, signal: 'SIGKILL' } : end
 }
 
 /** The script that runs both clients passes the signal on, and a second one would end them without saving. */

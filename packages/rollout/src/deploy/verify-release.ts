@@ -9,6 +9,7 @@ import { removalPhase } from '../plan/plan-removal.ts'
 import { type Unverified, withUnverified } from '../plan/unverified.ts'
 import {
   adoptedResources,
+  brokenOffRelease,
   expectedRelease,
   lastDeployed,
   readRecentReleases,
@@ -17,7 +18,7 @@ import {
 import type { Release } from '../releases/release.ts'
 import { withLock } from '../releases/with-lock.ts'
 import type { Deadlines } from '../run/deadlines.ts'
-import type { Emit } from '../run/rollout-event.ts'
+import type { Emit, Failure } from '../run/rollout-event.ts'
 import type { RunResult } from '../run/run-plan.ts'
 import { checkPlan } from '../safety/check-plan.ts'
 import { readSituation } from '../safety/read-situation.ts'
@@ -34,10 +35,13 @@ export async function verifyRelease(
   options: VerifyOptions,
 ): Promise<{ readonly release: Release; readonly result: RunResult; readonly unverified: readonly Unverified[] }> {
   const { target, signal } = options
-  const release = expectedRelease(await readRecentReleases({ records: target.records, signal }))
+  const releases = await readRecentReleases({ records: target.records, signal })
+  const release = expectedRelease(releases)
   if (!release)
     throw new CodedError('ROLLOUT_NO_RELEASE', 'No release runs here.', { hint: 'Start one with `windlass up`.' })
   const before = await target.observe({ signal })
+  const failure = standingFailure(releases, release, before)
+  if (failure) return { release, result: { state: 'failed', failure }, unverified: [] }
   const plan = planVerification(release.rendered, before)
   const { ran: result, unverified } = await runVerified({ ...options, plan, release, before, stage: 'verification' })
   if (result.state !== 'completed') return { release, result, unverified }
@@ -47,6 +51,23 @@ export async function verifyRelease(
   if (release.status === 'deployed' && judged.paragraph !== release.paragraph)
     await recordOutcome(options, judged).catch(() => undefined)
   return { release, result, unverified }
+}
+
+/** Returns the failure of a later release that is still applied. No gate of the expected release can pass meanwhile. */
+function standingFailure(
+  releases: readonly Release[],
+  expected: Release,
+  { resources }: Observation,
+): Failure | undefined {
+  const broken = brokenOffRelease(releases)
+  if (broken?.status !== 'failed' || broken.failure === undefined || broken === expected) return undefined
+  const differs = expected.rendered.resources.some(({ id, digest }) =>
+    resources.some((one) => one.id === id && one.digest !== digest),
+  )
+  const detail = `release ${broken.number} has failed and was not rolled back: ${broken.failure.detail}`
+  return differs
+    ? { ...broken.failure, detail, hint: 'Run `windlass deploy` again, or `windlass rollback`.' }
+    : undefined
 }
 
 /** Stores what is still not verified, unless another release runs by now. */

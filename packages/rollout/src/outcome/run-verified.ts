@@ -14,11 +14,11 @@ import type { Unverified } from '../plan/unverified.ts'
 import type { Release } from '../releases/release.ts'
 import { type RunPlanOptions, type RunResult, runPlan } from '../run/run-plan.ts'
 import { KilledReplicas } from './killed-replicas.ts'
-import { lastProbes } from './last-probes.ts'
+import { lastProbes, serviceProbes } from './last-probes.ts'
 import { isJob, NewReplicas, ranAt } from './new-replicas.ts'
 import { ObservedRun } from './observed-run.ts'
 import { stopSecondSigners } from './stop-second-signers.ts'
-import { changedWithoutPods, unusedChanges } from './unused-changes.ts'
+import { unusedChanges } from './unused-changes.ts'
 import { warningSigns } from './warning-signs.ts'
 
 /** How long new replicas must stay up. Without these settings, they are not observed. */
@@ -87,6 +87,7 @@ async function lastLook(options: VerifiedRunOptions, killed: KilledReplicas): Pr
   return [
     ...ofPlan,
     ...(await externalNodes(options)),
+    ...(options.release && isObserved(options) ? await serviceProbes(options, options.release, after) : []),
     ...warningSigns(before, after),
     ...unusedIn(options, after),
     ...((await target.unverifiedFiles?.({ isRollback })) ?? []),
@@ -158,6 +159,5 @@ function unusedIn(options: VerifiedRunOptions, observation: Observation): readon
   if (release === undefined) return []
   const isOlder = (replica: ObservedReplica) =>
     stage === 'release' ? ranAt(before, replica) : replica.readiness.sinceMs < release.createdAtMs
-  const changes = { rendered: release.rendered, operations: release.operations, observation, isOlder }
-  return [...unusedChanges(changes), ...(stage === 'release' ? changedWithoutPods(changes) : [])]
+  return unusedChanges({ ...release, observation, isOlder })
 }

@@ -1,9 +1,11 @@
-import type { Observation, ObservedReplica } from '@windlass/target/observation'
-import { type Rendered, storedValuesAnnotation } from '@windlass/target/resource'
+import { lastSuccessMs, type Observation, type ObservedReplica } from '@windlass/target/observation'
+import { type Rendered, type Resource, storedValuesAnnotation } from '@windlass/target/resource'
 import { adoptedWorkloads } from '../findings/adopted-workloads.ts'
 import type { AnyOperation } from '../plan/action-operation.ts'
 import { readsSettings } from '../plan/pod-settings.ts'
+import { isAllStopped } from '../plan/replica-state.ts'
 import type { Unverified } from '../plan/unverified.ts'
+import { isJob } from './new-replicas.ts'
 
 /**
  * The pods of manifests and charts that run an earlier template, as with the update strategy `OnDelete`. They pass the gates,
@@ -20,6 +22,7 @@ export function heldPodsIn({ resources, workloads }: Rendered, observation: Obse
 interface Changes {
   readonly rendered: Rendered
   readonly operations: readonly AnyOperation[]
+  readonly createdAtMs: number
   /** The state after the operations. */
   readonly observation: Observation
   /** Whether a replica has been running since before the operations. */
@@ -34,6 +37,8 @@ export function unusedChanges(changes: Changes): readonly Unverified[] {
     ...(held.length > 0 ? [{ what, command: 'windlass verify' }] : []),
     ...stillFailing(changes),
     ...changedWhileStopped(changes),
+    ...jobsWithoutService(changes),
+    ...changedWithoutPods(changes),
     ...changes.operations.flatMap((operation) => unreadSettings(operation, changes)),
   ]
 }
@@ -48,17 +53,43 @@ function changedWhileStopped({ operations, observation }: Changes): readonly Unv
   )
 }
 
-/** The adopted CronJobs and workloads without replicas whose pods have changed. */
-export function changedWithoutPods({ rendered, operations, observation }: Changes): readonly Unverified[] {
-  const changed = operations.filter(
-    (one) => one.kind === 'apply' && !one.joins && one.difference.some(({ path }) => path.includes('template.spec')),
+/** A job that tests a stopped service has tested nothing. */
+function jobsWithoutService({ rendered, operations, observation }: Changes): readonly Unverified[] {
+  const stopped = observation.resources.filter(isAllStopped)
+  const hasRun = (id: string) =>
+    isJob(rendered, id) && operations.some((one) => one.kind === 'apply' && one.resource === id)
+  return stopped.flatMap((service) =>
+    rendered.resources
+      .filter(({ id, needs }) => needs.includes(service.id) && hasRun(id))
+      .map(({ component }) => ({
+        what: `${component} ran while ${service.component} was stopped`,
+        command: `windlass restart ${component}`,
+      })),
   )
+}
+
+/** Lists the adopted CronJobs, and workloads without replicas, that have not run since their pods or settings changed. */
+function changedWithoutPods({ rendered, operations, observation, createdAtMs }: Changes): readonly Unverified[] {
+  const changesPods = (one: AnyOperation, workload: Resource) =>
+    one.resource === workload.id
+      ? one.kind === 'apply' && !one.joins && one.difference.some(({ path }) => path.includes('template.spec'))
+      : changesValues(one) && readsSettings(workload, one.resource)
   return adoptedWorkloads(rendered, observation).flatMap(({ kind, name }) => {
-    const id = changed.find(({ resource }) => resource.endsWith(`/${kind}/${name}`))?.resource
-    const observed = observation.resources.find((one) => one.id === id)
-    const isIdle = observed && !observed.stopped && (kind === 'CronJob' || observed.replicas.length === 0)
-    return isIdle ? { what: `no pod of ${kind} ${name} has run the change yet`, command: 'windlass health' } : []
+    const workload = rendered.resources.find(({ id }) => id.endsWith(`/${kind}/${name}`))
+    const observed = observation.resources.find(({ id }) => id === workload?.id)
+    if (!workload || !observed || observed.stopped) return []
+    const hasRun = kind === 'CronJob' ? lastSuccessMs(observed.readiness) > createdAtMs : observed.replicas.length > 0
+    if (hasRun || !operations.some((one) => changesPods(one, workload))) return []
+    return { what: `no pod of ${kind} ${name} has run the change yet`, command: 'windlass verify' }
   })
+}
+
+function changesValues(operation: AnyOperation): boolean {
+  if (operation.kind !== 'apply') return false
+  // An adoption adds the annotation without changing the values.
+  const isValue = (path: string) =>
+    /^(data|stringData|binaryData)\b/.test(path) || (!operation.joins && path.includes(storedValuesAnnotation))
+  return operation.difference.some(({ path }) => isValue(path))
 }
 
 /** A plan does not wait for an adopted workload that had failed before and that it leaves unchanged. */
@@ -74,11 +105,7 @@ function stillFailing({ rendered, observation }: Changes): readonly Unverified[]
 /** Kubernetes restarts no pod when a ConfigMap or Secret changes under the same name. */
 function unreadSettings(operation: AnyOperation, { rendered, observation, isOlder }: Changes): readonly Unverified[] {
   const [, kind, name] = /^v1\/(ConfigMap|Secret)\/(.+)$/.exec(operation.resource) ?? []
-  if (operation.kind !== 'apply' || kind === undefined || name === undefined) return []
-  // An adoption adds the annotation without changing the values.
-  const isValue = (path: string) =>
-    /^(data|stringData|binaryData)\b/.test(path) || (!operation.joins && path.includes(storedValuesAnnotation))
-  if (!operation.difference.some(({ path }) => isValue(path))) return []
+  if (kind === undefined || name === undefined || !changesValues(operation)) return []
   const readers = rendered.resources.filter(
     (one) => one.id.startsWith('apps/v1/') && readsSettings(one, operation.resource),
   )

@@ -21,8 +21,9 @@ export function gateOperations(options: ResourceStep, wholeScope: GateScope): Op
   const scope = withoutStopped(options, wholeScope)
   if (scope === undefined) return []
   // Jobs are always gated: their result cannot be checked later, and other components depend on it.
-  if (context.gates === 'none' && workload?.rolling.kind !== 'once') return []
-  const declared = workload?.gates ?? []
+  const isUngated = context.gates === 'none' && workload?.rolling.kind !== 'once'
+  if (isUngated && !isAwaitedByJob(options)) return []
+  const declared = isUngated ? [] : (workload?.gates ?? [])
   const specs: readonly GateSpec[] =
     scope.kind === 'network'
       ? declared.filter((spec) => spec.kind === 'chain')
@@ -41,7 +42,16 @@ export function gateOperations(options: ResourceStep, wholeScope: GateScope): Op
       stalledNetwork: context.accept.stalledNetwork ? 'accept' : 'fail',
     }
   })
-  return [...gates, ...comparison(options, scope, step)]
+  return isUngated ? gates : [...gates, ...comparison(options, scope, step)]
+}
+
+/** A job runs only once, so the workloads that it needs must be ready first, even in a plan without gates. */
+function isAwaitedByJob({ context: { rendered, observed }, resource, workload }: ResourceStep): boolean {
+  if (workload === undefined) return false
+  const jobs = rendered.workloads.filter(({ rolling }) => rolling.kind === 'once').map((job) => job.resource)
+  return rendered.resources.some(
+    ({ id, needs, digest }) => jobs.includes(id) && needs.includes(resource.id) && observed.get(id)?.digest !== digest,
+  )
 }
 
 /** No gate waits for a replica that a user has stopped. Returns `undefined` if no other one is left to judge. */

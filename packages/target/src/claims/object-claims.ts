@@ -1,3 +1,4 @@
+import { lastVoteVolume } from '@windlass/contract/vote'
 import type { Resource } from '../resource.ts'
 import { type BodyClaims, type Claim, pathClaims } from './claim.ts'
 
@@ -77,7 +78,9 @@ function overlapsOf(kind: string, { strategy }: ControllerSpec): BodyClaims['ove
 
 function templateClaims(set: string, { volumeClaimTemplates, replicas, ordinals }: ControllerSpec): readonly Claim[] {
   const numbers = Array.from({ length: replicas || 1 }, (_, index) => (ordinals?.start ?? 0) + index)
-  return (volumeClaimTemplates ?? []).flatMap(({ metadata }) =>
+  // The record of the highest vote belongs to Windlass, and is no data of the node.
+  const templates = (volumeClaimTemplates ?? []).filter(({ metadata }) => metadata?.name !== lastVoteVolume)
+  return templates.flatMap(({ metadata }) =>
     numbers.map((ordinal): Claim => ({ kind: 'volume-claim', name: `${metadata?.name}-${set}-${ordinal}` })),
   )
 }

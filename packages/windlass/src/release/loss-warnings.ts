@@ -9,7 +9,7 @@ import type { CommandContext } from '../command.ts'
 import { backupWarnings } from './backup-warnings.ts'
 import { sayLines } from './compose-takeover.ts'
 import { changedGenesisFiles } from './genesis-precondition.ts'
-import { operatorVolumes, outdatedGuards, replacedSecrets } from './object-warnings.ts'
+import { operatorVolumes, outdatedGuards, replacedSecrets, unguardedVotes } from './object-warnings.ts'
 
 export function sayWarningLines(warnings: readonly string[], context: CommandContext): void {
   sayLines(
@@ -37,6 +37,7 @@ export function lossWarnings(stack: Stack, warn: (text: string) => void): Precon
       ...backupWarnings(stack).filter((text) => !known.includes(text)),
       ...replacedSecrets(stack, plan, running),
       ...changedGenesisFiles({ rendered, observation }),
+      ...unguardedVotes(running, rendered.resources),
       ...operatorVolumes(removed),
       ...outdatedGuards(plan.rendered.resources),
       ...forgottenAlerts(

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { Plan } from '@windlass/rollout/plan'
 import { recordAt, valueAt } from '@windlass/stack/path'
 import type { Stack } from '@windlass/stack/stack'
+import { guardsVote } from '@windlass/target/object-traits'
 import { generatedAnnotation, type Resource, storedValuesAnnotation } from '@windlass/target/resource'
 
 /* Warnings of losses that follow from Kubernetes objects, and that the steps of a plan do not show. */
@@ -64,4 +65,11 @@ export function outdatedGuards(resources: readonly Resource[]): readonly string[
     if (guard['name'] !== 'guard' || !script.includes('restic') || script.includes('no_repository')) return []
     return `${component} has the failover guard of an earlier Windlass, which lets it start if the key of its copies is revoked. Change one of its variables to renew the guard.`
   })
+}
+
+/** Warns of the nodes in a cluster that lose their `lastVote`. */
+export function unguardedVotes(running: readonly Resource[], wanted: readonly Resource[]): readonly string[] {
+  return running
+    .filter((before) => guardsVote(before) && wanted.some((next) => next.id === before.id && !guardsVote(next)))
+    .map(({ component }) => `Without \`lastVote\`, ${component} can start with an older vote and sign twice.`)
 }
