@@ -113,7 +113,8 @@ export class Explainer {
   }
 
   async #linesOf({ metadata, status }: Live<IPod>, container: string, signal: AbortSignal): Promise<string> {
-    const found = status?.containerStatuses?.find(({ name }) => name === container)
+    const statuses = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])]
+    const found = statuses.find(({ name }) => name === container)
     const previous = found?.state?.terminated === undefined
     const options = { pod: metadata.name, container, tailLines: readCrashLines, previous, signal }
     const text = await readLog(this.#place, options).catch(() => '')
