@@ -40,6 +40,7 @@ test(
     await using place = await Place.make()
     writeStack(place, network)
     await place.done(['up', '--detach'])
+    await place.done(['resync', 'sentry-0', '--from', 'sentry-1', '--yes', '--accept-quorum-loss'])
     await place.done(['stop', 'sentry-1', '--accept-quorum-loss'])
     const height = await planUpgrade(network)
     await passHalt(network, height)
@@ -52,7 +53,11 @@ test(
     expect(await outcomeOf(place, ['deploy'])).toEqual(ending(0, 'may be migrating its data'))
 
     expect(await outcomeOf(place, ['start', 'sentry-1'])).toEqual(ending(1, 'was stopped during the upgrade'))
+    const tooOld = ending(1, 'is from before the upgrade')
+    expect(await outcomeOf(place, ['resync', 'sentry-0', '--from', 'sentry-1', '--yes'])).toEqual(tooOld)
     await place.done(['resync', 'sentry-1', '--from', 'sentry-0', '--yes', '--accept-quorum-loss'])
+    expect(await outcomeOf(place, ['resync', 'sentry-1', '--undo', '--yes'])).toEqual(tooOld)
+    expect(await outcomeOf(place, ['resync', 'sentry-0', '--undo', '--yes'])).toEqual(tooOld)
     await place.done(['start', 'sentry-1'])
     expect(await network.doubleVotes()).toEqual([])
   },

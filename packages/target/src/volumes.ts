@@ -168,6 +168,8 @@ export interface VolumeOperations<Restored> {
   tryAccess(request: VolumeRequest): Promise<void>
   /** Takes a backup as the schedule does. */
   takeBackup(request: BackupRequest): Promise<void>
+  /** Throws if a backup would be refused before it begins. Changes nothing. */
+  checkBackup?(request: VolumeRequest): Promise<void>
   /** Exempts backups from `keep`, or ends that. Their ids may change. */
   setHeld?(request: HoldRequest): Promise<void>
 

@@ -217,7 +217,7 @@ export function lastEndOf(
   pod: Live<IPod>,
   explanation: PodExplanation | undefined,
 ): Pick<ObservedReplica, 'lastEnd' | 'lastRunMs'> {
-  const [latest] = (pod.status?.containerStatuses ?? [])
+  const [latest] = lastingStatuses(pod)
     .flatMap((status) => (status.lastState?.terminated ? [{ status, end: status.lastState.terminated }] : []))
     .toSorted((a, b) => timeMs(b.end.finishedAt) - timeMs(a.end.finishedAt))
   if (latest === undefined) return {}
@@ -229,5 +229,12 @@ export function lastEndOf(
 
 /** Total number of restarts of its containers. */
 export function restartsOf(pod: Live<IPod>): number {
-  return (pod.status?.containerStatuses ?? []).reduce((sum, { restartCount }) => sum + restartCount, 0)
+  return lastingStatuses(pod).reduce((sum, { restartCount }) => sum + restartCount, 0)
+}
+
+/** A sidecar is listed among the init containers, but runs and crashes like the others. */
+function lastingStatuses({ spec, status }: Live<IPod>): readonly IContainerStatus[] {
+  const isSidecar = ({ name }: IContainerStatus) =>
+    spec?.initContainers?.some((one) => one.name === name && one.restartPolicy === 'Always')
+  return [...(status?.initContainerStatuses?.filter(isSidecar) ?? []), ...(status?.containerStatuses ?? [])]
 }

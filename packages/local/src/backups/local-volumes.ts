@@ -12,7 +12,7 @@ import { refuseMissingDisk } from './refusals.ts'
 import { restic } from './restic.ts'
 import { discardStaged, partsOf } from './staged-data.ts'
 import { endDrill, startDrill } from './start-drill.ts'
-import { takeBackup } from './take-backup.ts'
+import { checkBackup, takeBackup } from './take-backup.ts'
 
 function backedUpSets({ resources }: Rendered) {
   return resources.flatMap((resource) => {
@@ -69,6 +69,8 @@ export function localVolumes(context: BackupContext, drillLock: LeaseLock, targe
         claim: `${setNameOf(resource.id)}${copy.claim.slice(formerName.length)}`,
       }))
     },
+
+    checkBackup: (request) => checkBackup(context, request),
 
     async tryAccess(request) {
       const { repository, backup } = backedUpSet(context, request)

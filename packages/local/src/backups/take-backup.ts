@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { deleteOwn } from '@windlass/contract/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
 import { stoppedReason } from '@windlass/target/observation'
-import type { BackupRequest } from '@windlass/target/volumes'
+import type { BackupRequest, VolumeRequest } from '@windlass/target/volumes'
 import { entriesOf } from '../code/file-facts.ts'
 import { maskSecrets } from '../code/mask-secrets.ts'
 import { listFiles } from '../files/atomic-file.ts'
@@ -39,9 +39,7 @@ export async function takeBackup(context: BackupContext, request: BackupRequest)
   const { resource, repository, backup } = backedUp
   const replicas = readDesiredSet(context.home, resource.id)?.replicas ?? []
   if (replicas.length === 0) throw failed(`${request.component} does not run.`, 'Start it with `windlass up`.')
-  refuseMissingDisk(context.home, repository)
-  for (const { launch } of replicas)
-    if (backup.method !== 'node' && !launch.container) await refuseLinkedData(launch.dataDirectory)
+  await checkBackup(context, request)
   // No replica stops for a destination that cannot be reached.
   await openRepository(repository, request)
   recordUsed(context.home, repository)
@@ -58,6 +56,14 @@ export async function takeBackup(context: BackupContext, request: BackupRequest)
   }
   recordBackedUp(context.home, setNameOf(resource.id), startedMs)
   await deleteOldCopies(repository, backup, request)
+}
+
+/** Throws `LOCAL_BACKUP_FAILED` if the disk for the copies is missing, or if a copy would lack data. */
+export async function checkBackup(context: BackupContext, request: VolumeRequest): Promise<void> {
+  const { resource, repository, backup } = backedUpSet(context, request)
+  refuseMissingDisk(context.home, repository)
+  for (const { launch } of readDesiredSet(context.home, resource.id)?.replicas ?? [])
+    if (backup.method !== 'node' && !launch.container) await refuseLinkedData(launch.dataDirectory)
 }
 
 function failed(message: string, hint: string): CodedError {

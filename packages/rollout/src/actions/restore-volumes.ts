@@ -4,6 +4,7 @@ import type { Target } from '@windlass/target/target'
 import type { BackedUpComponent } from '@windlass/target/volumes'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import { type Restore, readRestore } from '../plan/restore-record.ts'
+import { upgradedSince } from '../releases/missed-halts.ts'
 import {
   type BackupChoice,
   chooseBackedUp,
@@ -41,7 +42,7 @@ export interface RestoreRequest extends BackupChoice, Pick<WantedAction, 'isDryR
   readonly filesOf?: FilesOf | undefined
   readonly toolImage?: string | undefined
   /** Asks the user whether these restores may be made, or undone. */
-  readonly agrees?: (restores: readonly ComponentRestore[]) => Promise<boolean>
+  readonly agrees?: (restores: readonly ComponentRestore[], warnings: readonly string[]) => Promise<boolean>
   /** Called with what the planning waits for. */
   readonly report: (wait: string) => void
 }
@@ -65,8 +66,11 @@ export async function restoreVolumes(
     const warnings: string[] = []
     for (const backedUp of chosen) {
       const step = { ...request, target, backedUp, warnings, signal: facts.signal }
-      for (const one of await (mode === 'undo' ? restoreToUndo(step) : restoreToMake(step)))
-        restores.push({ ...one, keeps: await keptBySigners(context, step, facts) })
+      for (const one of await (mode === 'undo' ? restoreToUndo(step) : restoreToMake(step))) {
+        const restore = { ...one, keeps: await keptBySigners(context, step, facts) }
+        restores.push(restore)
+        warnings.push(...(await nodeWarnings(step, restore)))
+      }
     }
     if (mode === 'undo' && restores.length === 0) throw noRestore(name ?? 'the release')
     const options = { ...request, rendered, observation: facts.observation, restores, isBeside: mode === 'beside' }
@@ -74,7 +78,13 @@ export async function restoreVolumes(
     return { ...withPreparation(planned, volumes.preparation(rendered, isApplied)), warnings }
   }
   const what = ['restore', name, mode !== 'restore' && `--${mode}`].filter(Boolean).join(' ')
-  const wanted = { what, plan, isDryRun, release: release.number, agrees: agrees && (() => agrees(restores)) }
+  const wanted = {
+    what,
+    plan,
+    isDryRun,
+    release: release.number,
+    agrees: agrees && (({ warnings }: RunnablePlan) => agrees(restores, warnings)),
+  }
   const result = await runAction(context, { ...wanted, description: release.description })
   if (result.state !== 'done' || mode === 'undo') return { result, restores }
   const recorded = restores.map(async ({ backedUp, restore }) => {
@@ -100,6 +110,30 @@ async function keptBySigners(context: ActionContext, step: ComponentStep, facts:
   const wanted = { rendered: release.rendered, description: release.description }
   const { keeps } = await keptFilesOf(context, { ...facts, wanted }, { ...backedUp, files })
   return keeps.needsVote ? keeps : undefined
+}
+
+/** Says what the nodes of a running chain lose in an exchange, besides their newer blocks. */
+async function nodeWarnings(step: ComponentStep, planned: ComponentRestore): Promise<readonly string[]> {
+  const { backedUp, restore, keeps } = planned
+  const { component, replicas } = backedUp
+  const files = step.filesOf?.(component)
+  if (files === undefined || step.mode === 'beside' || !step.release.isApplied) return []
+  const warnings: string[] = []
+  if (replicas.length > 1 && replicasOf(planned).length === replicas.length)
+    warnings.push(
+      `All nodes of ${component} stop together. A restore of one node by its name leaves the others serving.`,
+    )
+  if (keeps === undefined && files.own.length > 0)
+    warnings.push(
+      `Newer keys and wallets of ${component} stay only in the replaced data. Copy them before you delete that.`,
+    )
+  const dataMs = step.mode === 'undo' ? restore.startedAtMs : Math.min(...restore.volumes.map(({ atMs }) => atMs))
+  const height = await upgradedSince(step, component, dataMs)
+  if (height !== undefined)
+    warnings.push(
+      `This data is older than the upgrade at height ${height}. The new program can run it only if it had reached that height.`,
+    )
+  return warnings
 }
 
 /** A recorded restore may be of other replicas than those chosen now. */

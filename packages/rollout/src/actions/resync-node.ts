@@ -3,7 +3,7 @@ import type { DataSource } from '@windlass/target/volumes'
 import type { KeptFiles, RunnablePlan } from '../plan/action-operation.ts'
 import { type Restore, readRestore } from '../plan/restore-record.ts'
 import { latestRelease } from '../releases/history.ts'
-import { forgetMissedHalts } from '../releases/missed-halts.ts'
+import { forgetMissedHalts, missedHeightOf, refuseOlderData, upgradedSince } from '../releases/missed-halts.ts'
 import { withLock } from '../releases/with-lock.ts'
 import { deletedVolumes, discardFilled, noRestore, requireReplaced, volumesOf } from '../run/volume-operations.ts'
 import { appliedRendered } from './applied-rendered.ts'
@@ -142,6 +142,7 @@ async function newResync(planning: Planning, { node, donor, from, keeps, last }:
     previous: killed ? killed.previous : last,
     node: node.replica.name,
     source,
+    missedHeight: await missedHeightOf(context, node.replica.name),
     files: {
       own: [...new Set([...keeps.own, ...ofDonor.own])],
       votes: [...new Set([...keeps.votes, ...ofDonor.votes])],
@@ -162,6 +163,7 @@ async function siblingSource(planning: Planning, node: DataNode, donor: DataNode
   const { name, ordinal, claim } = donor.replica
   if (claim === node.replica.claim) throw cannotResync(`${name} cannot be its own donor.`, 'Name another node.')
   const state = stateOf(observation, donor)
+  if (state === 'stopped') refuseOlderData(`The data of ${name}`, await missedHeightOf(context, name))
   if (state === 'other')
     throw cannotResync(
       `${name} is not ready, so its data may be damaged too.`,
@@ -183,6 +185,12 @@ async function planReturn(planning: Planning, earlier: KeptFiles | undefined): P
   if (restore === undefined || !isResyncOf(restore, node)) throw noRestore(node.replica.name)
   const { target } = planning.context
   if (restore.state === 'restored') requireReplaced(restore, await deletedVolumes(restore, { ...planning, target }))
+  // The return after a failed or unfinished resync only restores the state before it.
+  if (restore.state === 'restored' && earlier === undefined) {
+    const height =
+      restore.missedHeight ?? (await upgradedSince(planning.context, node.backedUp.component, restore.startedAtMs))
+    refuseOlderData(`The old data of ${node.replica.name}`, height)
+  }
   const { keeps } = await keptBy(planning, node)
   const needsVote = keeps.needsVote || earlier?.needsVote === true
   return planUndo({ ...planning, restores: [{ backedUp: node.backedUp, restore, keeps: { ...keeps, needsVote } }] })

@@ -37,6 +37,8 @@ export const restoreSchema = z.object({
   source: dataSourceSchema.optional(),
   /** What a resync does not take from its source. */
   files: nodeFilesSchema.optional(),
+  /** The replaced data of a resync has missed the upgrade at this height. */
+  missedHeight: z.int().optional(),
   dataPath: z.string().optional(),
   toolImage: z.string().optional(),
 })

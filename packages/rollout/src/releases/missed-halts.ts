@@ -4,6 +4,7 @@ import { z } from 'zod'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import { chainGateOf, haltHeightIn } from '../plan/chain-gate.ts'
 import type { TargetContext } from '../plan/clock.ts'
+import { readHistory } from './history.ts'
 import { readPreparedUpgrade } from './prepared-upgrade.ts'
 import type { Release } from './release.ts'
 
@@ -55,6 +56,33 @@ export async function refuseMissedHalts(context: Context, { operations, rendered
       hint: `Nothing was changed. Give it newer data with \`windlass resync ${replica} --from SIBLING\`, and start it then. If it had reached the height, pass --accept-consensus-risk.`,
     })
   }
+}
+
+/** Returns the height of an upgrade during which a node was stopped, if it still has that data. */
+export async function missedHeightOf(context: Context, node: string): Promise<number | undefined> {
+  return (await readMissed(context)).find(({ replica }) => replica === node)?.height
+}
+
+/** Returns the height of an upgrade that a component has had since a time. Its present program cannot run data from before. */
+export async function upgradedSince(
+  { target, signal }: Context,
+  component: string,
+  sinceMs: number,
+): Promise<number | undefined> {
+  const { releases } = await readHistory({ records: target.records, signal })
+  const heightsIn = (chosen: readonly Release[]) =>
+    chosen.flatMap(({ rendered }) => haltHeightIn(rendered, component) ?? [])
+  const earlier = heightsIn(releases.filter(({ createdAtMs }) => createdAtMs <= sinceMs))
+  return heightsIn(releases).find((height) => !earlier.includes(height))
+}
+
+/** Throws `ROLLOUT_HALT_HEIGHT` if there is a `height` of an upgrade that the named data has not reached. */
+export function refuseOlderData(data: string, height: number | undefined): void {
+  if (height === undefined) return
+  const message = `${data} is from before the upgrade at height ${height}, and the new program cannot run it.`
+  throw new CodedError('ROLLOUT_HALT_HEIGHT', message, {
+    hint: 'Nothing was changed. Take the data of a node or an archive that has passed that height.',
+  })
 }
 
 /** What a user should know of upgrades before the stack of these releases goes down. */

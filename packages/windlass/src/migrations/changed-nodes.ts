@@ -13,14 +13,17 @@ export function changedNodes(running: Stack, wanted: Stack, { operations, render
   const changed = rendered.workloads.filter((workload) => {
     const { component, resource } = workload
     const { custom, source } = chainGateOf(workload) ?? {}
-    const apply = operations.find((operation) => operation.kind === 'apply' && operation.resource === resource)
-    if (apply === undefined || (custom === undefined && source === undefined)) return false
+    // A release that continues a failed one applies nothing, but gives the remaining nodes the new program.
+    const change = operations.find(
+      (one) => one.resource === resource && (one.kind === 'apply' || one.kind === 'replace-replica'),
+    )
+    if (change === undefined || (custom === undefined && source === undefined)) return false
     const now = programOf(wanted.components[component])
     // The nodes of compose, manifests and charts are described in files of their own.
-    if (now === undefined) return apply.difference.some(isProgramField)
+    if (now === undefined) return change.difference.some(isProgramField)
     // Rendered variables also change with the number of replicas, so the descriptions are compared.
     const before = programOf(running.components[nameIn(running, wanted, component) ?? component])
-    return before !== undefined && (before !== now || apply.difference.some(({ path }) => path === 'content'))
+    return before !== undefined && (before !== now || change.difference.some(({ path }) => path === 'content'))
   })
   return changed.map(({ component }) => component)
 }

@@ -97,8 +97,13 @@ export function backupFirst(options: {
         continue
       }
       say(`${component} is backed up first: ${why}.`)
-      if (isPlanned) continue
       const request = { rendered, component, report: say, signal }
+      if (isPlanned) {
+        await volumes
+          .checkBackup?.(request)
+          .catch((error: unknown) => say(`That backup would fail: ${describeError(error).message}`))
+        continue
+      }
       const isHalted = haltUpgrades(plan, current).includes(wanted)
       await volumes.takeBackup({ ...request, isQuick: true, isHalted }).catch((cause: unknown) => {
         if (!isCodedError(cause)) throw cause

@@ -15,6 +15,8 @@ export interface StepReporter extends Disposable {
 
 /** A step is repeated after this time without output. */
 const repeatMs = 25_000
+/** Progress in which only numbers change is printed at this interval. */
+const countMs = 5_000
 
 /**
  * One line for each step, and no live view, which would draw over a question. With `--json` the events of plans are JSON
@@ -31,8 +33,19 @@ export function stepReporter(context: ProgressContext): StepReporter {
     const sinceMs = Date.now()
     timer = setInterval(() => write(`${text} (for ${durationText(Date.now() - sinceMs)})`), repeatMs).unref()
   }
+  /** By operation: its last progress without the numbers, and when that was printed. */
+  const printed = new Map<string, { readonly words: string; readonly atMs: number }>()
+  const isCounting = (event: RolloutEvent) => {
+    if (event.type !== 'operation-progress') return false
+    const words = event.verdict.reason.replaceAll(/(?<![\w-])\d[\d.]* /g, '')
+    const last = printed.get(event.operation)
+    if (last?.words === words && event.atMs - last.atMs < countMs) return true
+    printed.set(event.operation, { words, atMs: event.atMs })
+    return false
+  }
   const emitter = (place?: string) => (event: RolloutEvent) => {
     if (wantsEventLines(context)) return write(JSON.stringify(event))
+    if (isCounting(event)) return
     for (const line of linesOf(event)) step(place === undefined ? line : `${place}: ${line}`)
   }
   return { step, emitter, emit: emitter(), rest, [Symbol.dispose]: rest }
