@@ -8,8 +8,8 @@ import type { Release } from '../releases/release.ts'
 import { type ObservedChain, observeChains } from './chain-findings.ts'
 
 /**
- * Updates the baseline of each node with its current state. A release accepts that a node has lost its peers. It
- * accepts lost voting power only with `signs: false`, so that an unrelated release does not hide a jailed validator.
+ * Updates the baseline of each node with its current state. A node that has lost its peers or its voting power keeps them
+ * here, so that no release hides the loss. Only a release with `signs: false` accepts lost power.
  */
 export function nodeBaselines(
   known: Baseline['nodes'],
@@ -23,7 +23,7 @@ export function nodeBaselines(
       const now = baselineOf(node, facts.nodes.length)
       const isRetired = occasion === 'release' && custom?.signs === false
       const { id, power } = before.power && !now.power && !isRetired ? before : now
-      return [node.name, { id, power, peers: occasion === 'look' && now.peers === 0 ? before.peers : now.peers }]
+      return [node.name, { id, power, peers: now.peers === 0 ? before.peers : now.peers }]
     }),
   )
   return { ...(occasion === 'look' ? known : undefined), ...Object.fromEntries(entries) }
@@ -62,7 +62,12 @@ export async function recordBaseline(
   const nodes = nodeBaselines(kind === 'first' ? {} : known.nodes, chains, 'release')
   const task = (limited: AbortSignal) => target.survey({ parts: ['volumes'], signal: limited })
   const survey = kind === 'unchanged' ? undefined : await withDeadline({ clock, ms: surveyMs, signal, task })
-  const value = { ...known, nodes, disks: survey?.state === 'done' ? diskBaselines(survey.value) : known.disks }
+  const value = {
+    ...known,
+    firstAtMs: kind === 'first' ? release.createdAtMs : known.firstAtMs,
+    nodes,
+    disks: survey?.state === 'done' ? diskBaselines(survey.value) : known.disks,
+  }
   if (JSON.stringify(value) !== JSON.stringify(known))
     await target.records.write({ name: baselineRecord, value, signal })
 }

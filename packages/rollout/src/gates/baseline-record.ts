@@ -9,6 +9,8 @@ import { nodeBaselineSchema } from './node-baseline.ts'
  */
 export const baselineSchema = z.object({
   version: z.literal(5).default(5),
+  /** When the stack last started from nothing. What was known of its nodes before then no longer counts. */
+  firstAtMs: z.number().optional(),
   /** By the name of the replica. */
   nodes: z.record(z.string(), nodeBaselineSchema).default({}),
   /** By the name of the volume or file system. */

@@ -80,7 +80,8 @@ export const chain: Gate<ChainGateSpec> = async function* (context) {
     const hasFailed = seen?.replicas.some((one) => subjects.includes(one.ordinal) && one.readiness.state === 'failed')
     const turnoverMs = hasFailed ? undefined : workload?.turnoverMs
     const report = judgeChain({ progress, spec, scope, subjects, stalledNetwork, turnoverMs, earlier, recorded })
-    const harm = scope.kind === 'network' ? undefined : await harmOfRelease(context, facts, subjects, report)
+    const harm =
+      scope.kind === 'network' ? undefined : await harmOfRelease({ ...context, recorded }, facts, subjects, report)
     yield harm === undefined ? report : { ...harm, facts: chainGateFacts(facts, gate, []) }
     // All limits begin once the network has resumed.
     if (report.isUntimed) progress = undefined
@@ -90,7 +91,7 @@ export const chain: Gate<ChainGateSpec> = async function* (context) {
 
 /** What the release has done to the keys or the history of the nodes `subjects`. */
 async function harmOfRelease(
-  context: GateContext<ChainGateSpec>,
+  context: GateContext<ChainGateSpec> & Pick<ChainJudgement, 'recorded'>,
   facts: ChainFacts,
   subjects: readonly number[],
   { state }: Verdict,
@@ -106,7 +107,7 @@ async function harmOfRelease(
     // Without a name for its key, a node that still syncs looks like one that has lost its power.
     const isKeyKnown = node.status.custom?.id !== undefined || state === 'pass'
     const harm =
-      (isKeyKnown ? whyOtherKey(node, earlier, { spec }) : undefined) ??
+      (isKeyKnown ? whyOtherKey(node, earlier, { spec, recorded: context.recorded?.[node.name] }) : undefined) ??
       (await whyOtherHistory(node, earlier, { target, clock, signal, component, spec }))
     if (harm !== undefined) return { state: 'fail', reason: harm, condition: harmCondition }
   }
@@ -138,11 +139,16 @@ function lossesOf(options: ChainJudgement): readonly string[] {
   return answeringNodes(progress.latest).flatMap((node) => {
     const before = [earlier?.get(node.ordinal), recorded?.[node.name]]
     const voter = spec.custom?.signs === false ? earlier?.get(node.ordinal) : before.find((one) => one?.power)
-    const isAlone = spec.custom?.requests.peers && node.status.peers.length === 0 && before.some((one) => one?.peers)
-    return (
-      whyPowerLost(node, voter, viewOf(node, options)) ?? (isAlone ? `${node.name} had peers and has none now` : [])
-    )
+    return whyPowerLost(node, voter, viewOf(node, options)) ?? whyAlone(node, options) ?? []
   })
+}
+
+function whyAlone(
+  { name, ordinal, status }: AnsweringNode,
+  { earlier, recorded, spec }: ChainJudgement,
+): string | undefined {
+  const hadPeers = spec.custom?.requests.peers && (earlier?.get(ordinal)?.peers || recorded?.[name]?.peers)
+  return hadPeers && status.peers.length === 0 ? `${name} had peers and has none now` : undefined
 }
 
 /**
@@ -169,6 +175,15 @@ export function judgeChain(options: ChainJudgement): GateReport {
   const resumes = halt !== undefined && (progress.bestHeight ?? 0) <= halt.height && progress.watchedMs < halt.resumeMs
   const stall = resumes ? undefined : findStall(progress, spec)
   if (stall && options.stalledNetwork === 'fail' && !isHaltedByMoved(options)) {
+    const [alone] = answeringNodes(progress.latest).flatMap((node) => whyAlone(node, options) ?? [])
+    // A node without peers cannot see its network, and its replacement may be the remedy.
+    if (alone !== undefined)
+      return {
+        state: scope.kind === 'network' ? 'pass' : 'fail',
+        reason: `${alone}, so it is cut off`,
+        facts,
+        condition: noPeersCondition,
+      }
     const why = lackOfPower({ facts: progress.latest, spec }, []) ?? 'no node is at fault'
     return { state: 'fail', reason: `${describeStall(stall)}; ${why}`, facts, excuse: 'stalled-network' }
   }

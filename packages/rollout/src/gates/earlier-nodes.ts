@@ -53,14 +53,16 @@ export async function askEarlierNodes(chain: Chain & TargetContext, resource: st
 export function whyOtherKey(
   node: AnsweringNode,
   earlier: EarlierNodes,
-  { spec }: Pick<Chain, 'spec'>,
+  { spec, recorded }: Pick<Chain, 'spec'> & { readonly recorded?: NodeBaseline | undefined },
 ): string | undefined {
   const { id, power } = node.status.custom ?? {}
   const before = earlier.get(node.ordinal)
   if (before === undefined || spec.custom?.signs === false) return undefined
   // With the same key, it was the chain that changed its power.
   if (id !== undefined && id === before.id) return undefined
-  if (!before.power || power !== 0) return undefined
+  // A jailed validator has no power, but needs its key to get it back.
+  const hadPower = before.power || (id !== undefined && recorded?.id === before.id && recorded?.power)
+  if (!hadPower || power !== 0) return undefined
   const key = id === undefined ? '' : `: its key is ${id} instead of ${before.id}`
   return `${node.name} had voting power before this release and has none now${key}. If that is intended, set \`signs: false\``
 }

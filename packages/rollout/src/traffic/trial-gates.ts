@@ -74,17 +74,35 @@ async function* trialReady(
 /** Returns a function that says how a replica of the new version has crashed since its first call. */
 function crashWatch({ target, signal }: TargetContext, id: string): () => Promise<string | undefined> {
   const known = new Map<string, number>()
+  const wasReady = new Set<string>()
   return async () => {
     const replicas = (await target.observe({ signal })).resources.find((one) => one.id === id)?.replicas ?? []
     for (const { name, restarts, lastEnd, readiness } of replicas) {
       if (restarts > (known.get(name) ?? restarts))
         return `${name} has crashed: it ${lastEnd?.detail ?? 'was started again'}`
-      if (readiness.reason === 'Restarting' || readiness.state === 'failed')
+      if (readiness.state === 'ready') wasReady.add(name)
+      const hasLostReadiness = readiness.reason === 'NotReady' && wasReady.has(name)
+      if (hasLostReadiness || readiness.reason === 'Restarting' || readiness.state === 'failed')
         return `${name} is down: ${readiness.detail}`
       known.set(name, restarts)
     }
     return undefined
   }
+}
+
+/** A pod stays ready until several probes have failed, so a step passes only while the new version passes its probe. */
+async function withProbes({ target, signal }: TargetContext, id: string, report: GateReport): Promise<GateReport> {
+  if (report.state !== 'pass' || target.probeReplica === undefined) return report
+  const replicas = (await target.observe({ signal })).resources.find((one) => one.id === id)?.replicas ?? []
+  for (const { name } of replicas) {
+    const answer = await target.probeReplica({ id, name, signal })
+    if (answer.state === 'fail') return { state: 'waiting', reason: `${name} fails its probe: ${answer.detail}` }
+  }
+  return report
+}
+
+function unprobed(error: unknown): GateReport {
+  return { state: 'waiting', reason: `the new version cannot be probed: ${describeError(error).message}` }
 }
 
 /** Passes once the counters of a version stand still, or after a while: a tester may keep choosing it by its header. */
@@ -152,7 +170,7 @@ async function* trafficServed(
     const crash = await lookForCrash().catch(noting('the new version cannot be observed'))
     const harm = crash ?? (await lookForHarm().catch(noting('the chain cannot be watched')))
     const decision = await readDecision(stored, step).catch(noting('decisions cannot be read'))
-    const report = judgeTraffic({
+    const judged = judgeTraffic({
       percent,
       trial,
       counts,
@@ -163,6 +181,7 @@ async function* trafficServed(
       startedMs,
       nowMs: clock.nowMs(),
     })
+    const report = await withProbes(context, trial.resource, judged).catch(unprobed)
     // The last step compares with these counts of the old version. If the write fails, that step reports that it has no
     // baseline.
     if (report.state === 'pass' && percent < 100) await writeUsual(kept, old).catch(() => undefined)

@@ -10,6 +10,10 @@ import type { WatchState } from './watch-state.ts'
 export function withRemembered(state: WatchState, snapshot: ReleaseSnapshot): ReleaseSnapshot {
   const { releases = [], chains, survey, baseline: recorded } = snapshot
   const { baseline } = state
+  if (recorded?.firstAtMs !== undefined && recorded.firstAtMs !== baseline.firstAtMs) {
+    baseline.firstAtMs = recorded.firstAtMs
+    baseline.nodes = {}
+  }
   if (chains !== undefined) {
     const releaseAtMs = expectedRelease(releases)?.createdAtMs
     const isNewRelease = state.baselineReleaseAtMs !== undefined && state.baselineReleaseAtMs !== releaseAtMs

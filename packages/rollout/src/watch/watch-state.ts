@@ -25,6 +25,8 @@ export const watchStateSchema = z.object({
   action: z.string().default(''),
   /** Messages that a receiver has not taken yet, by its name. */
   undelivered: z.record(z.string(), z.array(watchEventSchema)).default({}),
+  /** The fingerprint of the receiver that had each name. */
+  fingerprints: z.record(z.string(), z.string()).default({}),
   /** When the repairs of the last day began. */
   repairsAtMs: z.array(z.number()).default([]),
   /** Hashes of the latest alerts of detectors that were sent. */

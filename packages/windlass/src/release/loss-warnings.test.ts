@@ -1,10 +1,10 @@
 import { renderKubernetes } from '@windlass/render/kubernetes/render-kubernetes'
 import type { Plan } from '@windlass/rollout/plan'
-import { failoverWarnings, signingRisk } from '@windlass/stack/failover-risks'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
 import type { Resource } from '@windlass/target/resource'
 import { expect, test } from 'vitest'
 import { backupWarnings, restoreWarnings } from './backup-warnings.ts'
+import { failoverWarnings, signingRisk } from './failover-risks.ts'
 import { forgottenAlerts } from './loss-warnings.ts'
 import { operatorVolumes, outdatedGuards, replacedSecrets, unmarkedSecrets } from './object-warnings.ts'
 

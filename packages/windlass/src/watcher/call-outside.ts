@@ -42,8 +42,9 @@ export async function callOutside(
   try {
     const reply = await fetch(url, { ...request, signal: AbortSignal.any([signal, late]) })
     if (!reply.ok) return await refusalIn(reply)
-    await reply.body?.cancel()
-    return undefined
+    // A gateway may pass on a refusal with the status 200.
+    const isRefused = Object(jsonIn(await reply.text().catch(() => ''))).ok === false
+    return isRefused ? { kind: 'wrong-address', problem: 'its answer says that it has failed' } : undefined
   } catch (error) {
     signal.throwIfAborted()
     if (late.aborted) return { kind: 'wait', problem: `no answer within ${timeoutMs / 1_000} s` }
@@ -59,7 +60,7 @@ async function refusalIn(reply: Response): Promise<Refusal> {
   const fields = isRecord(body) ? { ...body, ...Object(body['parameters']) } : {}
   if (status === 408 || status === 429 || status >= 500) {
     // Slack names the seconds in a header, Discord in its body, and Telegram in the `parameters` of that.
-    const seconds = Number(fields['retry_after'] ?? headers.get('retry-after'))
+    const seconds = secondsUntil(String(fields['retry_after'] ?? headers.get('retry-after')))
     return { kind: 'wait', problem, waitMs: seconds > 0 ? Math.min(seconds * 1_000, longestWaitMs) : undefined }
   }
   const chat = fields['migrate_to_chat_id']
@@ -67,4 +68,9 @@ async function refusalIn(reply: Response): Promise<Refusal> {
     return { kind: 'wrong-address', problem: `its group has moved: set \`chat\` to ${chat}`, movedTo: String(chat) }
   if (messageStatuses.includes(status) && !addressFaults.test(text)) return { kind: 'wrong-message', problem }
   return { kind: 'wrong-address', problem: `${problem}, so check its address, key or chat` }
+}
+
+/** `Retry-After` is a number of seconds, or a date. */
+function secondsUntil(text: string): number {
+  return Number.isNaN(Number(text)) ? (Date.parse(text) - Date.now()) / 1_000 : Number(text)
 }

@@ -8,6 +8,7 @@ import { json } from 'node:stream/consumers'
 import type { ReceiverConfig } from '@windlass/contract/watcher-config'
 import type { WatchEvent } from '@windlass/contract/watcher-report'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { followReceivers } from './follow-receivers.ts'
 import { Outbox } from './outbox.ts'
 import { receiverOf } from './receivers.ts'
 import { SlotFile } from './slot-file.ts'
@@ -180,4 +181,28 @@ it('the stored state keeps its size, and is that before a torn write', async () 
   expect([await new SlotFile(path, 4_096).read(), (await stat(`${path}.1`)).size]).toEqual(['third', 4_096])
   await writeFile(`${path}.1`, (await readFile(`${path}.1`)).fill(7, 24, 28))
   expect(await new SlotFile(path, 4_096).read()).toBe('second')
+})
+
+it('a waiting message follows its receiver through the list, and to a corrected address', () => {
+  const state = {
+    undelivered: { 'webhook 2': [problem], slack: [over] },
+    fingerprints: { webhook: 'a', 'webhook 2': 'b', slack: 'c' },
+  }
+  const listed = Object.entries({ webhook: 'b', 'webhook 2': 'new', slack: 'corrected' })
+  followReceivers(
+    state,
+    listed.map(([name, fingerprint]) => ({ name, fingerprint })),
+  )
+  expect(state.undelivered).toEqual({ webhook: [problem], 'webhook 2': [], slack: [over] })
+})
+
+it('a message waits after a refusal with the status 200, and until the date in Retry-After', async () => {
+  const { deliver, waitsMs } = await outboxTo(
+    'telegram',
+    [200, { ok: false }],
+    [503, {}, { 'retry-after': 'Fri, 01 Jan 2100 00:00:00 GMT' }],
+  )
+  await deliver(problem)
+  expect(await deliver()).toHaveLength(2)
+  expect(waitsMs.at(-1)).toBe(3_600_000)
 })

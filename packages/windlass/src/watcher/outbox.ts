@@ -33,9 +33,6 @@ export class Outbox {
 
   constructor(options: OutboxOptions) {
     this.#options = options
-    const { undelivered, receivers } = options
-    for (const name of Object.keys(undelivered))
-      if (!receivers.some((one) => one.name === name)) delete undelivered[name]
   }
 
   add(message: WatchEvent): void {

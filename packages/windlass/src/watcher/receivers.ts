@@ -1,6 +1,7 @@
 import type { ReceiverConfig } from '@windlass/contract/watcher-config'
 import type { WatchEvent } from '@windlass/contract/watcher-report'
 import { cut } from '@windlass/rollout/watch'
+import { digestOf } from '@windlass/target/canonical-json'
 
 /** The release that messages are about. */
 export interface Sender {
@@ -12,6 +13,8 @@ export interface Sender {
 export interface Receiver {
   /** `slack`, and `slack 2` for the second of its kind. It contains no secret. */
   readonly name: string
+  /** Tells receivers apart by their addresses. It is too short to reveal one. */
+  readonly fingerprint: string
   /** Least time between two messages. */
   readonly pauseMs: number
   /**
@@ -51,7 +54,8 @@ export function receiverOf(options: {
       }
     }
   }
-  return { name, pauseMs: pausesMs[config.kind], request }
+  const fingerprint = digestOf([config.kind, secret, config.kind === 'telegram' && config.chat]).slice(0, 5)
+  return { name, fingerprint, pauseMs: pausesMs[config.kind], request }
 }
 
 function labelOf({ type, severity }: WatchEvent): string {

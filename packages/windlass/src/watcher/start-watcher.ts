@@ -16,6 +16,7 @@ import { callOutside } from './call-outside.ts'
 import { detectorAlerts } from './detector-alerts.ts'
 import { type Duty, repeat, type Watching } from './duty.ts'
 import { backupAges, certificateAges } from './expiry-duties.ts'
+import { followReceivers } from './follow-receivers.ts'
 import { openPlace } from './open-place.ts'
 import { Outbox } from './outbox.ts'
 import { type Receiver, receiverOf } from './receivers.ts'
@@ -38,8 +39,10 @@ export async function startWatcher(options: {
   await mkdir(config.dataDir, { recursive: true })
   const { state, figures, saveState, saveFigures } = await readStoredWatch(config.dataDir, clock.nowMs())
   const save = () => saveState().catch((error: unknown) => logger.warn({ err: error }, 'cannot store the state'))
+  const receivers = await receiversOf(config)
+  followReceivers(state, receivers)
   const outbox = new Outbox({
-    receivers: await receiversOf(config),
+    receivers,
     undelivered: state.undelivered,
     clock,
     save,

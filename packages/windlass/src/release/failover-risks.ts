@@ -1,7 +1,7 @@
 import { maySign, signingOf } from '@windlass/contract/signing'
 import { CodedError } from '@windlass/errors/coded-error'
-import { copiesOf, moves } from './failover.ts'
-import type { Stack } from './stack.ts'
+import { copiesOf, moves } from '@windlass/stack/failover'
+import type { Stack } from '@windlass/stack/stack'
 
 interface Move {
   /** The cluster that was active. */
