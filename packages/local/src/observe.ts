@@ -15,6 +15,7 @@ import { type DesiredReplica, type DesiredSet, readDesiredSets } from './state/d
 import { type ReplicaStatus, readSetStatuses, type SetStatus } from './state/set-status.ts'
 import { isStopped } from './state/stops.ts'
 import { lostDataOf } from './supervisor/data-guard.ts'
+import { engineOutageAtMs } from './supervisor/engine-outage.ts'
 import { endInWords, restsForGood } from './supervisor/judge-end.ts'
 import { probe } from './supervisor/probe.ts'
 import { presentSupervisor, type Supervisor } from './supervisor/supervisor-claim.ts'
@@ -35,7 +36,8 @@ export async function observeHome(home: Home, signal: AbortSignal): Promise<Obse
     ),
   )
   const resources = observed.filter(({ replicas, stopped }) => replicas.length > 0 || stopped)
-  if (supervisor !== undefined || resources.length === 0) return { atMs: nowMs, resources, warnings: [] }
+  if (supervisor !== undefined || resources.length === 0)
+    return { atMs: nowMs, resources, warnings: [], engineOutageAtMs: engineOutageAtMs(home) }
   const runs = resources.some(({ replicas }) => replicas.some(({ readiness }) => readiness.reason === 'Unsupervised'))
   return { atMs: nowMs, resources, warnings: [runs ? unsupervised : allStopped] }
 }

@@ -8,6 +8,8 @@ export interface Observation {
   readonly warnings: readonly string[]
   /** Those of the warnings that are about nodes which do not answer. */
   readonly lostNodes?: readonly string[] | undefined
+  /** When the Docker engine of the machine was last found to be down, or to have restarted. */
+  readonly engineOutageAtMs?: number | undefined
   /** Conditions that machines of the release report: `node3 has DiskPressure: …`. The replicas there may still serve. */
   readonly machineProblems?: readonly string[] | undefined
   /** How the ids of resources begin that the user may not see: they may exist or not. */

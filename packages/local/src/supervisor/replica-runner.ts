@@ -19,6 +19,7 @@ import { endPredecessors } from './compose-obstacle.ts'
 import { containerChecks } from './container-checks.ts'
 import { connectContainer, containerProgram } from './container-command.ts'
 import { findLostVote, rememberData } from './data-guard.ts'
+import { recordEngineOutage } from './engine-outage.ts'
 import { completed, judgeEnd, restsForGood } from './judge-end.ts'
 import { withLastLines, withMaskedAnswer } from './last-lines.ts'
 import { recordOutsideStop } from './outside-stops.ts'
@@ -212,6 +213,7 @@ export class ReplicaRunner {
       await startProcess({ launch, program, inherited: this.#set.inherited, logPath: logPathOf(home, name), onStarted })
     } catch (error) {
       this.#context.log('start failed', { replica: name, error: describeError(error) })
+      void recordEngineOutage(this.#context, wanted.launch, Date.now())
       this.#restUntilMs = Date.now() + failedStartRetryMs
       this.#find({ state: 'failed', reason: 'StartFailed', detail: maskSecrets(home, describeError(error).message) })
     }
@@ -320,6 +322,7 @@ export class ReplicaRunner {
         ? 'has ended; what it has started is being stopped'
         : `is draining; will be killed after ${graceMs} ms`
     this.#find({ state: 'progressing', reason: 'Draining', detail })
+    if (cause === 'exited') void recordEngineOutage(this.#context, run.launch, this.#status.startedAtMs ?? Date.now())
     const end = await drainReplica({ ...run, dataDirectory: join(home.data, name), graceMs })
     if (cause === 'exited') await recordOutsideStop(this.#context, this.#status, run.launch)
     if (run.wanted) await rememberData(this.#context, run.wanted)

@@ -1,3 +1,5 @@
+import { canonicalJson } from '@windlass/target/canonical-json'
+import { processSetSchema } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
 import { adoptionChanges } from './adoption.ts'
 import { fieldDifference } from './field-difference.ts'
@@ -119,9 +121,20 @@ function replaceReason(context: PlanContext, resource: Resource, ordinal: number
   const replica = context.observed.get(resource.id)?.replicas.find((candidate) => candidate.ordinal === ordinal)
   if (!replica) return `replica ${ordinal} does not exist`
   const { state, reason } = replica.readiness
+  const running = context.versions.get(resource.id)?.find(({ digest }) => digest === replica.digest)
+  const settings = running && composeSettingsOf(running, ordinal)
+  if (state === 'ready' && settings !== undefined && settings === composeSettingsOf(resource, ordinal))
+    return `${replica.name} is unchanged and keeps running`
   const findings = [
     ...(state === 'ready' ? [] : [`is ${state} (${reason})`]),
     ...(replica.digest === resource.digest ? [] : ['runs another revision']),
   ]
   return `${replica.name} ${findings.join(' and ')}`
+}
+
+/** The compose services of a chain share one revision, but each restarts only if these settings of its own change. */
+function composeSettingsOf({ body }: Resource, ordinal: number): string | undefined {
+  const set = processSetSchema.safeParse(body).data
+  const replica = set?.replicas.find((candidate) => candidate.ordinal === ordinal)
+  return replica?.compose && canonicalJson({ replica, ports: set?.container?.ports, calls: set?.container?.calls })
 }

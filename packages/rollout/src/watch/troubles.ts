@@ -103,6 +103,28 @@ export function deadNode(component: string, { name, lastEnd }: ObservedReplica, 
   }
 }
 
+const engineRecoveryMs = 2 * 60_000
+
+/** A recent outage of Docker. It counts as the cause of other troubles until those have had the time to be reported. */
+export function engineOutage(
+  { atMs, observation }: ReleaseSnapshot,
+  afterMs: number,
+  words: CommandWords,
+): readonly Trouble[] {
+  const outageAtMs = observation?.engineOutageAtMs
+  if (outageAtMs === undefined || atMs - outageAtMs > afterMs + engineRecoveryMs) return []
+  return [
+    {
+      key: keyOf(undefined, 'engine', undefined, true),
+      isCritical: true,
+      isShared: true,
+      facts: 'The Docker engine has stopped or restarted.',
+      likely: 'It was updated, was stopped or has crashed; `journalctl -u docker` says which.',
+      next: words.windlass('status'),
+    },
+  ]
+}
+
 /** Log lines follow the first one, and must not leave the machine. */
 export function firstLine(text: string): string {
   return (text.split('\n', 1)[0] ?? '').replace(/[.;,]? (Its )?last lines:$/i, '')

@@ -8,7 +8,15 @@ import { addFigures, type FigureRows, figuresBetween } from './figures.ts'
 import { followIncidents, type IncidentChange } from './incidents.ts'
 import { hasFailed, releaseEvent } from './release-event.ts'
 import { withRemembered } from './remembered.ts'
-import { componentsUnderChange, deadNode, firstLine, servingText, type Trouble, troublesIn } from './troubles.ts'
+import {
+  componentsUnderChange,
+  deadNode,
+  engineOutage,
+  firstLine,
+  servingText,
+  type Trouble,
+  troublesIn,
+} from './troubles.ts'
 import type { WatchState } from './watch-state.ts'
 
 export type NewEvent = Omit<WatchEvent, 'id' | 'atMs'>
@@ -103,6 +111,7 @@ export class Watch {
     this.#noteRelease(snapshot)
     const seen = [...this.#noteRestarts(snapshot), ...troublesIn(snapshot, words)]
     if (seen.length === 0) this.#bootedByMs = 0
+    else seen.unshift(...engineOutage(snapshot, afterMs, words))
     const isChanged = atMs < this.#bootedByMs ? () => true : componentsUnderChange(snapshot, this.#actions, uses)
     const others = [...this.#found.values()].flatMap(({ troubles }) => troubles)
     const changes = followIncidents(this.state.incidents, {

@@ -64,7 +64,7 @@ export const holderSchema = z.object({
   overlapsOn: z.array(z.enum(['update', 'restart'])),
   /** Whether it keeps running when a release drops it, as `helm.sh/resource-policy: keep` demands. */
   outlivesRelease: z.boolean(),
-  /** Whether its nodes can be asked for their voting power, and have not all said that they have none. */
+  /** Whether its nodes keep a last vote or can be asked for their voting power, and have not all said that they have none. */
   mayHavePower: z.boolean(),
   /** Whether its data holds its last vote. The signers of a Clique chain keep none. */
   keepsVotes: z.boolean(),

@@ -44,6 +44,7 @@ export function holdersOf({ rendered, description }: DescribedRelease): readonly
     if (resource.trialOf !== undefined) return []
     const gates = rendered.workloads.find((workload) => workload.resource === resource.id)?.gates ?? []
     const tellsPower = gates.some((gate) => gate.kind === 'chain' && gate.custom?.requests.power !== undefined)
+    const guardsVote = isRecord(resource.body) && resource.body['lastVote'] !== undefined
     return bodyClaims(resource, components).map(({ part, ...claims }): Holder => {
       const component = ownerOf(resource, part, components)
       const { kind, facts, publicKeys = [], newHistoryUntil, run, args, env, directory } = component
@@ -61,7 +62,7 @@ export function holdersOf({ rendered, description }: DescribedRelease): readonly
         namedKeys: namedKeys(component),
         declaresData: keepsData(component) || maySign(signs),
         isChain: gates.some((gate) => gate.kind === 'chain'),
-        mayHavePower: tellsPower,
+        mayHavePower: tellsPower || guardsVote,
         keepsVotes: kind !== 'chain' || facts !== undefined,
         newHistoryUntilMs: newHistoryUntil === undefined ? undefined : Date.parse(newHistoryUntil),
         slashingHistory: kind === 'validator' ? slashingHistoryOf(component) : undefined,
