@@ -8,7 +8,7 @@ import type { ProcedureOptions } from '../src/deploy/release-context.ts'
 import { removeRelease } from '../src/deploy/remove-release.ts'
 import { type RollOutOptions, rollOut } from '../src/deploy/roll-out.ts'
 import { verifyRelease } from '../src/deploy/verify-release.ts'
-import { expectedRelease } from '../src/releases/history.ts'
+import { brokenOffRelease, expectedRelease } from '../src/releases/history.ts'
 import { planRevert } from '../src/watch/repairs.ts'
 import { type Program, signingStack } from './signing-stack.ts'
 import { type Fault, SimulatedTarget } from './simulated-target.ts'
@@ -202,10 +202,11 @@ export class SimulatedOperator {
     this.#auditor.elsewhere.delete(key)
   }
 
-  /** The watcher brings back what is missing of the release that should run. */
+  /** The watcher brings back what is missing of the release that should run. It leaves a failed release to a person. */
   async #repair(): Promise<void> {
-    const release = expectedRelease(await this.#simulation.releases())
-    if (release === undefined) return
+    const releases = await this.#simulation.releases()
+    const release = expectedRelease(releases)
+    if (release === undefined || brokenOffRelease(releases)) return
     const component = this.#pick(release.rendered.workloads)?.component
     await this.#run(`repair ${component}`, (context) =>
       runAction(context, {

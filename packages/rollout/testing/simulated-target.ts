@@ -149,8 +149,11 @@ export class SimulatedTarget implements Target {
   restartReplica: Target['restartReplica'] = ({ id, ordinal, signal }) =>
     this.#change('restartReplica', signal, () => this.#world.replace(id, ordinal))
 
-  stopReplicas: Target['stopReplicas'] = ({ id, ordinals, signal }) =>
-    this.#change('stopReplicas', signal, () => this.#world.keepStopped(id, ordinals))
+  stopReplicas: Target['stopReplicas'] = async ({ id, ordinals, signal }) => {
+    await this.#change('stopReplicas', signal, () => this.#world.keepStopped(id, ordinals))
+    // A machine that is cut off never reports the end of its replicas.
+    if (this.#world.isCutOff(id)) await once(new EventEmitter(), 'never', { signal })
+  }
 
   startReplicas: Target['startReplicas'] = ({ id, ordinals, signal }) =>
     this.#change('startReplicas', signal, () => this.#world.startStopped(id, ordinals))

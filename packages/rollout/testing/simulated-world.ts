@@ -118,6 +118,10 @@ export class SimulatedWorld {
     this.#set(id, { ...set, replicas })
   }
 
+  isCutOff(id: string): boolean {
+    return this.#cutOff.has(id)
+  }
+
   keepStopped(id: string, ordinals: readonly number[]): void {
     const set = this.#sets.get(id)
     if (!set) throw new Error(`${id} does not exist`)
