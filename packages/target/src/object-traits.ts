@@ -34,8 +34,9 @@ export function whyPodsAreHeld(body: unknown): string | undefined {
   return partition > 0 ? `has the partition ${partition}: its pods with a lower number` : undefined
 }
 
-/** Whether the pods of a StatefulSet check their last vote before they start. */
+/** Whether the replicas of a resource have `lastVote`, on either target. */
 export function guardsVote({ id, body }: Resource): boolean {
+  if (Object(body).lastVote !== undefined) return true
   const claims = id.startsWith('apps/v1/StatefulSet/') ? (body as Controller).spec?.volumeClaimTemplates : []
   return claims?.some(({ metadata }) => metadata?.name === lastVoteVolume) ?? false
 }

@@ -28,6 +28,7 @@ import {
   adoptProcess,
   drainReplica,
   type EndOfProcess,
+  newRun,
   type ProcessHandle,
   type Run,
   startProcess,
@@ -262,15 +263,7 @@ export class ReplicaRunner {
   }
 
   #attach(handle: ProcessHandle, revision: string, launch: Launch | undefined): Run {
-    const run: Run = {
-      handle,
-      revision,
-      launch,
-      hasEnded: false,
-      wasReady: false,
-      unwell: undefined,
-      watch: new AbortController(),
-    }
+    const run = newRun(handle, revision, launch)
     this.#run = run
     void handle.ended.then(() => {
       run.hasEnded = true

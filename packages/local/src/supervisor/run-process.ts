@@ -85,6 +85,10 @@ export interface Run {
   watch: AbortController
 }
 
+export function newRun(handle: ProcessHandle, revision: string, launch: Launch | undefined): Run {
+  return { handle, revision, launch, hasEnded: false, wasReady: false, unwell: undefined, watch: new AbortController() }
+}
+
 const containerRetryMs = 200
 /** The client of a stopped container still removes it. */
 const clientGraceMs = 60_000

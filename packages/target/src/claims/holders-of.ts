@@ -2,6 +2,7 @@ import { isRecord } from '@windlass/contract/json-text'
 import { type DataFields, keepsData } from '@windlass/contract/keeps-data'
 import { maySign, type SigningFields, signingOf } from '@windlass/contract/signing'
 import { digestOf } from '../canonical-json.ts'
+import { guardsVote } from '../object-traits.ts'
 import { processSetSchema } from '../process-set.ts'
 import { type Rendered, type Resource, storedValuesAnnotation } from '../resource.ts'
 import { type BodyClaims, type Claim, type Holder, pathClaims, secretIdsOf } from './claim.ts'
@@ -44,7 +45,6 @@ export function holdersOf({ rendered, description }: DescribedRelease): readonly
     if (resource.trialOf !== undefined) return []
     const gates = rendered.workloads.find((workload) => workload.resource === resource.id)?.gates ?? []
     const tellsPower = gates.some((gate) => gate.kind === 'chain' && gate.custom?.requests.power !== undefined)
-    const guardsVote = isRecord(resource.body) && resource.body['lastVote'] !== undefined
     return bodyClaims(resource, components).map(({ part, ...claims }): Holder => {
       const component = ownerOf(resource, part, components)
       const { kind, facts, publicKeys = [], newHistoryUntil, run, args, env, directory } = component
@@ -62,7 +62,7 @@ export function holdersOf({ rendered, description }: DescribedRelease): readonly
         namedKeys: namedKeys(component),
         declaresData: keepsData(component) || maySign(signs),
         isChain: gates.some((gate) => gate.kind === 'chain'),
-        mayHavePower: tellsPower || guardsVote,
+        mayHavePower: tellsPower || guardsVote(resource),
         keepsVotes: kind !== 'chain' || facts !== undefined,
         newHistoryUntilMs: newHistoryUntil === undefined ? undefined : Date.parse(newHistoryUntil),
         slashingHistory: kind === 'validator' ? slashingHistoryOf(component) : undefined,

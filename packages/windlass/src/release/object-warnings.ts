@@ -67,9 +67,10 @@ export function outdatedGuards(resources: readonly Resource[]): readonly string[
   })
 }
 
-/** Warns of the nodes in a cluster that lose their `lastVote`. */
+/** Warns of the nodes in a cluster that lose their `lastVote`. The local target warns by itself, with the height. */
 export function unguardedVotes(running: readonly Resource[], wanted: readonly Resource[]): readonly string[] {
   return running
+    .filter(({ id }) => id.startsWith('apps/v1/'))
     .filter((before) => guardsVote(before) && wanted.some((next) => next.id === before.id && !guardsVote(next)))
     .map(({ component }) => `Without \`lastVote\`, ${component} can start with an older vote and sign twice.`)
 }
