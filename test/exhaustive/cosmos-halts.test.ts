@@ -54,10 +54,10 @@ test(
 
     expect(await outcomeOf(place, ['start', 'sentry-1'])).toEqual(ending(1, 'was stopped during the upgrade'))
     const tooOld = ending(1, 'is from before the upgrade')
+    expect(await outcomeOf(place, ['resync', 'sentry-0', '--undo', '--yes'])).toEqual(tooOld)
     expect(await outcomeOf(place, ['resync', 'sentry-0', '--from', 'sentry-1', '--yes'])).toEqual(tooOld)
     await place.done(['resync', 'sentry-1', '--from', 'sentry-0', '--yes', '--accept-quorum-loss'])
     expect(await outcomeOf(place, ['resync', 'sentry-1', '--undo', '--yes'])).toEqual(tooOld)
-    expect(await outcomeOf(place, ['resync', 'sentry-0', '--undo', '--yes'])).toEqual(tooOld)
     await place.done(['start', 'sentry-1'])
     expect(await network.doubleVotes()).toEqual([])
   },
