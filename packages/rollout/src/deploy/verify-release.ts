@@ -22,6 +22,7 @@ import type { Emit, Failure } from '../run/rollout-event.ts'
 import type { RunResult } from '../run/run-plan.ts'
 import { checkPlan } from '../safety/check-plan.ts'
 import { readSituation } from '../safety/read-situation.ts'
+import { restoredMigrations } from '../safety/restored-migrations.ts'
 import { completeAdoption } from './complete-adoption.ts'
 import { removeLast } from './run-release.ts'
 
@@ -43,7 +44,15 @@ export async function verifyRelease(
   const failure = standingFailure(releases, release, before)
   if (failure) return { release, result: { state: 'failed', failure }, unverified: [] }
   const plan = planVerification(release.rendered, before)
-  const { ran: result, unverified } = await runVerified({ ...options, plan, release, before, stage: 'verification' })
+  const migrations = await restoredMigrations(options, release, before)
+  const { ran: result, unverified } = await runVerified({
+    ...options,
+    plan,
+    release,
+    before,
+    migrations,
+    stage: 'verification',
+  })
   if (result.state !== 'completed') return { release, result, unverified }
   const judged = { ...release, paragraph: withUnverified(release.paragraph, unverified) }
   if (release.status === 'applied') return { release: await settle(options, judged), result, unverified }

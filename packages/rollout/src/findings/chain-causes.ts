@@ -38,8 +38,9 @@ export const chainCauses = {
   ),
   behind: advice(
     'chain-node-behind',
-    'It is fetching blocks that it missed, or its CPU limit or disk is too slow.',
+    'It is fetching blocks that it missed, is stuck at one that it refuses, or its CPU limit or disk is too slow.',
     ['Check whether the gap shrinks.', 'windlass status'],
+    ['Find out whether it stands still, which takes more than one look.', 'windlass verify'],
     ['Compare its use with its limits.', 'windlass capacity --for 60s'],
   ),
   'stands-still': advice(

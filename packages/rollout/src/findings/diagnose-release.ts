@@ -105,6 +105,7 @@ function withCauseOfFailure(finding: Finding, releases: readonly Release[]): Fin
 
 /** Problems of a node that keeps running, whose reason is only in its log. */
 const loggedCauses: ReadonlySet<Finding['cause']> = new Set([
+  'behind',
   'stands-still',
   'stalled-network',
   'cannot-peer',

@@ -60,7 +60,7 @@ export function phaseOf(node: NodeFacts, view: NodeView): NodePhase {
 
 /** Whether the process of a replica lives, and has not ended since it got its revision. */
 export function isInFirstRun({ readiness, restarts }: ObservedReplica): boolean {
-  return restarts === 0 && /^(Ready|Starting|NotReady|Unhealthy|Adopted|Unsupervised)$/.test(readiness.reason)
+  return restarts === 0 && /^(Ready|Running|Starting|NotReady|Unhealthy|Adopted|Unsupervised)$/.test(readiness.reason)
 }
 
 /** Every node is compared with this height, and finding it compares all nodes. */

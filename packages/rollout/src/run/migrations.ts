@@ -121,11 +121,10 @@ export class Migrations {
   }
 }
 
-/** The resources of databases, and of compose services that write to a volume or a directory. */
+/** The resources of databases, and of compose services and jobs that write to a volume or a directory. */
 function storesOf(release: DescribedRelease): ReadonlySet<string> {
   const { components } = Object(release.description)
-  const stores = holdersOf(release).filter(({ id, component, data, isJob }) => {
-    if (isJob) return false
+  const stores = holdersOf(release).filter(({ id, component, data }) => {
     if (id.startsWith('compose/')) return data.some(({ kind }) => kind !== 'directory')
     return components?.[component]?.kind === 'database' && data.length > 0
   })

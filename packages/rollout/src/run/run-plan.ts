@@ -41,7 +41,7 @@ export interface RunPlanOptions {
   /** Start of that time limit; by default now. */
   readonly timedFromMs?: number
   /** The replicas that gates wait for instead of failing. */
-  readonly migrations?: Migrations
+  readonly migrations?: Migrations | undefined
   readonly journal?: OperationJournal
   /** Delays an operation. Its time limit starts afterwards. */
   readonly hold?: (operation: AnyOperation, signal: AbortSignal) => Promise<void>

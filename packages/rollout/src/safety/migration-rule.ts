@@ -7,6 +7,7 @@ import { replicaCount } from '../plan/replica-state.ts'
 import { lastDeployed, unfinishedReleases } from '../releases/history.ts'
 import type { Release } from '../releases/release.ts'
 import { lastLineOf, type Migration, Migrations } from '../run/migrations.ts'
+import { restoredMigrations } from './restored-migrations.ts'
 
 /** A migration that an earlier command has left running. */
 export interface LeftMigration extends Migration {
@@ -15,16 +16,21 @@ export interface LeftMigration extends Migration {
   readonly isOverdue: boolean
 }
 
-/** Finds the migrations of all releases that have not passed their gates, however their commands have ended. */
+/** Finds the migrations of restores, and of releases that have not passed their gates, however their commands have ended. */
 export async function findLeftMigrations(
   context: TargetContext,
   releases: readonly Release[],
   observation: Observation,
 ): Promise<readonly LeftMigration[]> {
+  const good = lastDeployed(releases)
+  const ofReleases = unfinishedReleases(releases).map((release) => ({
+    migrations: new Migrations(release, good, observation),
+    isOverdue: release.failure !== undefined,
+  }))
+  const ofRestores = { migrations: await restoredMigrations(context, good, observation), isOverdue: false }
   const left: LeftMigration[] = []
-  for (const release of unfinishedReleases(releases)) {
-    const isOverdue = release.failure !== undefined
-    for (const found of await new Migrations(release, lastDeployed(releases), observation).find(context))
+  for (const { migrations, isOverdue } of [...ofReleases, ofRestores]) {
+    for (const found of (await migrations?.find(context)) ?? [])
       if (!left.some(({ replica }) => replica === found.replica))
         left.push({ ...found, isOverdue, lastLine: await lastLineOf(context, found) })
   }

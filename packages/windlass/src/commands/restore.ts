@@ -158,5 +158,6 @@ async function finished(
     : options.startAs
       ? done({ restores }, [])
       : await verifyRunning(target, context)
-  return { ...ended, lines: [...ended.lines, ...(kept.length > 0 ? keptLines : [])] }
+  const exchanged = ended.exitCode === 0 ? [] : ['the data was exchanged; the verification after that reports:']
+  return { ...ended, lines: [...exchanged, ...ended.lines, ...(kept.length > 0 ? keptLines : [])] }
 }

@@ -47,7 +47,10 @@ export async function rollBackTarget(
   sayTarget(target, context, 'rollback', `to release ${destination.number}`)
   const backups = await backupsFor(destination.number, target.records, signal)
   if (options.restore && backups.length === 0)
-    throw usageError(`No release after ${destination.number} took a backup first.`, 'Roll back without --restore.')
+    throw usageError(
+      `No release after ${destination.number} took a backup first.`,
+      'Roll back without --restore. If the data was converted, `windlass backup list` shows what `windlass restore` can bring back.',
+    )
   const command = commandWords(options, undefined, context).windlass(`rollback ${destination.number} --restore`)
   const offer = options.restore ? [] : restoreOffer(backups, command)
   const wanted = {

@@ -2,12 +2,14 @@ import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
 import { haltsAhead } from '@windlass/rollout/halt-height'
 import { unfinishedReleases } from '@windlass/rollout/history'
+import { migratingResources } from '@windlass/rollout/migrations'
 import type { Plan } from '@windlass/rollout/plan'
 import { hasData } from '@windlass/rollout/read-situation'
 import { recordPrefixes, releaseNumber } from '@windlass/rollout/release'
 import type { Precondition } from '@windlass/rollout/release-context'
 import { nameIn, originalNameOf } from '@windlass/stack/former-name'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
+import type { DescribedRelease } from '@windlass/target/holders-of'
 import type { RecordStore, Target, Volumes } from '@windlass/target/target'
 import type { BackedUpComponent, VolumeRequest } from '@windlass/target/volumes'
 import { z } from 'zod'
@@ -80,7 +82,11 @@ export function backupFirst(options: {
     const running = stackSchema.safeParse(current.description).data ?? stack
     const migrated = changedData(stack, plan)
     const nodes = changedNodes(running, stack, plan).map((node) => [node, otherProgram] as const)
-    for (const [wanted, why] of new Map([...nodes, ...migrated])) {
+    const stores = changedStores(stack, plan, current)
+    const services = all
+      .filter(({ resource }) => stores.has(resource))
+      .map(({ component }) => [component, otherProgram] as const)
+    for (const [wanted, why] of new Map([...services, ...nodes, ...migrated])) {
       const component = nameIn(running, stack, wanted) ?? wanted
       const backedUp = all.find((found) => found.component === component)
       // The backup could stop that replica, and would hold data that is half migrated.
@@ -118,6 +124,20 @@ export function backupFirst(options: {
       await recordBackup({ volumes, records, backedUp, request }, owner, isRetry)
     }
   }
+}
+
+/** Returns the ids of the compose services that may convert their data, and of those that a changed compose job needs. */
+function changedStores(stack: Stack, { rendered, operations }: Plan, current: DescribedRelease): ReadonlySet<string> {
+  const migrating = migratingResources({ rendered, description: stack }, current)
+  const changed = rendered.resources.filter(
+    ({ id, component }) =>
+      id.startsWith('processes/') &&
+      (stack.components[component]?.kind ?? 'compose') === 'compose' &&
+      operations.some(({ kind, resource }) => kind === 'apply' && resource === id),
+  )
+  const isJob = (id: string) =>
+    rendered.workloads.some(({ resource, rolling }) => resource === id && rolling.kind === 'once')
+  return new Set(changed.flatMap((one) => (isJob(one.id) ? one.needs : migrating.includes(one) ? [one.id] : [])))
 }
 
 const otherProgram = 'another image, command or variable may change its data'
