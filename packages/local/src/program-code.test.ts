@@ -143,7 +143,8 @@ test('a rollback names the files that it leaves, and a deploy names the code tha
   // A table that changes while a program writes would count as its data.
   await project.target.remove({ id: first.id, volumes: 'keep', signal: project.suite.signal() })
   project.write({ 's.js': serve("'v2'"), 'rates.csv': '2' })
-  await project.deploy()
+  const second = await project.deploy()
+  await project.target.records.write({ name: 'release-000002', value: second, signal: project.suite.signal() })
   await project.suite.run(first)
   expect(await unverifiedFiles(project.home.root, { isRollback: true })).toMatchObject([
     { what: expect.stringMatching(/now: rates.csv$/) },
