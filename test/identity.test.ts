@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process'
 import { mkdirSync, readdirSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -28,7 +29,10 @@ async function answerOf(place: Place): Promise<Record<string, unknown>> {
   return (await reply.json()) as Record<string, unknown>
 }
 
-test('renamed components keep their data, outputs and backups, also through a second rename and a rollback', async () => {
+test('renamed components keep their data, outputs and backups, also through a second rename and a rollback', async ({
+  skip,
+}) => {
+  if (spawnSync('restic', ['version']).status !== 0) skip('restic is not installed')
   await using place = await Place.make()
   const password = { from: 'literal', value: 'not-secret', test: true }
   const backup = { method: 'copy', stop: true, copies: { to: join(place.directory, 'copies'), password } }
