@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from 'node:child_process'
-import { mkdirSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { expect, type TestContext, test } from 'vitest'
 import { runnableImage } from '../packages/local/testing/containers.ts'
@@ -524,7 +524,12 @@ test('neither Docker nor compose starts a stopped node whose last vote has gone 
   const { project, docker, compose } = engineOf(place)
   const program = `fs.appendFileSync('/data/starts', '.'); process.on('SIGTERM', process.exit)
 http.createServer(({ url }, reply) => reply.end(JSON.stringify({ height: Math.floor(Date.now() / 1000), hash: url }))).listen(8080)`
-  const signer = { image: runnableImage(context, [node]), command: ['node', '-e', program], volumes: ['./data:/data'] }
+  const signer = {
+    image: runnableImage(context, [node]),
+    command: ['node', '-e', program],
+    volumes: ['./data:/data'],
+    restart: 'always',
+  }
   const facts = { head: { get: '/', height: 'height' }, hash: { get: '/{height}', value: 'hash' } }
   const chains = { signer: { facts, port: 8080, blockSeconds: 1, observeBlocks: 1, lastVote: '/data/vote' } }
   place.write('compose.yaml', JSON.stringify({ services: { signer } }))
@@ -533,6 +538,10 @@ http.createServer(({ url }, reply) => reply.end(JSON.stringify({ height: Math.fl
   place.write('data/vote', '{"height": 7}')
   await place.done(['up', '--detach'])
 
+  await expect.poll(() => existsSync(join(place.home, 'data/signer-0/only-windlass-starts-this-node'))).toBe(false)
+  expect(() => docker('restart', `${project}-signer-1`)).toThrow('only-windlass-starts-this-node')
+  await expect.poll(() => place.read('data/starts')).toBe('..')
+
   compose('down')
   await expect.poll(async () => (await place.run(['status'])).stdout).toMatch(/signer-0 +stopped/)
   place.write('data/vote', '{"height": 3}')
@@ -540,7 +549,7 @@ http.createServer(({ url }, reply) => reply.end(JSON.stringify({ height: Math.fl
   expect(() => compose('up', '--detach')).toThrow('already in use')
   const refused = await place.run(['start', 'signer'])
   expect(`${refused.stdout}${refused.stderr}`.replaceAll(/\s+/g, ' ')).toContain('It has voted at height 7')
-  expect(place.read('data/starts')).toBe('.')
+  expect(place.read('data/starts')).toBe('..')
 
   place.write('data/vote', '{"height": 7}')
   await expect.poll(async () => (await place.run(['status'])).stdout).toMatch(/signer-0 +ready/)
@@ -549,7 +558,7 @@ http.createServer(({ url }, reply) => reply.end(JSON.stringify({ height: Math.fl
   await place.done(['down', '--yes'])
   expect(docker('ps', '--all', '--quiet', '--filter', `name=${project}`)).toBe('')
   expect((await place.run(['up', '--detach'])).stderr).toContain('WINDLASS_KEY_SIGNS')
-  expect(place.read('data/starts')).toBe('..')
+  expect(place.read('data/starts')).toBe('...')
 })
 
 test('the volume and the directory of a service get backups without a restart, and are drilled and restored', async (context) => {

@@ -2,6 +2,7 @@ import { askRuntimeLater } from '../processes/container-runtime.ts'
 import { ownContainers, ownerLabel, removeContainer } from '../processes/containers.ts'
 import type { DesiredReplica } from '../state/desired-set.ts'
 import { readVolumeRecord } from './compose-volumes.ts'
+import { revokePermit } from './start-permit.ts'
 
 /*
  * The engine starts a stopped container without asking anyone. So while a compose service with `lastVote` does not run, its name
@@ -13,8 +14,10 @@ const reservationLabel = 'windlass.reserves-name'
 const entryPoint = '/use-windlass-start-which-checks-the-last-vote'
 
 /** Replaces the ended container of a node by one that only holds its name and its volumes. The next start removes it. */
-export async function reserveName({ launch: { container, dataDirectory }, care }: DesiredReplica): Promise<void> {
+export async function reserveName({ launch, care }: DesiredReplica): Promise<void> {
+  const { container, dataDirectory } = launch
   if (container?.compose === undefined || care.lastVote === undefined) return
+  revokePermit(launch)
   const { runtime, name, owner, compose } = container
   const ask = (...words: readonly string[]) => askRuntimeLater(runtime, words)
   const labels = [`${ownerLabel}=${owner}`, `${reservationLabel}=${name}`]

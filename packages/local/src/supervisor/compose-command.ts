@@ -4,6 +4,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { anonymousVolumes } from '../compose/compose-volumes.ts'
 import { composeLabels } from '../compose/engine-containers.ts'
 import { overlaysOf } from '../compose/mounted-files.ts'
+import { permitStart } from '../compose/start-permit.ts'
 import { writeFileAtomic } from '../files/atomic-file.ts'
 import { ensureInEngine } from '../processes/container-network.ts'
 import { mountOptions, publishOptions } from '../processes/container-options.ts'
@@ -24,11 +25,13 @@ const mostLineLength = 60_000
  */
 export async function composeProgram(
   start: ContainerStart,
-  compose: ComposeContainer,
+  described: ComposeContainer,
   { lastVote }: Care,
 ): Promise<Program> {
   const { home, container } = start
   const { runtime, name, owner = '', calls } = container
+  const permit = lastVote === undefined ? [] : await permitStart(start.launch)
+  const compose = { ...described, options: [...described.options, ...permit] }
   const isCalling = calls.length > 0 && compose.networks.length > 0
   const prepared = await prepareEngine(start, compose)
   if (lastVote !== undefined) requireMounted(lastVote, prepared.mounts)

@@ -1,5 +1,6 @@
 import { describeError } from '@windlass/errors/describe-error'
 import { reserveName } from '../compose/reserved-name.ts'
+import { wasStartRefused } from '../compose/start-permit.ts'
 import type { Home } from '../files/home.ts'
 import { askRuntimeLater } from '../processes/container-runtime.ts'
 import { drainContainer, ownerLabel } from '../processes/containers.ts'
@@ -35,6 +36,8 @@ export async function recordOutsideStop(
   if ((await lastEvent(['stop', 'start'], Date.now() + reportMs)) !== 'stop') return
   // After `docker restart`, the last stop may be that of the supervisor itself.
   if (await lastEvent(['restart'], Date.now())) return
+  // The user wants it to run, so the supervisor starts it with its checks.
+  if (launch && (await wasStartRefused(launch))) return
   try {
     recordStop(home, name)
   } catch (error) {
