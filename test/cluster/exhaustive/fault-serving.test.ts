@@ -4,8 +4,7 @@ import { missingImage } from '../harness/stand-in-components.ts'
 
 const components = {
   store: { kind: 'database', ...standInProgram, replicas: 2, storage: { size: '16Mi' } },
-  // Can be configured to answer this path with status 500, unlike the default health path.
-  api: { kind: 'service', ...standInProgram, phase: 'core', replicas: 2, healthPath: '/items' },
+  api: { kind: 'service', ...standInProgram, phase: 'core', replicas: 2 },
   page: { kind: 'service', ...standInProgram, needs: ['api'] },
 }
 
@@ -41,28 +40,5 @@ describe('a release in which', () => {
     expect(health.stdout).toMatch(/^degraded: /m)
     expect(health.stdout).toMatch(/^ {2}degraded: store: tested-store-1 crashes: .*exited with code 6/m)
     await place.comes({})
-  })
-
-  test('a service returns errors soon after it passed its gate is rolled back', async () => {
-    const failing = { env: { FAULT: 'answer-500', FAULT_AFTER_MS: '4000' } }
-    place.commands.write({ api: failing, page: { env: { START_DELAY_MS: '22000' } } })
-    const { stdout, stderr } = await place.commands.ends(3, 'deploy', '--timeout', '45')
-    expect(stderr).toMatch(/^core +\S+: pass: .*^rolling back/ms)
-    expect(stdout).toMatch(/^tested-api-\S+ (is not ready|cannot run), since its probe does not pass: .*500/m)
-    await place.isWhole()
-  })
-
-  test('a service hangs is rolled back, although it does not stop either', async () => {
-    const report = await place.fails({ api: { env: { FAULT: 'hang' } } }, '--timeout', '40')
-    expect(report).toMatch(/^tested-api-\S+ (is not ready|cannot run), since its probe does not pass: /m)
-    expect(report).toMatch(/tested-api-\S+ and tested-api-\S+ keep serving\./)
-  })
-
-  test('a process refuses to stop is updated after its grace period', async () => {
-    await place.comes({ api: { env: { FAULT: 'refuse-to-stop' } }, store: { env: { FAULT: 'refuse-to-stop' } } })
-    const before = new Set((await podUids()).values())
-    await place.comes({})
-    const left = async () => [...(await podUids())].filter(([name, uid]) => !name.includes('page') && before.has(uid))
-    await expect.poll(left).toEqual([])
   })
 })

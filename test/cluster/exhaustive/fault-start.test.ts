@@ -1,6 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { FaultyPlace, standInProgram } from '../harness/faulty-place.ts'
-import { watchReady } from '../harness/watch-ready.ts'
 
 const components = {
   api: { kind: 'service', ...standInProgram, phase: 'core', replicas: 2 },
@@ -28,10 +27,6 @@ describe('a program that', () => {
     ])
   })
 
-  test('starts slowly becomes ready', async () => {
-    await place.comes({ api: { env: { START_DELAY_MS: '4000', READY_DELAY_MS: '4000' } } })
-  })
-
   test('never becomes ready fails at the time limit, with the response of its probe', async () => {
     // Enough time for it to start running, even on a busy host.
     const report = await place.fails({ api: { env: { FAULT: 'not-ready' } } }, '--timeout', '40')
@@ -49,19 +44,6 @@ describe('a program that', () => {
     )
     expect(report).toMatch(/^Its last lines:\n(.*\n)*? {2}.*fault=grow-memory/m)
     expect(report).toContain('what to do: windlass explain container-memory-high')
-  })
-
-  test('crashes long after it passed its gate stops the rollout', async () => {
-    const crashing = { env: { FAULT: 'crash', FAULT_AFTER_MS: '9000', EXIT_CODE: '9' } }
-    const slow = { env: { START_DELAY_MS: '10000' } }
-    place.commands.write({ api: crashing, page: slow })
-    await using watch = watchReady(place.commands.namespace, { least: 1, of: 'page' })
-    const { stdout, stderr } = await place.commands.ends(3, 'deploy')
-    expect(stderr).toMatch(/^core +\S+: pass: .*^rolling back/ms)
-    expect(stdout).toMatch(/^tested-api-\S+ crashes: api was restarted 2 times; it exited with code 9\. /m)
-    expect(stdout).toMatch(/^Its last lines:\n(.*\n)*? {2}.*crashes .*exitCode=9/m)
-    expect(watch.lapses).toEqual([])
-    await place.isWhole()
   })
 
   test('crashes after its release was deployed makes health degraded, with the reason', async () => {

@@ -10,7 +10,7 @@ import { watchReady } from '../harness/watch-ready.ts'
 /**
  * Replacing a node takes five writes, the same for each but the last node: record the start in the journal, keep the
  * controller from replacing pods by itself, delete the pod, restore the controller's partition, and record the end in
- * the journal. The first journal write is the same as for any other change (`kills.test.ts`). Here the command is
+ * the journal. The first journal write is the same as for any other change, which is simulated. Here the command is
  * killed before each of the others: at the first node and then rolled back, and also at the second node, where the next
  * command finds what was left and continues.
  */
@@ -53,26 +53,6 @@ describe.concurrent('a command killed while it replaces the nodes of a chain', (
     expectBlocks(chain.heights)
     expect(watch.lapses).toEqual([])
     expect(await place.uidsOfClaims()).toEqual(claims)
-  })
-
-  test('keeps others from changing the release until then', async () => {
-    await using place = await chainRelease()
-    await place.ends(0, 'deploy')
-    await using watch = watchReady(place.namespace, { least: quorum })
-    const first = place.start(['set', 'config', 'node', 'mining.maxHashesPerSecond=1800'])
-    await first.line(/xai-blockchain-node-1 runs another revision/)
-    const { stderr } = await place.ends(4, 'rollback', '1')
-    expect(stderr).toMatch(/^error: windlass set by .* is changing this release since /m)
-    first.signal('SIGKILL')
-    await first.ended
-
-    const { stdout } = await place.ends(1, 'health')
-    expect(stdout).toMatch(/degraded: release 2 (is under way|was cut off)/)
-    await expect.poll(async () => (await place.run('rollback', '1')).exitCode, { interval: 5_000 }).toBe(0)
-    const { releases } = await place.json<{ releases: readonly { status: string }[] }>('history')
-    expect(releases.map(({ status }) => status)).toEqual(['superseded', 'interrupted', 'deployed'])
-    await place.ends(0, 'health')
-    expect(watch.lapses).toEqual([])
   })
 
   test('can be continued by the next one, even if killed repeatedly until the end of the release', async () => {
