@@ -32,11 +32,11 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   detect: ['.', 'evaluate', 'publish', 'analyse', 'models', 'store', 'read'],
   errors: ['.'],
   local: [
-    'supervisor/main.ts',
     '.',
+    'supervisor',
     'server',
     'backups',
-    'supervisor',
+    'launch',
     'compose',
     'code',
     'images',
@@ -46,7 +46,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'files',
     'supervisor-entry.ts',
   ],
-  render: ['workflow', 'charts', 'kubernetes', 'dashboards', 'processes', 'promql', 'object', '.'],
+  render: ['render-stack.ts', 'workflow', 'charts', 'kubernetes', 'dashboards', 'processes', 'promql', 'object', '.'],
   'render/kubernetes': ['.', 'kustomize', 'network', 'components', 'ingress', 'monitoring', 'objects', 'pods'],
   rollout: [
     '.',

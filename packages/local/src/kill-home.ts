@@ -6,7 +6,7 @@ import { findStrays } from './processes/stray-processes.ts'
 import { stopContainer } from './state/container-records.ts'
 import { readSetStatuses } from './state/set-status.ts'
 import { isStateFile } from './state/state-files.ts'
-import { presentSupervisor } from './supervisor/supervisor-claim.ts'
+import { presentSupervisor } from './state/supervisor-claim.ts'
 
 /** Kills every process of a home at once, without draining, and deletes the wanted state; data and records stay. */
 export function killHome(home: Home): void {

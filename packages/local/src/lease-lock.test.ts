@@ -7,7 +7,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import { ensureHome, type Home, homeAt } from './files/home.ts'
 import { createLeaseLock } from './lease-lock.ts'
 import { readSetStatuses, statusPath } from './state/set-status.ts'
-import { presentSupervisor } from './supervisor/supervisor-claim.ts'
+import { presentSupervisor } from './state/supervisor-claim.ts'
 
 let home: Home
 beforeEach(() => {

@@ -51,10 +51,10 @@ import { readOutputs } from './state/job-outputs.ts'
 import { processSetOf } from './state/render-desired.ts'
 import { RevisionRecord } from './state/revision-record.ts'
 import type { ReplicaStatus, SetStatus } from './state/set-status.ts'
+import type { Supervisor } from './state/supervisor-claim.ts'
 import { forgetSet, wantApplied, wantEntry, wantOrdered, wantRemoved, wantReplaced } from './state/want.ts'
 import { startReplicas, stopReplicas } from './stop-replicas.ts'
 import { createSupervision } from './supervision.ts'
-import type { Supervisor } from './supervisor/supervisor-claim.ts'
 import { CpuMeter, surveyHome } from './survey-home.ts'
 
 export interface LocalTargetOptions {

@@ -9,16 +9,16 @@ import {
 } from '@windlass/target/observation'
 import { directoryChanges } from './files/directory-changes.ts'
 import { ensureHome, type Home } from './files/home.ts'
+import { probe } from './launch/probe.ts'
 import { isFrozen, measuredProcess } from './processes/containers.ts'
 import { isOfThisBoot, isRunning, sumOfTree } from './processes/process-identity.ts'
 import { type DesiredReplica, type DesiredSet, readDesiredSets } from './state/desired-set.ts'
 import { type ReplicaStatus, readSetStatuses, type SetStatus } from './state/set-status.ts'
 import { isStopped } from './state/stops.ts'
+import { presentSupervisor, type Supervisor } from './state/supervisor-claim.ts'
 import { lostDataOf } from './supervisor/data-guard.ts'
 import { engineOutageAtMs } from './supervisor/engine-outage.ts'
 import { endInWords, restsForGood } from './supervisor/judge-end.ts'
-import { probe } from './supervisor/probe.ts'
-import { presentSupervisor, type Supervisor } from './supervisor/supervisor-claim.ts'
 
 const worstFirst = ['failed', 'unknown', 'progressing'] as const
 

@@ -3,12 +3,12 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { composeLabels, type EngineContainer, hasEnded } from './compose/engine-containers.ts'
 import { exclusiveOneOff, foreignContainers, isCopyOf } from './compose/predecessors.ts'
 import type { Home } from './files/home.ts'
+import { createOrRun, prepareEngine } from './launch/compose-command.ts'
 import { networkOf } from './processes/container-network.ts'
 import { askRuntime } from './processes/container-runtime.ts'
 import { excludesLabel } from './processes/containers.ts'
 import { type AttachedCommand, terminalOptions } from './run-program.ts'
 import { readDesiredSets } from './state/desired-set.ts'
-import { createOrRun, prepareEngine } from './supervisor/compose-command.ts'
 import { findLostVote, findMissingData } from './supervisor/data-guard.ts'
 
 export interface OneOff {

@@ -5,7 +5,7 @@ import { unwatchedWindows } from './code/unwatched-writes.ts'
 import { WrittenFiles } from './code/written-files.ts'
 import type { Home } from './files/home.ts'
 import { signalProcess } from './processes/process-identity.ts'
-import { checkSignal, presentSupervisor, supervisorVersion } from './supervisor/supervisor-claim.ts'
+import { checkSignal, presentSupervisor, supervisorVersion } from './state/supervisor-claim.ts'
 
 const answerMs = 10_000
 const lookMs = 20

@@ -1,11 +1,11 @@
 import type { ProbeAnswer, ProbedReplica } from '@windlass/target/target'
 import { maskSecrets } from './code/mask-secrets.ts'
 import { homeAt } from './files/home.ts'
+import { probe } from './launch/probe.ts'
 import { readDesiredSet } from './state/desired-set.ts'
 import { readSetStatus } from './state/set-status.ts'
 import { commandFailure } from './supervisor/command-probe.ts'
 import { commandCheckOf } from './supervisor/container-checks.ts'
-import { probe } from './supervisor/probe.ts'
 
 /** Runs the health check or the readiness probe of a replica once, as its supervisor would. */
 export async function probeReplica(root: string, { id, name, signal }: ProbedReplica): Promise<ProbeAnswer> {

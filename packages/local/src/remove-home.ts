@@ -11,7 +11,7 @@ import { type Home, ignoreFileOf, setPrefix } from './files/home.ts'
 import { observeHome } from './observe.ts'
 import { removeUnit } from './server/systemd-unit.ts'
 import { isStateFile } from './state/state-files.ts'
-import { presentSupervisor } from './supervisor/supervisor-claim.ts'
+import { presentSupervisor } from './state/supervisor-claim.ts'
 
 const supervisorLookMs = 100
 

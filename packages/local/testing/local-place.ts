@@ -6,7 +6,7 @@ import { type Home, homeAt } from '../src/files/home.ts'
 import { createLocalTarget, type LocalTarget, type LocalTargetOptions } from '../src/local-target.ts'
 import { isRunning } from '../src/processes/process-identity.ts'
 import { findStrays } from '../src/processes/stray-processes.ts'
-import { presentSupervisor, type Supervisor } from '../src/supervisor/supervisor-claim.ts'
+import { presentSupervisor, type Supervisor } from '../src/state/supervisor-claim.ts'
 import { fixtureResource } from './fixture-resource.ts'
 
 /** A home in a temporary directory; disposing of it kills its processes and checks that none is left. */

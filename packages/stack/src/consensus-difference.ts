@@ -45,3 +45,17 @@ function rulesDifference(
   }
   return [...parted.values()]
 }
+
+/**
+ * Returns `before` with those chains of `after` whose changed rules already apply to blocks, and names them. `reach` has the
+ * highest block that each chain may have.
+ */
+export function withReachedRules(before: Stack, after: Stack, reach: ReadonlyMap<string, number>) {
+  const heights = new Map<string, number>()
+  for (const { component, fromHeight } of consensusDifference(before, after))
+    if (fromHeight <= (reach.get(component) ?? -1))
+      heights.set(component, Math.min(fromHeight, heights.get(component) ?? fromHeight))
+  const kept = Object.entries(after.components).filter(([name]) => heights.has(name))
+  const description: Stack = { ...before, components: { ...before.components, ...Object.fromEntries(kept) } }
+  return { kept: [...heights].map(([component, fromHeight]) => ({ component, fromHeight })), description }
+}

@@ -39,3 +39,16 @@ export function withFormerRules(stack: Stack, former: Stack | undefined): Stack 
   if (kept.length === 0) return described
   return { ...described, keptRules: Object.fromEntries(kept.map((name) => [name, before[name]])) }
 }
+
+/** Advice on the rules that do not protect the namespace. */
+export function ruleRecommendations(stack: Stack): readonly string[] {
+  const gains: Readonly<Record<RuleName, string>> = {
+    podSecurity: 'podSecurity: restricted, so that no pod can take over its machine',
+    defaultDeny: 'defaultDeny: true, so that pods accept only the described connections',
+    quota: 'quota: true, so that the namespace cannot use up the cluster',
+    limits: 'limits: true, so that no container runs without a limit',
+  }
+  return rulesOff(stack).map(
+    (rule) => `Set rules.${gains[rule]}. \`windlass check\` names the pods that have to change first.`,
+  )
+}

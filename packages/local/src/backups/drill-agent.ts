@@ -1,8 +1,8 @@
 import { execFile, spawn } from 'node:child_process'
 import { describeError } from '@windlass/errors/describe-error'
+import { probe } from '../launch/probe.ts'
 import { type LoopbackRequest, loopbackRequest } from '../processes/loopback-request.ts'
 import type { ProcessProbe } from '../state/desired-set.ts'
-import { probe } from '../supervisor/probe.ts'
 
 interface Command {
   readonly command: readonly string[]

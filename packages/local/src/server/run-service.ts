@@ -3,11 +3,11 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { ifReadable } from '../code/file-facts.ts'
 import { directoryChanges } from '../files/directory-changes.ts'
 import type { Home } from '../files/home.ts'
+import { startSupervisor } from '../launch/start-supervisor.ts'
 import { identifyProcess, isRunning, signalProcess } from '../processes/process-identity.ts'
 import { type DesiredSet, readDesiredSets } from '../state/desired-set.ts'
 import { readSetStatus, readSetStatuses } from '../state/set-status.ts'
-import { startSupervisor } from '../supervisor/start-supervisor.ts'
-import { haltSignal, presentSupervisor } from '../supervisor/supervisor-claim.ts'
+import { haltSignal, presentSupervisor } from '../state/supervisor-claim.ts'
 import { readServiceRecord, updateServiceRecord } from './service-record.ts'
 
 const lookMs = 2_000

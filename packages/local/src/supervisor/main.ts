@@ -4,9 +4,9 @@ import { giveUpClaim, readClaim } from '../files/fenced-claim.ts'
 import { ensureHome, homeAt } from '../files/home.ts'
 import { limitSupervisorLog } from '../logs/log-files.ts'
 import { runService } from '../server/run-service.ts'
+import { checkSignal, claimSupervision, haltSignal } from '../state/supervisor-claim.ts'
 import type { SupervisorLog } from './runner-context.ts'
 import { supervise } from './supervise.ts'
-import { checkSignal, claimSupervision, haltSignal } from './supervisor-claim.ts'
 
 // The program of the supervisor. Its arguments are the directory that it manages, and a role if it has another one.
 

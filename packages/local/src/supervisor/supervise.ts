@@ -9,11 +9,11 @@ import { isRunning, killGroup, signalProcess } from '../processes/process-identi
 import { findStrays } from '../processes/stray-processes.ts'
 import { readDesiredSets } from '../state/desired-set.ts'
 import { readSetStatus, type SetStatus, statusPath } from '../state/set-status.ts'
+import { checkSignal } from '../state/supervisor-claim.ts'
 import type { RunnerContext, RunningReplicas, SupervisorLog } from './runner-context.ts'
 import { createSetRunner, type SetRunner } from './set-runner.ts'
 import { awaitedSet } from './start-order.ts'
 import { mayStop } from './stop-order.ts'
-import { checkSignal } from './supervisor-claim.ts'
 import { WriteWatch } from './write-watch.ts'
 
 /**

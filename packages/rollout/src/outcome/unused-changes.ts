@@ -1,5 +1,6 @@
 import { lastSuccessMs, type Observation, type ObservedReplica } from '@windlass/target/observation'
 import { type Rendered, type Resource, storedValuesAnnotation } from '@windlass/target/resource'
+import type { Target } from '@windlass/target/target'
 import { adoptedWorkloads } from '../findings/adopted-workloads.ts'
 import type { AnyOperation } from '../plan/action-operation.ts'
 import { readsSettings } from '../plan/pod-settings.ts'
@@ -115,4 +116,14 @@ function unreadSettings(operation: AnyOperation, { rendered, observation, isOlde
     const what = `${kind} ${name} has changed since the start of ${pods.map((pod) => pod.name).join(', ')}`
     return [{ what, command: `windlass restart ${component}` }]
   })
+}
+
+/** Observes the pods that keep an earlier template: see {@link heldPodsIn}. */
+export async function heldPodsOf(
+  rendered: Rendered,
+  target: Pick<Target, 'observe'>,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const hasPods = rendered.resources.some(({ id }) => id.startsWith('apps/v1/'))
+  return hasPods ? heldPodsIn(rendered, await target.observe({ signal })) : []
 }

@@ -1,10 +1,10 @@
 import { isCodedError } from '@windlass/errors/coded-error'
 import type { ClusterNeed } from '@windlass/render/kubernetes/cluster-needs'
+import type { SourceFindings } from '@windlass/render/source-findings'
 import { checkStack } from '@windlass/stack/load-stack'
 import { describeProblem, inFileOrder, isError } from '@windlass/stack/problem'
 import type { Stack } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
-import type { SourceFindings } from '../release/adopt/check-sources.ts'
 import { stackFiles, standardInput } from '../release/text-file.ts'
 
 /** Reports every problem of a description, in each of its environments or only the named one. */

@@ -1,18 +1,19 @@
 import { writeFile } from 'node:fs/promises'
 import type { CheckResult } from '@windlass/cluster/check-result'
+import { readConfirmations, recordConfirmations, withConfirmation } from '@windlass/cluster/confirmations'
 import { goLiveChecks } from '@windlass/render/kubernetes/go-live'
 import { renderObjects } from '@windlass/render/kubernetes/render-kubernetes'
 import { expectedRelease, readHistory } from '@windlass/rollout/history'
 import type { Release } from '@windlass/rollout/release'
+import { ruleRecommendations } from '@windlass/stack/namespace-rules'
 import type { Stack } from '@windlass/stack/stack'
 import type { Drill } from '@windlass/target/drill'
 import { isGoodDrill } from '@windlass/target/drill'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
 import { withImages } from '../images/with-images.ts'
-import { ruleRecommendations } from '../release/adopt/guest-rules.ts'
 import { readSourcesAt } from '../release/adopt/read-sources.ts'
-import { readConfirmations, recordConfirmations, withConfirmation } from '../release/confirmations.ts'
 import { drillText, readDrills } from '../release/drills.ts'
+import { currentUser } from '../release/procedure.ts'
 import { loadWanted } from '../release/wanted-stack.ts'
 import { checkLines } from '../reporters/check-lines.ts'
 import { goLiveReport } from '../reporters/go-live-report.ts'
@@ -110,7 +111,7 @@ async function withRecords(
   const remember = async () => {
     const { releases } = await readHistory(stored)
     const release = expectedRelease(releases)?.number ?? 0
-    await recordConfirmations(stored, confirmed, { atMs, release, days: expires, note })
+    await recordConfirmations(stored, confirmed, { by: currentUser(), atMs, release, days: expires, note })
     const drills = await readDrills(target.records, signal)
     return { release, releases, drills, confirmations: await readConfirmations(stored) }
   }

@@ -9,12 +9,13 @@ import {
   releaseSummary,
   shownStatus,
 } from '@windlass/rollout/history'
+import { readJobRuns } from '@windlass/rollout/job-runs'
 import type { Release } from '@windlass/rollout/release'
 import { unverifiedIn } from '@windlass/rollout/unverified'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { onEveryCluster } from '../release/every-cluster.ts'
 import { jointHistoryLines } from '../release/joint-history.ts'
-import { jobRunLine, readJobRuns } from '../release/kept-outputs.ts'
+import { jobRunLine } from '../release/kept-outputs.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 import { durationText } from '../reporters/duration-text.ts'
 import { tableLines, tableWithNotes } from '../reporters/text-layout.ts'

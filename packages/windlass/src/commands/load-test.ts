@@ -1,3 +1,4 @@
+import { recordConfirmations } from '@windlass/cluster/confirmations'
 import { systemClock } from '@windlass/rollout/clock'
 import { expectedRelease, readRecentReleases } from '@windlass/rollout/history'
 import type { ComponentOf } from '@windlass/stack/component'
@@ -8,7 +9,7 @@ import type { Result } from 'autocannon'
 import { parseDocument } from 'yaml'
 import { z } from 'zod'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
-import { recordConfirmations } from '../release/confirmations.ts'
+import { currentUser } from '../release/procedure.ts'
 import { stackFiles } from '../release/text-file.ts'
 import { loadWanted } from '../release/wanted-stack.ts'
 import { openTarget, sayTarget } from '../target/open-target.ts'
@@ -92,7 +93,13 @@ export async function loadTest(options: LoadTestFlags, context: CommandContext):
     const stored = { records: target.records, signal }
     const release = expectedRelease(await readRecentReleases(stored))?.number ?? 0
     const check = `load-tested/${name}/${host}/${rateLimitPerSecond}`
-    await recordConfirmations(stored, [check], { atMs: systemClock.nowMs(), release, days: 90, note: held })
+    await recordConfirmations(stored, [check], {
+      by: currentUser(),
+      atMs: systemClock.nowMs(),
+      release,
+      days: 90,
+      note: held,
+    })
   }
   return {
     exitCode: isBorne ? exitCode.done : exitCode.failed,

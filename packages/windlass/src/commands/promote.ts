@@ -3,7 +3,7 @@ import { systemClock } from '@windlass/rollout/clock'
 import { readRecentReleases } from '@windlass/rollout/history'
 import { readStep, writeDecision } from '@windlass/rollout/traffic-decision'
 import { type Execute, exitCode } from '../command.ts'
-import { currentUser } from '../release/confirmations.ts'
+import { currentUser } from '../release/procedure.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 import { rollBackTarget } from './rollback.ts'
 

@@ -1,9 +1,9 @@
 import { isCodedError } from '@windlass/errors/coded-error'
+import { renderStack } from '@windlass/render/render-stack'
 import type { Problem } from '@windlass/stack/problem'
 import type { Stack } from '@windlass/stack/stack'
 import type { CommandContext } from '../command.ts'
 import { readComposeProjects } from './compose-projects.ts'
-import { renderStack } from './render-stack.ts'
 
 /** What keeps the compose projects of a stack from running, as far as their files show it. */
 export async function checkCompose(

@@ -2,7 +2,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { latestRelease, unfinishedReleases } from '@windlass/rollout/history'
 import type { Release } from '@windlass/rollout/release'
 import type { KeepRules, Precondition } from '@windlass/rollout/release-context'
-import { type ConsensusDifference, consensusDifference } from '@windlass/stack/consensus-difference'
+import { type ConsensusDifference, consensusDifference, withReachedRules } from '@windlass/stack/consensus-difference'
 import { parseStack, type Stack } from '@windlass/stack/stack'
 
 /**
@@ -63,13 +63,5 @@ function headUnknown({ component, key, fromHeight }: ConsensusDifference): Coded
 }
 
 /** Excludes a chain from a rollback if the earlier rules would judge its existing blocks differently. */
-export const keepRules: KeepRules = ({ earlier, later, reach }) => {
-  const [before, after] = [parseStack(earlier), parseStack(later)]
-  const heights = new Map<string, number>()
-  for (const { component, fromHeight } of consensusDifference(before, after))
-    if (fromHeight <= (reach.get(component) ?? -1))
-      heights.set(component, Math.min(fromHeight, heights.get(component) ?? fromHeight))
-  const kept = Object.entries(after.components).filter(([name]) => heights.has(name))
-  const description: Stack = { ...before, components: { ...before.components, ...Object.fromEntries(kept) } }
-  return { kept: [...heights].map(([component, fromHeight]) => ({ component, fromHeight })), description }
-}
+export const keepRules: KeepRules = ({ earlier, later, reach }) =>
+  withReachedRules(parseStack(earlier), parseStack(later), reach)

@@ -1,26 +1,9 @@
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import type { Precondition } from '@windlass/rollout/release-context'
-import { refuseOpenRestores } from '@windlass/rollout/restore-volumes'
 import { backupsOf, copiesIn } from '@windlass/stack/backups'
 import { hasPassword } from '@windlass/stack/copies-address'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
 import type { Target } from '@windlass/target/target'
-
-/** Refuses a release while a restore is unfinished. A plan only warns. */
-export function restorePrecondition(target: Target, signal: AbortSignal, warn?: (text: string) => void): Precondition {
-  return async ({ rendered, current }) => {
-    const { volumes } = target
-    if (
-      volumes === undefined ||
-      [rendered, current?.rendered].every((one) => !one || volumes.backedUp(one).length === 0)
-    )
-      return
-    await refuseOpenRestores(target, rendered, signal).catch((error: unknown) => {
-      if (warn === undefined || !isCodedError(error, 'ROLLOUT_RESTORE_OPEN')) throw error
-      warn(`${error.message} A deploy is refused until it is.`)
-    })
-  }
-}
 
 /** Throws `WINDLASS_PASSWORD_IN_ADDRESS` for such a destination of copies, unless the `running` stack has it already. */
 export function refusePasswordInAddress({ components }: Stack, running?: Stack): void {

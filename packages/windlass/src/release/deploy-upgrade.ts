@@ -16,11 +16,12 @@ import type { DeployResult, Precondition } from '@windlass/rollout/release-conte
 import { unverifiedIn, withUnverified } from '@windlass/rollout/unverified'
 import { busyError } from '@windlass/rollout/with-lock'
 import { parseStack, type Stack } from '@windlass/stack/stack'
+import { mayUpgrade } from '@windlass/stack/upgrades'
 import { usageError } from '../command.ts'
 import { sayLines } from './compose-takeover.ts'
 import { checkNewPrograms, uncheckedPrograms } from './custom-chains.ts'
 import type { DeployOptions } from './deploy-stack.ts'
-import { cannotPrepare, mayUpgrade, preparableHeight, prepareUpgrade, type Upgrades } from './prepare-upgrade.ts'
+import { cannotPrepare, preparableHeight, prepareUpgrade, type Upgrades } from './prepare-upgrade.ts'
 import { stackFileHere } from './stack-file.ts'
 
 type Deploy = (options: DeployOptions) => Promise<DeployResult>

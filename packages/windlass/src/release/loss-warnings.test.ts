@@ -1,12 +1,11 @@
 import { renderKubernetes } from '@windlass/render/kubernetes/render-kubernetes'
-import type { Plan } from '@windlass/rollout/plan'
+import { backupWarnings, forgottenAlerts } from '@windlass/stack/loss-warnings'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
+import { operatorVolumes, outdatedGuards, replacedSecrets, unmarkedSecrets } from '@windlass/target/object-warnings'
 import type { Resource } from '@windlass/target/resource'
 import { expect, test } from 'vitest'
-import { backupWarnings, restoreWarnings } from './backup-warnings.ts'
 import { failoverWarnings, signingRisk } from './failover-risks.ts'
-import { forgottenAlerts } from './loss-warnings.ts'
-import { operatorVolumes, outdatedGuards, replacedSecrets, unmarkedSecrets } from './object-warnings.ts'
+import { restoreWarnings } from './restore-warnings.ts'
 
 const copies = { to: 's3:https://example.org/shop', password: { from: 'env', variable: 'PASSWORD' } }
 const db = { kind: 'database', image: 'db:1', ports: { sql: 5432 }, backup: { method: 'copy', copies } }
@@ -65,10 +64,9 @@ test('a restore warns of signers that may run elsewhere, and of replicas that we
 
 test('a release warns before it overwrites the values of a Secret, but not of its other changes', () => {
   const running = resourcesOf(chartOf({ ...secret, data: { key: 'MQ==' } }))
-  const operations = [{ kind: 'apply', resource: 'v1/Secret/login' }] as unknown as Plan['operations']
   const warningsOf = (fields: object) => {
     const stack = chartOf({ ...secret, ...fields })
-    return replacedSecrets(stack, { rendered: renderKubernetes({ stack }), operations }, running)
+    return replacedSecrets(stack, resourcesOf(stack), running)
   }
   expect(warningsOf({ data: { key: 'MQ==' }, type: 'Opaque' })).toEqual([])
   expect(warningsOf({ data: { key: 'Mg==' } })).toEqual(saying('The values of Secret login change'))

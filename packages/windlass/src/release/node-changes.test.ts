@@ -1,10 +1,10 @@
+import { renderStack } from '@windlass/render/render-stack'
 import { planRelease } from '@windlass/rollout/plan-release'
 import { loadStack } from '@windlass/stack/load-stack'
 import { invalidStack } from '@windlass/stack/problem'
 import type { Rendered } from '@windlass/target/resource'
 import { describe, expect, test } from 'vitest'
 import { changedNodes } from '../migrations/changed-nodes.ts'
-import { renderStack } from './render-stack.ts'
 
 const targets = { local: 'local', cluster: { kubernetes: { context: 'test', namespace: 'shop' } } }
 

@@ -1,4 +1,5 @@
 import { type CodedError, isCodedError } from '@windlass/errors/coded-error'
+import { renderStack } from '@windlass/render/render-stack'
 import { expectedRelease, readRecentReleases } from '@windlass/rollout/history'
 import type { BackedUpRelease } from '@windlass/rollout/restore-volumes'
 import { volumesOf } from '@windlass/rollout/volume-operations'
@@ -10,7 +11,6 @@ import { withImages } from '../images/with-images.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 import { readSourcesAt } from './adopt/read-sources.ts'
 import { readComposeProjects } from './compose-projects.ts'
-import { renderStack } from './render-stack.ts'
 import { openRunningTarget, type RunningFlags } from './running-release.ts'
 import { loadWanted } from './wanted-stack.ts'
 

@@ -10,6 +10,7 @@ import { watcherIn } from '@windlass/rollout/watcher-in'
 import { withLock } from '@windlass/rollout/with-lock'
 import type { ComponentOf } from '@windlass/stack/component'
 import { parseStack, type Stack } from '@windlass/stack/stack'
+import { mayUpgrade } from '@windlass/stack/upgrades'
 import { digestOf } from '@windlass/target/canonical-json'
 import { type DeployOptions, deployStack } from './deploy-stack.ts'
 import { procedureOf } from './procedure.ts'
@@ -22,12 +23,6 @@ export function cannotPrepare(why: string, hint: string): CodedError {
 }
 
 const attend = 'deploy without --at-halt, and leave the command running'
-
-/** Whether a stack has a watcher that may upgrade these components. */
-export function mayUpgrade({ components, target }: Stack, names: readonly string[]): boolean {
-  const watcher = Object.values(components).find((component) => component.kind === 'watcher')
-  return watcher !== undefined && (target === 'local' || names.every((name) => watcher.upgrades?.includes(name)))
-}
 
 /** Returns the height of the upgrades. Throws `WINDLASS_UPGRADE_UNPREPARED` unless the watcher of the stack may perform them. */
 export function preparableHeight(stack: Stack, upgrades: Upgrades): number {

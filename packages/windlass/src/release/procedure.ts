@@ -14,7 +14,7 @@ export function procedureOf(
   context: CommandContext,
   { emit }: Pick<RolloutReporter, 'emit'>,
 ) {
-  const holder = `windlass ${command} by ${userInfo().username} on ${hostname()} (process ${process.pid})`
+  const holder = `windlass ${command} by ${currentUser()} (process ${process.pid})`
   const { observeSeconds, isStrict, cutShort } = context.verification ?? {}
   const observe = {
     defaultMs: defaultObserveSeconds(context) * 1_000,
@@ -35,4 +35,9 @@ function defaultObserveSeconds({ environment }: CommandContext): number {
     `WINDLASS_OBSERVE_SECONDS is \`${text}\`, which is not a whole number.`,
     'Set it to a number of seconds, or unset it.',
   )
+}
+
+/** `sam on build-3` */
+export function currentUser(): string {
+  return `${userInfo().username} on ${hostname()}`
 }

@@ -15,11 +15,11 @@ import {
 } from '@windlass/render/chart-objects'
 import { type Renderings, randomObjects, withKeptValues } from '@windlass/render/kept-values'
 import { namespaceOf } from '@windlass/render/object/context'
+import { asStored, isSecret, withoutNulls } from '@windlass/render/source-objects'
 import type { ComponentOf } from '@windlass/stack/component'
 import { rulesOf } from '@windlass/stack/namespace-rules'
 import { recordAt, valueAt } from '@windlass/stack/path'
 import type { Stack } from '@windlass/stack/stack'
-import { asStored, isSecret, withoutNulls } from './adopt/source-objects.ts'
 
 /** Without a cluster, charts are rendered for the newest version that Windlass was tested with. */
 const usualCapabilities: Capabilities = { version: 'v1.35.0', apiVersions: [] }

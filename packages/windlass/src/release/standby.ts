@@ -2,6 +2,7 @@ import { type CheckResult, fails, type Outcome, passes, warns } from '@windlass/
 import type { ClusterQuestions } from '@windlass/cluster/open-cluster'
 import type { PreflightOptions } from '@windlass/cluster/preflight'
 import { describeError } from '@windlass/errors/describe-error'
+import { renderStack } from '@windlass/render/render-stack'
 import { expectedRelease, readRecentReleases } from '@windlass/rollout/history'
 import type { ActiveRelease } from '@windlass/rollout/plan-failover'
 import { clientsFirst } from '@windlass/stack/clients-first'
@@ -14,7 +15,6 @@ import { type CommandContext, usageError } from '../command.ts'
 import { durationText } from '../reporters/duration-text.ts'
 import { secretPlaces } from '../target/open-kubernetes.ts'
 import { type Cluster, withActive } from './clusters.ts'
-import { renderStack } from './render-stack.ts'
 
 /** A cluster with its release as it is, or would be, while it is the active one. */
 export interface ActiveForm extends Omit<Cluster, 'roles'>, ActiveRelease {

@@ -3,13 +3,13 @@ import { isCodedError } from '@windlass/errors/coded-error'
 import type { LocalTarget } from '@windlass/local/local-target'
 import { findPortHolder } from '@windlass/local/port-holder'
 import type { ServerFacts } from '@windlass/local/server-facts'
+import { renderStack } from '@windlass/render/render-stack'
 import { bytes } from '@windlass/stack/quantity'
 import type { Stack } from '@windlass/stack/stack'
 import { processSetSchema } from '@windlass/target/process-set'
 import type { Rendered } from '@windlass/target/resource'
 import type { CommandContext } from '../command.ts'
 import { readComposeProjects } from '../release/compose-projects.ts'
-import { renderStack } from '../release/render-stack.ts'
 
 /** Checks whether a description can run on this machine. Builds, downloads and changes nothing. */
 export async function serverPreflight(

@@ -1,6 +1,7 @@
 import { statSync } from 'node:fs'
 import { basename, join, relative } from 'node:path'
 import { composeFileNames, isComposeText } from '@windlass/stack/compose-description'
+import { recogniseNode } from '@windlass/stack/known-nodes'
 import { nameFrom } from '@windlass/stack/name'
 import { imageRepository } from '@windlass/stack/references'
 import type { CommandContext } from '../../command.ts'
@@ -8,7 +9,6 @@ import { namedComposeStack } from '../compose-flags.ts'
 import { readComposeProjects } from '../compose-projects.ts'
 import { stackFiles } from '../text-file.ts'
 import { type DescribedSource, yamlOf } from './describe-source.ts'
-import { recogniseNode } from './known-nodes.ts'
 
 /** Describes compose files, with the nodes in them, for a stack file in `directory`; undefined if the paths are none. */
 export async function describeCompose(

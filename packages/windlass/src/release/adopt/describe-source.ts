@@ -4,13 +4,13 @@ import { runProgram } from '@windlass/local/run-program'
 import { type ChartObject, chartObjectsIn } from '@windlass/render/chart-objects'
 import { podTemplateOf } from '@windlass/render/object/demand'
 import type { KubernetesObject } from '@windlass/render/object/object'
+import { namespaceOfObject, sourceObjects } from '@windlass/render/source-objects'
+import { recogniseNode } from '@windlass/stack/known-nodes'
 import { parseKubernetesYaml } from '@windlass/stack/kubernetes-yaml'
 import { valueAt } from '@windlass/stack/path'
 import { invalidStack } from '@windlass/stack/problem'
 import { Document, visit } from 'yaml'
-import { recogniseNode } from './known-nodes.ts'
 import { readManifestFiles } from './manifest-files.ts'
-import { namespaceOfObject, sourceObjects } from './source-objects.ts'
 
 /** A description for files that exist already. */
 export interface DescribedSource {

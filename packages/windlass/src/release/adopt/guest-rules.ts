@@ -48,16 +48,3 @@ export function rulesPrecondition(options: {
     throw new CodedError('WINDLASS_RULES_IMPOSED', `${message} Nothing was changed.`, { hint, details: { pods } })
   }
 }
-
-/** Advice on the rules that do not protect the namespace. */
-export function ruleRecommendations(stack: Stack): readonly string[] {
-  const gains: Readonly<Record<RuleName, string>> = {
-    podSecurity: 'podSecurity: restricted, so that no pod can take over its machine',
-    defaultDeny: 'defaultDeny: true, so that pods accept only the described connections',
-    quota: 'quota: true, so that the namespace cannot use up the cluster',
-    limits: 'limits: true, so that no container runs without a limit',
-  }
-  return rulesOff(stack).map(
-    (rule) => `Set rules.${gains[rule]}. \`windlass check\` names the pods that have to change first.`,
-  )
-}

@@ -3,17 +3,11 @@ import { readdir, stat } from 'node:fs/promises'
 import { basename, dirname, join, relative } from 'node:path'
 import { describeError } from '@windlass/errors/describe-error'
 import { runProgram } from '@windlass/local/run-program'
+import type { SourceDocument } from '@windlass/render/source-objects'
 import { locatedKubernetesYaml, parseKubernetesYaml } from '@windlass/stack/kubernetes-yaml'
 import { isRecord, recordAt } from '@windlass/stack/path'
 import type { Problem } from '@windlass/stack/problem'
 import { stackFiles } from '../text-file.ts'
-
-/** A YAML document, with the file or the kustomize tree that it comes from. */
-export interface SourceDocument {
-  readonly value: unknown
-  readonly file: string
-  readonly line?: number | undefined
-}
 
 export interface SourceFiles {
   readonly documents: readonly SourceDocument[]

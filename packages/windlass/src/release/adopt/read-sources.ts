@@ -3,6 +3,7 @@ import type { ClusterTarget } from '@windlass/cluster/cluster-target'
 import { continuedChart, withFormerChartNames } from '@windlass/render/chart-identity'
 import type { ChartObject } from '@windlass/render/chart-objects'
 import { namespaceOf } from '@windlass/render/object/context'
+import { isSecret, sourceObjects } from '@windlass/render/source-objects'
 import { latestRelease, readRecentReleases } from '@windlass/rollout/history'
 import type { Component, ComponentOf } from '@windlass/stack/component'
 import { withFormerRules } from '@windlass/stack/namespace-rules'
@@ -13,7 +14,6 @@ import { storedValuesAnnotation } from '@windlass/target/resource'
 import type { OpenedTarget } from '../../target/opened-target.ts'
 import { renderChart } from '../render-charts.ts'
 import { readManifestFiles } from './manifest-files.ts'
-import { isSecret, sourceObjects } from './source-objects.ts'
 
 interface SourceOptions {
   /** Description of the former release. */

@@ -1,4 +1,4 @@
-import { imageRepository } from '@windlass/stack/references'
+import { imageRepository } from './references.ts'
 
 /** What an image says about the node in it. */
 export type KnownNode =

@@ -1,5 +1,5 @@
-import type { CheckResult } from '@windlass/cluster/check-result'
 import { describe, expect, it } from 'vitest'
+import type { CheckResult } from '../check-result.ts'
 import { readConfirmations, recordConfirmations, withConfirmation } from './confirmations.ts'
 
 const dayMs = 86_400_000
@@ -13,7 +13,7 @@ const drill: CheckResult = {
 const alert: CheckResult = { ...drill, id: 'alert-delivered/watch/slack' }
 
 describe('a confirmation before going live', () => {
-  const given = { atMs: 0, days: 90, note: 'in 12 minutes', release: 7 }
+  const given = { by: 'sam on build-3', atMs: 0, days: 90, note: 'in 12 minutes', release: 7 }
   const records = new Map<string, unknown>()
   const stored = {
     records: {
@@ -31,7 +31,7 @@ describe('a confirmation before going live', () => {
     const at = (day: number) => withConfirmation(alert, all.get(alert.id), { atMs: day * dayMs, release: 9 })
     expect(at(89)).toMatchObject({
       state: 'confirmed',
-      detail: expect.stringMatching(/^confirmed by \S+ on \S+ on 1970-01-01: in 12 minutes \(until 1970-04-01\)$/),
+      detail: 'confirmed by sam on build-3 on 1970-01-01: in 12 minutes (until 1970-04-01)',
     })
     expect(at(90)).toMatchObject({ state: 'confirm', detail: expect.stringContaining('expired on 1970-04-01') })
   })

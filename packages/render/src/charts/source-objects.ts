@@ -1,9 +1,15 @@
 import { isDeepStrictEqual } from 'node:util'
-import type { ChartObject } from '@windlass/render/chart-objects'
 import { clusterKinds } from '@windlass/stack/cluster-kinds'
 import { isRecord, recordAt, valueAt } from '@windlass/stack/path'
 import type { Problem } from '@windlass/stack/problem'
-import type { SourceDocument } from './manifest-files.ts'
+import type { ChartObject } from './chart-objects.ts'
+
+/** A YAML document, with the file or the kustomize tree that it comes from. */
+export interface SourceDocument {
+  readonly value: unknown
+  readonly file: string
+  readonly line?: number | undefined
+}
 
 export interface SourceObject extends SourceDocument {
   readonly value: ChartObject

@@ -1,7 +1,7 @@
 import { isOnLoopback, type PublishedPort } from '@windlass/contract/container-settings'
-import type { Component } from '@windlass/stack/component'
-import { publicationOf } from '@windlass/stack/container'
-import type { Stack } from '@windlass/stack/stack'
+import type { Component } from './component.ts'
+import { publicationOf } from './components/container.ts'
+import type { Stack } from './stack.ts'
 
 /** The ports of a local stack that other machines can reach, as `name 0.0.0.0:8080/tcp`. */
 export function openPorts({ components }: Stack): readonly string[] {

@@ -1,7 +1,6 @@
-import { hostname, userInfo } from 'node:os'
-import type { CheckResult } from '@windlass/cluster/check-result'
 import type { RecordStore } from '@windlass/target/target'
 import { z } from 'zod'
+import type { CheckResult } from '../check-result.ts'
 
 const record = 'go-live'
 const dayMs = 86_400_000
@@ -26,11 +25,6 @@ interface Stored {
   readonly signal: AbortSignal
 }
 
-/** `sam on build-3` */
-export function currentUser(): string {
-  return `${userInfo().username} on ${hostname()}`
-}
-
 /** By the id of their check; unreadable ones have to be given again. */
 export async function readConfirmations({ records, signal }: Stored): Promise<ReadonlyMap<string, Confirmation>> {
   const stored = z.array(confirmationSchema).safeParse(await records.read({ name: record, signal }))
@@ -41,12 +35,11 @@ export async function readConfirmations({ records, signal }: Stored): Promise<Re
 export async function recordConfirmations(
   stored: Stored,
   checks: readonly string[],
-  given: { readonly atMs: number; readonly release: number; readonly days: number; readonly note?: string | undefined },
+  given: Pick<Confirmation, 'by' | 'atMs' | 'release' | 'note'> & { readonly days: number },
 ): Promise<void> {
   if (checks.length === 0) return
   const { days, ...rest } = given
-  const by = currentUser()
-  const added = checks.map((check) => [check, { check, by, ...rest, expiresAtMs: given.atMs + days * dayMs }] as const)
+  const added = checks.map((check) => [check, { check, ...rest, expiresAtMs: given.atMs + days * dayMs }] as const)
   const value = [...new Map([...(await readConfirmations(stored)), ...added]).values()]
   await stored.records.write({ name: record, value, signal: stored.signal })
 }

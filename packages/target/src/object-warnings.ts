@@ -1,31 +1,33 @@
 import { isDeepStrictEqual } from 'node:util'
-import type { Plan } from '@windlass/rollout/plan'
-import { recordAt, valueAt } from '@windlass/stack/path'
-import type { Stack } from '@windlass/stack/stack'
-import { guardsVote } from '@windlass/target/object-traits'
-import { generatedAnnotation, type Resource, storedValuesAnnotation } from '@windlass/target/resource'
+import { guardsVote } from './object-traits.ts'
+import { generatedAnnotation, type Resource, storedValuesAnnotation } from './resource.ts'
 
 /* Warnings of losses that follow from Kubernetes objects, and that the steps of a plan do not show. */
 
+/** The part of a stack that says where the objects of each component come from. */
+interface ComponentKinds {
+  readonly components: Readonly<Record<string, { readonly kind: string }>>
+}
+
 const isSecret = ({ id }: Resource) => id.startsWith('v1/Secret/')
 const nameOf = ({ id }: Resource) => id.split('/').slice(-2).join(' ')
-const annotationsOf = ({ body }: Resource) => recordAt(body, ['metadata', 'annotations'])
+const annotationsOf = ({ body }: Resource): Readonly<Record<string, unknown>> =>
+  Object(body).metadata?.annotations ?? {}
 const isKept = (resource: Resource) => annotationsOf(resource)['helm.sh/resource-policy'] === 'keep'
 
 /** A plan hides the values of Secrets, so it has to say when those of a chart or of manifests are overwritten. */
 export function replacedSecrets(
-  { components }: Stack,
-  { rendered, operations }: Pick<Plan, 'rendered' | 'operations'>,
+  { components }: ComponentKinds,
+  applied: readonly Resource[],
   running: readonly Resource[],
 ): readonly string[] {
-  const valuesOf = (one: Resource) => [valueAt(one.body, ['data']), annotationsOf(one)[storedValuesAnnotation]]
-  return rendered.resources.filter(isSecret).flatMap((secret) => {
+  const valuesOf = (one: Resource) => [Object(one.body).data, annotationsOf(one)[storedValuesAnnotation]]
+  return applied.filter(isSecret).flatMap((secret) => {
     const kind = components[secret.component]?.kind
     const before = running.find(({ id }) => id === secret.id)
-    const isApplied = operations.some((one) => one.kind === 'apply' && one.resource === secret.id)
-    if (before === undefined || !isApplied || (kind !== 'chart' && kind !== 'manifests')) return []
+    if (before === undefined || (kind !== 'chart' && kind !== 'manifests')) return []
     // The API server reports no conflict for these keys.
-    const written = Object.keys(recordAt(secret.body, ['stringData']))
+    const written = Object.keys(Object(secret.body).stringData ?? {})
     if (written.length > 0)
       return `${nameOf(secret)} gets ${written.join(', ')} from its \`stringData\`, which overwrites a value that was set by hand.`
     if (kind !== 'chart' || isDeepStrictEqual(valuesOf(before), valuesOf(secret))) return []
@@ -37,7 +39,7 @@ export function replacedSecrets(
 export function operatorVolumes(removed: readonly Resource[]): readonly string[] {
   return removed.flatMap((resource) => {
     const [group = ''] = resource.id.split('/')
-    const spec = JSON.stringify(recordAt(resource.body, ['spec']))
+    const spec = JSON.stringify(Object(resource.body).spec ?? {})
     const isCustom = group.includes('.') && !group.endsWith('.k8s.io')
     const hasStorage = /"(\w*storage\w*|\w*volumeClaim\w*|persistence|volume)":/i.test(spec)
     if (!isCustom || !hasStorage || isKept(resource) || spec.includes('"deleteClaim":false')) return []
@@ -46,7 +48,7 @@ export function operatorVolumes(removed: readonly Resource[]): readonly string[]
 }
 
 /** Earlier versions of Windlass did not mark the Secrets that a chart generates, so `down` cannot keep them with the data. */
-export function unmarkedSecrets({ components }: Stack, removed: readonly Resource[]): readonly string[] {
+export function unmarkedSecrets({ components }: ComponentKinds, removed: readonly Resource[]): readonly string[] {
   if (!removed.some(({ id }) => /\/(StatefulSet|PersistentVolumeClaim)\//.test(id))) return []
   const secrets = removed.filter((one) => isSecret(one) && !isKept(one) && components[one.component]?.kind === 'chart')
   return [...Map.groupBy(secrets, ({ component }) => component).values()]
@@ -60,9 +62,9 @@ export function unmarkedSecrets({ components }: Stack, removed: readonly Resourc
 /** Pods keep the script that they were started with. The first guard could not tell a refused key from a missing repository. */
 export function outdatedGuards(resources: readonly Resource[]): readonly string[] {
   return resources.flatMap(({ component, body }) => {
-    const guard = recordAt(body, ['spec', 'template', 'spec', 'initContainers', 0])
-    const script = String(guard['command'])
-    if (guard['name'] !== 'guard' || !script.includes('restic') || script.includes('no_repository')) return []
+    const guard = Object(body).spec?.template?.spec?.initContainers?.[0] ?? {}
+    const script = String(guard.command)
+    if (guard.name !== 'guard' || !script.includes('restic') || script.includes('no_repository')) return []
     return `${component} has the failover guard of an earlier Windlass, which lets it start if the key of its copies is revoked. Change one of its variables to renew the guard.`
   })
 }

@@ -1,7 +1,7 @@
-import type { RunningRelease } from '@windlass/render/kubernetes/running-pods'
 import { withOutputs } from '@windlass/stack/job-outputs'
 import type { Stack } from '@windlass/stack/stack'
 import type { Rendered } from '@windlass/target/resource'
+import type { RunningRelease } from './kubernetes/running-pods.ts'
 
 /**
  * Renders a stack for its target. Loads only the renderer of that target. Where `running` has the same pods, they stay as
@@ -10,17 +10,17 @@ import type { Rendered } from '@windlass/target/resource'
 export async function renderStack(described: Stack, running?: RunningRelease, latest = running): Promise<Rendered> {
   const rendered = await renderComponents(withOutputs(described), running, latest)
   if (described.externalChains === undefined) return rendered
-  const { withExternalChains } = await import('@windlass/render/external-chain')
+  const { withExternalChains } = await import('./external-chain.ts')
   return withExternalChains(rendered, described)
 }
 
 async function renderComponents(stack: Stack, running?: RunningRelease, latest?: RunningRelease): Promise<Rendered> {
   if (stack.target === 'local') {
-    const { renderWithRunningScripts, withUnchangedJobs } = await import('@windlass/render/processes/running-scripts')
+    const { renderWithRunningScripts, withUnchangedJobs } = await import('./processes/running-scripts.ts')
     const rendered = renderWithRunningScripts(stack, running)
     return latest ? withUnchangedJobs(rendered, latest) : rendered
   }
-  const { renderKubernetes } = await import('@windlass/render/kubernetes/render-kubernetes')
+  const { renderKubernetes } = await import('./kubernetes/render-kubernetes.ts')
   return renderKubernetes({ stack, running })
 }
 

@@ -1,29 +1,7 @@
 import { maySign, signingOf } from '@windlass/contract/signing'
 import type { Release } from '@windlass/rollout/release'
-import { backupsIn, backupsOf } from '@windlass/stack/backups'
 import type { Stack } from '@windlass/stack/stack'
 import type { BackedUpComponent } from '@windlass/target/volumes'
-
-/** What the backups of a stack leave out, or may copy in a state that cannot be restored. */
-export function backupWarnings({ target, components }: Stack): readonly string[] {
-  const hasBackups = backupsOf({ components }).size > 0
-  return Object.entries(components).flatMap(([name, component]) => {
-    const backups = backupsIn(component)
-    if (component.kind === 'compose')
-      return hasBackups && backups.length === 0 ? `No backup contains the data of the compose project ${name}.` : []
-    if (backups.length === 0) return []
-    if (target === 'local') {
-      const mounts = Object.keys(('mounts' in component && component.mounts) || {})
-      return mounts.length > 0 ? `The backups of ${name} do not contain its mounts: ${mounts.join(', ')}.` : []
-    }
-    return backups
-      .filter(({ backup }) => backup.method === 'copy' && backup.before === undefined)
-      .map(
-        ({ part = name }) =>
-          `The backups of ${part} copy its files while it writes them, so a copy may be unusable. Set \`before\` and \`after\`, or \`method: snapshot\`.`,
-      )
-  })
-}
 
 /** What a restore of the `chosen` components cannot reach: the place where they ran before, and replicas that were scaled away. */
 export function restoreWarnings(

@@ -13,7 +13,7 @@ import { homeLabel, ownerLabel, removeContainer } from '../processes/containers.
 import { type Care, revisionOf } from '../state/desired-set.ts'
 import { HiddenValues } from '../state/hidden-values.ts'
 import { type ContainerStart, connectContainer } from './container-command.ts'
-import type { Program } from './program-place.ts'
+import type { EngineClient } from './launcher.ts'
 
 const settingsLabel = 'windlass.settings'
 /** A line of a file with variables ends at a line break, and may not be longer. */
@@ -27,7 +27,7 @@ export async function composeProgram(
   start: ContainerStart,
   described: ComposeContainer,
   { lastVote }: Care,
-): Promise<Program> {
+): Promise<EngineClient> {
   const { home, container } = start
   const { runtime, name, owner = '', calls } = container
   const permit = lastVote === undefined ? [] : await permitStart(start.launch)
@@ -85,7 +85,7 @@ export async function createOrRun(
   { launch, container, inherited }: ContainerStart,
   compose: ComposeContainer,
   creation: Creation,
-): Promise<Program | undefined> {
+): Promise<EngineClient | undefined> {
   const { image, mounts, reveal, gateway } = creation
   const { runtime } = container
   const { name } = compose

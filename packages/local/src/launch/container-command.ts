@@ -12,7 +12,7 @@ import { ownerRecordOf, prepareVolume } from '../processes/volume-owner.ts'
 import { containerOf, recordVolumeMade, sharedDirectoryOf, volumeOf } from '../state/container-records.ts'
 import type { Launch } from '../state/desired-set.ts'
 import { outputsFileOf } from '../state/job-outputs.ts'
-import type { Program } from './program-place.ts'
+import type { EngineClient } from './launcher.ts'
 
 type LaunchedContainer = NonNullable<Launch['container']>
 
@@ -42,7 +42,7 @@ export async function containerProgram(
   start: ContainerStart,
   names: readonly string[],
   log: (event: string) => void,
-): Promise<Program> {
+): Promise<EngineClient> {
   const { home, launch, container, inherited } = start
   const { runtime, name, dataPath, command = [], mounts = [] } = container
   const { entry: image, arguments: words, environment, secretFiles, dataDirectory: directory } = launch

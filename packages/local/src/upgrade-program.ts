@@ -1,0 +1,50 @@
+import { scriptOf, whyUnusable } from './supervisor/start-failure.ts'
+
+interface Command {
+  readonly run?: readonly string[] | undefined
+  readonly args?: readonly string[] | undefined
+}
+
+interface UpgradedNode extends Command {
+  readonly directory?: string | undefined
+  readonly upgrade?: (Command & { readonly height: number }) | undefined
+}
+
+/** Says why the program of an upgrade could not start with this `PATH`. Returns `undefined` if no reason is found. */
+export function whyUpgradeCannotStart(
+  { directory, run = [], args = [], upgrade }: UpgradedNode,
+  path: string | undefined,
+): string | undefined {
+  const command = [...(upgrade?.run ?? run), ...(upgrade?.args ?? args)].join(' ')
+  if (upgrade && new RegExp(`--halt-height[ =]${upgrade.height}\\b`).test(command))
+    return `it gets --halt-height ${upgrade.height} too, and would stop there; leave that out in \`upgrade.args\``
+  // Variables get their values only at the start.
+  if (directory === undefined || path?.includes('$(')) return undefined
+  const whyNot = (file: string) => whyUnusable({ file, directory, path })
+  // A start script often gets the program as an argument, in the same place as the old one.
+  const isProgram = (word: string, index: number) => {
+    const old = run[index] ?? ''
+    return (
+      index === 0 ||
+      (run[0] === upgrade?.run?.[0] &&
+        run.length === upgrade?.run?.length &&
+        old.includes('/') &&
+        word.includes('/') &&
+        whyNot(old) === undefined)
+    )
+  }
+  const named = upgrade?.run?.filter((word, index) => isProgram(word, index) && !word.includes('$(')) ?? []
+  const started = named.flatMap((file) => binaryBehind({ file, directory, path }) ?? [])
+  return [...named, ...started].map(whyNot).find(Boolean)
+}
+
+const wrapper = /(^|\/)((ba|da|z)?sh|env|nice|ionice|taskset|sudo)$/
+
+/** The binary that a program is, or that a script runs by a plain `exec /PATH`. Undefined if only running it would tell. */
+export function binaryBehind(program: Parameters<typeof scriptOf>[0]): string | undefined {
+  const script = scriptOf(program)
+  const binary = script === undefined ? program.file : /^exec +(["']?)(\/[\w./@+-]+)\1(?=\s|$)/m.exec(script)?.[2]
+  if (binary === undefined || binary.includes('$(') || wrapper.test(binary)) return undefined
+  // A script that names the file twice may install it.
+  return script?.indexOf(binary) === script?.lastIndexOf(binary) ? binary : undefined
+}

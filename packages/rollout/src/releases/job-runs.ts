@@ -1,0 +1,67 @@
+import type { Workload } from '@windlass/target/resource'
+import type { RecordStore, Target } from '@windlass/target/target'
+import { z } from 'zod'
+import type { Plan } from '../plan/plan.ts'
+import { expectedRelease, latestRelease } from './history.ts'
+import type { Release } from './release.ts'
+
+const name = 'job-outputs'
+
+/** A record holds 1 MiB, and the outputs of a run have up to 4 KiB. */
+const keptRuns = 200
+
+const runSchema = z.object({ component: z.string(), resource: z.string(), text: z.string(), atMs: z.number() })
+
+const recordSchema = z.object({ version: z.literal(1), runs: z.array(runSchema) })
+
+export type JobRun = z.infer<typeof runSchema>
+
+/** The recorded runs of jobs with outputs, the oldest first. */
+export async function readJobRuns(records: RecordStore, signal: AbortSignal): Promise<readonly JobRun[]> {
+  return recordSchema.safeParse(await records.read({ name, signal })).data?.runs ?? []
+}
+
+function hasOutputs({ gates }: Workload): boolean {
+  return gates.some(({ kind }) => kind === 'job-outputs')
+}
+
+/** Wraps a target, so that it records the outputs that a gate reads, and those of `workloads` before it removes one. */
+export function recordingOutputs<T extends Target>(target: T, workloads: readonly Workload[]): T {
+  const { records, readOutputs } = target
+  if (readOutputs === undefined) return target
+  const append = async (run: JobRun, signal: AbortSignal) => {
+    const runs = await readJobRuns(records, signal)
+    if (runs.findLast(({ resource }) => resource === run.resource)?.text === run.text) return
+    await records.write({ name, value: { version: 1, runs: [...runs, run].slice(-keptRuns) }, signal })
+  }
+  // Jobs run at the same time, and share the record.
+  let lastWrite: Promise<unknown> = Promise.resolve()
+  const readAndKeep: typeof readOutputs = async ({ component, resource, signal }) => {
+    const text = await readOutputs({ component, resource, signal })
+    if (!text) return text
+    const written = lastWrite.then(() => append({ component, resource, text, atMs: Date.now() }, signal))
+    lastWrite = Promise.allSettled([written])
+    await written
+    return text
+  }
+  return {
+    ...target,
+    readOutputs: readAndKeep,
+    async remove(request) {
+      const job = workloads.find((workload) => workload.resource === request.id && hasOutputs(workload))
+      if (job) await readAndKeep({ component: job.component, resource: job.resource, signal: request.signal })
+      return target.remove(request)
+    },
+  }
+}
+
+/** Whether a plan runs a job. An unchanged one stays finished when it is renamed, and on this machine also after `down`. */
+export function runsJob({ operations, rendered }: Plan, job: string, releases: readonly Release[]): boolean {
+  const id = rendered.workloads.find(({ component }) => component === job)?.resource
+  const [wanted, last] = [rendered, latestRelease(releases)?.rendered].map((one) =>
+    one?.resources.find((resource) => resource.id === id),
+  )
+  const isStoppedOrRenamed = expectedRelease(releases) === undefined || last?.component !== job
+  if (id?.startsWith('processes/') && last?.digest === wanted?.digest && isStoppedOrRenamed) return false
+  return operations.some((one) => one.kind === 'apply' && one.resource === id && !one.hasRun)
+}
