@@ -7,7 +7,6 @@ import { needsNode } from '../harness/other-chains.ts'
 import { Place } from '../harness/place.ts'
 
 const names = ['node0', 'node1', 'node2', 'node3']
-const sshd = '/usr/sbin/sshd'
 
 /** What a unit of systemd would do. The lock is free once the old process has ended. */
 const restart = `cd "$(dirname "$0")/$1" && shift
@@ -19,7 +18,7 @@ echo $! >pid
 `
 
 test('Ansible updates four validators over SSH, and a bad version reaches only one', async (context) => {
-  for (const program of ['cometbft', 'ansible-playbook', sshd]) needsNode(context, program)
+  for (const program of ['cometbft', 'ansible-playbook', 'sshd']) needsNode(context, program)
   await using place = await Place.make()
   using ending = new DisposableStack()
   const { directory, ports } = place
@@ -49,7 +48,9 @@ test('Ansible updates four validators over SSH, and a bad version reaches only o
   ]
   place.write('sshd_config', [...settings, 'StrictModes no', 'PidFile none', 'PasswordAuthentication no'].join('\n'))
   if (process.getuid?.() === 0) mkdirSync('/run/sshd', { recursive: true })
-  ending.use(spawn(sshd, ['-D', '-f', join(directory, 'sshd_config')], { stdio: 'ignore' }))
+  ending.use(
+    spawn(run('sh', '-c', 'command -v sshd'), ['-D', '-f', join(directory, 'sshd_config')], { stdio: 'ignore' }),
+  )
 
   const hosts = Object.fromEntries(names.map((name, index) => [name, { rpc_url: `http://${at(ports.rpc, index)}` }]))
   const vars = { ansible_host: '127.0.0.1', ansible_port: ports.api, block_seconds: 1 }

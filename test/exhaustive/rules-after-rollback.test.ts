@@ -14,7 +14,7 @@ test('a rollback keeps the rules of a chain that has passed their change', async
   const head = Number((await headOf(place.node(1))).number)
   const refused = await place.run(['deploy', changed(withReward(head + 5))])
   // The earliest allowed height, plus the blocks mined until the next command checks it.
-  const height = Number(/at height (\d+) or later/.exec(refused.stderr)?.[1]) + 10
+  const height = Number(/at height (\d+) or later/.exec(refused.stderr)?.[1]) + 25
   place.write('crash.js', crashAtHeight(height, `http://127.0.0.1:${place.ports.rpc}`))
   const job = { kind: 'job', image: './crash.js', after: ['node'], retries: 0 }
   const stack = place.read(changed(withReward(height))).replace('\ncomponents:', `$&\n  job: ${JSON.stringify(job)}`)

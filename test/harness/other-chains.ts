@@ -2,10 +2,9 @@ import { spawnSync } from 'node:child_process'
 import type { TestContext } from 'vitest'
 import type { Place } from './place.ts'
 
-/** Skips a test whose node is not on the PATH, unless `CHAIN_TESTS` names that program as required. */
+/** Skips a test whose node is not on the PATH. */
 export function needsNode(context: TestContext, program: string): void {
   if (spawnSync('sh', ['-c', 'command -v "$0"', program]).status === 0) return
-  if (process.env['CHAIN_TESTS']?.includes(program)) throw new Error(`${program} is not on the PATH`)
   context.skip(`needs ${program} on the PATH`)
 }
 

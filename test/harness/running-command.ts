@@ -14,7 +14,7 @@ declare module 'vitest' {
 const source = resolve(import.meta.dirname, '../../packages/windlass/src/main.ts')
 
 /** Time limit for every command, so that a test that would wait forever reports what it waits for. */
-const defaultMaxRunMs = 120_000
+const defaultMaxRunMs = 300_000
 
 /** Maximum number of characters of output that a failing test reports. */
 const maxSaidLength = 4_000

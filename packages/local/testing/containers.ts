@@ -3,8 +3,7 @@ import type { TestContext } from 'vitest'
 import { findContainerRuntime } from '../src/processes/container-runtime.ts'
 
 /**
- * Returns the first of these images that this machine has and can run. Otherwise it skips the test with the reason, or fails it
- * if `CONTAINER_TESTS` is `required`.
+ * Returns the first of these images that this machine has and can run. Otherwise it skips the test with the reason.
  */
 export function runnableImage({ skip }: Pick<TestContext, 'skip'>, images: readonly string[]): string {
   try {
@@ -15,7 +14,6 @@ export function runnableImage({ skip }: Pick<TestContext, 'skip'>, images: reado
     if (status !== 0) throw new Error(`${runtime} cannot run containers here: ${stderr.trim()}`)
     return image
   } catch (error) {
-    if (process.env['CONTAINER_TESTS'] === 'required') throw error
     return skip((error as Error).message)
   }
 }

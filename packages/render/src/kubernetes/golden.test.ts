@@ -48,13 +48,14 @@ describe.each(['xai', 'anomaly', 'lucid'])('the golden files of %s', async (name
     )
   })
 
-  test.runIf(name === 'lucid')('contain the other components as differences from these', async () => {
-    const shown = named.filter(({ component }) => examples.includes(component))
-    const lines = named
-      .filter(({ component }) => !wholeComponents.includes(component))
-      .flatMap((owned) => [titleOf(owned), ...differencesFromExample(owned, shown).map((line) => `    ${line}`)])
-    await expect(`${lines.join('\n')}\n`).toMatchFileSnapshot(golden(name, 'production-others.txt'))
-  })
+  if (name === 'lucid')
+    test('contain the other components as differences from these', async () => {
+      const shown = named.filter(({ component }) => examples.includes(component))
+      const lines = named
+        .filter(({ component }) => !wholeComponents.includes(component))
+        .flatMap((owned) => [titleOf(owned), ...differencesFromExample(owned, shown).map((line) => `    ${line}`)])
+      await expect(`${lines.join('\n')}\n`).toMatchFileSnapshot(golden(name, 'production-others.txt'))
+    })
 
   test.each(others)('contain the differences of $environment', async (stack) => {
     const lines = environmentDifferences(objects, objectsOf(stack))
