@@ -1,36 +1,114 @@
+import { setTimeout } from 'node:timers/promises'
+import type { ComposeContainer } from '@windlass/contract/container-settings'
 import { askRuntimeLater } from '../processes/container-runtime.ts'
-import { ownContainers, ownerLabel, removeContainer } from '../processes/containers.ts'
+import { type Container, ownerLabel, removeContainer } from '../processes/containers.ts'
 import type { DesiredReplica } from '../state/desired-set.ts'
 import { readVolumeRecord } from './compose-volumes.ts'
+import { composeLabels } from './engine-containers.ts'
 import { revokePermit } from './start-permit.ts'
 
 /*
- * The engine starts a stopped container without asking anyone. So while a compose service with `lastVote` does not run, its name
- * belongs to a container that cannot start. `docker start` fails on that one, and compose cannot create another with the name.
+ * Docker and compose start containers without asking Windlass. So each name under which they could start a service with `lastVote`
+ * belongs to a reservation: a container that cannot start, and that compose does not see.
+ *
+ * - Before compose replaces a container, it creates the new one as `ID_NAME`. A reservation has that name.
+ * - While the service does not run, the reservation of its own container has `NAME` itself.
+ *
+ * A reservation also has the volumes, so `docker compose down --volumes` cannot delete the vote.
  */
 
+/** Its value is the name of the service's container, or the ID of a kept container of compose. */
 const reservationLabel = 'windlass.reserves-name'
 /** The engine names this missing program in its error. */
 const entryPoint = '/use-windlass-start-which-checks-the-last-vote'
+const renameRetryMs = 25
 
-/** Replaces the ended container of a node by one that only holds its name and its volumes. The next start removes it. */
-export async function reserveName({ launch, care }: DesiredReplica): Promise<void> {
-  const { container, dataDirectory } = launch
-  if (container?.compose === undefined || care.lastVote === undefined) return
-  revokePermit(launch)
-  const { runtime, name, owner, compose } = container
-  const ask = (...words: readonly string[]) => askRuntimeLater(runtime, words)
-  const labels = [`${ownerLabel}=${owner}`, `${reservationLabel}=${name}`]
-  if ((await ask('ps', '--all', '--quiet', ...labels.map((label) => `--filter=label=${label}`))) !== '') return
-  const [ended] = ownContainers(container)
+interface GuardedNode extends Container {
+  readonly compose: ComposeContainer
+  readonly dataDirectory: string
+}
+
+/** Keeps compose from replacing the container of a node, or one that was kept after the takeover. */
+export async function reserveReplacements(replica: DesiredReplica): Promise<void> {
+  const node = guardedNodeOf(replica)
+  if (node?.runtime !== 'docker') return
+  const { project, service, number } = node.compose
+  const reserved = (await listOwn(node)).map(({ reserves }) => reserves)
+  const seenByCompose = await list(node, [
+    `${composeLabels.project}=${project}`,
+    `${composeLabels.service}=${service}`,
+    `${composeLabels.number}=${number}`,
+    `${composeLabels.isOneOff}=False`,
+  ])
+  for (const { id, name } of seenByCompose) {
+    const reserves = name === node.name ? name : id
+    if (!reserved.includes(reserves)) await createReservation(node, reserves, id)
+  }
+}
+
+/** Replaces the ended container of a node by its reservation. The next start removes that. */
+export async function reserveName(replica: DesiredReplica): Promise<void> {
+  const node = guardedNodeOf(replica)
+  if (node === undefined) return
+  revokePermit(replica.launch)
+  const own = await listOwn(node)
+  const reservation = own.find(({ reserves }) => reserves === node.name)
+  if (reservation?.name === node.name) return
+  const ended = own.find(({ reserves }) => reserves === '')
+  const id = reservation?.id ?? (await createReservation(node, node.name, ended?.id))
+  if (ended) await askRuntimeLater(node.runtime, ['rm', '--force', ended.id])
+  if (id && !(await takeName(node, id))) return removeContainer(node, 'for good')
+  await reserveReplacements(replica)
+}
+
+/** Takes the name of a node as soon as `docker compose down` has freed it, because `up` may follow at once. */
+export async function reserveNameOnceFree(container: Container, signal: AbortSignal): Promise<void> {
+  const reservation = (await listOwn(container)).find(({ reserves }) => reserves === container.name)
+  while (reservation && !signal.aborted && !(await takeName(container, reservation.id))) await setTimeout(renameRetryMs)
+}
+
+function guardedNodeOf({ launch: { container, dataDirectory }, care }: DesiredReplica): GuardedNode | undefined {
+  if (container?.compose === undefined || care.lastVote === undefined) return undefined
+  return { ...container, compose: container.compose, dataDirectory }
+}
+
+async function takeName({ runtime, name }: Container, id: string): Promise<boolean> {
+  return (await askRuntimeLater(runtime, ['rename', id, name])) !== undefined
+}
+
+/** Returns the ID of the reservation. `forId` is the container whose replacement it prevents. */
+function createReservation(node: GuardedNode, reserves: string, forId: string | undefined) {
+  const { runtime, name, owner, compose, dataDirectory } = node
   // Without a mount, the engine would create a volume for each path that the image declares.
-  const paths = [
+  const paths = new Set([
     ...compose.mounts.map(({ target }) => target),
     ...Object.keys(readVolumeRecord(dataDirectory).anonymous),
-  ]
-  const mounts = ended ? [`--volumes-from=${ended}`] : [...new Set(paths)].map((path) => `--tmpfs=${path}`)
-  const settings = ['--network=none', `--entrypoint=${entryPoint}`, ...labels.map((label) => `--label=${label}`)]
-  const id = await ask('create', ...settings, ...mounts, compose.imageId ?? compose.image)
-  if (ended) await ask('rm', '--force', ended)
-  if (id && (await ask('rename', id, name)) === undefined) removeContainer(container, 'for good')
+  ])
+  return askRuntimeLater(runtime, [
+    'create',
+    '--network=none',
+    `--entrypoint=${entryPoint}`,
+    `--label=${ownerLabel}=${owner}`,
+    `--label=${reservationLabel}=${reserves}`,
+    ...(forId ? [`--name=${forId}_${name}`, `--volumes-from=${forId}`] : [...paths].map((path) => `--tmpfs=${path}`)),
+    compose.imageId ?? compose.image,
+  ])
+}
+
+function listOwn(container: Container) {
+  return list(container, [`${ownerLabel}=${container.owner}`])
+}
+
+/** Lists the containers that have all of these labels. Their IDs are short, as compose uses them. */
+async function list({ runtime }: Container, labels: readonly string[]) {
+  const reserves = runtime === 'docker' ? `.Label "${reservationLabel}"` : `index .Labels "${reservationLabel}"`
+  const filters = labels.map((label) => `--filter=label=${label}`)
+  const table = await askRuntimeLater(runtime, [
+    'ps',
+    '--all',
+    `--format={{.ID}} {{.Names}} {{${reserves}}}`,
+    ...filters,
+  ])
+  const rows = table ? table.split('\n').map((row) => row.split(' ')) : []
+  return rows.map(([id = '', name = '', reserves = '']) => ({ id, name, reserves }))
 }

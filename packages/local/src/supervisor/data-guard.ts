@@ -4,6 +4,7 @@ import { describeError } from '@windlass/errors/describe-error'
 import { pathClaims } from '@windlass/target/claim'
 import { ifReadable } from '../code/file-facts.ts'
 import { mountedAnonymous } from '../compose/compose-volumes.ts'
+import { reserveReplacements } from '../compose/reserved-name.ts'
 import { revokeUsedPermit } from '../compose/start-permit.ts'
 import { listFiles } from '../files/atomic-file.ts'
 import { type Home, homeAt } from '../files/home.ts'
@@ -20,6 +21,7 @@ const retryMs = 5_000
 /** Records the data and the last vote of a replica, with which its next start is compared. Returns why it must stop. */
 export async function rememberData({ home, log }: RunnerContext, replica: DesiredReplica): Promise<string | undefined> {
   try {
+    await reserveReplacements(replica)
     await revokeUsedPermit(replica.launch)
     const danger = await rememberVote(home, replica)
     if (danger !== undefined) return danger

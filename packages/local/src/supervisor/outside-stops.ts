@@ -1,5 +1,5 @@
 import { describeError } from '@windlass/errors/describe-error'
-import { reserveName } from '../compose/reserved-name.ts'
+import { reserveName, reserveNameOnceFree } from '../compose/reserved-name.ts'
 import { wasStartRefused } from '../compose/start-permit.ts'
 import type { Home } from '../files/home.ts'
 import { askRuntimeLater } from '../processes/container-runtime.ts'
@@ -33,7 +33,11 @@ export async function recordOutsideStop(
   }
   // A crash is not made to wait.
   if (!(await lastEvent(['kill', 'stop'], Date.now()))) return
-  if ((await lastEvent(['stop', 'start'], Date.now() + reportMs)) !== 'stop') return
+  const [outcome] = await Promise.all([
+    lastEvent(['stop', 'start'], Date.now() + reportMs),
+    reserveNameOnceFree(container, AbortSignal.timeout(reportMs)),
+  ])
+  if (outcome !== 'stop') return
   // After `docker restart`, the last stop may be that of the supervisor itself.
   if (await lastEvent(['restart'], Date.now())) return
   // The user wants it to run, so the supervisor starts it with its checks.
