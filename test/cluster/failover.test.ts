@@ -8,8 +8,8 @@ const { eu, us, startWith, ends, sql, write, serveCopies, remove } = twoRegions(
 
 afterAll(remove)
 
-test('a planned failover moves every row to the standby, and stops the former database', async () => {
-  await write({ db: { ...postgres, backup: await serveCopies() } })
+test('a planned failover moves every row to the standby, and stops the former database, with consent if that signs', async () => {
+  await write({ db: { ...postgres, signs: true, backup: await serveCopies() } })
   await ends(0, 'deploy')
   await ends(0, 'backup', '--env', 'test/eu')
   await sql(eu, 'create table orders as select generate_series(1, 100)')
@@ -19,7 +19,9 @@ test('a planned failover moves every row to the standby, and stops the former da
   expect(planned.stdout).toMatch(
     /^eu: prove\n.*before anything stops.*last backup of db.*^us: restore\n.*^us: start\n.*db is created.*^eu: stand by/ms,
   )
-  expect(await ends(0, 'failover', '--to', 'us', '--yes', ...mirror)).toContain('us is active')
+  const failover = ['failover', '--to', 'us', '--yes', ...mirror]
+  expect(await ends(1, ...failover)).toContain('ROLLOUT_FAILOVER_SIGNS')
+  expect(await ends(0, ...failover, '--accept-double-signing')).toContain('us is active')
   expect(await sql(us, 'select count(*) from orders')).toBe('100')
   expect(await kubectl(eu, 'get', 'statefulsets', '-o', 'name')).toBe('')
   expect(await ends(0, 'history')).toMatch(/failover to us: stop.*failover to us: restore/s)

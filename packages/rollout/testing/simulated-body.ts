@@ -14,6 +14,8 @@ export interface SimulatedBody {
   readonly startsApartMs?: number
   /** `crash`: fails for good instead of becoming ready; `stuck`: never becomes ready. */
   readonly behaviour: 'good' | 'crash' | 'stuck'
+  /** What a replica reports if it crashes or is stuck. */
+  readonly says?: string
   /** A Deployment starts the successor of a replica that runs before that has ended. */
   readonly kind?: string
   /** Time that its replicas take to end when it is removed. */
@@ -56,4 +58,5 @@ export interface SimulatedReplica {
   readonly digest: string
   readonly body: SimulatedBody
   readonly startedAtMs: number
+  readonly restarts?: number
 }

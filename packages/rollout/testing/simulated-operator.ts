@@ -11,7 +11,9 @@ import { verifyRelease } from '../src/deploy/verify-release.ts'
 import { brokenOffRelease, expectedRelease } from '../src/releases/history.ts'
 import { planRevert } from '../src/watch/repairs.ts'
 import { type Program, signingStack } from './signing-stack.ts'
+import { failOver } from './simulated-failover.ts'
 import { type Fault, SimulatedTarget } from './simulated-target.ts'
+import { SimulatedWorld } from './simulated-world.ts'
 import { simulate } from './simulation.ts'
 import { VoteAuditor } from './vote-auditor.ts'
 
@@ -45,6 +47,7 @@ export class SimulatedOperator {
       if (this.#chance(30)) this.#simulation.world.reconnect()
       this.#auditor.audit()
     }
+    if (this.#auditor.violations.length === 0 && this.#chance(50)) await this.#failOver()
     return this.#auditor.violations
   }
 
@@ -223,6 +226,27 @@ export class SimulatedOperator {
     if (!running.some(({ key, volume }) => key && volume)) return
     const renamed = ({ name, key }: Program) => ({ ...this.#program(`new-${name}`, key), secret: key && `new-${key}` })
     await this.#deploy(running.map(renamed))
+  }
+
+  /** A failover ends the play, because all other steps work on the first cluster. */
+  async #failOver(): Promise<void> {
+    const { clock, world: active } = this.#simulation
+    const release = expectedRelease(await this.#simulation.releases())
+    if (release === undefined) return
+    const world = new SimulatedWorld(clock)
+    world.storage.destination = active.storage.destination
+    this.#auditor.watch(world)
+    const programs = release.rendered.resources.map(({ body }) => body as Program)
+    const copyVotes = () => {
+      for (const program of programs) this.#auditor.copyLastVote(program, world)
+    }
+    // An operator consents only if Windlass can see every process that has the keys.
+    const maySayYes = this.#auditor.elsewhere.size === 0
+    const flag = this.#pick(['', ' --lost', maySayYes ? ' --accept-double-signing' : ''])
+    const standby = new SimulatedTarget(world)
+    const choice = { isLost: flag === ' --lost', copyVotes: flag.includes('accept') ? copyVotes : undefined }
+    await this.#run(`failover${flag}`, (context) => failOver(context, { ...choice, release, standby }))
+    standby.kill()
   }
 
   async #run(

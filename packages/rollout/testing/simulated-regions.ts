@@ -146,7 +146,7 @@ export class RegionCommand {
       roles,
       lost,
       isContinued: known.moving?.to === to,
-      next: formOf(to),
+      next: { ...formOf(to), description: null },
       last: takesLast ? formOf(roles.active) : undefined,
       untilReplicated: async () => [],
     })

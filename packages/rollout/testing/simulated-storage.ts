@@ -37,6 +37,14 @@ export class SimulatedStorage {
     return volume
   }
 
+  deleteVolumesOf(component: string): void {
+    for (const [claim, volume] of this.claims) {
+      if (!claim.startsWith(`data-${component}-`)) continue
+      this.claims.delete(claim)
+      this.volumes.delete(volume)
+    }
+  }
+
   rowsOf(claim: string): readonly number[] {
     return this.volumes.get(this.volumeOf(claim)) ?? []
   }

@@ -1,4 +1,5 @@
 import { EventEmitter, once } from 'node:events'
+import { CodedError } from '@windlass/errors/coded-error'
 import type { Observation } from '@windlass/target/observation'
 import type { Survey } from '@windlass/target/survey'
 import type { ObserveOptions, Target, Volumes } from '@windlass/target/target'
@@ -55,7 +56,9 @@ export class SimulatedTarget implements Target {
 
   readonly records: Target['records'] = {
     list: ({ prefix }) =>
-      this.#call('records.list', () => [...this.#world.records.keys()].filter((name) => name.startsWith(prefix))),
+      this.#call('records.list', () =>
+        [...this.#world.records.keys()].filter((name) => name.startsWith(prefix)).toSorted(),
+      ),
     read: ({ name }) => this.#call('records.read', () => structuredClone(this.#world.records.get(name))),
     write: ({ name, value }) =>
       this.#call('records.write', () => {
@@ -78,12 +81,14 @@ export class SimulatedTarget implements Target {
           const present = world[field]
           const nowMs = world.clock.nowMs()
           if (present?.alive() && present.expiresAtMs > nowMs) return { state: 'held', by: present }
+          if (present?.alive()) present.lost?.abort(takenOverBy(holder))
           const lost = new AbortController()
-          const taken = { holder, acquiredAtMs: nowMs, expiresAtMs: nowMs + ttlMs, alive: () => !this.#dead }
+          const taken = { holder, acquiredAtMs: nowMs, expiresAtMs: nowMs + ttlMs, alive: () => !this.#dead, lost }
           world[field] = taken
           const ours = () => world[field]?.acquiredAtMs === taken.acquiredAtMs && world[field].holder === holder
           const renew = async () => {
-            if (!ours()) return lost.abort(new Error('the lock was taken over'))
+            if (!ours()) lost.abort(takenOverBy(world[field]?.holder))
+            lost.signal.throwIfAborted()
             world[field] = { ...taken, expiresAtMs: world.clock.nowMs() + ttlMs }
           }
           const release = async () => {
@@ -95,7 +100,8 @@ export class SimulatedTarget implements Target {
     }
   }
 
-  observe(_: ObserveOptions): Promise<Observation> {
+  async observe({ signal }: ObserveOptions): Promise<Observation> {
+    signal.throwIfAborted()
     return this.#call('observe', () => this.#world.observe())
   }
 
@@ -131,12 +137,13 @@ export class SimulatedTarget implements Target {
   apply: Target['apply'] = ({ resource, replicas, signal }) =>
     this.#change('apply', signal, () => this.#world.apply(resource, replicas))
 
-  remove: Target['remove'] = async ({ id, replicas, signal }) => {
+  remove: Target['remove'] = async ({ id, replicas, volumes, signal }) => {
     await this.#change('remove', signal, () => this.#world.drain(id, changeMs))
     if (replicas === 'give-up-lost') this.#world.giveUp(id)
     const ms = this.#world.drainsForMs(id)
     if (ms === Number.POSITIVE_INFINITY) await once(new EventEmitter(), 'never', { signal })
     if (ms > 0) await this.sleep({ ms, signal })
+    if (volumes === 'delete') this.#world.storage.deleteVolumesOf(id.replace('sim/', ''))
     const holder = this.#world.finalizers.get(id)
     return holder === undefined ? [] : [`${id} is being deleted, and waits for its finalizer ${holder}`]
   }
@@ -144,7 +151,7 @@ export class SimulatedTarget implements Target {
   growVolumes: Target['growVolumes'] = ({ signal }) => this.#change('growVolumes', signal, () => undefined)
 
   replaceReplica: Target['replaceReplica'] = ({ id, ordinal, signal }) =>
-    this.#change('replaceReplica', signal, () => this.#world.replace(id, ordinal))
+    this.#change('replaceReplica', signal, () => this.#world.update(id, ordinal))
 
   restartReplica: Target['restartReplica'] = ({ id, ordinal, signal }) =>
     this.#change('restartReplica', signal, () => this.#world.replace(id, ordinal))
@@ -171,6 +178,7 @@ export class SimulatedTarget implements Target {
     this.#call('evidence', () => ({ 'log.txt': `last output of ${component}` }))
 
   async #change<Result>(method: string, signal: AbortSignal, effect: () => Result): Promise<Result> {
+    signal.throwIfAborted()
     const result = await this.#call(method, effect)
     await this.sleep({ ms: changeMs, signal })
     return result
@@ -195,4 +203,8 @@ export class SimulatedTarget implements Target {
   #silence(): Promise<never> {
     return new Promise<never>(() => undefined)
   }
+}
+
+function takenOverBy(holder: string | undefined): CodedError {
+  return new CodedError('LEASE_LOST', `the lock was taken over by ${holder}`, { hint: 'Wait for that command.' })
 }

@@ -28,7 +28,7 @@ export class SimulatedWorld {
   readonly records = new Map<string, unknown>()
   readonly changes = new EventEmitter().setMaxListeners(0)
   readonly network: SimulatedNetwork
-  lease: (LeaseHolder & { readonly alive: () => boolean }) | undefined
+  lease: (LeaseHolder & { readonly alive: () => boolean; readonly lost?: AbortController }) | undefined
   drillLease: SimulatedWorld['lease']
   readonly storage = new SimulatedStorage()
   readonly warnings: string[] = []
@@ -116,6 +116,25 @@ export class SimulatedWorld {
       replica.ordinal === ordinal ? this.#start(resource, ordinal) : replica,
     )
     this.#set(id, { ...set, replicas })
+  }
+
+  /** Replaces a replica unless it runs the applied revision and has not failed. */
+  update(id: string, ordinal: number): void {
+    const set = this.#sets.get(id)
+    const replica = set?.replicas.find((one) => one.ordinal === ordinal)
+    if (replica?.digest !== set?.digest || replica?.body.behaviour !== 'good') this.replace(id, ordinal)
+  }
+
+  /** Ends a replica, which starts again with the same revision. */
+  crashOnce(id: string, ordinal: number): void {
+    const set = this.#sets.get(id)
+    const restarted = (one: SimulatedReplica) => ({
+      ...one,
+      startedAtMs: this.clock.nowMs(),
+      restarts: (one.restarts ?? 0) + 1,
+    })
+    if (set)
+      this.#set(id, { ...set, replicas: set.replicas.map((one) => (one.ordinal === ordinal ? restarted(one) : one)) })
   }
 
   isCutOff(id: string): boolean {
@@ -244,10 +263,10 @@ export class SimulatedWorld {
   }
 
   #observeReplica(replica: SimulatedReplica): ObservedReplica {
-    const { ordinal, name, digest, body, startedAtMs } = replica
+    const { ordinal, name, digest, body, startedAtMs, restarts = 0 } = replica
     const isLost = [...this.#cutOff.values()].flat().includes(replica)
     const readiness = isLost ? lostReadiness : this.#readiness(body, startedAtMs)
-    return { ordinal, name, digest, readiness, restarts: 0, addresses: {} }
+    return { ordinal, name, digest, readiness, restarts, addresses: {} }
   }
 
   #observeStopped(id: string, { component, digest, body }: SimulatedSet): ObservedReplica[] | undefined {
@@ -277,9 +296,14 @@ export class SimulatedWorld {
         sinceMs: startedAtMs,
       }
     if (body.behaviour === 'crash')
-      return { state: 'failed', reason: 'CrashLoop', detail: 'exited with code 1', sinceMs: settledAtMs }
+      return { state: 'failed', reason: 'CrashLoop', detail: body.says ?? 'exited with code 1', sinceMs: settledAtMs }
     if (body.behaviour === 'stuck' || body.node?.cannotPeer)
-      return { state: 'progressing', reason: 'NotReady', detail: 'does not become ready', sinceMs: settledAtMs }
+      return {
+        state: 'progressing',
+        reason: 'NotReady',
+        detail: body.says ?? 'does not become ready',
+        sinceMs: settledAtMs,
+      }
     return { state: 'ready', reason: 'Ready', detail: '', sinceMs: settledAtMs }
   }
 }

@@ -7,6 +7,7 @@ export class VoteAuditor {
   /** Keys that the operator has moved to another server. */
   readonly elsewhere = new Set<string>()
   readonly #world: SimulatedWorld
+  readonly #worlds: SimulatedWorld[] = []
   readonly #lastVotes = new Map<string, number>()
   /** By volume claim: the last row that was written to it. */
   readonly #lastRows = new Map<string, number>()
@@ -16,21 +17,27 @@ export class VoteAuditor {
 
   constructor(world: SimulatedWorld) {
     this.#world = world
+    this.watch(world)
+  }
+
+  /** Adds a cluster, such as a standby. */
+  watch(world: SimulatedWorld): void {
+    this.#worlds.push(world)
     world.changes.on('change', () => this.audit())
   }
 
   /** The programs that run, once each: the first replica stands for its workload. */
-  running(): readonly Program[] {
-    return this.#world.processes().flatMap(({ ordinal, body }) => (ordinal === 0 ? (body as Program) : []))
+  running(world = this.#world): readonly Program[] {
+    return world.processes().flatMap(({ ordinal, body }) => (ordinal === 0 ? (body as Program) : []))
   }
 
   audit(): void {
-    const { storage } = this.#world
+    const volumes = this.#worlds.flatMap(({ storage }) => [...storage.volumes.values()])
+    const programs = this.#worlds.flatMap((world) => this.running(world).map((program) => [program, world] as const))
     const signing = new Set(this.elsewhere)
     for (const [volume, row] of this.#lastRows)
-      if (![...storage.volumes.values()].some((rows) => rows.includes(row)))
-        this.violations.push(`the only copy of ${volume} is gone`)
-    for (const { name, key, volume, dataPath } of this.running()) {
+      if (!volumes.some((rows) => rows.includes(row))) this.violations.push(`the only copy of ${volume} is gone`)
+    for (const [{ name, key, volume, dataPath }, { storage }] of programs) {
       if (volume === undefined) continue
       storage.write(volume, ++this.#rows)
       this.#lastRows.set(volume, this.#rows)
@@ -46,10 +53,10 @@ export class VoteAuditor {
   }
 
   /** Does what an operator does before consenting to a move. */
-  copyLastVote({ key = '', volume, dataPath }: Program): void {
+  copyLastVote({ key = '', volume, dataPath }: Program, world = this.#world): void {
     this.#dataPaths.set(key, dataPath)
     const vote = this.#lastVotes.get(key)
-    if (vote !== undefined && volume !== undefined) this.#world.storage.write(volume, vote)
+    if (vote !== undefined && volume !== undefined) world.storage.write(volume, vote)
   }
 
   loseVolume(claim: string): void {

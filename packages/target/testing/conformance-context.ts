@@ -34,6 +34,8 @@ export interface SuitePlace extends AsyncDisposable {
 export interface SuiteOptions {
   /** The target under test: `local`. */
   readonly name: string
+  /** A simulation has neither sockets nor logs, so their tests do not apply to it. */
+  readonly isSimulated?: boolean | undefined
   readonly makePlace: () => Promise<SuitePlace>
   /** The same component always gets the same id and the same addresses. */
   readonly makeResource: (wanted: SuiteResource) => Promise<Resource>

@@ -22,7 +22,7 @@ export function describeTargetConformance(options: SuiteOptions): void {
 
     const suite = { context: () => context, patienceMs: options.patienceMs }
     describe('applying and removing', () => statesLifecycle(suite))
-    describe('observing, calling and logs', () => statesReach(suite))
+    if (!options.isSimulated) describe('observing, calling and logs', () => statesReach(suite))
     describe('records', () => statesRecords(suite))
     describe('the lock', () => statesLock(suite))
     describe('isolation', () => {

@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest'
+import { describe, test } from 'vitest'
 import { freeLock } from '../harness/cut-off.ts'
 import { expectOneRelease } from '../harness/one-release.ts'
 import { signalled } from '../harness/signalled.ts'

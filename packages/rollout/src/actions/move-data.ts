@@ -1,13 +1,16 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
 import type { ObservedResource } from '@windlass/target/observation'
 import { readRestore } from '../plan/restore-record.ts'
+import { readSigners } from '../plan/signer-record.ts'
 import { withLock } from '../releases/with-lock.ts'
 import { findBackups, newestBackups } from '../run/choose-backups.ts'
 import { volumesOf } from '../run/volume-operations.ts'
+import { doubleSigningRefusal, failoverRule } from '../safety/failover-rule.ts'
 import { type ActiveRelease, planFence, planMarks, planProof } from './plan-failover.ts'
 import { type ComponentRestore, planRestore } from './plan-restore.ts'
 import { refuseOpenRestores } from './restore-volumes.ts'
-import { laterRoles, type Roles, readRoles, writeRoles } from './roles.ts'
+import { laterRoles, type Roles, readRoles, unseenClusters, writeRoles } from './roles.ts'
 import { type ActionContext, type ActionFacts, runLockedAction, type WantedAction } from './run-action.ts'
 
 /** A cluster that answers. */
@@ -16,7 +19,7 @@ export interface Site {
   readonly context: ActionContext
   /** The roles that this cluster had on record when the failover was decided. */
   readonly roles: Roles | undefined
-  readonly isActiveOnly: (resource: ObservedResource) => boolean
+  readonly isActiveOnly: (resource: Pick<ObservedResource, 'id' | 'component'>) => boolean
   /** Called with what the planning waits for. */
   readonly report: (wait: string) => void
 }
@@ -27,7 +30,7 @@ export interface Move {
   readonly roles: Roles
   /** Whether an earlier command has begun this failover. */
   readonly isContinued: boolean
-  readonly next: ActiveRelease & { readonly site: Site }
+  readonly next: ActiveRelease & DescribedRelease & { readonly site: Site }
   /** The active cluster, if it takes a last backup. */
   readonly last: (ActiveRelease & { readonly site: Site }) | undefined
   /** Clusters that a person knows to be off. */
@@ -58,11 +61,26 @@ export function moveData(move: Move): Promise<Roles> {
   return withLocks(move.sites, [], (held) => moveLocked({ ...move, held }))
 }
 
+/** Says why a move may make a key sign twice. Throws instead if the user has not accepted that, also when a move is continued. */
+export async function checkKeys({ sites, roles, next, lost, acceptDoubleSigning }: Move): Promise<string | undefined> {
+  const recorded = sites.map(({ context: { target, signal } }) => readSigners({ records: target.records, signal }))
+  const risk = failoverRule.riskOf({
+    wanted: holdersOf(next),
+    signers: (await Promise.all(recorded)).flatMap((signers) => signers ?? []),
+    isMoved: ({ resource: id, component }) =>
+      roles.active !== next.site.name && next.site.isActiveOnly({ id, component }),
+    unseen: unseenClusters(roles, lost),
+  })
+  if (risk !== undefined && !acceptDoubleSigning) throw doubleSigningRefusal(risk)
+  return risk
+}
+
 async function moveLocked(move: LockedMove): Promise<Roles> {
   const { sites, roles, next, last, isContinued } = move
   const { active, moving } = roles
   const isMoved = moving !== undefined && active !== next.site.name
   await refuseOtherFailover(move)
+  await checkKeys(move)
   if (last !== undefined && !isContinued) {
     await refuseOpenRestores(last.site.context.target, last.rendered, move.held)
     await runStep(move, last.site, 'prove', (facts) => planProof(last, activeOnly(last.site, facts)))

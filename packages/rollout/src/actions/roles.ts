@@ -55,3 +55,8 @@ export function rolesOfFailover(
   const isLost = (open?.isLost ?? false) || lost.includes(active)
   return laterRoles(known, { active, moving: { to, startedAtMs: open?.startedAtMs ?? nowMs, isLost } }, nowMs)
 }
+
+/** The clusters that a person has declared off, now or when this failover began. */
+export function unseenClusters({ active, moving }: Roles, lost: readonly string[]): readonly string[] {
+  return moving?.isLost ? [...new Set([active, ...lost])] : lost
+}

@@ -1,6 +1,7 @@
 import { afterEach, expect, test, vi } from 'vitest'
 import { SimulatedOperator } from '../../testing/simulated-operator.ts'
 import { ClearedRun } from '../run/cleared-run.ts'
+import { failoverRule } from './failover-rule.ts'
 import { rules } from './rules.ts'
 
 const seeds = Number(process.env['SIMULATION_SEEDS'] ?? 200)
@@ -35,6 +36,7 @@ test.each(firstSeeds)(
       'restart done',
       'stop done',
       'restore done',
+      'failover deployed',
     ]
     expect([...ends.keys()]).toEqual(expect.arrayContaining(usual))
   },
@@ -49,4 +51,9 @@ test('the simulation finds a violation if an expired or failed removal counts as
   vi.spyOn(ClearedRun.prototype, 'whyHeld').mockReturnValue(undefined)
   vi.spyOn(ClearedRun.prototype, 'isRequired').mockReturnValue(false)
   expect(await firstViolation(1)).toMatchObject({ violation: expect.stringContaining('runs twice') })
+})
+
+test('the simulation finds a violation without the rule for failovers', async () => {
+  vi.spyOn(failoverRule, 'riskOf').mockReturnValue(undefined)
+  expect((await firstViolation(1))?.log.at(-1)).toMatch(/^failover/)
 })

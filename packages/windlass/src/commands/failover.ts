@@ -1,5 +1,6 @@
 import type { CheckResult } from '@windlass/cluster/check-result'
-import type { Roles } from '@windlass/rollout/roles'
+import { checkKeys } from '@windlass/rollout/move-data'
+import { type Roles, unseenClusters } from '@windlass/rollout/roles'
 import { type CommandContext, type CommandResult, done, exitCode, usageError } from '../command.ts'
 import { withImages } from '../images/with-images.ts'
 import { agrees } from '../release/agrees.ts'
@@ -7,9 +8,9 @@ import { type Cluster, type Clusters, openStandbys, silentCluster, withActive } 
 import { compareChains } from '../release/compare-clusters.ts'
 import { deployResult } from '../release/deploy-result.ts'
 import { deployStack } from '../release/deploy-stack.ts'
-import { decideFailover, type Failover, type FailoverChoice, move } from '../release/failover-move.ts'
+import { decideFailover, type Failover, type FailoverChoice, move, moveOf } from '../release/failover-move.ts'
 import { failoverPlanLines, planFailover } from '../release/failover-plans.ts'
-import { doubleSigningRefusal, failoverWarnings, signingRisk } from '../release/failover-risks.ts'
+import { failoverWarnings } from '../release/failover-warnings.ts'
 import { sayWarningLines } from '../release/loss-warnings.ts'
 import { checkReplication } from '../release/replication.ts'
 import type { RunningFlags } from '../release/running-release.ts'
@@ -46,7 +47,7 @@ export async function failover(options: FailoverFlags, context: CommandContext):
   const next = await activeForm(destinationOf(clusters, options), signal)
   sayTarget(next.target, context, 'failover', `to ${next.name}`)
   const decided = await decideFailover({ clusters, next, choice: options }, { say: reporter.step, signal })
-  if (decided.isMoved || decided.lost.length > 0) reviewRisks(decided, run)
+  if (decided.isMoved || decided.lost.length > 0) await reviewRisks(decided, run)
   if (options.dryRun) {
     const plans = await planFailover(decided, signal)
     return done({ state: 'planned', from: decided.roles.active, to: next.name, plans }, failoverPlanLines(plans))
@@ -62,12 +63,12 @@ export async function failover(options: FailoverFlags, context: CommandContext):
   return resultOf(decided, { releases, restored, chains, tookMs })
 }
 
-/** Warns of what the failover cannot prevent. A risk to a key needs its own consent, also when a failover is continued. */
-function reviewRisks({ next, roles, lost }: Failover, { options, context, reporter }: Run): void {
-  const unseen = roles.moving?.isLost ? [...new Set([roles.active, ...lost])] : lost
-  const move = { from: roles.active, lost: unseen }
-  const risk = signingRisk(next.stack, move)
-  if (risk !== undefined && !options.acceptDoubleSigning && !options.dryRun) throw doubleSigningRefusal(risk)
+/** Warns of what the failover cannot prevent, and refuses a risk to a key before any check or question. */
+async function reviewRisks(decided: Failover, { options, context, reporter }: Run): Promise<void> {
+  const { next, roles, lost } = decided
+  const move = { from: roles.active, lost: unseenClusters(roles, lost) }
+  const acceptDoubleSigning = options.acceptDoubleSigning || options.dryRun
+  const risk = await checkKeys({ ...moveOf(decided, context, reporter), acceptDoubleSigning })
   reporter.rest()
   sayWarningLines([...(risk === undefined ? [] : [risk]), ...failoverWarnings(next.stack, move)], context)
 }

@@ -1,9 +1,8 @@
 import { parseResourceId } from '@windlass/cluster/live-object'
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { isActiveOnly } from '@windlass/render/kubernetes/failover'
-import { moveData, type Site } from '@windlass/rollout/move-data'
+import { type Move, moveData, type Site } from '@windlass/rollout/move-data'
 import { isBelievedActive, type Roles, rolesOfFailover } from '@windlass/rollout/roles'
-import type { ObservedResource } from '@windlass/target/observation'
 import { type CommandContext, usageError } from '../command.ts'
 import type { StepReporter } from '../reporters/step-reporter.ts'
 import type { Cluster, Clusters } from './clusters.ts'
@@ -70,12 +69,18 @@ export async function decideFailover(
   }
 }
 
-export function runsOnlyIfActive({ stack }: Cluster): (resource: ObservedResource) => boolean {
+export function runsOnlyIfActive({ stack }: Cluster): Site['isActiveOnly'] {
   return ({ id, component }) => isActiveOnly(stack, component, parseResourceId(id).kind)
 }
 
 /** Stops all other clusters, and moves the data to the next one. Returns the record that names it as the active one. */
 export async function move(failover: Failover, context: CommandContext, reporter: StepReporter): Promise<Roles> {
+  return moveData(moveOf(failover, context, reporter)).catch((error: unknown) => {
+    throw isCodedError(error, 'ROLLOUT_FAILOVER_STOPPED') ? withCodeOfCause(error) : error
+  })
+}
+
+export function moveOf(failover: Failover, context: CommandContext, reporter: StepReporter): Move {
   const { clusters, next, last, isNew } = failover
   const sites = clusters.answering.map(
     (cluster): Site => ({
@@ -87,16 +92,14 @@ export async function move(failover: Failover, context: CommandContext, reporter
     }),
   )
   const sited = (form: ActiveForm) => ({ ...form, site: sites.find(({ name }) => name === form.name) as Site })
-  return moveData({
+  return {
     ...failover,
     sites,
     isContinued: !isNew,
-    next: sited(next),
+    next: { ...sited(next), description: next.stack },
     last: last && sited(last),
     untilReplicated: (wantedMs, signal) => untilReplicated(next, wantedMs, { say: reporter.step, signal }),
-  }).catch((error: unknown) => {
-    throw isCodedError(error, 'ROLLOUT_FAILOVER_STOPPED') ? withCodeOfCause(error) : error
-  })
+  }
 }
 
 /** Pipelines tell the causes of a failover that has stopped by their codes. */

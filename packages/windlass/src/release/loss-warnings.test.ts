@@ -4,7 +4,7 @@ import { type Stack, stackSchema } from '@windlass/stack/stack'
 import { operatorVolumes, outdatedGuards, replacedSecrets, unmarkedSecrets } from '@windlass/target/object-warnings'
 import type { Resource } from '@windlass/target/resource'
 import { expect, test } from 'vitest'
-import { failoverWarnings, signingRisk } from './failover-risks.ts'
+import { failoverWarnings } from './failover-warnings.ts'
 import { restoreWarnings } from './restore-warnings.ts'
 
 const copies = { to: 's3:https://example.org/shop', password: { from: 'env', variable: 'PASSWORD' } }
@@ -21,15 +21,6 @@ const chartOf = (...objects: object[]) => stackOf({ app: { kind: 'chart', chart:
 const resourcesOf = (stack: Stack) => renderKubernetes({ stack }).resources
 const saying = (...parts: string[]) => parts.map((part) => expect.stringContaining(part))
 const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'login' } }
-
-test('a failover risks a key if a cluster is not seen to stop, or a signer moves without its last vote', () => {
-  const planned = { from: 'eu', lost: [] }
-  const signing = stackOf({ db: { ...db, signs: true } }, inTwoClusters)
-  expect(signingRisk(signing, { ...planned, lost: ['eu'] })).toContain('cannot see that eu has stopped')
-  expect(signingRisk(signing, planned)).toContain('without the last vote')
-  expect(signingRisk(stackOf({ api: { ...api, signs: true } }, inTwoClusters), planned)).toContain('api may sign')
-  expect(signingRisk(stackOf({ db }, inTwoClusters), { ...planned, lost: ['eu'] })).toBeUndefined()
-})
 
 test('a failover warns of a second primary, and after a loss of what no guard keeps from returning', () => {
   const replicated = { orders: { addresses: ['10.20.0.0/16'], lag: ['true'] } }
