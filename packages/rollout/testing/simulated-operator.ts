@@ -232,7 +232,8 @@ export class SimulatedOperator {
   async #failOver(): Promise<void> {
     const { clock, world: active } = this.#simulation
     const release = expectedRelease(await this.#simulation.releases())
-    if (release === undefined) return
+    // The command renders the standby from the description, and refuses a release without one.
+    if (!release?.description) return
     const world = new SimulatedWorld(clock)
     world.storage.destination = active.storage.destination
     this.#auditor.watch(world)
