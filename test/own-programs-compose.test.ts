@@ -517,6 +517,23 @@ test('after a takeover, a stop by compose lasts, and a signer never gets a secon
   await place.done(['down', '--volumes', '--yes'])
 })
 
+test('a kept container in the network of the host cannot start until Windlass has left', async (context) => {
+  requireCompose(context)
+  await using place = await Place.make()
+  const { docker, compose } = engineOf(place)
+  const service = `${sleeper(node)}, network_mode: host`
+  place.write('compose.yaml', `services:\n  free: { ${service} }\n  limited: { ${service}, cpus: 0.7 }`)
+  compose('up', '--detach')
+  using _ = { [Symbol.dispose]: () => void compose('down') }
+  const kept = ['free', 'limited'].map((name) => compose('ps', '--quiet', name))
+  await place.done(['up', '--detach', '--yes'])
+  for (const id of kept) expect(() => docker('start', id)).toThrow('cpu')
+
+  await place.done(['down', '--yes'])
+  docker('start', ...kept)
+  expect(docker('inspect', '--format={{.HostConfig.NanoCpus}}', ...kept)).toBe('0\n700000000')
+})
+
 test('neither Docker nor compose starts a stopped node whose last vote has gone back', async (context) => {
   requireCompose(context)
   await using place = await Place.make()
@@ -526,12 +543,12 @@ http.createServer(({ url }, reply) => reply.end(JSON.stringify({ height: Math.fl
   const signer = {
     image: runnableImage(context, [node]),
     command: ['node', '-e', program],
-    volumes: ['./data:/data'],
+    volumes: ['./data:/data', 'blocks:/blocks'],
     restart: 'always',
   }
   const facts = { head: { get: '/', height: 'height' }, hash: { get: '/{height}', value: 'hash' } }
   const chains = { signer: { facts, port: 8080, blockSeconds: 1, observeBlocks: 1, lastVote: '/data/vote' } }
-  place.write('compose.yaml', JSON.stringify({ services: { signer } }))
+  place.write('compose.yaml', JSON.stringify({ services: { signer }, volumes: { blocks: {} } }))
   place.write('windlass.yaml', JSON.stringify({ name: 'shop', components: { all: { kind: 'compose', chains } } }))
   mkdirSync(join(place.directory, 'data'))
   place.write('data/vote', '{"height": 7}')
@@ -542,7 +559,9 @@ http.createServer(({ url }, reply) => reply.end(JSON.stringify({ height: Math.fl
   expect(() => docker('restart', `${project}-signer-1`)).toThrow('only-windlass-starts-this-node')
   await expect.poll(() => place.read('data/starts')).toBe('..')
 
-  compose('down')
+  await expect.poll(() => existsSync(join(place.home, 'data/signer-0/only-windlass-starts-this-node'))).toBe(false)
+  compose('down', '--volumes')
+  expect(docker('volume', 'ls', '--quiet')).toContain(`${project}_blocks`)
   await expect.poll(async () => (await place.run(['status'])).stdout).toMatch(/signer-0 +stopped/)
   place.write('data/vote', '{"height": 3}')
   expect(() => docker('start', `${project}-signer-1`)).toThrow('use-windlass-start')

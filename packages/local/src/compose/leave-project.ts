@@ -5,10 +5,10 @@ import { askRuntime, type ContainerRuntime } from '../processes/container-runtim
 import { ownContainers } from '../processes/containers.ts'
 import { containerDirectories, containerOf, originalHomeOf } from '../state/container-records.ts'
 import type { DesiredSet } from '../state/desired-set.ts'
+import { allowStart } from './blocked-start.ts'
 import { readVolumeRecord } from './compose-volumes.ts'
 import { composeLabels, hasEnded, labelOf, listContainers } from './engine-containers.ts'
 import {
-  allowStart,
   foreignContainers,
   isCopyOf,
   keptSuffix,

@@ -5,9 +5,10 @@ import { z } from 'zod'
 import { writeFileAtomic } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
 import { readDocument } from '../files/json-document.ts'
-import { askRuntime, askRuntimeLater, type ContainerRuntime, commandRuntime } from '../processes/container-runtime.ts'
+import { askRuntime, type ContainerRuntime, commandRuntime } from '../processes/container-runtime.ts'
 import { excludesLabel, ownerLabel } from '../processes/containers.ts'
 import { containerDirectories, containerOf } from '../state/container-records.ts'
+import { allowStart, blockStart } from './blocked-start.ts'
 import { composeLabels, type EngineContainer, hasEnded, labelOf, listContainers } from './engine-containers.ts'
 
 /*
@@ -122,26 +123,6 @@ export async function retire(runtime: ContainerRuntime, found: EngineContainer, 
   await blockStart(runtime, Id)
   if (!Name.includes(keptSuffix))
     await commandRuntime(runtime, ['rename', Id, `${Name}${keptSuffix}-${Id.slice(0, 6)}`])
-}
-
-const blockingNetworkOf = (id: string) => `windlass-runs-this-service-${id.slice(0, 12)}`
-
-/**
- * Keeps `docker compose start` from running a kept container beside its successor. Docker cannot start a container
- * whose network is missing, so the container is connected to a network that is then deleted. This does not work for a
- * container without its own network, nor with Podman, which deletes no network that is in use.
- */
-async function blockStart(runtime: ContainerRuntime, id: string): Promise<void> {
-  if (runtime !== 'docker') return
-  const network = blockingNetworkOf(id)
-  await askRuntimeLater(runtime, ['network', 'create', '--internal', network])
-  await askRuntimeLater(runtime, ['network', 'connect', network, id])
-  await askRuntimeLater(runtime, ['network', 'rm', network])
-}
-
-/** Lets a kept container start again. */
-export function allowStart(runtime: ContainerRuntime, id: string): void {
-  if (runtime === 'docker') askRuntime(runtime, ['network', 'disconnect', '--force', blockingNetworkOf(id), id])
 }
 
 /** Gives containers their names and restart policies back, and starts those that ran. Returns what happened, in words. */

@@ -79,18 +79,24 @@ async function takeName({ runtime, name }: Container, id: string): Promise<boole
 /** Returns the ID of the reservation. `forId` is the container whose replacement it prevents. */
 function createReservation(node: GuardedNode, reserves: string, forId: string | undefined) {
   const { runtime, name, owner, compose, dataDirectory } = node
+  const { anonymous } = readVolumeRecord(dataDirectory)
   // Without a mount, the engine would create a volume for each path that the image declares.
-  const paths = new Set([
-    ...compose.mounts.map(({ target }) => target),
-    ...Object.keys(readVolumeRecord(dataDirectory).anonymous),
-  ])
+  const paths = new Set([...compose.mounts.map(({ target }) => target), ...Object.keys(anonymous)])
+  // Docker does not count a volume as used if it comes only from `--volumes-from`.
+  const named = compose.mounts.flatMap((one) => (one.kind === 'volume' && one.name ? [[one.target, one.name]] : []))
+  const volumes = Object.entries({ ...anonymous, ...Object.fromEntries(named) }).map(
+    ([path, volume]) => `--volume=${volume}:${path}:nocopy`,
+  )
+  const mounts =
+    forId && reserves === name ? [`--volumes-from=${forId}`, ...volumes] : [...paths].map((path) => `--tmpfs=${path}`)
   return askRuntimeLater(runtime, [
     'create',
     '--network=none',
     `--entrypoint=${entryPoint}`,
     `--label=${ownerLabel}=${owner}`,
     `--label=${reservationLabel}=${reserves}`,
-    ...(forId ? [`--name=${forId}_${name}`, `--volumes-from=${forId}`] : [...paths].map((path) => `--tmpfs=${path}`)),
+    ...(forId ? [`--name=${forId}_${name}`] : []),
+    ...mounts,
     compose.imageId ?? compose.image,
   ])
 }
