@@ -111,6 +111,11 @@ const entriesSchema = z.array(
   z.object({ id: z.string(), time: z.string(), hostname: z.string(), tags: z.array(z.string()).default([]) }),
 )
 
+/** Reads the result of `restic snapshots --json` from the log of a pod, which also holds its warnings. */
+export function copiesIn(log: string): z.infer<typeof entriesSchema> | undefined {
+  return entriesSchema.safeParse(jsonIn(log.split('\n').findLast((line) => line.startsWith('[')) ?? '')).data
+}
+
 async function listCopies(place: Place, backedUp: BackedUp, request: Listing): Promise<readonly FoundBackup[]> {
   const { formerName } = request
   const template = copiesUnder(backedUp, formerName && `${place.stack}-${formerName}`)
@@ -118,7 +123,7 @@ async function listCopies(place: Place, backedUp: BackedUp, request: Listing): P
   const name = `${backedUp.setName}-copies-${Date.now().toString(36)}`
   const output = await read(place, backedUp, { ...request, name, template, args: ['list'] })
   const lines = output.split('\n')
-  const entries = entriesSchema.safeParse(jsonIn(lines.findLast((line) => line.startsWith('[')) ?? '')).data
+  const entries = copiesIn(output)
   if (entries === undefined)
     throw new CodedError(
       'CLUSTER_BACKUP_POD_FAILED',

@@ -71,7 +71,7 @@ export function dataMountsOf(home: Home, replica: ComposeReplica, targets?: read
   const prefix = engineCommand(runtime)
   const mounts = (targets ?? [...all.keys()]).map((target) => {
     const { path, volume = '' } = all.get(target) ?? {}
-    const directory = path ?? directoryOf(runtime, volume)
+    const directory = path ?? directoryOfVolume(runtime, volume)
     if (directory !== undefined) return { target, directory, prefix }
     throw failed(
       `The volume ${volume} does not exist, or is not on a disk of this machine.`,
@@ -105,9 +105,11 @@ export function lacksVolume(home: Home, replica: ComposeReplica): boolean {
   return volumes.some((volume) => askRuntime(runtime, ['volume', 'inspect', volume]) === undefined)
 }
 
-function directoryOf(runtime: ContainerRuntime, name: string): string | undefined {
-  const answer = askRuntime(runtime, ['volume', 'inspect', '--format', '{{json .}}', name])
-  const volume = volumeSchema.safeParse(jsonIn(answer ?? '')).data
+/** Where the files of a volume are; undefined if it does not exist, or is not on a disk of this machine. */
+export function directoryOfVolume(runtime: ContainerRuntime, name: string): string | undefined {
+  // With the format `{{json .}}`, Podman 4.3 prints a list, and other engines print one object.
+  const answer = askRuntime(runtime, ['volume', 'inspect', name])
+  const [volume] = z.array(volumeSchema).safeParse(jsonIn(answer ?? '')).data ?? []
   if (volume?.Driver !== 'local') return undefined
   const { device, o: options = '' } = volume.Options ?? {}
   if (device === undefined) return volume.Mountpoint
@@ -133,7 +135,7 @@ export function refuseOtherUsers(home: Home, stopped: readonly string[], directo
     const replica = replicas.find(({ launch }) => launch.container?.name === container)?.name
     if (replica !== undefined && stopped.includes(replica)) continue
     for (const { Name: volume, Source: path } of Mounts) {
-      const used = volume ? directoryOf(runtime, volume) : path && realDirectory(path)
+      const used = volume ? directoryOfVolume(runtime, volume) : path && realDirectory(path)
       if (!used || !directories.some((directory) => isInside(used, directory))) continue
       const message = `${replica ?? container} also uses ${volume ? `the volume ${volume}` : path}, and would keep the replaced files.`
       const stop = replica ? `windlass stop ${replica}` : `${runtime} stop ${container}`
