@@ -626,6 +626,9 @@ volumes: { rows: {}, pages: {} }`,
   await place.done(['restore', 'store', '--undo'])
   expect(state()).toEqual(['new', 'new', '755:999'])
 
+  rmSync(join(place.directory, 'files'), { recursive: true })
+  expect((await place.run(['backup'])).stderr).toContain('which store-0 mounts at /files, does not exist')
+
   await place.done(['down', '--yes', '--volumes'])
   await place.done(['restore'])
   await place.done(['up', '--detach'])

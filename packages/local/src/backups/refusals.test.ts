@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { ensureHome, homeAt } from '../files/home.ts'
-import { recordUsed, refuseLinkedData, refuseMissingDisk, refuseTooLarge } from './refusals.ts'
+import { recordUsed, refuseDeletedMount, refuseLinkedData, refuseMissingDisk, refuseTooLarge } from './refusals.ts'
 
 function scratch(): string {
   const directory = mkdtempSync(join(tmpdir(), 'windlass-refusals-'))
@@ -37,4 +37,11 @@ test('a missing directory is refused once it has had copies, until it is there a
 test('a copy that does not fit is refused', () => {
   refuseTooLarge(scratch(), 1)
   expect(() => refuseTooLarge(scratch(), 2 ** 60)).toThrow(/needs \d+ MiB, and its disk has \d+ MiB free/)
+})
+
+test('a mounted directory that was deleted is refused with both of its paths', () => {
+  const mount = { directory: join(scratch(), 'uploads'), target: '/files', prefix: [] }
+  expect(() => refuseDeletedMount('store-0', mount)).toThrow('uploads, which store-0 mounts at /files, does not exist')
+  mkdirSync(mount.directory)
+  refuseDeletedMount('store-0', mount)
 })

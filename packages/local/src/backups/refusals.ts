@@ -1,4 +1,4 @@
-import { existsSync, statfsSync } from 'node:fs'
+import { existsSync, statfsSync, statSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { isAbsolute, join } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
@@ -14,6 +14,7 @@ import {
 } from '../code/file-facts.ts'
 import { writeFileAtomic } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
+import type { DataMount } from './compose-mounts.ts'
 import type { Repository } from './restic.ts'
 
 /* What restic would do without complaint, and should not. Each throws `LOCAL_BACKUP_FAILED`. */
@@ -31,6 +32,16 @@ export async function refuseLinkedData(directory: string, root = realDirectory(d
         hint: 'Move those files into the data directory. To use another disk, put the whole state directory on it.',
       })
   }
+}
+
+/** A container outlives a directory that it mounts. Stopping it for a copy would lose the files that it still has open. */
+export function refuseDeletedMount(replica: string, { directory, target }: DataMount): void {
+  // A directory that this user may not enter is read through the engine.
+  const isDeleted = ifReadable(() => statSync(directory, { throwIfNoEntry: false }) === undefined)
+  if (!isDeleted) return
+  throw new CodedError('LOCAL_BACKUP_FAILED', `${directory}, which ${replica} mounts at ${target}, does not exist.`, {
+    hint: 'Mount its disk, restore it with `windlass restore`, or leave it out with `paths`.',
+  })
 }
 
 const usedMark = (home: Home, { address }: Repository) =>

@@ -19,7 +19,7 @@ import { type DataMount, dataMountsOf } from './compose-mounts.ts'
 import { deleteOldCopies, openRepository, writeCopy } from './copies.ts'
 import { dataPlaceOf } from './data-place.ts'
 import { dataTool } from './data-tool.ts'
-import { recordUsed, refuseLinkedData, refuseMissingDisk } from './refusals.ts'
+import { recordUsed, refuseDeletedMount, refuseLinkedData, refuseMissingDisk } from './refusals.ts'
 import { runOnKill } from './run-on-kill.ts'
 
 /** The name that the snapshot of a node has in a copy. */
@@ -62,8 +62,12 @@ export async function takeBackup(context: BackupContext, request: BackupRequest)
 export async function checkBackup(context: BackupContext, request: VolumeRequest): Promise<void> {
   const { resource, repository, backup } = backedUpSet(context, request)
   refuseMissingDisk(context.home, repository)
-  for (const { launch } of readDesiredSet(context.home, resource.id)?.replicas ?? [])
+  for (const { name, launch } of readDesiredSet(context.home, resource.id)?.replicas ?? []) {
+    const compose = launch.container?.compose
+    if (compose)
+      for (const mount of dataMountsOf(context.home, { name, compose }, backup.paths)) refuseDeletedMount(name, mount)
     if (backup.method !== 'node' && !launch.container) await refuseLinkedData(launch.dataDirectory)
+  }
 }
 
 function failed(message: string, hint: string): CodedError {

@@ -66,11 +66,11 @@ export async function restoreVolumes(
     const warnings: string[] = []
     for (const backedUp of chosen) {
       const step = { ...request, target, backedUp, warnings, signal: facts.signal }
-      for (const one of await (mode === 'undo' ? restoreToUndo(step) : restoreToMake(step))) {
-        const restore = { ...one, keeps: await keptBySigners(context, step, facts) }
-        restores.push(restore)
-        warnings.push(...(await nodeWarnings(step, restore)))
-      }
+      const [found] = await (mode === 'undo' ? restoreToUndo(step) : restoreToMake(step))
+      if (found === undefined && mode === 'undo') continue
+      const keeps = await keptBySigners(context, step, facts)
+      if (found) restores.push({ ...found, keeps })
+      warnings.push(...(await nodeWarnings(step, found, keeps !== undefined)))
     }
     if (mode === 'undo' && restores.length === 0) throw noRestore(name ?? 'the release')
     const options = { ...request, rendered, observation: facts.observation, restores, isBeside: mode === 'beside' }
@@ -112,21 +112,27 @@ async function keptBySigners(context: ActionContext, step: ComponentStep, facts:
   return keeps.needsVote ? keeps : undefined
 }
 
-/** Says what the nodes of a running chain lose in an exchange, besides their newer blocks. */
-async function nodeWarnings(step: ComponentStep, planned: ComponentRestore): Promise<readonly string[]> {
-  const { backedUp, restore, keeps } = planned
-  const { component, replicas } = backedUp
+/** Says what the nodes of a running chain lose in an exchange, besides their newer blocks. A dry run may know no backup. */
+async function nodeWarnings(
+  step: ComponentStep,
+  planned: ComponentRestore | undefined,
+  keepsKeys: boolean,
+): Promise<readonly string[]> {
+  const { component, replicas } = whole(step)
+  const restored = planned ? replicasOf(planned) : step.backedUp.replicas
   const files = step.filesOf?.(component)
   if (files === undefined || step.mode === 'beside' || !step.release.isApplied) return []
   const warnings: string[] = []
-  if (replicas.length > 1 && replicasOf(planned).length === replicas.length)
+  if (replicas.length > 1 && restored.length === replicas.length)
     warnings.push(
       `All nodes of ${component} stop together. A restore of one node by its name leaves the others serving.`,
     )
-  if (keeps === undefined && files.own.length > 0)
+  if (!keepsKeys && files.own.length > 0)
     warnings.push(
       `Newer keys and wallets of ${component} stay only in the replaced data. Copy them before you delete that.`,
     )
+  if (planned === undefined) return warnings
+  const { restore } = planned
   const dataMs = step.mode === 'undo' ? restore.startedAtMs : Math.min(...restore.volumes.map(({ atMs }) => atMs))
   const height = await upgradedSince(step, component, dataMs)
   if (height !== undefined)

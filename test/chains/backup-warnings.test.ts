@@ -1,0 +1,45 @@
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { outcomeOf } from '../harness/other-chains.ts'
+import { Place } from '../harness/place.ts'
+
+/** A node whose height follows the clock. With the variable MIGRATES, it never answers. */
+const program = `if (process.env.MIGRATES) setInterval(() => {}, 1000)
+else require('node:http').createServer(({ url }, response) => {
+  response.end(JSON.stringify({ height: Math.floor(Date.now() / 1000), hash: 'abc' + url.slice(1) }))
+}).listen(process.env.WINDLASS_RPC_PORT, '127.0.0.1')`
+
+test('a restore says what nodes lose, and a resumed deploy says why it takes no backup', async () => {
+  await using place = await Place.make()
+  const copies = { to: join(place.directory, 'copies'), password: { from: 'file', path: 'password' } }
+  const describe = (env: object) => {
+    const node = {
+      kind: 'chain',
+      client: 'custom',
+      replicas: 2,
+      quorum: 'none',
+      signs: false,
+      blockSeconds: 1,
+      ownFiles: ['wallets'],
+      facts: { head: { get: '/', height: 'height' }, hash: { get: '/{height}', value: 'hash' } },
+      run: [process.execPath, '-e', program],
+      ports: { rpc: place.ports.rpc, p2p: place.ports.p2p },
+      backup: { method: 'copy', stop: true, copies },
+      env,
+    }
+    const watcher = { kind: 'watcher', ports: { api: place.ports.api } }
+    place.write('windlass.yaml', JSON.stringify({ name: 'pair', components: { node, watcher } }))
+  }
+  place.write('password', 'for-tests')
+  describe({})
+  await place.done(['up', '--detach'])
+  const [, all] = await outcomeOf(place, ['restore', 'node', '--dry-run'])
+  expect(all).toMatch(/All nodes of node stop together.*Newer keys and wallets of node/)
+  const [, one] = await outcomeOf(place, ['restore', 'node-1', '--dry-run'])
+  expect(one).toContain('Newer keys and wallets of node')
+  expect(one).not.toContain('stop together')
+
+  describe({ MIGRATES: 'yes' })
+  expect((await outcomeOf(place, ['deploy', '--timeout', '10']))[1]).toContain('node is not backed up first')
+  expect((await outcomeOf(place, ['plan']))[1]).toContain('node is not backed up now, because it may be migrating')
+})
