@@ -1,3 +1,5 @@
+import { symlinkSync } from 'node:fs'
+import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { outcomeOf } from './harness/other-chains.ts'
 import { Place } from './harness/place.ts'
@@ -49,4 +51,31 @@ test('a failed release that stays fails verify at once, and quotes no value of .
     1,
     expect.stringContaining('release 2 has failed and was not rolled back'),
   ])
+})
+
+test('the answer to a probe is quoted without its secret, also where the quote ends', async () => {
+  await using place = await Place.make()
+  place.write('token', 'correct-horse-battery')
+  const program = `const token = require('fs').readFileSync(process.env.TOKEN_FILE)
+    require('http').createServer((_, reply) => reply.writeHead(503).end('login '.padStart(187, '.') + token)).listen(${place.ports.api})`
+  const secrets = { token: { from: 'file', path: 'token' } }
+  describe(place, {
+    api: { kind: 'service', run: ['node', '-e', program], ports: { http: place.ports.api }, healthPath: '/', secrets },
+  })
+  await place.done(['deploy', '--wait=false'])
+  await expect.poll(async () => (await place.run(['status', '--json'])).stdout).toContain('login ***')
+})
+
+test('a plan says that the backup before a migration would fail', async () => {
+  await using place = await Place.make()
+  place.write('password', 'for-tests')
+  const copies = { to: join(place.directory, 'copies'), password: { from: 'file', path: 'password' } }
+  const backup = { method: 'copy', before: ['true'], copies }
+  const db = { kind: 'database', run: ['node', '-e', listen(place)], ports: { sql: place.ports.api }, backup }
+  const watcher = { kind: 'watcher', ports: { api: place.ports.rpc } }
+  describe(place, { db, watcher })
+  await place.done(['up', '--detach'])
+  symlinkSync(join(place.directory, 'password'), join(place.home, 'data/db-0/rows'))
+  describe(place, { db, watcher, migrate: { kind: 'job', run: ['true'], needs: ['db'] } })
+  expect((await outcomeOf(place, ['plan']))[1]).toMatch(/That backup would fail: \S+rows is a link to/)
 })

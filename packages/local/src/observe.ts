@@ -7,6 +7,7 @@ import {
   stoppedReadiness,
   stoppedReason,
 } from '@windlass/target/observation'
+import { maskSecrets } from './code/mask-secrets.ts'
 import { directoryChanges } from './files/directory-changes.ts'
 import { ensureHome, type Home } from './files/home.ts'
 import { probe } from './launch/probe.ts'
@@ -164,7 +165,10 @@ async function unsupervisedReadiness(view: ReplicaView): Promise<Readiness> {
 }
 
 /** Probes a process that has no supervisor. */
-async function askProcess({ wanted, seen, signal }: ReplicaView, pid: number): Promise<Omit<Readiness, 'sinceMs'>> {
+async function askProcess(
+  { home, wanted, seen, signal }: ReplicaView,
+  pid: number,
+): Promise<Omit<Readiness, 'sinceMs'>> {
   const runs = `runs as process ${pid} without a supervisor`
   if (wanted === undefined || wanted.revision !== seen?.revision) {
     return { state: 'unknown', reason: 'Unsupervised', detail: `${runs}, at an older revision` }
@@ -173,7 +177,8 @@ async function askProcess({ wanted, seen, signal }: ReplicaView, pid: number): P
   const ready = probes.ready ?? probes.live
   if (ready === undefined) return { state: 'ready', reason: 'Unsupervised', detail: `${runs}; it has no probe` }
   const { timeoutMs } = probing
-  const result = await probe({ probe: ready, ports: wanted.launch.ports, timeoutMs, signal })
+  const mask = (text: string) => maskSecrets(home, text)
+  const result = await probe({ mask, probe: ready, ports: wanted.launch.ports, timeoutMs, signal })
   if (result.state === 'pass') return { state: 'ready', reason: 'Unsupervised', detail: `${runs}; its probe passes` }
   return { state: 'progressing', reason: 'Unsupervised', detail: `${runs}; ${result.detail}` }
 }

@@ -24,6 +24,7 @@ export async function probeReplica(root: string, { id, name, signal }: ProbedRep
   const { probes, probing } = replica.care
   const ready = probes.ready ?? probes.live
   if (ready === undefined) return { state: 'pass' }
-  const result = await probe({ probe: ready, ports: replica.launch.ports, timeoutMs: probing.timeoutMs, signal })
-  return result.state === 'pass' ? result : { state: 'fail', detail: maskSecrets(home, result.detail) }
+  const mask = (text: string) => maskSecrets(home, text)
+  const result = await probe({ mask, probe: ready, ports: replica.launch.ports, timeoutMs: probing.timeoutMs, signal })
+  return result.state === 'pass' ? result : { state: 'fail', detail: result.detail }
 }

@@ -12,6 +12,8 @@ export async function probe(options: {
   readonly probe: ProcessProbe
   readonly ports: Readonly<Record<string, number>>
   readonly timeoutMs: number
+  /** Hides the secrets in an answer that is quoted. */
+  readonly mask?: ((text: string) => string) | undefined
   readonly signal: AbortSignal
 }): Promise<ProbeResult> {
   const { path, port: portName } = options.probe
@@ -22,7 +24,7 @@ export async function probe(options: {
   try {
     const signal = AbortSignal.any([options.signal, timeout])
     if (path === '') return await onLoopback((host) => probeConnection(host, port, signal))
-    return judge(path, await loopbackRequest({ port, method: 'GET', path, signal }))
+    return judge(path, await loopbackRequest({ port, method: 'GET', path, signal }), options.mask)
   } catch (error) {
     options.signal.throwIfAborted()
     const failure = systemCode(error) === 'ECONNREFUSED' ? 'connection refused' : describeError(error).message
@@ -47,12 +49,12 @@ function probeConnection(host: string, port: number, signal: AbortSignal): Promi
   })
 }
 
-function judge(path: string, reply: LoopbackReply): ProbeResult {
+function judge(path: string, reply: LoopbackReply, mask = (text: string) => text): ProbeResult {
   // As on Kubernetes, a redirect passes.
   if (reply.status >= 200 && reply.status < 400) return { state: 'pass' }
-  return {
-    state: 'fail',
-    detail:
-      failureReasons(reply.body) ?? `${path} answers ${reply.status}${reply.body && `: ${reply.body.slice(0, 200)}`}`,
-  }
+  const reasons = failureReasons(reply.body)
+  if (reasons !== undefined) return { state: 'fail', detail: mask(reasons) }
+  // The answer is masked first, because the rest of a secret that was cut would not be recognised.
+  const quoted = reply.body && `: ${mask(reply.body).slice(0, 200)}`
+  return { state: 'fail', detail: `${path} answers ${reply.status}${quoted}` }
 }

@@ -2,7 +2,6 @@ import { crashLines, logText, readCrashLines } from '@windlass/contract/log-text
 import { maskSecrets } from '../code/mask-secrets.ts'
 import type { Home } from '../files/home.ts'
 import { filesOfRun, lastLinesWithPanic } from '../logs/tail-log.ts'
-import type { HealthFinding } from './watch-health.ts'
 
 /** Adds the last lines of a run to what happened. */
 export function withLastLines(
@@ -13,10 +12,4 @@ export function withLastLines(
   const lines = crashLines(lastLinesWithPanic(filesOfRun(home, name, run, false), readCrashLines))
   if (lines.length === 0) return `${what}; it printed nothing`
   return maskSecrets(home, `${what}. Its last lines:\n${lines.map((line) => `  ${logText(line)}`).join('\n')}`)
-}
-
-/** The finding of a failed probe may quote the answer of the program. */
-export function withMaskedAnswer(home: Home, finding: HealthFinding): HealthFinding {
-  const quotesAnswer = / answers \d+: /.test(finding.detail)
-  return quotesAnswer ? { ...finding, detail: maskSecrets(home, finding.detail) } : finding
 }

@@ -21,7 +21,7 @@ import { containerChecks } from './container-checks.ts'
 import { findLostVote, rememberData } from './data-guard.ts'
 import { recordEngineOutage } from './engine-outage.ts'
 import { completed, judgeEnd, restsForGood } from './judge-end.ts'
-import { withLastLines, withMaskedAnswer } from './last-lines.ts'
+import { withLastLines } from './last-lines.ts'
 import { recordOutsideStop } from './outside-stops.ts'
 import { type Program, ProgramPlace } from './program-place.ts'
 import {
@@ -284,7 +284,8 @@ export class ReplicaRunner {
       this.#find(finding)
     }
     const checks = containerChecks(this.#context.home, wanted, { signal, onFinding })
-    void watchHealth({ care, ports: launch.ports, ...checks, signal, onFinding }).then((unwell) => {
+    const mask = (text: string) => maskSecrets(this.#context.home, text)
+    void watchHealth({ care, ports: launch.ports, mask, ...checks, signal, onFinding }).then((unwell) => {
       run.unwell = unwell
       this.#wakeup.wake()
     })
@@ -380,7 +381,7 @@ export class ReplicaRunner {
   }
 
   #find(found: HealthFinding, changes: Partial<ReplicaStatus> = {}): void {
-    const finding = withMaskedAnswer(this.#context.home, found.state === 'failed' ? found : (this.#failedRun ?? found))
+    const finding = found.state === 'failed' ? found : (this.#failedRun ?? found)
     const { state, reason, sinceMs } = this.#status.readiness
     const same = state === finding.state && reason === finding.reason
     this.#update({ ...changes, readiness: { ...finding, sinceMs: same ? sinceMs : Date.now() } })

@@ -20,6 +20,8 @@ export interface WatchHealthOptions {
   readonly objection?: (() => Promise<string | undefined>) | undefined
   /** Watches a container that has a command as its probe. */
   readonly watchCommand?: (() => Promise<never>) | undefined
+  /** Hides the secrets in the answer to a probe. */
+  readonly mask?: (text: string) => string
   readonly signal: AbortSignal
   readonly onFinding: (finding: HealthFinding) => void
 }
@@ -122,6 +124,6 @@ async function confirmed(result: ProbeResult, { objection, signal }: WatchHealth
 /** Runs a probe; one that is not defined passes. */
 async function ask(wanted: ProcessProbe | undefined, options: WatchHealthOptions): Promise<ProbeResult> {
   if (wanted === undefined) return { state: 'pass' }
-  const { care, ports, signal } = options
-  return probe({ probe: wanted, ports, timeoutMs: care.probing.timeoutMs, signal })
+  const { care, ports, mask, signal } = options
+  return probe({ probe: wanted, ports, timeoutMs: care.probing.timeoutMs, mask, signal })
 }
