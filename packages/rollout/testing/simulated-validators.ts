@@ -27,6 +27,12 @@ export interface Version extends Partial<SimulatedBody> {
   readonly migratesMs?: number
   /** It begins at block 0, and adds this many blocks a second. */
   readonly syncsPerSecond?: number
+  /** Its sync adds the blocks of this time at once. */
+  readonly burstMs?: number
+  /** Whether it reports the height of its network. */
+  readonly knowsTarget?: boolean
+  /** By default, its chain has a reference node. */
+  readonly hasReference?: boolean
   /** By default, each node has a key of its own. */
   readonly key?: string
 }
@@ -34,6 +40,7 @@ export interface Version extends Partial<SimulatedBody> {
 const requests = {
   head: { get: '/status', height: 'height', hash: 'hash' },
   hash: { get: '/block/{height}', value: 'hash' },
+  target: { get: '/status', value: 'target' },
   peers: { get: '/status', value: 'peers' },
   power: { get: '/status', value: 'power', id: 'key' },
 }
@@ -127,9 +134,11 @@ export class SimulatedValidators {
     const isInStep = nowMs >= peeredAtMs + 5_000 * this.chance(`sync ${name} ${readyAtMs}`)
     const isStuck = flaw === 'stands still' || flaw === 'loses its peers'
     const followed = this.#heightAt(isStuck ? flawAtMs : isInStep ? nowMs : readyAtMs - version.readyAfterMs)
-    const { syncsPerSecond, key = name } = version
+    const { syncsPerSecond, burstMs = 1, knowsTarget, key = name } = version
+    const syncedMs = Math.floor(((isStuck ? flawAtMs : nowMs) - openAtMs) / burstMs) * burstMs
     return reply(path, {
-      height: syncsPerSecond === undefined ? followed : Math.floor(((nowMs - openAtMs) / 1000) * syncsPerSecond),
+      height: syncsPerSecond === undefined ? followed : Math.floor((syncedMs / 1000) * syncsPerSecond),
+      target: knowsTarget ? this.#heightAt(nowMs) : undefined,
       peers: flaw === 'loses its peers' || nowMs < peeredAtMs ? 0 : 8,
       power: flaw === 'loses its power' || this.jailed.has(name) ? 0 : 10,
       key,
@@ -149,14 +158,14 @@ function releaseOf(versions: Readonly<Record<string, Version>>): Rendered {
     resources: entries.map(([name, version]) =>
       simulatedResource({ id: `sim/${name}`, body: { ...goodBody, replicas: 1, ...version } }),
     ),
-    workloads: entries.map(([component, { replicas = 1 }]) => {
+    workloads: entries.map(([component, { replicas = 1, hasReference = true }]) => {
       const gate: ChainGateSpec = {
         ...chainGate,
         minPeers: replicas === 1 ? 0 : 1,
         maxLagBlocks: 3,
         quorum: 1,
         custom: { requests, quorum: 'none' },
-        reference: 'http://reference.example',
+        reference: hasReference ? 'http://reference.example' : undefined,
       }
       return {
         component,

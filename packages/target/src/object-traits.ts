@@ -61,3 +61,18 @@ export function needsEndpoints({ body }: Resource): boolean {
   const services: readonly { readonly nativeLB?: boolean }[] = Object(body).spec?.weighted?.services ?? []
   return services.some(({ nativeLB }) => nativeLB === false)
 }
+
+type Labels = Readonly<Record<string, string>>
+
+/** The selector of a Service of manifests or a chart; undefined for any other object. */
+export function selectorOfAdoptedService(body: unknown): Labels | undefined {
+  const { apiVersion, kind, metadata, spec } = Object(body)
+  const isOwn = metadata?.labels?.['app.kubernetes.io/managed-by'] === 'windlass'
+  return apiVersion === 'v1' && kind === 'Service' && !isOwn ? spec?.selector : undefined
+}
+
+/** The labels that a workload gives its pods; empty for any other object. */
+export function podLabelsOf(body: unknown): Labels {
+  const { spec } = Object(body)
+  return (spec?.jobTemplate?.spec ?? spec)?.template?.metadata?.labels ?? {}
+}

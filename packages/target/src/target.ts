@@ -123,6 +123,8 @@ export interface Target {
     readonly ordinal: number
     /** Whether it must not wait for other replacements, because its chain stands at a halt height. */
     readonly isHalted?: boolean | undefined
+    /** Whether its controller decides when the successor starts, which may be after this has returned. */
+    readonly keepsStrategy?: boolean | undefined
     readonly signal: AbortSignal
   }): Promise<void>
 
@@ -245,6 +247,8 @@ export interface CallReply {
 /** One log line of a replica. */
 export interface LogLine {
   readonly component: string
+  /** The CronJob of which the replica is a run. */
+  readonly cronJob?: string | undefined
   readonly replica: string
   readonly text: string
   /** When it was written, in ms since 1970. A message of the target about a missing log has no time. */

@@ -110,3 +110,28 @@ test('pods of a chart are found by the selectors of its workloads', async () => 
     break
   }
 })
+
+test('a manual run belongs to the CronJob that owns it, also if it starts while the pods are watched', async () => {
+  const api = new MemoryApi()
+  const { signal } = new AbortController()
+  using connection = api.connect()
+  const place = { connection, namespace: 'tested', stack: 'shop' }
+  api.create('/apis/batch/v1/namespaces/tested/cronjobs', {
+    metadata: { name: 'report', labels: { [stackLabel]: 'shop' }, annotations: { [componentAnnotation]: 'tree' } },
+    spec: { jobTemplate: {} },
+  })
+  const run = (name: string, owner: string) => {
+    const ownerReferences = [{ kind: 'CronJob', name: owner, uid: owner }]
+    api.create('/apis/batch/v1/namespaces/tested/jobs', { metadata: { name, ownerReferences } })
+    api.create('/api/v1/namespaces/tested/pods', { metadata: { name: `${name}-x`, labels: { 'job-name': name } } })
+  }
+  const runs = (...names: string[]) => names.map((name) => ({ cronJob: 'report', pod: { metadata: { name } } }))
+  run('first', 'report')
+  run('stranger', 'other')
+  expect(await listReplicaPods(place, { foreign: true, signal })).toMatchObject(runs('first-x'))
+  const watched = watchReplicaPods(place, 'tree', signal)
+  await watched.next()
+  run('second', 'report')
+  expect((await watched.next()).value).toMatchObject(runs('first-x', 'second-x'))
+  await watched.return(undefined)
+})

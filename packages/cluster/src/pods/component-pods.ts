@@ -12,6 +12,7 @@ import { componentAnnotation, type Place, probeLabel, stackSelector } from '../a
 import { ordinalOf } from './stateful-set.ts'
 
 export const componentLabel = 'app.kubernetes.io/name'
+const jobLabel = 'job-name'
 const stackLabel = 'app.kubernetes.io/instance'
 
 /** A pod of a component, with the ordinal that identifies it among the component's replicas. */
@@ -19,6 +20,8 @@ export interface ReplicaPod {
   readonly component: string
   readonly ordinal: number
   readonly pod: Live<IPod>
+  /** The CronJob of which the pod is a run. */
+  readonly cronJob?: string | undefined
 }
 
 /** The pods of a stack, or of one of its components, by component and ordinal. */
@@ -32,7 +35,7 @@ export async function listReplicaPods(
   },
 ): Promise<readonly ReplicaPod[]> {
   const { component, foreign = false, signal } = options
-  const workloads = foreign ? await foreignWorkloads(place, component, signal) : []
+  const workloads = foreign ? await withRuns(place, await foreignWorkloads(place, component, signal), signal) : []
   const choice = { component, workloads }
   const pods = await listObjects<Live<IPod>>({ ...podsCollection(place, choice), connection: place.connection, signal })
   // The pods of a renamed component have the label of its former name, so only their workload leads to them.
@@ -57,11 +60,19 @@ export async function* watchReplicaPods(
   component: string | undefined,
   signal: AbortSignal,
 ): AsyncGenerator<readonly ReplicaPod[]> {
-  const workloads = await foreignWorkloads(place, component, signal)
+  let workloads = await foreignWorkloads(place, component, signal)
   const collection = podsCollection(place, { component, workloads })
   const request = { connection: place.connection, collection, signal }
-  for await (const { objects } of informer<Live<IPod>>(request))
-    yield replicaPods(chosenPods(place, { component, workloads, pods: [...objects.values()] }), workloads)
+  let knownJobs = new Set<string>()
+  for await (const { objects } of informer<Live<IPod>>(request)) {
+    const pods = [...objects.values()]
+    const jobs = new Set(pods.flatMap(({ metadata }) => metadata.labels?.[jobLabel] ?? []))
+    // A failed request must not end the watch. The next new Job repeats it.
+    if ([...jobs].some((job) => !knownJobs.has(job)))
+      workloads = await withRuns(place, workloads, signal).catch(() => workloads)
+    knownJobs = jobs
+    yield replicaPods(chosenPods(place, { component, workloads, pods }), workloads)
+  }
 }
 
 /** Selects the pods that belong to a stack. */
@@ -95,7 +106,7 @@ function chosenPods(
   const labelled = stackPods(place, pods).filter(
     ({ metadata: { labels } }) => component === undefined || labels?.[componentLabel] === component,
   )
-  return [...new Set([...pods.filter((pod) => foreignComponentOf(pod, workloads) !== undefined), ...labelled])]
+  return [...new Set([...pods.filter((pod) => workloadOf(pod, workloads) !== undefined), ...labelled])]
 }
 
 export function podsPath({ namespace }: Pick<Place, 'namespace'>): string {
@@ -112,11 +123,18 @@ export function replicaPods(
 ): readonly ReplicaPod[] {
   const own = pods.filter(({ metadata }) => metadata.labels?.[probeLabel] === undefined)
   const componentOf = (pod: Live<IPod>) =>
-    foreignComponentOf(pod, workloads) ?? pod.metadata.labels?.[componentLabel] ?? ''
+    workloadOf(pod, workloads)?.component ?? pod.metadata.labels?.[componentLabel] ?? ''
   const byComponent = Map.groupBy(own, componentOf)
   return [...byComponent]
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
-    .flatMap(([component, found]) => numbered(found).map(({ ordinal, pod }) => ({ component, ordinal, pod })))
+    .flatMap(([component, found]) =>
+      numbered(found).map(({ ordinal, pod }) => ({
+        component,
+        ordinal,
+        pod,
+        cronJob: workloadOf(pod, workloads)?.cronJob,
+      })),
+    )
 }
 
 function numbered(pods: readonly Live<IPod>[]): readonly Omit<ReplicaPod, 'component'>[] {
@@ -152,6 +170,9 @@ export function inOrder(pods: readonly Live<IPod>[]): readonly Live<IPod>[] {
 /** A workload whose pods have labels of their own, because its object comes from `manifests` or a chart, or its component was renamed. */
 interface ForeignWorkload {
   readonly component: string
+  /** The name of a CronJob, and those of its Jobs. */
+  readonly cronJob?: string
+  readonly jobs?: readonly string[]
   readonly hasPod: (labels: Readonly<Record<string, string>>) => boolean
 }
 
@@ -163,7 +184,7 @@ const workloadPaths = [
   'batch/v1/cronjobs',
 ]
 
-/** The workloads of a stack, or of one of its components, whose pods are not labelled as those of the component. */
+/** The CronJobs of a stack or of one of its components, and the workloads whose pods are not labelled as those of the component. */
 async function foreignWorkloads(
   place: Place,
   wanted: string | undefined,
@@ -185,24 +206,42 @@ async function foreignWorkloads(
   )
   return lists.flat().flatMap(({ metadata, spec }): readonly ForeignWorkload[] => {
     const component = metadata.annotations?.[componentAnnotation]
-    if (component === undefined || spec === undefined) return []
-    const template = 'jobTemplate' in spec ? spec.jobTemplate.spec?.template : spec.template
-    const { labels = {} } = template?.metadata ?? {}
-    const isLabelled = labels[stackLabel] === stack && labels[componentLabel] === component
-    if (isLabelled || component !== (wanted ?? component)) return []
-    // A CronJob has no selector. It names each Job after itself and the time.
+    if (component === undefined || spec === undefined || component !== (wanted ?? component)) return []
+    const { name } = metadata
+    // A CronJob has no selector. It names each scheduled Job after itself and the time.
     if ('jobTemplate' in spec)
-      return [{ component, hasPod: (pod) => pod['job-name']?.replace(/-\d+$/, '') === metadata.name }]
-    return spec.selector ? [{ component, hasPod: (pod) => selects(spec.selector, pod) }] : []
+      return [{ component, cronJob: name, hasPod: (pod) => pod[jobLabel]?.replace(/-\d+$/, '') === name }]
+    const { labels = {} } = spec.template?.metadata ?? {}
+    const isLabelled = labels[stackLabel] === stack && labels[componentLabel] === component
+    return spec.selector && !isLabelled ? [{ component, hasPod: (pod) => selects(spec.selector, pod) }] : []
   })
 }
 
-/** The component of such a workload that a pod belongs to. */
-function foreignComponentOf(
+/** Adds their Jobs to the CronJobs. A manual run may have any name, so only its owner shows where it belongs. */
+async function withRuns(
+  { connection, namespace }: Place,
+  workloads: readonly ForeignWorkload[],
+  signal: AbortSignal,
+): Promise<readonly ForeignWorkload[]> {
+  if (workloads.every(({ cronJob }) => cronJob === undefined)) return workloads
+  const path = `/apis/batch/v1/namespaces/${namespace}/jobs`
+  const jobs = await listObjects<LiveObject>({ connection, path, ifAllowed: true, signal })
+  return workloads.map((workload) => {
+    const owned = jobs.filter(({ metadata }) =>
+      metadata.ownerReferences?.some(({ kind, name }) => kind === 'CronJob' && name === workload.cronJob),
+    )
+    return { ...workload, jobs: owned.map(({ metadata }) => metadata.name) }
+  })
+}
+
+function workloadOf(
   { metadata: { labels = {} } }: LiveObject,
   workloads: readonly ForeignWorkload[],
-): string | undefined {
-  return workloads.find(({ hasPod }) => hasPod(labels))?.component
+): ForeignWorkload | undefined {
+  return (
+    workloads.find(({ jobs }) => jobs?.includes(labels[jobLabel] ?? '')) ??
+    workloads.find(({ hasPod }) => hasPod(labels))
+  )
 }
 
 /** The end of a container's log; empty if there is none, for example if the node no longer has the log of that run. */
@@ -266,6 +305,6 @@ export function knownPort(pod: Live<IPod>, nameOrNumber: string) {
   return { port, probePath: asked?.httpGet?.path }
 }
 
-function containersOf({ spec }: Live<IPod>) {
+export function containersOf({ spec }: Live<IPod>) {
   return [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])]
 }

@@ -1,19 +1,21 @@
+import { isCodedError } from '@windlass/errors/coded-error'
 import type { ProbeAnswer } from '@windlass/target/target'
 import type { IEndpointSlice } from 'kubernetes-models/discovery.k8s.io/v1'
-import type { IService } from 'kubernetes-models/v1'
+import type { IPod, IService } from 'kubernetes-models/v1'
 import { listObjects, readObject } from '../api/live/collection.ts'
 import type { Live } from '../api/live/live-object.ts'
 import type { Place } from '../api/ownership.ts'
-import { checkListening } from '../pods/call/port-forward.ts'
+import { checkListening, type PodPort } from '../pods/call/port-forward.ts'
+import { containersOf, podsPath } from '../pods/component-pods.ts'
 
 const connectMs = 10_000
 
-/** Checks that each TCP port of a Service leads to a pod that listens. Kubernetes accepts any selector and any `targetPort`. */
-export async function probeService(
-  { connection, namespace }: Place,
-  name: string,
-  signal: AbortSignal,
-): Promise<ProbeAnswer> {
+/**
+ * Checks that each TCP port of a Service leads to a pod that listens. Kubernetes accepts any selector and any `targetPort`.
+ * The Service fails only if all of its ports do, because charts often list ports of features that are switched off.
+ */
+export async function probeService(place: Place, name: string, signal: AbortSignal): Promise<ProbeAnswer> {
+  const { connection, namespace } = place
   const path = `/api/v1/namespaces/${namespace}/services/${name}`
   const { spec } = (await readObject<Live<IService>>({ connection, path, signal })) ?? {}
   if (spec?.selector === undefined || spec.type === 'ExternalName') return { state: 'pass' }
@@ -23,22 +25,40 @@ export async function probeService(
     labelSelector: `kubernetes.io/service-name=${name}`,
     signal,
   })
-  for (const served of spec.ports?.filter(({ protocol }) => protocol === 'TCP') ?? []) {
-    const [backend] = slices.flatMap((slice) => backendIn(slice, served.name ?? '') ?? [])
-    if (backend === undefined) return { state: 'fail', detail: `port ${served.port} leads to no ready pod` }
-    try {
-      await checkListening(
-        connection,
-        { namespace, ...backend },
-        AbortSignal.any([signal, AbortSignal.timeout(connectMs)]),
-      )
-    } catch {
-      signal.throwIfAborted()
-      // The way through the API server reaches only programs that listen on the loopback of their pod too.
-      return { state: 'unknown', detail: `port ${backend.port} of ${backend.pod} took no connection` }
-    }
+  const ports = spec.ports?.filter(({ protocol }) => protocol === 'TCP') ?? []
+  const answers = await Promise.all(
+    ports.map(async (served): Promise<ProbeAnswer> => {
+      const [backend] = slices.flatMap((slice) => backendIn(slice, served.name ?? '') ?? [])
+      if (backend === undefined) return { state: 'fail', detail: `port ${served.port} leads to no ready pod` }
+      // A watcher has no right to forward ports.
+      return place.isWatcher ? { state: 'pass' } : probeBackend(place, { namespace, ...backend }, signal)
+    }),
+  )
+  const [detail] = answers.flatMap((answer) => (answer.state === 'pass' ? [] : answer.detail))
+  if (detail === undefined) return { state: 'pass' }
+  return { state: answers.every(({ state }) => state === 'fail') ? 'fail' : 'unknown', detail }
+}
+
+async function probeBackend(place: Place, backend: PodPort, signal: AbortSignal): Promise<ProbeAnswer> {
+  const { connection } = place
+  try {
+    await checkListening(connection, backend, AbortSignal.any([signal, AbortSignal.timeout(connectMs)]))
+    return { state: 'pass' }
+  } catch (error) {
+    signal.throwIfAborted()
+    if (isCodedError(error, 'CLUSTER_FORBIDDEN')) return { state: 'unknown', detail: 'you may not forward ports' }
+    const pod = await readObject<Live<IPod>>({ connection, path: `${podsPath(place)}/${backend.pod}`, signal })
+    // The way through the API server reaches only the loopback of a pod. A port that it names may be open on its own address.
+    const isWrong = isCodedError(error, 'CLUSTER_NOT_LISTENING') && pod !== undefined && !namesPort(pod, backend.port)
+    return { state: isWrong ? 'fail' : 'unknown', detail: `port ${backend.port} of ${backend.pod} took no connection` }
   }
-  return { state: 'pass' }
+}
+
+function namesPort(pod: Live<IPod>, port: number): boolean {
+  return containersOf(pod).some(
+    ({ ports = [], readinessProbe: probe }) =>
+      ports.some(({ containerPort }) => containerPort === port) || (probe?.httpGet ?? probe?.tcpSocket)?.port === port,
+  )
 }
 
 function backendIn({ endpoints, ports }: Live<IEndpointSlice>, portName: string) {

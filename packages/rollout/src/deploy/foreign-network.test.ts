@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { SimulatedValidators, type Version } from '../../testing/simulated-validators.ts'
 import { healthOf } from '../findings/health.ts'
 import type { RolloutEvent } from '../run/rollout-event.ts'
+import { verifyRelease } from './verify-release.ts'
 
 const old = { image: 'old' }
 const { signal } = new AbortController()
@@ -108,6 +109,34 @@ test.each([
   expect(result).toMatchObject(ended('deployed', words))
 })
 
+describe('during a first sync', () => {
+  const syncing = { ...old, syncsPerSecond: 20, knowsTarget: true }
+
+  test.each([
+    ['advances', syncing, 'degraded', 'syncs and advances'],
+    ['advances in bursts', { ...syncing, burstMs: 9_000, knowsTarget: false }, 'degraded', 'syncs and advances'],
+    ['is stuck', { ...syncing, flaw: 'stands still', flawAfterMs: 50_000 }, 'unhealthy', 'stands still at height 1000'],
+    ['has no block', { ...syncing, syncsPerSecond: 0 }, 'degraded', 'as during a state sync'],
+  ] as const)('health tells a node that %s', async (_, node, state, words) => {
+    const { simulation } = await running({ node })
+    for (let look = 0; look < 5; look++) {
+      const { reasons } = await healthOf({ ...simulation, signal })
+      expect(reasons).toMatchObject([{ state, reason: expect.stringContaining(words) }])
+    }
+  })
+
+  test.each([
+    ['deployed', { ...syncing, image: 'new' }],
+    ['rolled-back', { ...syncing, behaviour: 'crash' }],
+  ] as const)('a release that is %s names the sync once as not verified', async (state, node) => {
+    const result = await (await running({ node: syncing })).deploy({ node })
+    const paragraph = 'release' in result ? result.release.paragraph : undefined
+    expect(result.state).toBe(state)
+    expect(paragraph?.match(/^not verified: node-0 syncs/gm)).toHaveLength(1)
+    expect(paragraph).not.toContain('and verified')
+  })
+})
+
 test.each([
   [
     'stands still',
@@ -135,6 +164,21 @@ test('a jailed validator can be updated, which does not hide that it is jailed',
   validators.jailed.add('node-0')
   expect(await validators.deploy({ node: { image: 'new' } })).toMatchObject(ended('deployed', /had voting power/))
   expect(await healthOf({ ...validators.simulation, signal })).toMatchObject({ state: 'unhealthy' })
+})
+
+test('a jailed validator that gets another key is rolled back', async () => {
+  const validators = await running()
+  validators.jailed.add('node-0')
+  const result = await validators.deploy({ node: { image: 'new', key: 'fresh' } })
+  expect(result).toMatchObject(ended('rolled-back', /its key is fresh instead of node-0/))
+})
+
+test('without a reference node, a node that has lost its peers is cut off, and can be replaced', async () => {
+  const alone = { ...old, hasReference: false }
+  const validators = await running({ node: { ...alone, flaw: 'loses its peers', flawAfterMs: 40_000 } })
+  const { result } = await verifyRelease({ ...validators.simulation, signal, holder: 'a test', emit: () => undefined })
+  expect(result).toMatchObject({ failure: { detail: 'node-0 had peers and has none now, so it is cut off' } })
+  expect(await validators.deploy({ node: alone })).toMatchObject({ state: 'deployed' })
 })
 
 test.each([true, false])(

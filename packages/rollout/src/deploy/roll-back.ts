@@ -4,12 +4,12 @@ import type { Observation } from '@windlass/target/observation'
 import type { Resource } from '@windlass/target/resource'
 import { observeChains } from '../findings/chain-findings.ts'
 import type { Aftermath } from '../findings/paragraph.ts'
-import { type Plan, refuseObstacles } from '../plan/plan.ts'
+import { type OperationOf, type Plan, refuseObstacles } from '../plan/plan.ts'
 import { objectName } from '../plan/plan-context.ts'
 import { planRelease } from '../plan/plan-release.ts'
 import { planRemoval } from '../plan/plan-removal.ts'
 import { failedBefore, hasJustEnded, notReadyBefore, serves } from '../plan/replica-state.ts'
-import { withUnverified } from '../plan/unverified.ts'
+import { type Unverified, withoutRepeats, withUnverified } from '../plan/unverified.ts'
 import { adoptedIn, writeRelease } from '../releases/history.ts'
 import type { Journal } from '../releases/journal.ts'
 import { keptReason, type Release } from '../releases/release.ts'
@@ -90,7 +90,19 @@ async function tryRollBack(run: FailedRun): Promise<FailureEnd & { readonly isEr
     planned = { ...release, rollback: { to, operations: [...plan.operations] } }
     // A record that cannot be written, for example because of a quota, must not keep what served from being restored.
     await writeRelease({ records: target.records, signal: lost, release: planned }).catch(() => lost.throwIfAborted())
-    const ran = await runPlan({ ...run, plan: withoutObstructed(plan), stage: 'rollback', onFailure: 'go-on' })
+    const found: Unverified[] = []
+    const onUnverified = (one: Unverified, { resource, gate }: OperationOf<'gate'>) => {
+      // A service that the rollback leaves alone may still be reconnecting to what it has replaced.
+      const isChanged = plan.operations.some((other) => other.resource === resource && other.kind !== 'gate')
+      if (isChanged || gate.kind === 'chain') found.push(one)
+    }
+    const ran = await runPlan({
+      ...run,
+      onUnverified,
+      plan: withoutObstructed(plan),
+      stage: 'rollback',
+      onFailure: 'go-on',
+    })
     lost.throwIfAborted()
     if (plan.refusals.length > 0) return failed(refusalsInWords(plan), false)
     refuseObstacles(plan)
@@ -99,18 +111,23 @@ async function tryRollBack(run: FailedRun): Promise<FailureEnd & { readonly isEr
       return { status: 'interrupted', release: planned, aftermath: { kind: 'rollback-interrupted', to } }
     if (result.state === 'failed') return failed(result.failure.detail, result.failure.cause === 'target-error')
     const kept = restorable?.kept ?? []
+    const unverified = withoutRepeats(found)
     if (restorable && (kept.length > 0 || run.fallback?.isMixed)) await writeMixed(run, restorable.release, plan)
     // The fallback had only been applied; now it has passed its gates.
     else if (fallback?.status === 'applied')
       await writeRelease({
         records: target.records,
         signal: lost,
-        release: { ...fallback, status: 'deployed', paragraph: withUnverified(fallback.paragraph, []) },
+        release: { ...fallback, status: 'deployed', paragraph: withUnverified(fallback.paragraph, unverified) },
       })
     const givenBack = plan.operations
       .filter((operation) => operation.kind === 'remove' && operation.givesBack)
       .map(({ resource }) => objectName(resource))
-    return { status: 'rolled-back', release: planned, aftermath: { kind: 'rolled-back', to, kept, givenBack } }
+    return {
+      status: 'rolled-back',
+      release: planned,
+      aftermath: { kind: 'rolled-back', to, kept, givenBack, unverified },
+    }
   } catch (error) {
     lost.throwIfAborted()
     return failed(describeError(error).message, !(error instanceof CodedError && error.code.startsWith('ROLLOUT_')))

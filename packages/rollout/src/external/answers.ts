@@ -1,6 +1,7 @@
 import type { Rendered } from '@windlass/target/resource'
-import { nodeFindings, type ObservedChain, observeRunningChains, stallFindings } from '../findings/chain-findings.ts'
+import { nodeFindings, type ObservedChain, stallFindings } from '../findings/chain-findings.ts'
 import type { Finding } from '../findings/finding.ts'
+import { observeRunningChains } from '../findings/running-chains.ts'
 import { answeringNodes, type ChainFacts, type ChainProgress, collectChainFacts } from '../gates/chain-facts.ts'
 import { whyNotServing } from '../gates/chain-problems.ts'
 import { chainSpanMs, sampleIntervalMs } from '../gates/chain-times.ts'

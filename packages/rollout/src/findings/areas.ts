@@ -25,7 +25,7 @@ export function areasOf(snapshot: ReleaseSnapshot): readonly AreaHealth[] {
     { area: 'volumes', ...volumesLine(snapshot) },
     { area: 'pods', ...podsLine(snapshot) },
     { area: 'workloads', ...resourcesLine(snapshot, 'workloads') },
-    { area: 'services', ...resourcesLine(snapshot, 'services') },
+    { area: 'services', ...servicesLine(snapshot) },
     { area: 'ingress', ...resourcesLine(snapshot, 'ingress') },
     { area: 'endpoints', ...endpointsLine(snapshot) },
     { area: 'chain', ...chainLine(snapshot) },
@@ -56,6 +56,12 @@ function podsLine({ observation }: ReleaseSnapshot): Line {
 function resourcesLine({ observation }: ReleaseSnapshot, area: Area): Line {
   if (observation === undefined) return unseen
   return counted(observation.resources.filter((resource) => resource.area === area))
+}
+
+function servicesLine(snapshot: ReleaseSnapshot): Line {
+  const dead = snapshot.services?.filter(({ state }) => state !== 'healthy') ?? []
+  if (dead.length === 0) return resourcesLine(snapshot, 'services')
+  return { state: 'bad', detail: dead.map(({ facts }) => facts).join('; ') }
 }
 
 function counted(resources: readonly ObservedResource[]): Line {

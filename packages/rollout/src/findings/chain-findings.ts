@@ -19,7 +19,7 @@ import {
   whyRejecting,
 } from '../gates/chain-problems.ts'
 import { keepingPeers, type NodeBaseline, whyPowerLost } from '../gates/node-baseline.ts'
-import { describeOldHead, hasOldHead, type NodeView, networkHeightOf, phaseOf } from '../gates/node-phase.ts'
+import { describeOldHead, hasOldHead, missingOf, type NodeView, networkHeightOf, phaseOf } from '../gates/node-phase.ts'
 import { unknownFork } from '../gates/nodes/next-fork.ts'
 import { sourceOf } from '../gates/nodes/node-source.ts'
 import type { NodeContext } from '../gates/replica-call.ts'
@@ -60,9 +60,30 @@ function viewOf({ ordinal }: NodeFacts, { facts, spec, standing, isAdvancing }: 
   return { facts, spec, motion: standing?.includes(ordinal) ? 'still' : isAdvancing ? 'advances' : undefined }
 }
 
-function describeStandstill({ name, status }: AnsweringNode, { facts, spec }: ObservedChain): string {
+function describeStandstill(node: AnsweringNode, { facts, spec }: ObservedChain): string {
+  const { name, status } = node
   const peers = spec.custom?.requests.peers ? ` with ${status.peers.length} peers` : ''
-  return `${name} stands still at height ${status.height}${peers}, while its network has reached ${networkHeightOf(facts)}`
+  return `${name} stands still at height ${status.height}${peers}, while its network has reached ${status.height + missingOf(node, facts)}`
+}
+
+type NodeProblem = Pick<Finding, 'cause' | 'facts' | 'likely'>
+
+/** Says what is known about the progress of a first sync; undefined if the node was not watched for long enough. */
+function syncProblem(node: AnsweringNode, { facts, advancing }: ObservedChain): NodeProblem | undefined {
+  const { name, ordinal, status } = node
+  const missing = `${missingOf(node, facts).toLocaleString('en')} blocks are missing`
+  if (status.custom && status.height === 0)
+    return {
+      cause: 'behind',
+      facts: `${name} has no block yet, as during a state sync; ${missing}`,
+      likely: 'It fetches headers or a snapshot. Only its log shows whether that advances.',
+    }
+  if (!advancing?.includes(ordinal)) return undefined
+  return {
+    cause: 'behind',
+    facts: `${name} syncs and advances: it is at height ${status.height}, and ${missing}`,
+    likely: 'It is new or was away for long, and needs time to fetch the chain.',
+  }
 }
 
 /** A chain is down for its operator if none of its nodes gets blocks, and a validator that gets none is punished. */
@@ -95,7 +116,7 @@ export function nodeFindings(chain: ObservedChain, suspects: readonly number[] =
   const best = bestHeightOf(nodes)
   const conflict = findRuleConflict(facts, suspects)
   const isStalled = stallFindings(chain).length > 0
-  const problem = (node: NodeFacts): Pick<Finding, 'cause' | 'facts'> | undefined => {
+  const problem = (node: NodeFacts): NodeProblem | undefined => {
     const { name } = node
     if (node.state === 'silent') return { cause: 'not-answering', facts: `${name} does not answer: ${node.reason}` }
     if (conflict?.minority.includes(node)) return undefined
@@ -117,6 +138,8 @@ export function nodeFindings(chain: ObservedChain, suspects: readonly number[] =
     const phase = phaseOf(node, view)
     if (phase === 'standing-still' && comparison !== 'diverges')
       return { cause: 'stands-still', facts: describeStandstill(node, chain) }
+    const sync = phase === 'first-sync' && comparison !== 'diverges' ? syncProblem(node, chain) : undefined
+    if (sync !== undefined) return sync
     // Only Windlass's own node reports why it has forked. Any other node with diverging blocks must not be reported as
     // merely behind.
     if (lag > spec.maxLagBlocks && (sourceOf(spec).knowsReadiness || comparison !== 'diverges')) {
@@ -257,40 +280,10 @@ export interface ObservedChain {
   readonly unknownForks?: readonly string[] | undefined
   /** Whether its height has grown between two looks. */
   readonly isAdvancing?: boolean
-  /** Ordinals of the nodes that neither added a block between two looks nor know of one to fetch. */
+  /** Ordinals of the nodes that are behind, and have added no block although they had the time. */
   readonly standing?: readonly number[] | undefined
-}
-
-/**
- * Queries the nodes of chains that should be running. If a chain seems to stand still, it looks twice: the clock of this
- * machine may differ from those of the nodes. The same holds for a node of a custom chain that is behind.
- */
-export async function observeRunningChains(
-  options: Parameters<typeof observeChains>[0] & { readonly callMs: number },
-): Promise<readonly ObservedChain[]> {
-  const before = await observeChains(options)
-  const still = before.filter((chain) => stallFindings(chain).length > 0 || idleNodes(chain).length > 0)
-  if (still.length === 0) return before
-  const threeBlocksMs = 3_000 * Math.max(...still.map(({ spec }) => spec.blockTimeSeconds))
-  await options.clock.sleep({ ms: Math.min(threeBlocksMs, options.callMs), signal: options.signal })
-  const heightOf = ({ facts }: ObservedChain) => Math.max(...answeringNodes(facts).map(({ status }) => status.height))
-  return (await observeChains(options)).map((chain) => {
-    const last = before.find(({ resource }) => resource === chain.resource)
-    const standing = idleNodes(chain)
-      .filter(
-        (node) =>
-          last && idleNodes(last).some((was) => was.name === node.name && was.status.height === node.status.height),
-      )
-      .map(({ ordinal }) => ordinal)
-    return { ...chain, isAdvancing: last !== undefined && heightOf(chain) > heightOf(last), standing }
-  })
-}
-
-/** Nodes of a custom chain that are behind, and know of no block to fetch. */
-function idleNodes({ facts, spec }: ObservedChain) {
-  const nodes = answeringNodes(facts)
-  const best = networkHeightOf(facts)
-  return nodes.filter(({ status }) => status.custom?.missingBlocks === 0 && best - status.height > spec.maxLagBlocks)
+  /** Ordinals of the nodes in a long sync that have added blocks. */
+  readonly advancing?: readonly number[] | undefined
 }
 
 /** Queries all observed nodes of every chain of a release, once. */

@@ -51,7 +51,10 @@ export async function diagnoseRelease(options: DiagnoseOptions): Promise<Release
   const isExplained = ({ cause, replica, component: own }: Finding) =>
     cause === 'detector-impaired' &&
     detectorProblems.some((one) => (one.replica ?? replica) === replica && one.component === own)
-  const problems = findProblems(snapshot).filter((finding) => !isExplained(finding))
+  const unseenServices = snapshot.services?.filter(({ cause }) => cause === 'not-seen') ?? []
+  const problems = findProblems(snapshot).filter(
+    (finding) => !isExplained(finding) && !unseenServices.includes(finding),
+  )
   const findings = essentialFindings([
     ...problems.map((finding) => withCauseOfFailure(finding, releases)),
     ...(observation ? [...edgeFindings(edges, observation), ...detectorProblems] : []),
@@ -81,6 +84,7 @@ export async function diagnoseRelease(options: DiagnoseOptions): Promise<Release
       : symptoms.map((symptom) => ({ ...symptom, steps: symptom.steps.filter((step) => !isRollback(step)) })),
     notes: [
       ...unseenParts(snapshot),
+      ...unseenServices.map(({ facts }) => facts),
       ...silent.map(({ replica }) => `not seen: ${replica} does not report its sources and cache`),
     ],
   }

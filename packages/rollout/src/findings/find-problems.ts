@@ -33,6 +33,7 @@ function findingsIn(snapshot: ReleaseSnapshot): readonly Finding[] {
     ...chains.map((chain) => ({ before: snapshot.baseline?.nodes, ...chain })).flatMap(chainFindings),
     ...keysSharedBetween(chains),
     ...(endpoints ? endpointFindings(endpoints) : []),
+    ...(snapshot.services ?? []),
     ...detectors,
     ...(snapshot.secondInstances ?? []),
     ...(snapshot.duties ?? []),

@@ -3,6 +3,7 @@ import { lackOfPower } from '../gates/voting-power.ts'
 import { haltHeightIn } from '../plan/chain-gate.ts'
 import type { Operation } from '../plan/plan.ts'
 import { serves } from '../plan/replica-state.ts'
+import { type Unverified, unverifiedLine } from '../plan/unverified.ts'
 import { type KeptChain, keptReason } from '../releases/release.ts'
 import type { ObservedChain } from './chain-findings.ts'
 import type { Diagnosis, DiagnosisInput } from './diagnose-failure.ts'
@@ -25,6 +26,8 @@ export type Aftermath =
       readonly to: number | undefined
       readonly kept: readonly KeptChain[]
       readonly givenBack: readonly string[]
+      /** What the gates of the rollback have not covered. */
+      readonly unverified?: readonly Unverified[]
     }
   | { readonly kind: 'rollback-failed'; readonly to: number | undefined; readonly why: string }
   | { readonly kind: 'rollback-interrupted'; readonly to: number | undefined }
@@ -72,6 +75,7 @@ export function failureParagraph(options: {
     ...(aftermath?.kind === 'migrating'
       ? quoted(`The last line of ${aftermath.replicas[0]}`, [aftermath.lastLine])
       : []),
+    ...(aftermath?.kind === 'rolled-back' ? (aftermath.unverified ?? []).map(unverifiedLine) : []),
   ].join('\n')
 }
 
@@ -171,14 +175,19 @@ function aftermathSentence(aftermath: Aftermath, input: DiagnosisInput): string 
   }
 }
 
-function rolledBack({ to, kept, givenBack }: Extract<Aftermath, { readonly kind: 'rolled-back' }>): string {
+function rolledBack({
+  to,
+  kept,
+  givenBack,
+  unverified = [],
+}: Extract<Aftermath, { readonly kind: 'rolled-back' }>): string {
   const but = kept.length === 0 ? '' : ` but ${listed(kept.map(({ component }) => component))}`
   // An adoption may have started nothing.
   const undone = givenBack.length === 0 ? 'everything that it had started was removed' : 'its changes were undone'
   return [
     to === undefined
       ? `There was no earlier release, so ${undone}; data is kept.`
-      : `Everything${but} was rolled back to release ${to} and verified.`,
+      : `Everything${but} was rolled back to release ${to}${unverified.length === 0 ? ' and verified' : ', but not verified'}.`,
     ...kept.map((chain) => `${chain.component} ${keptReason(chain)}.`),
     ...(givenBack.length === 0 ? [] : [`Restored to the previous owner: ${listed(givenBack)}.`]),
   ].join(' ')

@@ -7,12 +7,14 @@ import { chainGateOf } from '../plan/chain-gate.ts'
 import { type TargetContext, withDeadline } from '../plan/clock.ts'
 import { expectedRelease, readRecentReleases } from '../releases/history.ts'
 import type { Release } from '../releases/release.ts'
-import { type ObservedChain, observeRunningChains } from './chain-findings.ts'
+import type { ObservedChain } from './chain-findings.ts'
 import { askDetectors } from './detector-findings.ts'
 import { askDuties } from './duty-findings.ts'
 import type { Finding } from './finding.ts'
 import { type AskedRelease, askEndpoints, type EndpointsSeen } from './network-findings.ts'
+import { observeRunningChains } from './running-chains.ts'
 import { secondInstanceFindings } from './second-instances.ts'
+import { askServices } from './service-findings.ts'
 import { askUpgrades, type UpgradesSeen } from './upgrade-findings.ts'
 
 /** A snapshot of a release. A part is `undefined` if it could not be read, or was not requested. */
@@ -23,6 +25,8 @@ export interface ReleaseSnapshot {
   readonly chains: readonly ObservedChain[] | undefined
   /** Answers of the endpoints of ready replicas. */
   readonly endpoints: EndpointsSeen | undefined
+  /** Adopted Services that do not reach their pods. */
+  readonly services?: readonly Finding[] | undefined
   /** Problems that ready detectors report. */
   readonly detectors?: readonly Finding[] | undefined
   readonly secondInstances?: readonly Finding[] | undefined
@@ -50,6 +54,8 @@ const causes: ReadonlyMap<string, Finding['cause']> = new Map([
 const defaultWithinMs = 20_000
 /** The share of the time limit that one request to a replica may take: 4 s by default. */
 const callShare = 0.2
+/** The share of the time limit for which a syncing node is watched: 10 s by default. */
+const syncShare = 0.5
 
 export interface SnapshotOptions extends TargetContext {
   /** `replicas` omits endpoints and the survey. */
@@ -106,13 +112,15 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
     const callMs = withinMs * callShare
     return attempt(what, (limited) => task({ target, clock, signal: limited, rendered: release, observation, callMs }))
   }
-  const running = ask('the chain', observeRunningChains)
+  // The wait for a sync must leave time for the last answers of the nodes.
+  const syncMs = () => (isWhole ? Math.min(withinMs * syncShare, endMs - clock.nowMs() - withinMs * callShare) : 0)
+  const running = ask('the chain', (asked) => observeRunningChains({ ...asked, syncMs: syncMs() }))
   const askAhead = async () => {
     const [releases = [], chains] = await Promise.all([history, running])
     if (!chains?.some(({ spec }) => spec.custom ?? spec.source)) return undefined
     return ask('upgrades', (asked) => askUpgrades({ ...asked, releases, chains }))
   }
-  const [releases, baseline, observation, holder, survey, chains, endpoints, detectors, duties, upgrades] =
+  const [releases, baseline, observation, holder, survey, chains, endpoints, services, detectors, duties, upgrades] =
     await Promise.all([
       history,
       recorded,
@@ -121,6 +129,7 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
       isWhole ? measure(options, withinMs) : undefined,
       running,
       isWhole ? ask('endpoints', askEndpoints) : undefined,
+      isWhole ? ask('Services', askServices) : undefined,
       isWhole ? ask('detectors', askDetectors) : undefined,
       isWhole ? ask('validators', askDuties) : undefined,
       isWhole ? askAhead() : undefined,
@@ -134,6 +143,7 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
     observation,
     chains,
     endpoints,
+    services,
     detectors,
     duties,
     survey,

@@ -2,6 +2,7 @@ import type { ChainGateSpec } from '@windlass/target/gate-spec'
 import type { ObservedResource } from '@windlass/target/observation'
 import type { GateScope } from '../plan/plan.ts'
 import { failedExtras, replicaCount } from '../plan/replica-state.ts'
+import type { Unverified } from '../plan/unverified.ts'
 import { type Baseline, readBaseline } from './baseline-record.ts'
 import {
   type AnsweringNode,
@@ -18,6 +19,7 @@ import {
   headAgeMs,
   isLeftBehind,
   judgeRefusals,
+  type NetworkStall,
   seeksStrangers,
   whyNotServing,
   whyRejecting,
@@ -192,11 +194,27 @@ export function judgeChain(options: ChainJudgement): GateReport {
   if (worst.state !== 'pass') return { ...worst, facts }
   // An earlier step of a rolling update leaves the verdict to the last one, which judges all nodes.
   const isLast = options.subjects.length === progress.latest.nodes.length
-  const unseen = isLast ? [...remarks, ...lossesOf(options), ...(stall ? [describeStall(stall)] : [])] : []
-  const unverified = unseen.length > 0 ? unseen.map((what) => ({ what, command: 'windlass verify' })) : undefined
+  const unseen = isLast ? unverifiedOf(options, syncs, stall) : []
+  const unverified = unseen.length > 0 ? unseen : undefined
   if (syncs.size > 0) return { state: 'pass', reason: [...syncs.values()].join('; '), facts, unverified }
   const accepted = stall ? `, despite a stall: ${describeStall(stall)}` : ''
   return { state: 'pass', reason: `one chain at height ${progress.bestHeight ?? 0}${accepted}`, facts, unverified }
+}
+
+/** Lists what a pass of all nodes does not cover. */
+function unverifiedOf(
+  options: ChainJudgement,
+  syncs: ReadonlyMap<number, string>,
+  stall: NetworkStall | undefined,
+): readonly Unverified[] {
+  const { nodes, uncompared } = options.progress.latest
+  const command = 'windlass verify'
+  const about = (topic: string, what: string | undefined) => (what === undefined ? [] : [{ what, command, topic }])
+  return [
+    ...nodes.flatMap(({ name, ordinal }) => about(`sync of ${name}`, syncs.get(ordinal))),
+    ...[uncompared ?? [], lossesOf(options)].flat().map((what) => ({ what, command })),
+    ...about(`stall of ${nodes[0]?.name}`, stall && describeStall(stall)),
+  ]
 }
 
 /** Whether the nodes run their new program at a halt, and the other operators have yet to follow. */

@@ -98,7 +98,7 @@ function followNode(options: {
 }
 
 /** A node that syncs adds a block at least this often. */
-const syncStepMs = 10_000
+export const syncStepMs = 10_000
 
 /** Tells whether a node advances, or has stood still for the span `standstill` while its network added blocks. */
 export function motionOf(node: AnsweringNode, progress: ChainProgress, spec: ChainGateSpec): NodeView['motion'] {

@@ -1,13 +1,9 @@
-import { describeError } from '@windlass/errors/describe-error'
 import type { Observation, ObservedResource } from '@windlass/target/observation'
-import type { ProbeAnswer } from '@windlass/target/target'
 import { adoptedWorkloads } from '../findings/adopted-workloads.ts'
+import { probeTwice } from '../gates/probe-twice.ts'
 import type { TargetContext } from '../plan/clock.ts'
 import type { Unverified } from '../plan/unverified.ts'
 import type { Release } from '../releases/release.ts'
-
-/** A busy machine can make a single probe fail. */
-const retryMs = 1_000
 
 /**
  * Probes the ready replicas of these resources once more, and names those that give no good answer. Readiness alone may be
@@ -34,29 +30,18 @@ export async function serviceProbes(
     .filter((one) => one.kind === 'apply' && adopted.has(one.component) && !(one.joins && one.difference.length === 0))
     .flatMap(({ resource }) => /^v1\/Service\/(.+)$/.exec(resource)?.[1] ?? [])
   const asked = names.map(async (name) => {
-    const answer = await withRetry(context, () => context.target.probeService?.(name, context.signal))
+    const answer = await probeTwice(context, () => context.target.probeService?.(name, context.signal))
     if (answer === undefined || answer.state === 'pass') return []
     return [{ what: `Service ${name} was not seen to reach its pods: ${answer.detail}`, command: 'windlass verify' }]
   })
   return (await Promise.all(asked)).flat()
 }
 
-async function withRetry({ clock, signal }: TargetContext, ask: () => Promise<ProbeAnswer> | undefined) {
-  const answer = await ask()?.catch(unreadable)
-  if (answer?.state !== 'fail') return answer
-  await clock.sleep({ ms: retryMs, signal })
-  return ask()?.catch(unreadable)
-}
-
 async function lastProbe(context: TargetContext, id: string, name: string): Promise<Unverified[]> {
   const { target, signal } = context
-  const answer = await withRetry(context, () => target.probeReplica?.({ id, name, signal }))
+  const answer = await probeTwice(context, () => target.probeReplica?.({ id, name, signal }))
   if (answer === undefined || answer.state === 'pass') return []
   const finding =
     answer.state === 'fail' ? 'still counts as ready, but fails its probe' : 'was not seen to pass its probe'
   return [{ what: `${name} ${finding}: ${answer.detail}`, command: 'windlass verify' }]
-}
-
-function unreadable(error: unknown): ProbeAnswer {
-  return { state: 'unknown', detail: describeError(error).message }
 }

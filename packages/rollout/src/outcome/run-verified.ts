@@ -10,7 +10,7 @@ import { externalProblems } from '../external/answers.ts'
 import { sharedKeyCondition } from '../gates/shared-keys.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import type { Plan } from '../plan/plan.ts'
-import type { Unverified } from '../plan/unverified.ts'
+import { type Unverified, withoutRepeats } from '../plan/unverified.ts'
 import type { Release } from '../releases/release.ts'
 import { type RunPlanOptions, type RunResult, runPlan } from '../run/run-plan.ts'
 import { KilledReplicas } from './killed-replicas.ts'
@@ -53,8 +53,8 @@ const describedSchema = z.object({ timeouts: z.object({ observeSeconds: z.number
 export async function runVerified(
   options: VerifiedRunOptions,
 ): Promise<{ readonly ran: RunResult; readonly unverified: readonly Unverified[] }> {
-  const found = new Map<string, Unverified>()
-  const onUnverified = (one: Unverified) => void found.set(one.what, one)
+  const found: Unverified[] = []
+  const onUnverified = (one: Unverified) => void found.push(one)
   using killed = new KilledReplicas(options)
   const observed = { observeMs: observeMsOf(options), cutShort: options.observe?.cutShort }
   const ran = isObserved(options)
@@ -62,7 +62,7 @@ export async function runVerified(
     : await runPlan({ ...options, onUnverified })
   if (ran.state !== 'completed') return { ran: await withoutSecondSigners(ran, options), unverified: [] }
   for (const one of await lastLook(options, killed).catch(unknownState)) onUnverified(one)
-  return { ran, unverified: [...found.values()] }
+  return { ran, unverified: withoutRepeats(found) }
 }
 
 /** Stops the signers of a run that has failed for a shared key. A verification changes nothing. */

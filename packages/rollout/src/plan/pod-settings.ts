@@ -1,3 +1,4 @@
+import { whyPodsAreHeld } from '@windlass/target/object-traits'
 import type { Resource } from '@windlass/target/resource'
 import type { ResourceStep } from './plan-context.ts'
 
@@ -16,12 +17,19 @@ function refersTo(part: unknown, kind: string, name: string): boolean {
 }
 
 /**
- * The ordinals of the crashing pods of an unchanged adopted Deployment whose settings the plan changes. That may be their repair,
+ * The ordinals of the crashing pods of an unchanged adopted workload whose settings the plan changes. That may be their repair,
  * which the kubelet would try only minutes later. The highest comes first, because a replacement renumbers the younger pods.
  */
 export function crashingOnOldSettings({ context, resource, workload }: ResourceStep): readonly number[] {
   const observed = context.observed.get(resource.id)
-  if (workload || !resource.id.startsWith('apps/v1/Deployment/') || observed?.digest !== resource.digest) return []
+  if (
+    workload ||
+    !/^apps\/v1\/(Deployment|StatefulSet|DaemonSet)\//.test(resource.id) ||
+    observed?.digest !== resource.digest
+  )
+    return []
+  // The successor of a held pod could get a template that its owner has not released to it.
+  if (whyPodsAreHeld(resource.body) !== undefined) return []
   const crashing = observed.replicas.filter(({ readiness }) => /^(CrashLoop|OOMKilled)$/.test(readiness.reason))
   const isNewSetting = ({ id, digest }: Resource) =>
     context.observed.get(id)?.digest !== digest && readsSettings(resource, id)

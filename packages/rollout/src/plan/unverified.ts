@@ -4,6 +4,13 @@ export interface Unverified {
   readonly what: string
   /** The command that would verify it: `windlass verify`. */
   readonly command: string
+  /** Set if the words change from look to look, as the figures of a sync do. */
+  readonly topic?: string
+}
+
+/** Keeps only the last entry of each topic. */
+export function withoutRepeats(found: readonly Unverified[]): readonly Unverified[] {
+  return [...new Map(found.map(({ what, command, topic = what }) => [topic, { what, command }])).values()]
 }
 
 export type Outcome = 'verified' | 'failed' | 'not-verified'

@@ -32,7 +32,7 @@ export interface OperationContext {
   /** Receives the current finding, or the condition that is waited for. */
   readonly report: (progress: OperationProgress) => void
   /** Receives what a gate has passed without seeing it. */
-  readonly onUnverified?: (unverified: Unverified) => void
+  readonly onUnverified?: (unverified: Unverified, gate: OperationOf<'gate'>) => void
 }
 
 export type OperationProgress = Verdict & Pick<GateReport, 'facts' | 'isProvisioning' | 'isUntimed'>
@@ -187,7 +187,8 @@ async function runReplacement(
     await rememberNodes(operation, context)
     if (operation.kind === 'restart-replica') return runRestart(operation, context)
     const isHalted = context.plan.halted?.has(id)
-    await reporting(operation, context, target.replaceReplica({ id, ordinal, isHalted, signal }))
+    const keepsStrategy = !context.plan.rendered.workloads.some(({ resource }) => resource === id)
+    await reporting(operation, context, target.replaceReplica({ id, ordinal, isHalted, keepsStrategy, signal }))
     return { state: 'done' }
   }
   stopSignal.throwIfAborted()
@@ -277,7 +278,7 @@ async function passGate(
   const reports = wait?.migrations.concerns(operation) ? awaitingMigrations(judged, { ...wait, operation }) : judged
   for await (const report of reports) {
     if (report.state === 'pass') {
-      for (const one of report.unverified ?? []) context.onUnverified?.(one)
+      for (const one of report.unverified ?? []) context.onUnverified?.(one, operation)
       return { state: 'done', report }
     }
     context.report(report)

@@ -3,6 +3,7 @@ import type { Target } from '@windlass/target/target'
 import type { EarlierNodes } from '../gates/earlier-nodes.ts'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { type Clock, withDeadline } from '../plan/clock.ts'
+import type { OperationOf } from '../plan/plan.ts'
 import type { Unverified } from '../plan/unverified.ts'
 import type { ReleaseNumbers } from '../traffic/trial-gates.ts'
 import { ClearedRun } from './cleared-run.ts'
@@ -45,7 +46,7 @@ export interface RunPlanOptions {
   readonly journal?: OperationJournal
   /** Delays an operation. Its time limit starts afterwards. */
   readonly hold?: (operation: AnyOperation, signal: AbortSignal) => Promise<void>
-  readonly onUnverified?: (unverified: Unverified) => void
+  readonly onUnverified?: (unverified: Unverified, gate: OperationOf<'gate'>) => void
 }
 
 export type RunResult =

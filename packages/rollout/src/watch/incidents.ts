@@ -10,6 +10,8 @@ const incidentSchema = z.object({
   sharedAtMs: z.number().optional(),
   /** The troubles that belong to it, each with its component. */
   members: z.array(z.object({ key: z.string(), component: z.string().optional(), workload: z.string().optional() })),
+  /** The faults of replicas that its messages cover. An incident of an earlier version gets them at the next look. */
+  faults: z.array(z.object({ replica: z.string(), kind: z.string(), seenAtMs: z.number() })).default([]),
   sinceMs: z.number(),
   reportedAtMs: z.number(),
   repeatedAtMs: z.number().optional(),
@@ -35,7 +37,7 @@ export const incidentsSchema = z.object({
 export type Incidents = z.infer<typeof incidentsSchema>
 
 export interface IncidentChange {
-  readonly type: 'problem' | 'worse' | 'remains' | 'lasts' | 'over'
+  readonly type: 'problem' | 'worse' | 'further' | 'remains' | 'lasts' | 'over'
   readonly incident: Incident
   /** The problems of the incident that are seen now, with the likely cause first. */
   readonly troubles: readonly Trouble[]
@@ -57,6 +59,8 @@ const minuteMs = 60_000
 const slowAfterMs = 5 * minuteMs
 /** For this long after its message, a fault is taken for the cause of new troubles that it can explain. */
 const spreadMs = 10 * minuteMs
+/** A node that recovers passes through other faults, such as a lack of peers. They count only if they last this long. */
+const recoveryMs = minuteMs
 const repeatMs = 24 * 60 * minuteMs
 const rememberedMs = 60 * minuteMs
 const longestQuietMs = 30 * minuteMs
@@ -75,7 +79,11 @@ export function followIncidents(incidents: Incidents, look: IncidentLook): reado
     troubles.filter(({ key }) => !known.has(key)),
     look,
   )
-  count(incidents.pending, fresh, look)
+  const untold = troubles.filter((trouble) => {
+    const owner = incidents.open.find((incident) => has(incident, trouble))
+    return (owner ? [owner] : incidents.open).some((incident) => isFurtherFault(incident, trouble))
+  })
+  count(incidents.pending, new Set([...fresh.map(({ key }) => key), ...untold.map(faultKey)]), look)
   const changes = new Map<Incident, IncidentChange['type']>()
   for (const trouble of fresh) {
     if (incidents.open.some((incident) => has(incident, trouble))) continue
@@ -87,8 +95,14 @@ export function followIncidents(incidents: Incidents, look: IncidentLook): reado
       join(cause, [trouble], incidents)
     } else if (hasLasted) changes.set(open(incidents, trouble, fresh, look), 'problem')
   }
+  const patient = { ...look, afterMs: Math.max(look.afterMs, recoveryMs) }
+  const further = untold.filter((one) => isLasting(incidents.pending[faultKey(one)]?.looks ?? 0, one, patient))
+  for (const incident of incidents.open) {
+    if (!changes.has(incident) && further.some((trouble) => has(incident, trouble))) changes.set(incident, 'further')
+    noteFaults(incident, look, changes.has(incident))
+  }
   for (const incident of incidents.open)
-    if (isOver(incident, look)) changes.set(incident, 'over')
+    if (isOver(incident, look, incidents)) changes.set(incident, 'over')
     else if (!changes.has(incident) && outlastsCause(incident, look)) changes.set(incident, 'remains')
     else if (!changes.has(incident) && isDueAgain(incident, look)) changes.set(incident, 'lasts')
   incidents.closed = [
@@ -100,13 +114,38 @@ export function followIncidents(incidents: Incidents, look: IncidentLook): reado
     if (type === 'lasts') incident.repeatedAtMs = atMs
     else if (type !== 'over') incident.reportedAtMs = atMs
     const seen = troubles.filter((trouble) => has(incident, trouble))
-    const isNews = (trouble: Trouble) => Number(type === 'worse' && fresh.includes(trouble))
+    const isNews = (trouble: Trouble) => Number((type === 'worse' ? fresh : further).includes(trouble))
     return { type, incident, troubles: byCause(seen, look).toSorted((a, b) => isNews(b) - isNews(a)) }
   })
 }
 
 function worsens({ isCritical, isShared }: Incident, trouble: Trouble): boolean {
   return (trouble.isCritical && !isCritical) || (trouble.isSilentNode === true && !isShared)
+}
+
+/** Whether a replica of the incident has another fault than those that were reported. */
+function isFurtherFault({ isShared, faults }: Incident, { fault }: Trouble): boolean {
+  // A node is behind whenever it recovers.
+  if (isShared || fault === undefined || fault.kind === 'behind') return false
+  const known = faults.filter(({ replica }) => replica === fault.replica)
+  return known.length > 0 && known.every(({ kind }) => kind !== fault.kind)
+}
+
+function faultKey({ component, fault }: Trouble): string {
+  return [component, fault?.replica, fault?.kind].join(' ')
+}
+
+/** Remembers the faults that need no further message. One that has stayed away for an hour is news again. */
+function noteFaults(incident: Incident, { atMs, troubles }: IncidentLook, isReported: boolean): void {
+  const seen = troubles
+    .filter((trouble) => has(incident, trouble) && (isReported || !isFurtherFault(incident, trouble)))
+    .flatMap(({ fault }) => (fault ? { ...fault, seenAtMs: atMs } : []))
+  // The last fault of a replica is kept, so that its next one is recognised as another.
+  const kept = incident.faults.filter(
+    ({ replica, seenAtMs }) => atMs - seenAtMs < rememberedMs || !seen.some((one) => one.replica === replica),
+  )
+  const latest = new Map([...kept, ...seen].map((one) => [`${one.replica} ${one.kind}`, one]))
+  incident.faults = [...latest.values()].slice(-mostMembers)
 }
 
 /** A single message can be overlooked, so a critical problem is repeated daily. */
@@ -116,8 +155,7 @@ function isDueAgain(incident: Incident, { atMs, troubles }: IncidentLook): boole
   return troubles.some((trouble) => trouble.isCritical && has(incident, trouble))
 }
 
-function count(pending: Incidents['pending'], fresh: readonly Trouble[], { atMs }: IncidentLook): void {
-  const seen = new Set(fresh.map(({ key }) => key))
+function count(pending: Incidents['pending'], seen: ReadonlySet<string>, { atMs }: IncidentLook): void {
   for (const key of seen)
     pending[key] = { sinceMs: pending[key]?.sinceMs ?? atMs, looks: (pending[key]?.looks ?? 0) + 1 }
   for (const [key, counted] of Object.entries(pending)) {
@@ -156,6 +194,7 @@ function has({ members }: Incident, trouble: Trouble): boolean {
 
 function explains(incident: Incident, trouble: Trouble, { atMs, uses, afterMs }: IncidentLook): boolean {
   const { isShared, members, reportedAtMs, quietSinceMs = atMs } = incident
+  if (isFurtherFault(incident, trouble)) return true
   if (atMs - reportedAtMs > spreadMs || atMs - quietSinceMs > afterMs) return false
   if (isOfOtherWorkload(incident, trouble)) return false
   const { component: user } = trouble
@@ -191,6 +230,7 @@ function open(incidents: Incidents, lasting: Trouble, fresh: readonly Trouble[],
     isCritical: false,
     isShared: false,
     members: [],
+    faults: [],
     sinceMs: incidents.pending[lasting.key]?.sinceMs ?? atMs,
     reportedAtMs: atMs,
     returns: earlier === undefined ? 0 : earlier.returns + 1,
@@ -226,13 +266,19 @@ function outlastsCause(incident: Incident, look: IncidentLook): boolean {
 }
 
 /** Notes whether an incident is quiet. Each time that it comes back, it must stay away four times as long. */
-function isOver(incident: Incident, { atMs, troubles, isSuppressed, afterMs }: IncidentLook): boolean {
+function isOver(
+  incident: Incident,
+  { atMs, troubles, isSuppressed, afterMs }: IncidentLook,
+  { pending }: Incidents,
+): boolean {
   if (troubles.some((trouble) => has(incident, trouble))) {
     if (incident.quietSinceMs !== undefined) incident.returns++
     incident.quietSinceMs = undefined
     return false
   }
   if (incident.members.some(({ component }) => isSuppressed(component))) return false
+  // A replica that has gone from one fault to the next has not recovered.
+  if (troubles.some((trouble) => isFurtherFault(incident, trouble) && trouble.key in pending)) return false
   incident.quietSinceMs ??= atMs
   const quietMs = Math.min(afterMs * 4 ** incident.returns, Math.max(afterMs, longestQuietMs))
   return atMs - incident.quietSinceMs >= quietMs

@@ -19,6 +19,8 @@ export interface Trouble {
   readonly component?: string | undefined
   /** The adopted workload, which has incidents of its own. */
   readonly workload?: string | undefined
+  /** What is wrong with a replica. It tells the problems apart that have the same key. */
+  readonly fault?: { readonly replica: string; readonly kind: Cause | 'down' } | undefined
   readonly isCritical: boolean
   /** Whether the problem usually resolves itself, as when a replica starts. It is then reported only after minutes. */
   readonly isSlow?: boolean | undefined
@@ -44,6 +46,16 @@ const fullVolumes: ReadonlySet<Cause> = new Set(['volume-full', 'volume-full-fix
 /** Risks that `health` only mentions. */
 const risks: ReadonlySet<Cause> = new Set(['volume-filling', 'machine-pressure', 'detector-impaired'])
 const passing: ReadonlySet<Cause> = new Set(['diverged', 'memory-high', 'detector-impaired', 'duties-missed'])
+/** The faults of a replica that runs. All other causes are stages of being down, through which one crash passes. */
+const faultsWhileRunning: ReadonlySet<Cause> = new Set([
+  ...passing,
+  'behind',
+  'cannot-peer',
+  'forked',
+  'key-shared',
+  'power-lost',
+  'stands-still',
+])
 /** Reasons of a replica that has run and is broken. With any other, one that is not ready may still be starting. */
 const brokenReasons = /^(BackOff|CrashLoop|Evicted|NodeLost|OOMKilled|Restarting)$/
 
@@ -59,10 +71,12 @@ export function troublesIn(snapshot: ReleaseSnapshot, words: CommandWords): read
     // A full volume is critical, because it stops the programs that write to it.
     const isCritical = state === 'unhealthy' || fullVolumes.has(cause)
     const topic = component === undefined || risks.has(cause) ? cause : changes.has(cause) ? 'change' : 'serving'
+    const kind = faultsWhileRunning.has(cause) ? cause : 'down'
     return {
       key: keyOf(component, topic, replica ?? subject ?? workload, isCritical),
       component,
       workload,
+      fault: topic === 'serving' && replica !== undefined ? { replica, kind } : undefined,
       isCritical,
       isSlow: state === 'unknown' || passing.has(cause) || (!isCritical && mayBeStarting(finding, snapshot)),
       isShared: component === undefined && state !== 'healthy',
@@ -95,6 +109,7 @@ export function deadNode(component: string, { name, lastEnd }: ObservedReplica, 
   return {
     key: keyOf(component, 'serving', name, false),
     component,
+    fault: { replica: name, kind: 'down' },
     isCritical: false,
     isCertain: true,
     facts: sentence(`${name} ${lastEnd ? firstLine(lastEnd.detail) : 'has ended'}`),

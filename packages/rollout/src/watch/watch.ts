@@ -8,6 +8,7 @@ import { addFigures, type FigureRows, figuresBetween } from './figures.ts'
 import { followIncidents, type IncidentChange } from './incidents.ts'
 import { hasFailed, releaseEvent } from './release-event.ts'
 import { withRemembered } from './remembered.ts'
+import { SyncProgress } from './sync-progress.ts'
 import {
   componentsUnderChange,
   deadNode,
@@ -52,6 +53,7 @@ export class Watch {
   readonly everyMs: number
   readonly #options: WatchOptions
   readonly #found = new Map<string, { readonly troubles: readonly Trouble[]; readonly notes: readonly string[] }>()
+  readonly #syncs = new SyncProgress()
   #restarts = new Map<string, { readonly restarts: number; readonly endedAtMs: number | undefined }>()
   #latest: ReleaseSnapshot | undefined
   #actions: readonly Action[] = []
@@ -101,7 +103,7 @@ export class Watch {
   }
 
   look(taken: ReleaseSnapshot): void {
-    const snapshot = withRemembered(this.state, taken)
+    const snapshot = withRemembered(this.state, this.#syncs.follow(taken))
     const { uses, afterMs, words } = this.#options
     const { atMs, gaps } = snapshot
     if (this.#latest === undefined) this.#noteStart(snapshot)
@@ -255,6 +257,7 @@ export function reportOf(
 const prefixes = {
   problem: '',
   worse: 'Worse: ',
+  further: 'Another fault: ',
   remains: 'The cause is gone, but not this: ',
   lasts: 'Still not over: ',
 }

@@ -42,7 +42,8 @@ export async function logs(
   try {
     for await (const line of inTimeOrder(lines, options)) {
       const [pod = ''] = line.replica.split('/', 1)
-      if ((replicaName !== undefined && pod !== replicaName) || (workload && !workload.isPod(pod))) continue
+      if ((replicaName !== undefined && pod !== replicaName) || (workload && !workload.isPod(pod, line.cronJob)))
+        continue
       const text =
         context.format === 'json' ? JSON.stringify(line) : `${line.replica} | ${timedLogText(line, Date.now())}`
       stdout.write(`${text}\n`)
@@ -64,13 +65,10 @@ function workloadNamed(name: string | undefined, resources: readonly ObservedRes
   const [first] = named
   if (first === undefined) return undefined
   // Pods that start later are known only by their names.
-  const longerNames = resources
-    .flatMap(({ id }) => id.split('/CronJob/')[1] ?? [])
-    .filter((one) => one.startsWith(`${name}-`))
-  const isPod = (pod: string) =>
-    pod.startsWith(`${name}-`) &&
-    !longerNames.some((other) => pod.startsWith(`${other}-`)) &&
-    !resources.some((one) => !named.includes(one) && has(one, pod))
+  const isPod = (pod: string, cronJob: string | undefined) =>
+    cronJob === undefined
+      ? pod.startsWith(`${name}-`) && !resources.some((one) => !named.includes(one) && has(one, pod))
+      : cronJob === name
   return { component: first.component, isPod }
 }
 

@@ -101,7 +101,8 @@ function resultLines(result: DeployResult, target: string): readonly string[] {
     case 'failed':
     case 'rolled-back':
     case 'rollback-failed': {
-      const { number, paragraph, runbook, evidence } = result.release
+      const { number, runbook, evidence } = result.release
+      const paragraph = withUnverified(result.release.paragraph, [])
       return [
         `release ${number} failed${outcome[result.state]}`,
         ...(paragraph === undefined ? [] : ['', paragraph]),

@@ -27,7 +27,7 @@ function sinceSecondsOf({ sinceMs }: LogOptions): number | undefined {
 async function* lastLogs(place: Place, options: LogOptions): AsyncGenerator<LogLine> {
   const { component, replica, tailLines, previous = false, signal } = options
   const pods = await listReplicaPods(place, { component, foreign: true, signal })
-  for (const { component, ordinal, pod } of pods) {
+  for (const { component, ordinal, pod, cronJob } of pods) {
     if (replica !== undefined && ordinal !== replica) continue
     for (const run of containerRuns(pod)) {
       if (tailLines === 0 || (previous && !run.hasPrevious)) continue
@@ -36,7 +36,13 @@ async function* lastLogs(place: Place, options: LogOptions): AsyncGenerator<LogL
       const lines = log.split('\n')
       if (lines.at(-1) === '') lines.pop()
       for (const { stamp, text } of lines.map(parseStamped))
-        yield { component, replica: runName(pod, run), text, timeMs: stamp === '' ? undefined : Date.parse(stamp) }
+        yield {
+          component,
+          cronJob,
+          replica: runName(pod, run),
+          text,
+          timeMs: stamp === '' ? undefined : Date.parse(stamp),
+        }
     }
   }
 }
@@ -116,7 +122,7 @@ interface FollowedRun extends Pick<Output, 'writer'> {
 /** Follows one run to its end. After a broken connection it continues after the last line received. */
 async function followRun(followed: FollowedRun): Promise<void> {
   const { place, run, tailLines, sinceSeconds, writer, signal } = followed
-  const { component, pod } = followed.replica
+  const { component, pod, cronJob } = followed.replica
   const replica = runName(pod, run)
   const recent = new RecentStamps()
   do {
@@ -132,7 +138,7 @@ async function followRun(followed: FollowedRun): Promise<void> {
         // A line without a timestamp is a message of the node about a missing log, not program output.
         if (stamp === '' || repeated.has(stamp)) continue
         recent.add(stamp)
-        await writer.write({ component, replica, text, timeMs: Date.parse(stamp) })
+        await writer.write({ component, cronJob, replica, text, timeMs: Date.parse(stamp) })
       }
     } catch (error) {
       signal.throwIfAborted()

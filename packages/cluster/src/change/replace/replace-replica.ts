@@ -34,6 +34,7 @@ interface ReplicaChoice {
   readonly id: string
   readonly ordinal: number
   readonly isHalted?: boolean | undefined
+  readonly keepsStrategy?: boolean | undefined
   readonly signal: AbortSignal
 }
 
@@ -55,6 +56,7 @@ async function findWorkload(
 export async function replacePod(context: ReplaceContext, replica: ReplicaChoice): Promise<void> {
   const { id } = replica
   const { type, body, request } = await findWorkload(context, replica)
+  if (type === 'apps/v1/StatefulSet' && replica.keepsStrategy) return deleteUnready(request, body as LiveStatefulSet)
   if (type === 'apps/v1/StatefulSet' && replica.isHalted) {
     const replaced = replaceAtOnce(request)
     // The step below restores the update strategy, so its turn comes after all pods that are on their way.
@@ -99,6 +101,17 @@ async function replaceByDeletion(request: ReplaceRequest, workload: Workload): P
   }
   if (isReady(pod)) return
   await deleteForSuccessor(request, workload, { pod, pods })
+}
+
+/** Deletes a pod unless it is ready. Its successor is not awaited: a StatefulSet may create it only once the lower pods are ready. */
+async function deleteUnready(request: ReplaceRequest, set: LiveStatefulSet): Promise<void> {
+  const { connection, ordinal, signal } = request
+  const pod = (await podsOf(request, set)).find((candidate) => ordinalOf(candidate) === ordinal)
+  if (pod === undefined || isReady(pod)) return
+  await deletePod(request, pod)
+  const { name, uid } = pod.metadata
+  const is = (now: LivePod | undefined) => now?.metadata.uid !== uid
+  await untilObject({ connection, path: podsPath(request), name, is, signal })
 }
 
 /** Deletes one of the pods of a workload, and waits until a new one has started. */

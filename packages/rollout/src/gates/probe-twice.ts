@@ -1,0 +1,20 @@
+import { describeError } from '@windlass/errors/describe-error'
+import type { ProbeAnswer } from '@windlass/target/target'
+import type { TargetContext } from '../plan/clock.ts'
+
+const retryMs = 1_000
+
+/** Repeats a probe that has failed, because a busy machine can make a single one fail. An error is the answer `unknown`. */
+export async function probeTwice(
+  { clock, signal }: Pick<TargetContext, 'clock' | 'signal'>,
+  ask: () => Promise<ProbeAnswer> | undefined,
+): Promise<ProbeAnswer | undefined> {
+  const answer = await ask()?.catch(unreadable)
+  if (answer?.state !== 'fail') return answer
+  await clock.sleep({ ms: retryMs, signal })
+  return ask()?.catch(unreadable)
+}
+
+function unreadable(error: unknown): ProbeAnswer {
+  return { state: 'unknown', detail: describeError(error).message }
+}

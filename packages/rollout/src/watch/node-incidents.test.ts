@@ -1,0 +1,58 @@
+import { expect, test } from 'vitest'
+import { SimulatedValidators, type Version } from '../../testing/simulated-validators.ts'
+import { takeSnapshot } from '../findings/snapshot.ts'
+import { Watch } from './watch.ts'
+import { watchStateSchema } from './watch-state.ts'
+
+const minuteMs = 60_000
+
+async function watched(node: Omit<Version, 'image'>) {
+  const validators = new SimulatedValidators(0)
+  const { target, clock } = validators.simulation
+  await validators.deploy({ node: { image: 'old', ...node } })
+  const titles: string[] = []
+  let stored = JSON.stringify({ sinceMs: clock.nowMs() + 1 })
+  /** Starts a watcher from the stored state, without the field `omitted`. */
+  const watchFor = async (minutes: number, omitted?: string) => {
+    const watch = new Watch({
+      state: watchStateSchema.parse(JSON.parse(stored, (key, value) => (key === omitted ? undefined : value))),
+      figures: [],
+      words: { windlass: (command) => `windlass ${command}` },
+      uses: { node: [] },
+      afterMs: 30_000,
+      nowMs: () => clock.nowMs(),
+      send: ({ title }) => titles.push(title),
+    })
+    for (const endMs = clock.nowMs() + minutes * minuteMs; clock.nowMs() < endMs; ) {
+      const { signal } = new AbortController()
+      watch.look(await takeSnapshot({ target, clock, signal, depth: 'everything' }))
+      await clock.sleep({ ms: watch.everyMs, signal })
+    }
+    stored = JSON.stringify(watch.state)
+  }
+  return { validators, titles, watchFor }
+}
+
+test('a first sync that pauses is one message, and a second one follows when it is stuck', async () => {
+  const sync = { syncsPerSecond: 20, burstMs: 24_000, knowsTarget: true }
+  const { titles, watchFor } = await watched({ ...sync, flaw: 'stands still', flawAfterMs: 9 * minuteMs })
+  await watchFor(7)
+  expect(titles).toEqual([expect.stringContaining('node-0 syncs and advances')])
+  await watchFor(5)
+  expect(titles.slice(1)).toEqual([expect.stringContaining('node-0 stands still')])
+})
+
+test.each([
+  ['this version', undefined],
+  ['a version that stored no faults', 'faults'],
+])('another fault of a node is sent once, if its incident is from %s', async (_, omitted) => {
+  const { validators, titles, watchFor } = await watched({ flaw: 'stands still', flawAfterMs: 5 * minuteMs })
+  validators.jailed.add('node-0')
+  await watchFor(2)
+  await watchFor(6, omitted)
+  await watchFor(2)
+  expect(titles).toEqual([
+    'node-0 had voting power 10 and has none now.',
+    expect.stringMatching(/^Another fault: node-0 stands still/),
+  ])
+})

@@ -1,0 +1,28 @@
+import { syncingNodes } from '../findings/running-chains.ts'
+import type { ReleaseSnapshot } from '../findings/snapshot.ts'
+import { chainSpanMs } from '../gates/chain-times.ts'
+
+/** Remembers when each syncing node last added a block. One look is too short to tell a pause from a standstill. */
+export class SyncProgress {
+  #nodes = new Map<string, { readonly height: number; readonly roseAtMs: number | undefined }>()
+
+  /** Returns the snapshot, in which a sync advances if it has added a block within the time that a gate allows. */
+  follow(snapshot: ReleaseSnapshot): ReleaseSnapshot {
+    const { atMs } = snapshot
+    const before = this.#nodes
+    this.#nodes = new Map()
+    const chains = snapshot.chains?.map((chain) => {
+      const advancing: number[] = []
+      for (const { name, ordinal, status } of syncingNodes(chain)) {
+        const key = `${chain.resource} ${name}`
+        const known = before.get(key)
+        const hasRisen = chain.advancing?.includes(ordinal) || (known !== undefined && status.height > known.height)
+        const roseAtMs = hasRisen ? atMs : known?.roseAtMs
+        this.#nodes.set(key, { height: status.height, roseAtMs })
+        if (roseAtMs !== undefined && atMs - roseAtMs < chainSpanMs('standstill', chain.spec)) advancing.push(ordinal)
+      }
+      return { ...chain, advancing, standing: chain.standing?.filter((ordinal) => !advancing.includes(ordinal)) }
+    })
+    return { ...snapshot, chains }
+  }
+}
