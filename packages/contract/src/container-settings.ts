@@ -123,3 +123,8 @@ export const hiddenValues = /\(hidden value (\d+)\)/g
 export function isOnLoopback({ address = '' }: PublishedPort): boolean {
   return address.startsWith('127.') || address === '::1'
 }
+
+/** Whether the mount at `target` holds a path of its container. */
+export function isInMount(path: string, target: string): boolean {
+  return `${path}/`.startsWith(target.replace(/\/?$/, '/'))
+}

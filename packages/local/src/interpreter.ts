@@ -15,7 +15,7 @@ interface Interpreter {
   readonly file: string
   /** The PATH that leads to this file. */
   readonly path: string
-  /** Set if the PATH of the command has another interpreter than the one that runs. */
+  /** There is a warning if the PATH of the command has another interpreter than the one that runs. */
   readonly warning?: string | undefined
 }
 

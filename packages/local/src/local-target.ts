@@ -1,4 +1,3 @@
-import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { CodedError } from '@windlass/errors/coded-error'
@@ -10,6 +9,7 @@ import { localVolumes } from './backups/local-volumes.ts'
 import { callProcess } from './call-process.ts'
 import { hashFile } from './code/file-facts.ts'
 import { findKeys } from './code/find-keys.ts'
+import { originalOf } from './code/former-homes.ts'
 import { commandIn } from './command-in.ts'
 import { secondInstances } from './compose/compose-notes.ts'
 import { leavePlaceholders, remainsOfProjects, removeEnded } from './compose/leave-project.ts'
@@ -19,7 +19,7 @@ import { deleteVolumes } from './delete-volumes.ts'
 import { evidenceOf } from './evidence.ts'
 import { createFileRecords } from './file-records.ts'
 import { readFileIfPresent, writeFileAtomic } from './files/atomic-file.ts'
-import { type Home, homeAt, setNameOf } from './files/home.ts'
+import { homeAt, setNameOf, shortPath } from './files/home.ts'
 import { inheritedFrom } from './inherited-variables.ts'
 import { inspectData } from './inspect-data.ts'
 import { withInterpreter } from './interpreter.ts'
@@ -35,7 +35,7 @@ import { adviceOn, type PreparedRelease, prepareRelease, recordApplied, storeRel
 import { removeStackNetwork } from './processes/container-network.ts'
 import { findContainerRuntime } from './processes/container-runtime.ts'
 import { findSigners } from './processes/stray-processes.ts'
-import { originalOf, relocateHome } from './relocate-home.ts'
+import { relocateHome } from './relocate-home.ts'
 import { removeHome } from './remove-home.ts'
 import { replicasToApply, secretsToApply } from './replicas-to-apply.ts'
 import type { AttachedCommand } from './run-program.ts'
@@ -392,9 +392,4 @@ function notStarted(seen: ReplicaStatus): CodedError {
     hint: 'Correct the cause, or roll back to the previous release.',
     details: { reason: seen.readiness.reason },
   })
-}
-
-function shortPath(home: Home): string {
-  const user = homedir()
-  return home.root.startsWith(`${user}/`) ? `~${home.root.slice(user.length)}` : home.root
 }

@@ -3,7 +3,8 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { composeLabels, type EngineContainer, hasEnded } from './compose/engine-containers.ts'
 import { exclusiveOneOff, foreignContainers, isCopyOf } from './compose/predecessors.ts'
 import type { Home } from './files/home.ts'
-import { createOrRun, prepareEngine } from './launch/compose-command.ts'
+import { composeSpec, prepareEngine } from './launch/compose-command.ts'
+import { createContainer } from './launch/launcher.ts'
 import { networkOf } from './processes/container-network.ts'
 import { askRuntime } from './processes/container-runtime.ts'
 import { excludesLabel } from './processes/containers.ts'
@@ -52,7 +53,8 @@ export async function createOneOff(home: Home, { replica, command, isExclusive }
   const launch = { ...wanted.launch, container: { ...container, name } }
   const start = { home, launch, container, inherited: set.inherited }
   const gateway = calls.length > 0 && compose.networks.length > 0 ? (await networkOf(runtime, true)).gateway : undefined
-  await createOrRun(start, oneOff, { ...(await prepareEngine(start, oneOff)), gateway, labels, mustCreate: true })
+  const spec = composeSpec(start, oneOff, { ...(await prepareEngine(start, oneOff)), gateway, labels })
+  await createContainer(spec, set.inherited)
   const lostVote = await findLostVote(home, { ...wanted, launch })
   if (lostVote === undefined)
     return { command: [runtime, 'start', '--attach', '--interactive', name], env: set.inherited }

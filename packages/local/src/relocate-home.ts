@@ -1,17 +1,17 @@
-import { existsSync, statSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { jsonIn } from '@windlass/contract/json-text'
 import { deleteOwn } from '@windlass/contract/own-files'
 import { digestOf } from '@windlass/target/canonical-json'
 import { z } from 'zod'
-import { ifReadable } from './code/file-facts.ts'
+import { isSameDirectory } from './code/former-homes.ts'
 import { manifestsOf } from './code/manifest.ts'
 import { listFiles, readFileIfPresent, writeFileAtomic } from './files/atomic-file.ts'
 import { giveUpClaim, readClaim } from './files/fenced-claim.ts'
-import { type Home, homeAt } from './files/home.ts'
+import type { Home } from './files/home.ts'
 import { type DesiredReplica, readDesiredSets, revisionOf, writeDesiredSet } from './state/desired-set.ts'
 import { keepFinishedAfterMove } from './state/finished-jobs.ts'
-import { afterMove, formerRootsOf, inMovedHome, type Move, recordFormerRoot, withTexts } from './state/moves.ts'
+import { afterMove, inMovedHome, type Move, recordFormerRoot, withTexts } from './state/moves.ts'
 import { isStateFile } from './state/state-files.ts'
 import { reclaimVolumes, recordedRoots } from './state/volumes.ts'
 
@@ -33,20 +33,6 @@ export function relocateHome(home: Home): void {
     followMove(home, { from, to: home.root })
   }
   if (formerRoots.length > 0) reclaimVolumes(home)
-}
-
-/** The home that this one was copied from, as long as that has data. */
-export function originalOf(home: Home): string | undefined {
-  const hasData = (root: string) => ifReadable(() => listFiles(join(root, 'data')).length > 0)
-  // After a move, running programs may create their old directories again, but no history.
-  const hasHistory = (root: string) => ifReadable(() => listFiles(homeAt(root).records).length > 0)
-  return formerRootsOf(home).find((root) => hasData(root) && hasHistory(root) && !isSameDirectory(root, home.root))
-}
-
-/** Whether two paths lead to the same directory, for example through a symbolic link. */
-function isSameDirectory(one: string, other: string): boolean {
-  const [a, b] = [one, other].map((path) => (existsSync(path) ? statSync(path) : undefined))
-  return a !== undefined && b !== undefined && a.ino === b.ino && a.dev === b.dev
 }
 
 /** The processes in the status of a copy belong to the original and are left alone. */
@@ -94,7 +80,7 @@ const releaseSchema = z.object({
   rendered: z.object({ resources: z.array(z.object({ digest: z.string(), body: bodySchema })) }),
 })
 
-/** For each resource of a stored release that a move changes: its former digest and its new one. */
+/** Returns the former and the new digest of each resource of a stored release that a move changes. */
 function movedDigests(path: string, move: Move): readonly (readonly [string, string])[] {
   const resources = releaseSchema.safeParse(jsonAt(path)).data?.rendered.resources ?? []
   return resources.flatMap(({ digest, body }) => {

@@ -17,7 +17,7 @@ export function runProgram(options: {
   readonly purpose: string
   /** Written to its standard input. */
   readonly input: string
-  /** That of this process by default. */
+  /** The default is the environment of this process. */
   readonly env?: NodeJS.ProcessEnv
   readonly signal: AbortSignal
 }): Promise<string> {

@@ -1,7 +1,7 @@
 import { isCodedError } from '@windlass/errors/coded-error'
 import type { Target } from '@windlass/target/target'
-import { refuseOpenRestores } from './actions/restore-volumes.ts'
 import type { Precondition } from './deploy/release-context.ts'
+import { refuseOpenRestores } from './plan/restore-record.ts'
 
 /** Refuses a release while a restore is unfinished. A plan only warns. */
 export function restorePrecondition(target: Target, signal: AbortSignal, warn?: (text: string) => void): Precondition {

@@ -1,5 +1,5 @@
 import { lastVoteVolume } from '@windlass/contract/vote'
-import type { Resource } from './resource.ts'
+import { type Rendered, type Resource, secretSourcesAnnotation } from './resource.ts'
 
 /* The planner needs a few facts about Kubernetes objects. They are read here, so that it need not know their fields. */
 
@@ -66,13 +66,43 @@ type Labels = Readonly<Record<string, string>>
 
 /** The selector of a Service of manifests or a chart; undefined for any other object. */
 export function selectorOfAdoptedService(body: unknown): Labels | undefined {
-  const { apiVersion, kind, metadata, spec } = Object(body)
-  const isOwn = metadata?.labels?.['app.kubernetes.io/managed-by'] === 'windlass'
-  return apiVersion === 'v1' && kind === 'Service' && !isOwn ? spec?.selector : undefined
+  const { apiVersion, kind, spec } = Object(body)
+  return apiVersion === 'v1' && kind === 'Service' && !isMadeByWindlass(body) ? spec?.selector : undefined
 }
 
 /** The labels that a workload gives its pods; empty for any other object. */
 export function podLabelsOf(body: unknown): Labels {
   const { spec } = Object(body)
   return (spec?.jobTemplate?.spec ?? spec)?.template?.metadata?.labels ?? {}
+}
+
+/** The setting that limits a stop, by its name in the file that describes the resource. */
+export function stopLimitOf({ resources, workloads }: Rendered, id: string): string {
+  const resource = resources.find((one) => one.id === id)
+  const isDescribed = !resource?.isGuest && workloads.some((workload) => workload.resource === id)
+  if (id.startsWith('apps/v1/') && !isDescribed) return 'terminationGracePeriodSeconds'
+  return Object(resource?.body).container?.compose ? 'stop_grace_period' : 'pod.drainSeconds'
+}
+
+/** Whether Windlass has rendered an object itself, instead of taking it from manifests or a chart. */
+export function isMadeByWindlass(body: unknown): boolean {
+  return Object(body).metadata?.labels?.['app.kubernetes.io/managed-by'] === 'windlass'
+}
+
+export function isSecretObject(body: unknown): boolean {
+  return Object(body).kind === 'Secret'
+}
+
+/** Returns the keys of a Secret that get their values at a deploy, or `undefined` if it does not name them. */
+export function secretNamesOf(body: unknown): readonly string[] | undefined {
+  const sources: unknown = Object(body).metadata?.annotations?.[secretSourcesAnnotation]
+  return typeof sources === 'string' ? Object.keys(JSON.parse(sources)) : undefined
+}
+
+/** Fields of a Kubernetes Secret that hold its values, whatever these are called. */
+const secretFields: ReadonlySet<string> = new Set(['data', 'stringData'])
+
+/** Whether a field of an object holds the values of a Secret. */
+export function holdsSecrets(object: unknown, field: string): boolean {
+  return isSecretObject(object) && secretFields.has(field)
 }

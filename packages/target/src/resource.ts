@@ -113,3 +113,11 @@ export interface Rendered {
 
 /** Annotation of a Secret with random values of a chart. Data may depend on them, so it is deleted only with the volumes. */
 export const generatedAnnotation = 'windlass.dev/generated'
+
+/** Annotation that names, for each key of a Secret without its value, the source of the value on the deploying host. */
+export const secretSourcesAnnotation = 'windlass.dev/secret-sources'
+
+/** Whether a resource is the workload of a job, in a stack file or a compose project. */
+export function isJobWorkload({ workloads }: Rendered, id: string): boolean {
+  return workloads.some(({ resource, rolling }) => resource === id && rolling.kind === 'once')
+}

@@ -3,7 +3,7 @@ import { withoutPasswords } from '@windlass/stack/copies-address'
 
 export interface Output {
   readonly isTerminal: boolean
-  /** For output that is redrawn in place. */
+  /** Output that is redrawn in place needs the stream itself. */
   readonly stream: NodeJS.WriteStream
   /** Aborts once nothing can be written any more: after `windlass logs | head`, or in a closed terminal. */
   readonly abandoned: AbortSignal

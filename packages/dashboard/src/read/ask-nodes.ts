@@ -1,6 +1,6 @@
+import { externalNodes } from '@windlass/rollout/chain-gate'
 import { systemClock } from '@windlass/rollout/clock'
 import { blockCall } from '@windlass/rollout/evm-blocks'
-import { externalNodes } from '@windlass/rollout/external-chain'
 import type { Release } from '@windlass/rollout/release'
 import { callReplica, callRpc, jsonBody } from '@windlass/rollout/replica-call'
 import type { ChainGateSpec } from '@windlass/target/gate-spec'

@@ -20,7 +20,7 @@ const originSchema = z.object({
   home: z.string(),
   directories: z.array(
     z.object({
-      /** For a compose service, the path in the container; otherwise empty. */
+      /** This is the path in the container of a compose service. It is empty for other components. */
       target: z.string(),
       /** The path of the directory inside the copy; omitted if the directory is the root of the copy. */
       path: z.string().optional(),

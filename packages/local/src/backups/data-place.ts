@@ -26,7 +26,7 @@ export function dataPlaceOf(directory: string): DataPlace {
   return { directory: path, prefix }
 }
 
-/** Like {@link dataPlaceOf}, but `undefined` if the data has vanished. */
+/** Works like {@link dataPlaceOf}, but returns `undefined` if the data has vanished. */
 export function presentPlaceOf(directory: string): DataPlace | undefined {
   const volume = volumeOf(directory)
   const exists = volume ? askRuntime(volume.runtime, ['volume', 'inspect', volume.name]) : existsSync(directory)

@@ -1,15 +1,16 @@
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
 import type { Mount } from '@windlass/contract/container-settings'
-import { configFileVariable, variableOfKey } from '@windlass/contract/process-environment'
+import { variableOfKey } from '@windlass/contract/process-environment'
 import { CodedError } from '@windlass/errors/coded-error'
 import { digestOf } from '@windlass/target/canonical-json'
 import { pathClaims } from '@windlass/target/claim'
 import { isInside } from '../code/file-facts.ts'
 import { maskSecrets } from '../code/mask-secrets.ts'
 import { dataDirectoryVariable } from '../files/home.ts'
-import { createOrRun, prepareEngine } from '../launch/compose-command.ts'
-import { mountOptions } from '../processes/container-options.ts'
+import { composeSpec, prepareEngine } from '../launch/compose-command.ts'
+import { componentSpec } from '../launch/container-command.ts'
+import { createContainer, engineArguments, type LaunchedContainer } from '../launch/launcher.ts'
 import { askRuntime, type ContainerRuntime, commandRuntime } from '../processes/container-runtime.ts'
 import { withMounts } from '../processes/private-mounts.ts'
 import { volumeOf } from '../state/container-records.ts'
@@ -74,26 +75,19 @@ async function startProgram(context: BackupContext, launch: Launch, directory: s
 async function startContainer(
   context: BackupContext,
   launch: Launch,
-  { runtime, dataPath, ports, user, command = [], mounts = [] }: NonNullable<Launch['container']>,
+  container: LaunchedContainer,
   directory: string,
 ): Promise<IsolatedReplica> {
-  const name = drillContainerOf(context)
-  const variables = { ...launch.environment, [dataDirectoryVariable]: dataPath }
-  const files = [launch.environment[configFileVariable] ?? [], Object.values(launch.secretFiles)].flat()
-  const [entryPoint, ...firstWords] = command
-  const words = [
-    ...['run', '--detach', '--name', name, '--network', 'none', '--volume', `${volumeOf(directory)?.name}:${dataPath}`],
-    ...files.flatMap((file) => ['--volume', `${file}:${file}:ro,z`]),
-    ...mountOptions(
-      mounts.filter(({ kind }) => kind === 'text'),
-      directory,
-    ),
-    ...Object.entries(variables).flatMap((variable) => ['--env', variable.join('=')]),
-    ...(user === undefined ? [] : ['--user', `${user}:${user}`]),
-    ...(entryPoint === undefined ? [] : ['--entrypoint', entryPoint]),
-    ...[launch.entry, ...firstWords, ...launch.arguments],
-  ]
-  await commandRuntime(runtime, words)
+  const { runtime, dataPath, ports, mounts = [] } = container
+  const restored: Mount = { kind: 'volume', name: volumeOf(directory)?.name, target: dataPath, options: [] }
+  const spec = componentSpec(launch, container, {
+    name: drillContainerOf(context),
+    directory,
+    mounts: [restored, ...mounts.filter(({ kind }) => kind === 'text')],
+    shownVariables: { ...launch.environment, [dataDirectoryVariable]: dataPath },
+    options: ['--detach', '--network', 'none'],
+  })
+  await commandRuntime(runtime, ['run', ...engineArguments(spec)])
   return { ...(await joinContainer(context, runtime)), ports }
 }
 
@@ -121,7 +115,8 @@ export async function startIsolatedService(
     if (mount.kind === 'text') return [mount]
     return mount.kind === 'path' && pathClaims(mount.source).length === 0 ? [] : [{ ...mount, options: ['ro'] }]
   })
-  await createOrRun(start, isolated, { ...prepared, mounts, gateway: undefined, labels: {}, mustCreate: true })
+  const spec = composeSpec(start, isolated, { ...prepared, mounts, gateway: undefined, labels: {} })
+  await createContainer(spec, context.inherited)
   await commandRuntime(runtime, ['start', name])
   // A service in the network of the host has the same ports inside.
   return { ...(await joinContainer(context, runtime)), ports: { ...launch.ports, ...container.ports } }

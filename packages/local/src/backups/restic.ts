@@ -26,7 +26,7 @@ export interface ResticRun {
   readonly directory?: string | undefined
   /** The command under which the files of a volume can be read. */
   readonly prefix?: readonly string[] | undefined
-  /** For a call that moves no data: the time after which restic is interrupted. */
+  /** A call that moves no data is interrupted after this time. */
   readonly limitMs?: number
   readonly report: (wait: string) => void
   readonly signal: AbortSignal

@@ -35,7 +35,7 @@ function identityOf(path: string): string | undefined {
 export interface VolumePart {
   /** The current path of the directory; `undefined` if the directory was deleted. */
   readonly path: string | undefined
-  /** Set for a compose service: the mount that it belongs to. */
+  /** The data of a compose service belongs to this mount. */
   readonly mount?: DataMount
 }
 
@@ -61,7 +61,7 @@ function volumeOfMounts(mounts: readonly DataMount[], suffix: string): string | 
 interface StageRequest extends VolumeRequest {
   readonly replica: string
   readonly claim: string
-  /** For a compose service: the paths of the mounts to fill; all if omitted. */
+  /** Only the mounts of a compose service at these paths are filled. By default, all are. */
   readonly targets?: readonly string[] | undefined
 }
 

@@ -44,7 +44,7 @@ export const runStateSchema = z.strictObject({
   directory: z.string(),
   /** Where versions go that would be lost. */
   keepingPlace: z.string(),
-  /** By the user's path of each real directory: what is known of its entries. */
+  /** Maps the user's path of each real directory to what is known of its entries. */
   directories: z.record(z.string(), z.record(z.string(), entrySchema)),
   /** The files of the user that the program does not see as they are. */
   replaced: z.array(z.string()),
@@ -61,7 +61,7 @@ export interface SyncOptions {
   readonly state: RunState
   /** Whether the program has ended. */
   readonly isFinal: boolean
-  /** Called with the user's path of each file that the program has written. */
+  /** Receives the user's path of each file that the program has written. */
   readonly onWritten: (path: string) => void
 }
 
@@ -188,7 +188,7 @@ function passOn(options: SyncOptions, pair: Pair & { readonly run: Stats }, isOw
   if (own && isOwnChanged) keep(state, ownPath, ownPath)
   const kind = place(state, runPath, ownPath)
   onWritten(ownPath)
-  // Not read again: the program may have replaced its file once more meanwhile.
+  // The file is not read again, because the program may have replaced it once more meanwhile.
   const withContent = kind === 'copied'
   return { kind, run: identityOf(run, withContent), own: identityOf(entryAt(ownPath), withContent), isNew: true }
 }

@@ -148,7 +148,7 @@ export function saveRunState(state: RunState, options: { readonly durable: boole
 export function readRunState(home: Home, replica: string): RunState | undefined {
   const root = join(runsOf(home), replica)
   const state = parseUnsynced(readFileIfPresent(stateFileOf(root)) ?? '', runStateSchema, stateFileOf(root))
-  // That of a moved or copied home describes other files.
+  // The state of a moved or copied home describes other files.
   return state?.root === root ? state : undefined
 }
 

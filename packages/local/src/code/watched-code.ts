@@ -7,7 +7,7 @@ import { walkDirectory } from './walk-directory.ts'
 /** The files of a release as they were when it was read. */
 export interface WatchedCode {
   readonly manifests: readonly Manifest[]
-  /** By the directory of each image: its files, each with its size and times. */
+  /** Maps the directory of each image to its files, each with its size and times. */
   readonly images: ReadonlyMap<string, ReadonlyMap<string, string>>
 }
 

@@ -23,7 +23,7 @@ const predecessorSchema = z.strictObject({
   restart: z.string(),
   isRunning: z.boolean(),
   startedAt: z.string(),
-  /** Its volumes, by their paths. */
+  /** Maps each path in the container to its volume. */
   volumes: z.record(z.string(), z.string()),
   /** Whether it is a job that has ended with exit code 0, with the image and the command of its successor. */
   isDone: z.boolean(),

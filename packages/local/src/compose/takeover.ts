@@ -31,7 +31,7 @@ export interface Takeover {
   readonly surplus: readonly string[]
   /** The containers of the predecessors. */
   readonly replaced: readonly EngineContainer[]
-  /** For each running container whose successor gets other settings, a sentence that names them. */
+  /** Returns a sentence for each running container whose successor gets other settings, and names them. */
   changes(): readonly string[]
 }
 

@@ -17,7 +17,7 @@ import { listFiles, readFileIfPresent, writeFileAtomic } from './atomic-file.ts'
 export interface Claim {
   /** 0 if there has never been a claim. */
   readonly number: number
-  /** Empty if the claim is free. */
+  /** The text is empty if the claim is free. */
   readonly text: string
 }
 

@@ -1,4 +1,5 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
+import { homedir } from 'node:os'
 import { basename, join, resolve } from 'node:path'
 import { restrictToOwner } from '@windlass/contract/own-files'
 import { variableOfKey } from '@windlass/contract/process-environment'
@@ -110,4 +111,10 @@ export const dataDirectoryVariable = variableOfKey('dataDir')
 /** Data directory of a replica of a process set, kept across restarts and releases. */
 export function dataDirectoryOf(home: Home, id: string, ordinal: number): string {
   return join(home.data, `${setNameOf(id)}-${ordinal}`)
+}
+
+/** Returns the path of a home for messages, with `~` for the user's directory. */
+export function shortPath(home: Home): string {
+  const user = homedir()
+  return home.root.startsWith(`${user}/`) ? `~${home.root.slice(user.length)}` : home.root
 }

@@ -32,7 +32,7 @@ interface Entry {
 export interface BuildContext {
   readonly root: string
   readonly entries: readonly Entry[]
-  /** Of the names, the contents, and who may read and execute them; the same in every checkout that others may read. */
+  /** The hash covers names, contents, and who may read and execute. It is the same in every checkout that others may read. */
   readonly hash: string
 }
 

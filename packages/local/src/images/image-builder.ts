@@ -49,9 +49,9 @@ export interface ImageRecipe {
 interface BuildOptions {
   readonly builder: Builder
   readonly recipe: ImageRecipe
-  /** As Kubernetes names it: `amd64`. */
+  /** The name is the one that Kubernetes uses, such as `amd64`. */
   readonly architecture: string
-  /** With its registry and tag. */
+  /** The name includes the registry and the tag. */
   readonly image: string
   readonly hasTls: boolean
   readonly environment: Variables

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import type { ComposeContainer, JoinedNetwork, Mount } from '@windlass/contract/container-settings'
+import { type ComposeContainer, isInMount, type Mount } from '@windlass/contract/container-settings'
 import { CodedError } from '@windlass/errors/coded-error'
 import { anonymousVolumes } from '../compose/compose-volumes.ts'
 import { composeLabels } from '../compose/engine-containers.ts'
@@ -7,13 +7,19 @@ import { overlaysOf } from '../compose/mounted-files.ts'
 import { permitStart } from '../compose/start-permit.ts'
 import { writeFileAtomic } from '../files/atomic-file.ts'
 import { ensureInEngine } from '../processes/container-network.ts'
-import { mountOptions, publishOptions } from '../processes/container-options.ts'
-import { askRuntimeLater, type ContainerRuntime, commandRuntime } from '../processes/container-runtime.ts'
+import { askRuntimeLater, type ContainerRuntime } from '../processes/container-runtime.ts'
 import { homeLabel, ownerLabel, removeContainer } from '../processes/containers.ts'
 import { type Care, revisionOf } from '../state/desired-set.ts'
 import { HiddenValues } from '../state/hidden-values.ts'
-import { type ContainerStart, connectContainer } from './container-command.ts'
-import type { EngineClient } from './launcher.ts'
+import {
+  type ContainerSpec,
+  type ContainerStart,
+  connectContainer,
+  createContainer,
+  type EngineClient,
+  runClient,
+  startClient,
+} from './launcher.ts'
 
 const settingsLabel = 'windlass.settings'
 /** A line of a file with variables ends at a line break, and may not be longer. */
@@ -29,7 +35,7 @@ export async function composeProgram(
   { lastVote }: Care,
 ): Promise<EngineClient> {
   const { home, container } = start
-  const { runtime, name, owner = '', calls } = container
+  const { runtime, owner = '', calls } = container
   const permit = lastVote === undefined ? [] : await permitStart(start.launch)
   const compose = { ...described, options: [...described.options, ...permit] }
   const isCalling = calls.length > 0 && compose.networks.length > 0
@@ -41,8 +47,7 @@ export async function composeProgram(
     '--filter',
     one,
   ])
-  const attached = { entry: runtime, arguments: ['start', '--attach', name] }
-  if (await askRuntimeLater(runtime, ['ps', '--all', '--quiet', ...filters])) return attached
+  if (await askRuntimeLater(runtime, ['ps', '--all', '--quiet', ...filters])) return startClient(container)
   removeContainer(container, 'for good')
   const labels: Record<string, string> = { [ownerLabel]: owner, [homeLabel]: home.root, [settingsLabel]: settings }
   // Compose sees only containers with these labels. Without them, `docker compose stop` would succeed and stop nothing.
@@ -50,12 +55,16 @@ export async function composeProgram(
     Object.assign(labels, { [composeLabels.hash]: 'windlass', [composeLabels.isOneOff]: 'False' })
   // `run` would close the input of a container that wants it open. The last vote is read from the created container.
   const mustCreate = compose.options.includes('--interactive=true') || lastVote !== undefined
-  return (await createOrRun(start, compose, { ...prepared, gateway, labels, mustCreate })) ?? attached
+  const spec = composeSpec(start, compose, { ...prepared, gateway, labels })
+  const client = mustCreate ? undefined : await runClient(spec)
+  if (client !== undefined) return client
+  await createContainer(spec, start.inherited)
+  return startClient(container)
 }
 
 /** A node with `lastVote` gets a new container at each start, so files outside its mounts do not last. */
 function requireMounted(lastVote: string, mounts: readonly Mount[]): void {
-  if (mounts.some(({ target }) => `${lastVote}/`.startsWith(target.replace(/\/?$/, '/')))) return
+  if (mounts.some(({ target }) => isInMount(lastVote, target))) return
   throw new CodedError('LOCAL_REPLICA_NOT_STARTED', `Its \`lastVote\`, ${lastVote}, is in none of its volumes.`, {
     hint: 'Name the path of the file as the node sees it, and keep the data of the node in a volume.',
   })
@@ -77,22 +86,18 @@ export async function prepareEngine(
 interface Creation extends Awaited<ReturnType<typeof prepareEngine>> {
   readonly gateway: string | undefined
   readonly labels: Readonly<Record<string, string>>
-  readonly mustCreate: boolean
 }
 
-/** Returns the client that creates and runs a container, if one command can do both. Otherwise it creates the container. */
-export async function createOrRun(
-  { launch, container, inherited }: ContainerStart,
+/** Describes the container of a compose service for the launcher, and writes the file with its variables. */
+export function composeSpec(
+  { launch, container }: ContainerStart,
   compose: ComposeContainer,
   creation: Creation,
-): Promise<EngineClient | undefined> {
+): ContainerSpec {
   const { image, mounts, reveal, gateway } = creation
-  const { runtime } = container
-  const { name } = compose
   const { dataDirectory: directory } = launch
   const variables = Object.entries(compose.variables).map(([key, value]) => [key, reveal(value)] as const)
   const isOneLine = ([, value]: readonly [string, string]) => !/[\r\n]/.test(value) && value.length < mostLineLength
-  const others = variables.filter((variable) => !isOneLine(variable))
   const variablesFile = join(directory, 'variables')
   writeFileAtomic(
     variablesFile,
@@ -108,32 +113,28 @@ export async function createOrRun(
     [composeLabels.number]: compose.number,
     ...creation.labels,
   }
-  const [first, ...later] = compose.networks
-  const joinsLater = later.length > 0 && !(await joinsSeveral(runtime))
-  const [entryPoint = '', ...firstWords] = compose.entrypoint?.map(reveal) ?? []
-  const words = [
-    ...['--name', name, '--env-file', variablesFile, ...others.flatMap(([key]) => ['--env', key])],
-    ...(first ? ['--network', first.name, ...endpointOptions(first, '--network-alias')] : []),
-    ...(joinsLater ? [] : later.flatMap((network) => ['--network', networkRequest(network)])),
-    ...(gateway ? ['--add-host', `host.docker.internal:${gateway}`] : []),
-    ...publishOptions(compose.published),
-    ...mountOptions(mounts, directory),
-    ...compose.options.map(reveal),
-    ...Object.entries(labels).map(([key, value]) => `--label=${key}=${value}`),
-    // This timeout applies when the engine itself stops the container, as at a shutdown.
-    `--stop-timeout=${Math.ceil(compose.stopGraceMs / 1_000)}`,
-    // The supervisor runs the check itself: the engine's option takes only a command for a shell.
-    '--no-healthcheck',
-    ...(compose.entrypoint ? ['--entrypoint', entryPoint] : []),
-    ...[image, ...firstWords, ...compose.command.map(reveal)],
-  ]
-  const environment = Object.fromEntries(others)
-  if (!joinsLater && !creation.mustCreate)
-    return { entry: runtime, arguments: ['run', ...words], variables: environment }
-  await commandRuntime(runtime, ['create', ...words], { env: { ...inherited, ...environment } })
-  for (const network of joinsLater ? later : [])
-    await commandRuntime(runtime, ['network', 'connect', ...endpointOptions(network, '--alias'), network.name, name])
-  return undefined
+  return {
+    runtime: container.runtime,
+    name: compose.name,
+    image,
+    entrypoint: compose.entrypoint?.map(reveal),
+    arguments: compose.command.map(reveal),
+    mounts,
+    directory,
+    published: compose.published,
+    networks: compose.networks,
+    passedVariables: Object.fromEntries(variables.filter((variable) => !isOneLine(variable))),
+    options: [
+      ...['--env-file', variablesFile],
+      ...(gateway ? ['--add-host', `host.docker.internal:${gateway}`] : []),
+      ...compose.options.map(reveal),
+      ...Object.entries(labels).map(([key, value]) => `--label=${key}=${value}`),
+      // This timeout applies when the engine itself stops the container, as at a shutdown.
+      `--stop-timeout=${Math.ceil(compose.stopGraceMs / 1_000)}`,
+      // The supervisor runs the check itself: the engine's option takes only a command for a shell.
+      '--no-healthcheck',
+    ],
+  }
 }
 
 /** Returns the name of the image if the name still refers to the image of the release, and otherwise the image ID. */
@@ -165,24 +166,4 @@ async function mountsOf(
     mounts.set(target, { kind: 'path', source, target, options: [...access, 'z'], isCreated: false })
   }
   return [...mounts.values()]
-}
-
-function endpointOptions({ aliases, address, address6 }: JoinedNetwork, aliasOption: string): string[] {
-  return [
-    ...aliases.flatMap((alias) => [aliasOption, alias]),
-    ...(address === undefined ? [] : ['--ip', address]),
-    ...(address6 === undefined ? [] : ['--ip6', address6]),
-  ]
-}
-
-/** Docker starts a container in several networks from version 25 on. */
-async function joinsSeveral(runtime: ContainerRuntime): Promise<boolean> {
-  if (runtime !== 'docker') return false
-  const versions = await askRuntimeLater(runtime, ['version', '--format', '{{.Client.Version}} {{.Server.Version}}'])
-  return versions !== undefined && !versions.split(' ').some((version) => Number.parseInt(version, 10) < 25)
-}
-
-function networkRequest({ name, aliases, address, address6 }: JoinedNetwork): string {
-  const addresses = [...(address ? [`ip=${address}`] : []), ...(address6 ? [`ip6=${address6}`] : [])]
-  return [`name=${name}`, ...aliases.map((alias) => `alias=${alias}`), ...addresses].join(',')
 }

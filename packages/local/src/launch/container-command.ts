@@ -3,36 +3,24 @@ import type { Mount, PublishedPort } from '@windlass/contract/container-settings
 import { outputsFileVariable } from '@windlass/contract/job-outputs'
 import { configFileVariable } from '@windlass/contract/process-environment'
 import { dataDirectoryVariable, type Home } from '../files/home.ts'
-import { type ContainerNetwork, joinStackNetwork, networkOf } from '../processes/container-network.ts'
-import { mountOptions, publishOptions } from '../processes/container-options.ts'
-import { commandRuntime } from '../processes/container-runtime.ts'
+import { joinStackNetwork } from '../processes/container-network.ts'
 import { removeContainer } from '../processes/containers.ts'
-import { forwardToLoopback } from '../processes/forward-ports.ts'
 import { ownerRecordOf, prepareVolume } from '../processes/volume-owner.ts'
 import { containerOf, recordVolumeMade, sharedDirectoryOf, volumeOf } from '../state/container-records.ts'
 import type { Launch } from '../state/desired-set.ts'
 import { outputsFileOf } from '../state/job-outputs.ts'
-import type { EngineClient } from './launcher.ts'
-
-type LaunchedContainer = NonNullable<Launch['container']>
-
-export interface ContainerStart {
-  readonly home: Home
-  readonly launch: Launch
-  readonly container: LaunchedContainer
-  /** The variables with which the client finds its engine. */
-  readonly inherited: Readonly<Record<string, string>>
-}
+import {
+  type ContainerSpec,
+  type ContainerStart,
+  connectContainer,
+  createContainer,
+  type EngineClient,
+  type LaunchedContainer,
+  startClient,
+} from './launcher.ts'
 
 /** The engine keeps its own copy of the output, by default without a limit. */
 const logOptions = ['--log-driver', 'json-file', '--log-opt', 'max-size=10m']
-
-/** Lets a container reach the ports that it calls. */
-export async function connectContainer({ runtime, calls }: LaunchedContainer): Promise<ContainerNetwork> {
-  const network = await networkOf(runtime, calls.length > 0)
-  if (network.gateway !== undefined) forwardToLoopback(network.gateway, calls)
-  return network
-}
 
 /**
  * Creates the container of a component, and returns the client that runs it in the foreground, so that this has its output and
@@ -44,46 +32,73 @@ export async function containerProgram(
   log: (event: string) => void,
 ): Promise<EngineClient> {
   const { home, launch, container, inherited } = start
-  const { runtime, name, dataPath, command = [], mounts = [] } = container
-  const { entry: image, arguments: words, environment, secretFiles, dataDirectory: directory } = launch
+  const { dataPath, mounts = [] } = container
+  const { entry: image, environment, dataDirectory: directory } = launch
   const network = await connectContainer(container)
-  const files = [environment[configFileVariable], ...Object.values(secretFiles)].filter((path) => path !== undefined)
   // The program may run as any user. No other user can enter the directories of these files.
-  for (const file of files) chmodSync(file, 0o644)
+  for (const file of filesOf(launch)) chmodSync(file, 0o644)
   removeContainer(container)
-  const user = container.user === undefined ? undefined : `${container.user}:${container.user}`
-  const volume = volumeOf(directory) ?? container
+  const user = userOf(container)
+  const mounted: Mount[] = []
   const hasVolume = !mounts.some(({ target }) => target === dataPath)
-  const own = hasVolume
-    ? `${volume.name}:${dataPath}${await prepareVolume({ container: volume, image, dataPath, user, directory })}`
-    : undefined
-  const named = await Promise.all(mounts.map((mount) => withVolume(home, mount, { image, user })))
-  const variables = { PYTHONUNBUFFERED: '1', ...environment, [dataDirectoryVariable]: dataPath }
+  if (hasVolume) {
+    const volume = volumeOf(directory) ?? container
+    const options = await prepareVolume({ container: volume, image, dataPath, user, directory })
+    mounted.push({ kind: 'volume', name: volume.name, target: dataPath, options })
+  }
+  mounted.push(...(await Promise.all(mounts.map((mount) => withVolume(home, mount, { image, user })))))
+  const outputs = environment[outputsFileVariable]
+  if (outputs) mounted.push(fileMount(outputsFileOf(directory), outputs, []))
+  const variables = Object.entries({ PYTHONUNBUFFERED: '1', ...environment, [dataDirectoryVariable]: dataPath })
   // The values of secrets stay out of the list of processes.
   const isSecret = ([variable]: readonly [string, string]) =>
     launch.secretVariables !== undefined && !/^(PATH|HOME|DOCKER_.*|WINDLASS_.*)$/.test(variable)
-  const outputs = environment[outputsFileVariable]
-  const [entryPoint, ...firstWords] = command
-  const settings = [
-    ...['create', '--rm', '--name', name, ...network.options, ...logOptions, ...(own ? ['--volume', own] : [])],
-    // `z` lets containers read the file under SELinux.
-    ...files.flatMap((file) => ['--volume', `${file}:${file}:ro,z`]),
-    ...mountOptions(named, directory),
-    ...(outputs ? ['--volume', `${outputsFileOf(directory)}:${outputs}:z`] : []),
-    ...publishOptions(publishedOf(launch, container)),
-    ...Object.entries(variables).flatMap((variable) => [
-      '--env',
-      isSecret(variable) ? variable[0] : variable.join('='),
-    ]),
-    ...(user === undefined ? [] : ['--user', user]),
-    ...(entryPoint === undefined ? [] : ['--entrypoint', entryPoint]),
-    ...[image, ...firstWords, ...words],
-  ]
-  const env = { ...inherited, ...Object.fromEntries(Object.entries(variables).filter(isSecret)) }
-  await commandRuntime(runtime, settings, { env })
+  const spec = componentSpec(launch, container, {
+    name: container.name,
+    directory,
+    mounts: mounted,
+    published: publishedOf(launch, container),
+    shownVariables: Object.fromEntries(variables.filter((variable) => !isSecret(variable))),
+    passedVariables: Object.fromEntries(variables.filter(isSecret)),
+    options: ['--rm', ...network.options, ...logOptions],
+  })
+  await createContainer(spec, inherited)
   if (hasVolume) recordVolumeMade(directory)
   if (!(await joinStackNetwork(home, container, names))) log('cannot join the network of the stack')
-  return { entry: runtime, arguments: ['start', '--attach', name] }
+  return startClient(container)
+}
+
+/** Describes the container of a component for the launcher: it adds the program, its user and its files to `settings`. */
+export function componentSpec(
+  launch: Launch,
+  container: LaunchedContainer,
+  settings: Omit<ContainerSpec, 'runtime' | 'image' | 'entrypoint' | 'arguments'>,
+): ContainerSpec {
+  const { runtime, command = [] } = container
+  const user = userOf(container)
+  return {
+    ...settings,
+    runtime,
+    image: launch.entry,
+    entrypoint: command.length > 0 ? command : undefined,
+    arguments: launch.arguments,
+    mounts: [...settings.mounts, ...filesOf(launch).map((file) => fileMount(file, file, ['ro']))],
+    options: [...settings.options, ...(user === undefined ? [] : ['--user', user])],
+  }
+}
+
+function userOf({ user }: LaunchedContainer): string | undefined {
+  return user === undefined ? undefined : `${user}:${user}`
+}
+
+/** Lists the files with the configuration and the secrets of a program. They have the same paths in its container. */
+function filesOf({ environment, secretFiles }: Launch): string[] {
+  return [environment[configFileVariable], ...Object.values(secretFiles)].filter((path) => path !== undefined)
+}
+
+function fileMount(source: string, target: string, options: readonly string[]): Mount {
+  // `z` lets containers read the file under SELinux.
+  return { kind: 'path', source, target, options: [...options, 'z'], isCreated: false }
 }
 
 /** Each port is on loopback, where it is probed, unless it is on all addresses. */

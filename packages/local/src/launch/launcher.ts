@@ -1,4 +1,10 @@
-import type { ContainerRuntime } from '../processes/container-runtime.ts'
+import type { JoinedNetwork, Mount, PublishedPort } from '@windlass/contract/container-settings'
+import type { Home } from '../files/home.ts'
+import { type ContainerNetwork, networkOf } from '../processes/container-network.ts'
+import { askRuntimeLater, type ContainerRuntime, commandRuntime } from '../processes/container-runtime.ts'
+import { forwardToLoopback } from '../processes/forward-ports.ts'
+import type { Launch } from '../state/desired-set.ts'
+import { mountOptions, publishOptions } from './container-options.ts'
 
 /** A command of the engine's client that runs a container in the foreground, and so has its output and its exit code. */
 export interface EngineClient {
@@ -6,4 +12,103 @@ export interface EngineClient {
   readonly arguments: string[]
   /** The client passes these variables on to the container. */
   readonly variables?: Readonly<Record<string, string>>
+}
+
+export type LaunchedContainer = NonNullable<Launch['container']>
+
+export interface ContainerStart {
+  readonly home: Home
+  readonly launch: Launch
+  readonly container: LaunchedContainer
+  /** The variables with which the client finds its engine. */
+  readonly inherited: Readonly<Record<string, string>>
+}
+
+/** Lets a container reach the ports that it calls. */
+export async function connectContainer({ runtime, calls }: LaunchedContainer): Promise<ContainerNetwork> {
+  const network = await networkOf(runtime, calls.length > 0)
+  if (network.gateway !== undefined) forwardToLoopback(network.gateway, calls)
+  return network
+}
+
+/** What the engine is told about a container, whether a component or a compose service describes it. */
+export interface ContainerSpec {
+  readonly runtime: ContainerRuntime
+  readonly name: string
+  readonly image: string
+  /** Replaces the entry point of the image. An empty list removes it. */
+  readonly entrypoint: readonly string[] | undefined
+  readonly arguments: readonly string[]
+  /** The volumes among them have the names that the engine knows. */
+  readonly mounts: readonly Mount[]
+  /** Mounted texts are written below this directory. */
+  readonly directory: string
+  readonly published?: readonly PublishedPort[]
+  readonly networks?: readonly JoinedNetwork[]
+  /** These variables are given as arguments, so the list of processes shows their values. */
+  readonly shownVariables?: Readonly<Record<string, string>>
+  /** The client gets these variables in its environment, and passes them on. */
+  readonly passedVariables?: Readonly<Record<string, string>>
+  readonly options: readonly string[]
+}
+
+/** Creates a container in all of its networks, but does not start it. Throws `LOCAL_PROGRAM_FAILED`. */
+export async function createContainer(spec: ContainerSpec, inherited: ContainerStart['inherited']): Promise<void> {
+  const { runtime, name, networks = [], passedVariables } = spec
+  const atOnce = (await joinsAllAtOnce(spec)) ? networks : networks.slice(0, 1)
+  const words = ['create', ...engineArguments({ ...spec, networks: atOnce })]
+  await commandRuntime(runtime, words, { env: { ...inherited, ...passedVariables } })
+  for (const network of networks.slice(atOnce.length))
+    await commandRuntime(runtime, ['network', 'connect', ...endpointOptions(network, '--alias'), network.name, name])
+}
+
+/** Returns the client that starts an existing container. */
+export function startClient({ runtime, name }: Pick<ContainerSpec, 'runtime' | 'name'>): EngineClient {
+  return { entry: runtime, arguments: ['start', '--attach', name] }
+}
+
+/** Returns the client that creates and starts a container, or `undefined` if one command cannot do both. */
+export async function runClient(spec: ContainerSpec): Promise<EngineClient | undefined> {
+  if (!(await joinsAllAtOnce(spec))) return undefined
+  return { entry: spec.runtime, arguments: ['run', ...engineArguments(spec)], variables: spec.passedVariables ?? {} }
+}
+
+/** Returns the arguments of the engine's `create` or `run`, and writes the files of mounted texts. */
+export function engineArguments(spec: ContainerSpec): string[] {
+  const { name, image, entrypoint, published = [], networks = [], shownVariables = {}, passedVariables = {} } = spec
+  const [first, ...later] = networks
+  const [program = '', ...firstWords] = entrypoint ?? []
+  return [
+    ...['--name', name],
+    ...Object.entries(shownVariables).flatMap((variable) => ['--env', variable.join('=')]),
+    ...Object.keys(passedVariables).flatMap((key) => ['--env', key]),
+    ...(first ? ['--network', first.name, ...endpointOptions(first, '--network-alias')] : []),
+    ...later.flatMap((network) => ['--network', networkRequest(network)]),
+    ...publishOptions(published),
+    ...mountOptions(spec.mounts, spec.directory),
+    ...spec.options,
+    ...(entrypoint ? ['--entrypoint', program] : []),
+    ...[image, ...firstWords, ...spec.arguments],
+  ]
+}
+
+function endpointOptions({ aliases, address, address6 }: JoinedNetwork, aliasOption: string): string[] {
+  return [
+    ...aliases.flatMap((alias) => [aliasOption, alias]),
+    ...(address === undefined ? [] : ['--ip', address]),
+    ...(address6 === undefined ? [] : ['--ip6', address6]),
+  ]
+}
+
+/** Docker starts a container in several networks from version 25 on. */
+async function joinsAllAtOnce({ runtime, networks = [] }: ContainerSpec): Promise<boolean> {
+  if (networks.length < 2) return true
+  if (runtime !== 'docker') return false
+  const versions = await askRuntimeLater(runtime, ['version', '--format', '{{.Client.Version}} {{.Server.Version}}'])
+  return versions !== undefined && !versions.split(' ').some((version) => Number.parseInt(version, 10) < 25)
+}
+
+function networkRequest({ name, aliases, address, address6 }: JoinedNetwork): string {
+  const addresses = [...(address ? [`ip=${address}`] : []), ...(address6 ? [`ip6=${address6}`] : [])]
+  return [`name=${name}`, ...aliases.map((alias) => `alias=${alias}`), ...addresses].join(',')
 }

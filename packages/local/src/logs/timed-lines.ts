@@ -4,7 +4,7 @@ import { marksOfRange, presentMark, type TimeMark } from './log-times.ts'
 export interface TimedLine {
   readonly text: string
   readonly timeMs: number
-  /** Set if the time was not recorded. The line was then written at `timeMs` or before. */
+  /** The time was not recorded, so the line was written at `timeMs` or before. */
   readonly isTimeEstimated?: true
 }
 

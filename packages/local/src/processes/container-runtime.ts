@@ -45,7 +45,7 @@ export function askRuntime(runtime: ContainerRuntime, words: readonly string[]):
   return status === 0 ? stdout.trim() : undefined
 }
 
-/** Like {@link askRuntime}, for the supervisor, which must go on meanwhile. */
+/** Works like {@link askRuntime}, but does not block, because the supervisor must go on meanwhile. */
 export function askRuntimeLater(
   runtime: ContainerRuntime,
   words: readonly string[],

@@ -39,7 +39,7 @@ export async function drainGroup(
     members = members.filter(isRunning)
     const isOverdue = Date.now() >= deadlineMs
     hasKilled ||= isOverdue && members.length > 0
-    // Those that have ended may have started others.
+    // The processes that have ended may have started others.
     if (isOverdue) members = signalAll(group, 'SIGKILL')
     else if (members.length === 0) members = membersOf(group)
   }

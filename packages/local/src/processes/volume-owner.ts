@@ -21,21 +21,21 @@ export async function prepareVolume(options: {
   readonly user: string | undefined
   /** Where the owner is recorded. */
   readonly directory: string
-}): Promise<string> {
+}): Promise<string[]> {
   const { container, image, dataPath, directory } = options
   const { runtime, name } = container
   const user =
     options.user ?? (await askRuntimeLater(runtime, ['image', 'inspect', '--format', '{{.Config.User}}', image]))
   const record = ownerRecordOf(directory)
   const isRoot = /^(0|root)?(:|$)/.test(user ?? '')
-  if (readFileIfPresent(record) === user || (isRoot && !existsSync(record))) return ''
+  if (readFileIfPresent(record) === user || (isRoot && !existsSync(record))) return []
   const mount = ['--volume', `${name}:${dataPath}`]
   const chown = ['run', '--rm', '--network', 'none', '--user', '0', '--entrypoint', 'chown', ...mount, image]
   const isOwned =
     isRoot ||
     (await askRuntimeLater(runtime, [...chown, '-Rh', user ?? '', dataPath], { extraMs: chownMs })) !== undefined
   // An image without `chown`. Podman does it while it mounts.
-  if (!isOwned && runtime === 'podman') return ':U'
+  if (!isOwned && runtime === 'podman') return ['U']
   if (!isOwned) {
     // Docker itself sets the owner of a directory that is copied over the volume.
     const [uid = 0, gid = uid] = (user ?? '').split(':').map((id) => Number(id) || 0)
@@ -46,7 +46,7 @@ export async function prepareVolume(options: {
     await askRuntimeLater(runtime, ['rm', '--force', name])
   }
   writeFileAtomic(record, user ?? '', { durable: true })
-  return ''
+  return []
 }
 
 /** A tar archive with one empty directory that every user may write to. */

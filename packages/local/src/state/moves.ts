@@ -46,7 +46,7 @@ export function inMovedProject(text: string, move: Move): string {
   return to + text.slice(from.length)
 }
 
-/** Like {@link inMovedProject}, but a path stays if its file has not come along: a home may have been moved alone. */
+/** Works like {@link inMovedProject}, but a path stays if its file has not come along: a home may have been moved alone. */
 export function afterMove(text: string, move: Move): string {
   const moved = inMovedProject(text, move)
   const hasFollowed = moved !== text && (existsSync(moved) || !existsSync(dirname(move.from)))

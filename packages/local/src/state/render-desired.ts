@@ -39,7 +39,7 @@ export function renderReplicas(options: {
   readonly secrets: readonly ResolvedSecret[]
   readonly probing: Probing
   readonly maxLogBytes: number
-  /** Omitted for programs of this machine. */
+  /** Programs of this machine have no runtime. */
   readonly runtime?: ContainerRuntime | undefined
 }): DesiredReplica[] {
   const { home, resource, set, entry, secrets, probing, maxLogBytes, runtime } = options

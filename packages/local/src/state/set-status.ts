@@ -76,7 +76,7 @@ export function readSetStatuses(home: Home): SetStatus[] {
   return listDocuments(home.status, setPrefix).flatMap((id) => readSetStatus(home, id) ?? [])
 }
 
-/** Not synced to disk: after a crash of the host none of its processes runs any more. */
+/** The status is not synced to disk, because after a crash of the host none of its processes runs any more. */
 export function writeSetStatus(home: Home, status: SetStatus): void {
   writeFileAtomic(statusPath(home, status.id), JSON.stringify(status), { durable: false })
 }

@@ -1,16 +1,13 @@
 import { existsSync } from 'node:fs'
-import { join } from 'node:path'
 import { describeError } from '@windlass/errors/describe-error'
 import { pathClaims } from '@windlass/target/claim'
-import { ifReadable } from '../code/file-facts.ts'
+import { writtenAfterMove } from '../code/former-homes.ts'
 import { mountedAnonymous } from '../compose/compose-volumes.ts'
 import { reserveReplacements } from '../compose/reserved-name.ts'
 import { revokeUsedPermit } from '../compose/start-permit.ts'
-import { listFiles } from '../files/atomic-file.ts'
-import { type Home, homeAt } from '../files/home.ts'
+import type { Home } from '../files/home.ts'
 import { containerOf, madeVolumeOf, sharedDirectoryOf } from '../state/container-records.ts'
 import type { DesiredReplica, Launch } from '../state/desired-set.ts'
-import { formerRootsOf } from '../state/moves.ts'
 import { type DataPlaces, findLostData, recordHeldData } from './held-data.ts'
 import { rememberVote, whyVoteIsLost } from './last-votes.ts'
 import type { RunnerContext, StartObstacle } from './runner-context.ts'
@@ -60,15 +57,6 @@ export async function findMissingData(home: Home, replica: DesiredReplica): Prom
   const remedy =
     'It starts once the disk is mounted or the data is back; `windlass deploy` starts it without that data.'
   return obstacle('DataLost', `Its data in ${lost.join(', ')} has vanished. ${remedy}`)
-}
-
-/** A program that runs while its project is moved may create its old data directory again. Its newest data is there. */
-function writtenAfterMove(home: Home, replica: string): string | undefined {
-  const hasFiles = (path: string) => ifReadable(() => listFiles(path).length > 0)
-  const left = formerRootsOf(home)
-    .map((root) => homeAt(root))
-    .filter(({ records }) => !hasFiles(records))
-  return left.map(({ data }) => join(data, replica)).find(hasFiles)
 }
 
 /** Keeps a node from starting with an older vote than its highest. */

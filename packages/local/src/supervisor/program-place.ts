@@ -24,7 +24,7 @@ import type { RunnerContext } from './runner-context.ts'
 /** What a program of the user is started with. */
 export interface Program extends Pick<Launch, 'entry' | 'arguments' | 'directory'> {
   readonly mounts?: readonly Mount[]
-  /** For the client of a container: the variables that it passes on. */
+  /** The client of a container passes these variables on. */
   readonly variables?: Readonly<Record<string, string>>
 }
 

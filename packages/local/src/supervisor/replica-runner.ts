@@ -5,7 +5,8 @@ import { describeError } from '@windlass/errors/describe-error'
 import { maskSecrets } from '../code/mask-secrets.ts'
 import { reserveName } from '../compose/reserved-name.ts'
 import { composeProgram } from '../launch/compose-command.ts'
-import { connectContainer, containerProgram } from '../launch/container-command.ts'
+import { containerProgram } from '../launch/container-command.ts'
+import { connectContainer } from '../launch/launcher.ts'
 import { beginRun, logPathOf, rotateBySize } from '../logs/log-files.ts'
 import { joinStackNetwork } from '../processes/container-network.ts'
 import { isOfThisBoot } from '../processes/process-identity.ts'
@@ -76,7 +77,7 @@ export class ReplicaRunner {
     readonly context: RunnerContext
     readonly status: ReplicaStatus
     readonly onChange: () => void
-    /** Called when the replica is no longer wanted and has ended. */
+    /** The runner calls this when the replica is no longer wanted and has ended. */
     readonly onGone: () => void
   }) {
     this.#context = options.context
@@ -155,7 +156,7 @@ export class ReplicaRunner {
         else if (this.#set.awaited !== undefined) await this.#waitFor(this.#set.awaited)
         else if (this.#wanted !== undefined) await this.#start(this.#wanted)
       } catch (error) {
-        // For example a full disk: the replica continues to run, so its supervision must continue too.
+        // The disk may be full, for example. The replica continues to run, so its supervision must continue too.
         this.#context.log('supervision failed', { replica: this.#status.name, error: describeError(error) })
         await this.#wakeup.wait(troublePauseMs)
       }

@@ -17,7 +17,7 @@ import { explainStartFailure } from './start-failure.ts'
 
 interface StartOptions {
   readonly launch: Launch
-  /** For a container: its runtime, with the arguments that run it. */
+  /** The program of a container is its runtime, with the arguments that run it. */
   readonly program: Program
   readonly inherited: Readonly<Record<string, string>>
   readonly logPath: string

@@ -1,3 +1,4 @@
+import { isInMount } from '@windlass/contract/container-settings'
 import { omitEmpty } from '@windlass/contract/omit-empty'
 import { lastVoteVolume } from '@windlass/contract/vote'
 import { CodedError } from '@windlass/errors/coded-error'
@@ -45,8 +46,7 @@ export function guardingVote<Set extends object>(
     new CodedError('RENDER_LAST_VOTE', `In a cluster, \`lastVote\` of \`${name}\` needs ${need}.`, { hint })
   const guarded = structuredClone(set)
   const { spec } = guarded as IStatefulSet
-  const holdsVote = ({ mountPath, readOnly }: IVolumeMount) =>
-    !readOnly && `${path}/`.startsWith(mountPath.replace(/\/?$/, '/'))
+  const holdsVote = ({ mountPath, readOnly }: IVolumeMount) => !readOnly && isInMount(path, mountPath)
   const container = spec?.template.spec?.containers.find(({ volumeMounts }) => volumeMounts?.some(holdsVote))
   if (spec === undefined || container === undefined)
     throw refuse(`a writable volume that holds ${path}`, 'Name the path of the file as the node sees it.')

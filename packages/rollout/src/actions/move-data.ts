@@ -1,7 +1,7 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
 import type { ObservedResource } from '@windlass/target/observation'
-import { readRestore } from '../plan/restore-record.ts'
+import { readRestore, refuseOpenRestores } from '../plan/restore-record.ts'
 import { readSigners } from '../plan/signer-record.ts'
 import { withLock } from '../releases/with-lock.ts'
 import { findBackups, newestBackups } from '../run/choose-backups.ts'
@@ -9,7 +9,6 @@ import { volumesOf } from '../run/volume-operations.ts'
 import { doubleSigningRefusal, failoverRule } from '../safety/failover-rule.ts'
 import { type ActiveRelease, planFence, planMarks, planProof } from './plan-failover.ts'
 import { type ComponentRestore, planRestore } from './plan-restore.ts'
-import { refuseOpenRestores } from './restore-volumes.ts'
 import { laterRoles, type Roles, readRoles, unseenClusters, writeRoles } from './roles.ts'
 import { type ActionContext, type ActionFacts, runLockedAction, type WantedAction } from './run-action.ts'
 
@@ -20,7 +19,7 @@ export interface Site {
   /** The roles that this cluster had on record when the failover was decided. */
   readonly roles: Roles | undefined
   readonly isActiveOnly: (resource: Pick<ObservedResource, 'id' | 'component'>) => boolean
-  /** Called with what the planning waits for. */
+  /** Receives what the planning waits for. */
   readonly report: (wait: string) => void
 }
 

@@ -3,7 +3,7 @@ import type { Rendered } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import type { BackedUpComponent } from '@windlass/target/volumes'
 import type { RunnablePlan } from '../plan/action-operation.ts'
-import { type Restore, readRestore } from '../plan/restore-record.ts'
+import { openRestore, readRestore } from '../plan/restore-record.ts'
 import { upgradedSince } from '../releases/missed-halts.ts'
 import {
   type BackupChoice,
@@ -43,7 +43,7 @@ export interface RestoreRequest extends BackupChoice, Pick<WantedAction, 'isDryR
   readonly toolImage?: string | undefined
   /** Asks the user whether these restores may be made, or undone. */
   readonly agrees?: (restores: readonly ComponentRestore[], warnings: readonly string[]) => Promise<boolean>
-  /** Called with what the planning waits for. */
+  /** Receives what the planning waits for. */
   readonly report: (wait: string) => void
 }
 
@@ -202,40 +202,4 @@ async function restoreToMake(step: ComponentStep): Promise<readonly ComponentRes
     toolImage: step.toolImage,
   }
   return [{ backedUp: whole(step), restore }]
-}
-
-export function openRestore(component: string, { state, node }: Restore): CodedError {
-  const [verb, name] = node === undefined ? ['restore', component] : ['resync', node]
-  const command = `windlass ${verb} ${name}`
-  return new CodedError('ROLLOUT_RESTORE_OPEN', `The ${verb} of ${name} is not finished.`, {
-    hint:
-      state === 'undoing'
-        ? `Finish it with \`${command} --undo\`.`
-        : `Finish it with \`${command}${node ? ' --from …' : ''}\`, or go back with \`${command} --undo\`.`,
-  })
-}
-
-/**
- * Throws `ROLLOUT_RESTORE_OPEN` if a component that `rendered` runs has an unfinished restore. Its claims may be missing,
- * so that it would start with empty volumes.
- */
-export async function refuseOpenRestores(target: Target, rendered: Rendered, signal: AbortSignal): Promise<void> {
-  const runs = (component: string) => rendered.workloads.some((workload) => workload.component === component)
-  const [open] = await openRestores(target, signal, runs)
-  if (open !== undefined) throw open
-}
-
-/** The unfinished restores, each as the error with which a deploy is refused. */
-export async function openRestores(
-  { records }: Target,
-  signal: AbortSignal,
-  isWanted: (component: string) => boolean = () => true,
-): Promise<readonly CodedError[]> {
-  const prefix = 'restore-of-'
-  const components = (await records.list({ prefix, signal })).map((name) => name.slice(prefix.length))
-  const open = components.filter(isWanted).map(async (component) => {
-    const restore = await readRestore({ records, purpose: 'restore', component, signal })
-    return restore === undefined || restore.state === 'restored' ? [] : openRestore(component, restore)
-  })
-  return (await Promise.all(open)).flat()
 }

@@ -1,7 +1,7 @@
 import type { Rendered } from '@windlass/target/resource'
 import type { DataSource } from '@windlass/target/volumes'
 import type { KeptFiles, RunnablePlan } from '../plan/action-operation.ts'
-import { type Restore, readRestore } from '../plan/restore-record.ts'
+import { openRestore, type Restore, readRestore } from '../plan/restore-record.ts'
 import { latestRelease } from '../releases/history.ts'
 import { forgetMissedHalts, missedHeightOf, refuseOlderData, upgradedSince } from '../releases/missed-halts.ts'
 import { withLock } from '../releases/with-lock.ts'
@@ -10,7 +10,6 @@ import { appliedRendered } from './applied-rendered.ts'
 import { type FilesOf, keptFilesOf } from './kept-files.ts'
 import { planUndo, withPreparation } from './plan-restore.ts'
 import { cannotResync, type DataNode, planResync, stateOf } from './plan-resync.ts'
-import { openRestore } from './restore-volumes.ts'
 import {
   type ActionContext,
   type ActionFacts,

@@ -41,7 +41,7 @@ export interface WantedAction {
   readonly plan: (facts: ActionFacts) => RunnablePlan | Promise<RunnablePlan>
   /** Asks the user whether the plan may run. */
   readonly agrees?: ((plan: RunnablePlan) => Promise<boolean>) | undefined
-  /** After a plan that has completed: what the action has found wrong. The history then lists it as failed. */
+  /** Says what the action has found wrong after its plan has completed. The history then lists it as failed. */
   readonly finding?: (() => Promise<string | undefined>) | undefined
   /** Number of the release that the caller has read before the lock was taken. It must still be the one that runs. */
   readonly release?: number | undefined
@@ -50,7 +50,7 @@ export interface WantedAction {
   /** The stack of the plan, if that is not the one of the last release. */
   readonly description?: unknown
   readonly acceptDoubleSigning?: boolean | undefined
-  /** Only plans, without the lock. */
+  /** The action is only planned, without the lock. */
   readonly isDryRun?: boolean | undefined
 }
 
@@ -67,7 +67,7 @@ export async function runAction(context: ActionContext, wanted: WantedAction): P
   return withLock({ ...context, lock: wanted.lock, task: (lost) => runLockedAction(context, wanted, lost) })
 }
 
-/** Like {@link runAction}, for a caller that holds the lock. `lost` aborts when that is taken over. */
+/** Works like {@link runAction}, for a caller that holds the lock. `lost` aborts when the lock is taken over. */
 export async function runLockedAction(
   context: ActionContext,
   wanted: WantedAction,

@@ -143,7 +143,7 @@ interface VolumeAdvice {
   readonly component: string
   readonly claim: string
   readonly requestedBytes: number
-  /** Omitted if unknown. */
+  /** The usage may be unknown. */
   readonly usedBytes?: number | undefined
   readonly shouldBytes: number
   readonly reason: string

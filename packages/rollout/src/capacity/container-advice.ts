@@ -35,7 +35,7 @@ interface Measured {
 export interface AmountAdvice {
   readonly amount: 'cpu' | 'memory'
   readonly of: 'request' | 'limit'
-  /** Omitted if none is set. */
+  /** This is omitted if the container sets no amount. */
   readonly present?: number | undefined
   readonly should: number
   readonly verdict: 'keep' | 'raise' | 'lower' | 'set'

@@ -36,7 +36,7 @@ export function haltsAhead(rendered: Rendered, releases: readonly Pick<Release, 
 }
 
 interface HaltOptions extends TargetContext {
-  /** Only checks, and says what would be waited for. */
+  /** A plan only checks, and says what a deploy would wait for. */
   readonly isPlanned: boolean
   /** Whether to go on although the chain was not seen to halt at the height. */
   readonly acceptsRisk: boolean

@@ -66,7 +66,7 @@ export type DeployResult =
       readonly state: 'failed' | 'rolled-back' | 'rollback-failed' | 'interrupted'
       readonly plan: Plan
       readonly release: Release
-      /** Omitted if the user interrupted the deploy before anything had failed. */
+      /** There is no evidence if the user interrupted the deploy before anything had failed. */
       readonly evidence?: Evidence
     }
 

@@ -6,12 +6,3 @@ export interface ExternalChain extends NodeContext {
   readonly component: string
   readonly spec: ChainGateSpec
 }
-
-export interface NamedNode {
-  readonly name: string
-  readonly ordinal: number
-}
-
-export function externalNodes({ external = [] }: ChainGateSpec): readonly NamedNode[] {
-  return external.map(({ name }, ordinal) => ({ name, ordinal }))
-}

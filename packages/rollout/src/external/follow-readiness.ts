@@ -1,6 +1,7 @@
 import { collectChainFacts, type NodeFacts } from '../gates/chain-facts.ts'
 import { sourceOf } from '../gates/nodes/node-source.ts'
-import type { ExternalChain, NamedNode } from './external-chain.ts'
+import type { NamedNode } from '../plan/chain-gate.ts'
+import type { ExternalChain } from './external-chain.ts'
 import { type ChainReadiness, judgeReadiness } from './readiness.ts'
 
 /** One pause and two calls find a silent node within ten seconds. */

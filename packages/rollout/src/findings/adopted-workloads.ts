@@ -1,3 +1,4 @@
+import { isMadeByWindlass } from '@windlass/target/object-traits'
 import type { Observation, Readiness } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
 import { serves } from '../plan/replica-state.ts'
@@ -9,7 +10,7 @@ export interface AdoptedWorkload {
   readonly component: string
   readonly kind: string
   readonly name: string
-  /** Omitted if the object is missing. */
+  /** A missing object has no readiness. */
   readonly readiness?: Readiness | undefined
   readonly pods: readonly string[]
   /** The number of its pods that serve. */
@@ -26,7 +27,7 @@ export function adoptedWorkloads(
     const [, kind, name] = /^(?:apps|batch)\/v1\/(Deployment|StatefulSet|DaemonSet|CronJob)\/(.+)$/.exec(id) ?? []
     if (kind === undefined || name === undefined || rendered.workloads.some(({ resource }) => resource === id))
       return []
-    if (Object(body).metadata?.labels?.['app.kubernetes.io/managed-by'] === 'windlass') return []
+    if (isMadeByWindlass(body)) return []
     const { readiness, replicas = [] } = observation.resources.find((one) => one.id === id) ?? {}
     const pods = replicas.map((replica) => replica.name)
     return { resource: id, component, kind, name, readiness, pods, serving: replicas.filter(serves).length }

@@ -13,7 +13,7 @@ export interface CommandWords {
 /** One step to take. */
 export interface AdvisedStep {
   readonly what: string
-  /** Omitted if the step is not a command. */
+  /** Not every step is a command. */
   readonly command?: string
 }
 

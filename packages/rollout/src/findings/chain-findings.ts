@@ -26,6 +26,7 @@ import type { NodeContext } from '../gates/replica-call.ts'
 import { bestHeightOf, compareChains } from '../gates/same-hash.ts'
 import { whySharingKey } from '../gates/shared-keys.ts'
 import { lackOfPower, powerOf, whyNotSigning } from '../gates/voting-power.ts'
+import { chainGateOf, externalNodes } from '../plan/chain-gate.ts'
 import { type Finding, listed } from './finding.ts'
 
 /** A chain that produces no blocks although its nodes answer. Only valid for one that should have been running all along. */
@@ -297,9 +298,9 @@ export async function observeChains(
 ): Promise<ObservedChain[]> {
   const { rendered, observation, ...look } = options
   const chains = rendered.workloads.flatMap((workload) => {
-    const spec = workload.gates.find((gate) => gate.kind === 'chain')
+    const spec = chainGateOf(workload)
     const observed = observation.resources.find((resource) => resource.id === workload.resource)
-    const nodes = spec?.external?.map(({ name }, ordinal) => ({ name, ordinal })) ?? observed?.replicas ?? []
+    const nodes = spec?.external ? externalNodes(spec) : (observed?.replicas ?? [])
     return spec && nodes.length > 0 ? [{ workload, spec, nodes }] : []
   })
   return Promise.all(

@@ -144,7 +144,7 @@ export interface Evidence {
   readonly events: readonly RolloutEvent[]
   readonly observation?: Observation | undefined
   readonly chains: readonly ObservedChain[]
-  /** Per component, file name → content, as the target gives it. */
+  /** Maps each component to the names and contents of the files that the target gives for it. */
   readonly components: Readonly<Record<string, Readonly<Record<string, string>>>>
   /** Evidence that could not be collected, and why. */
   readonly gaps: readonly string[]

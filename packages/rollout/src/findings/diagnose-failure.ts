@@ -17,7 +17,7 @@ import { knownReason, problemOf, replicaFindings } from './replica-findings.ts'
 export interface DiagnosisInput {
   readonly failure: Failure
   readonly rendered: Rendered
-  /** Omitted if the target could not be observed. */
+  /** There is no observation if the target could not be observed. */
   readonly observation?: Observation | undefined
   /** The chains of the release, as they were when it failed. */
   readonly chains: readonly ObservedChain[]

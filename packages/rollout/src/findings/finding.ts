@@ -8,7 +8,7 @@ export interface Finding {
    * problem. `healthy`: a risk that has no effect yet.
    */
   readonly state: 'healthy' | 'degraded' | 'unhealthy' | 'unknown'
-  /** Omitted if the problem concerns the release as a whole. */
+  /** A problem of the release as a whole has no component. */
   readonly component?: string | undefined
   /** Name of the adopted workload, if the problem concerns only one of those of the component. */
   readonly workload?: string | undefined

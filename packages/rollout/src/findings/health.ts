@@ -15,7 +15,7 @@ import { outlookOf } from './upgrade-findings.ts'
 /** One problem of a release, as `health` reports it. */
 export interface HealthReason {
   readonly state: Exclude<Finding['state'], 'healthy'>
-  /** Omitted if the reason concerns the release as a whole. */
+  /** A reason that concerns the release as a whole has no component. */
   readonly component?: string
   /** The problem, in words. */
   readonly reason: string
@@ -32,12 +32,12 @@ export interface ReleaseHealth {
    */
   readonly state: Finding['state']
   readonly atMs: number
-  /** Omitted if there is no release; `unseen` if the history could not be read. */
+  /** This is omitted if there is no release, and is `unseen` if the history could not be read. */
   readonly release?:
     | { readonly number: number; readonly status: ReleaseStatus; readonly environment: string }
     | 'unseen'
     | undefined
-  /** Empty if healthy. */
+  /** A healthy release has no reasons. */
   readonly reasons: readonly HealthReason[]
   /**
    * Remarks that do not affect the state: a volume that fills up, or parts that cannot be observed with the present
@@ -46,7 +46,7 @@ export interface ReleaseHealth {
   readonly notes: readonly string[]
   readonly areas: readonly AreaHealth[]
   readonly chains: readonly ObservedChain[]
-  /** Omitted if the endpoints were not queried. */
+  /** This is omitted if the endpoints were not queried. */
   readonly endpoints?: EndpointsSeen | undefined
   readonly survey?: Survey | undefined
 }

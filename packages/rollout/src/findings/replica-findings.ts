@@ -55,7 +55,7 @@ const secretMissing: KnownReason = {
   since: 'a secret that it reads does not exist or lacks the key',
 }
 
-/** More specific causes: the reason alone is ambiguous, but the message of the cluster tells them apart. */
+/** These causes share their reason with others, but the message of the cluster tells them apart. */
 const specificCauses: readonly { readonly reason: string; readonly pattern: RegExp; readonly known: KnownReason }[] = [
   { reason: 'Stopped', pattern: /no supervisor/, known: { cause: 'stopped' } },
   {

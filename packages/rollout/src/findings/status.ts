@@ -21,7 +21,7 @@ export interface ReplicaStatus {
   /** Time in its present state. */
   readonly ageMs: number
   readonly memoryBytes?: number | undefined
-  /** Only for a chain node that answers. */
+  /** Only a chain node that answers has a height. */
   readonly height?: number | undefined
   readonly peers?: number | undefined
   /** Named ports as seen from this host. */
@@ -30,7 +30,7 @@ export interface ReplicaStatus {
 
 export interface ReleaseStatusReport {
   readonly health: ReleaseHealth
-  /** In the order of the description, then by ordinal; empty if the target could not be observed. */
+  /** The list follows the description, then the ordinals. It is empty if the target could not be observed. */
   readonly replicas: readonly ReplicaStatus[]
   /** The workloads of manifests and charts; omitted if there are none. */
   readonly workloads?: readonly AdoptedWorkload[] | undefined

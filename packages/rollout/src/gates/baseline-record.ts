@@ -11,9 +11,9 @@ export const baselineSchema = z.object({
   version: z.literal(5).default(5),
   /** When the stack last started from nothing. What was known of its nodes before then no longer counts. */
   firstAtMs: z.number().optional(),
-  /** By the name of the replica. */
+  /** The keys are the names of the replicas. */
   nodes: z.record(z.string(), nodeBaselineSchema).default({}),
-  /** By the name of the volume or file system. */
+  /** The keys are the names of the volumes or file systems. */
   disks: z.record(z.string(), z.object({ atMs: z.number(), usedBytes: z.number() })).default({}),
 })
 

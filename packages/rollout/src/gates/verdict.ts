@@ -52,13 +52,13 @@ export interface ChainNodeFact {
 export interface GateReport extends Verdict {
   /** What a verdict of `pass` does not cover. */
   readonly unverified?: readonly Unverified[] | undefined
-  /** Set while a volume or a machine is being created, which takes its own time. */
+  /** A volume or a machine is being created, which takes its own time. */
   readonly isProvisioning?: true
-  /** Set while the gate waits for something that its time limit does not apply to. */
+  /** The gate waits for something that its time limit does not apply to. */
   readonly isUntimed?: boolean | undefined
-  /** Omitted if there is nothing to count. */
+  /** A gate that counts nothing has no facts. */
   readonly facts?: GateFacts
-  /** Set if a verdict of `fail` is not the fault of the judged replicas. */
+  /** Says why a verdict of `fail` is not the fault of the judged replicas. */
   readonly excuse?: 'stalled-network' | undefined
 }
 

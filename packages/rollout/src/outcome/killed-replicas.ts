@@ -1,3 +1,4 @@
+import { stopLimitOf } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
@@ -39,14 +40,6 @@ export class KilledReplicas implements Disposable {
   [Symbol.dispose](): void {
     this.#ended.abort()
   }
-}
-
-/** The setting that limits a stop, by its name in the file that describes the resource. */
-function stopLimitOf({ resources, workloads }: Rendered, id: string): string {
-  const resource = resources.find((one) => one.id === id)
-  const isDescribed = !resource?.isGuest && workloads.some((workload) => workload.resource === id)
-  if (id.startsWith('apps/v1/') && !isDescribed) return 'terminationGracePeriodSeconds'
-  return Object(resource?.body).container?.compose ? 'stop_grace_period' : 'pod.drainSeconds'
 }
 
 function killed(replica: string, limit: string, logged: string): Unverified {

@@ -1,5 +1,5 @@
 import type { Observation, ObservedReplica } from '@windlass/target/observation'
-import type { Rendered } from '@windlass/target/resource'
+import { isJobWorkload, type Rendered } from '@windlass/target/resource'
 import type { AnyOperation } from '../plan/action-operation.ts'
 import type { OperationOf } from '../plan/plan.ts'
 import { hasJustEnded } from '../plan/replica-state.ts'
@@ -9,7 +9,7 @@ import { crashCondition } from './crash-lines.ts'
 /** A replica that has passed its readiness gate, and now has to stay up. */
 export interface NewReplica {
   readonly gate: OperationOf<'gate'>
-  /** Its state when the gate passed. */
+  /** The replica had this state when the gate passed. */
   readonly first: ObservedReplica
   /** Start and end of the time in which it was seen to be ready. */
   fromMs: number
@@ -30,10 +30,8 @@ export function ranAt({ resources }: Observation, { name, readiness }: ObservedR
 }
 
 /** Whether the replicas of a resource are meant to end. */
-export function isJob({ workloads }: Rendered, id: string): boolean {
-  return (
-    id.startsWith('batch/') || workloads.some(({ resource, rolling }) => resource === id && rolling.kind === 'once')
-  )
+export function isJob(rendered: Rendered, id: string): boolean {
+  return id.startsWith('batch/') || isJobWorkload(rendered, id)
 }
 
 /**

@@ -86,7 +86,7 @@ async function lastLook(options: VerifiedRunOptions, killed: KilledReplicas): Pr
   const isRollback = stage === 'release' && plan.intent?.kind === 'rollback'
   return [
     ...ofPlan,
-    ...(await externalNodes(options)),
+    ...(await unverifiedExternalNodes(options)),
     ...(options.release && isObserved(options) ? await serviceProbes(options, options.release, after) : []),
     ...warningSigns(before, after),
     ...unusedIn(options, after),
@@ -109,7 +109,7 @@ function probedIn(options: VerifiedRunOptions, { resources }: Observation): read
 }
 
 /** A release is never rolled back for nodes that others deploy. */
-async function externalNodes(options: VerifiedRunOptions): Promise<readonly Unverified[]> {
+async function unverifiedExternalNodes(options: VerifiedRunOptions): Promise<readonly Unverified[]> {
   const { rendered } = options.plan
   if (options.stage !== 'release' || !rendered.workloads.some((one) => chainGateOf(one)?.external)) return []
   return (await externalProblems(options, rendered)).map((what) => ({ what, command: 'windlass verify' }))

@@ -1,9 +1,10 @@
+import { isPodField, isValueField } from '@windlass/target/object-fields'
 import { lastSuccessMs, type Observation, type ObservedReplica } from '@windlass/target/observation'
+import { readsSettings } from '@windlass/target/pod-traits'
 import { type Rendered, type Resource, storedValuesAnnotation } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import { adoptedWorkloads } from '../findings/adopted-workloads.ts'
 import type { AnyOperation } from '../plan/action-operation.ts'
-import { readsSettings } from '../plan/pod-settings.ts'
 import { isAllStopped } from '../plan/replica-state.ts'
 import type { Unverified } from '../plan/unverified.ts'
 import { isJob } from './new-replicas.ts'
@@ -73,7 +74,7 @@ function jobsWithoutService({ rendered, operations, observation }: Changes): rea
 function changedWithoutPods({ rendered, operations, observation, createdAtMs }: Changes): readonly Unverified[] {
   const changesPods = (one: AnyOperation, workload: Resource) =>
     one.resource === workload.id
-      ? one.kind === 'apply' && !one.joins && one.difference.some(({ path }) => path.includes('template.spec'))
+      ? one.kind === 'apply' && !one.joins && one.difference.some(({ path }) => isPodField(path))
       : changesValues(one) && readsSettings(workload, one.resource)
   return adoptedWorkloads(rendered, observation).flatMap(({ kind, name }) => {
     const workload = rendered.resources.find(({ id }) => id.endsWith(`/${kind}/${name}`))
@@ -88,8 +89,7 @@ function changedWithoutPods({ rendered, operations, observation, createdAtMs }: 
 function changesValues(operation: AnyOperation): boolean {
   if (operation.kind !== 'apply') return false
   // An adoption adds the annotation without changing the values.
-  const isValue = (path: string) =>
-    /^(data|stringData|binaryData)\b/.test(path) || (!operation.joins && path.includes(storedValuesAnnotation))
+  const isValue = (path: string) => isValueField(path) || (!operation.joins && path.includes(storedValuesAnnotation))
   return operation.difference.some(({ path }) => isValue(path))
 }
 

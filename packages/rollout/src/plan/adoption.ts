@@ -1,4 +1,5 @@
 import type { Holder, ResourceDifference } from '@windlass/target/difference'
+import { isSettingField, isWindlassMark, objectFields, withLabelMap } from '@windlass/target/object-fields'
 import type { Resource, Workload } from '@windlass/target/resource'
 import { fieldDifference } from './field-difference.ts'
 import type { FieldChange, Obstacle } from './plan.ts'
@@ -72,7 +73,7 @@ function firstOf(paths: readonly string[]): string {
 function guestRefusal(adoption: Adoption & { readonly holder: { readonly kind: 'others' } }): Refusal | undefined {
   const { context, workload, subject, holder, difference } = adoption
   // Windlass itself keeps finished Jobs.
-  const changes = adoptionChanges(difference).filter(({ path }) => path !== 'spec.ttlSecondsAfterFinished')
+  const changes = adoptionChanges(difference).filter(({ path }) => path !== objectFields.jobLifetime)
   const differs = `${subject} runs otherwise than its files say (${firstOf(changes.map(({ path }) => path))})`
   const restarts = difference.replicas === 'restart'
   // No release exists yet to which nodes could return one by one.
@@ -87,7 +88,7 @@ function guestRefusal(adoption: Adoption & { readonly holder: { readonly kind: '
       hint: 'Finish that update first: `kubectl get pods -L controller-revision-hash` shows them.',
     }
   if (context.owned !== 'refuse') return undefined
-  if (changes.some(({ path }) => path === 'spec.template.metadata.labels.windlass.dev/chart'))
+  if (changes.some(({ path }) => path === objectFields.chartLabel))
     return {
       why: `the pods of ${subject} would restart, to get the label that network policies need`,
       hint: 'Adopt them with `rules: { defaultDeny: false }` in the environment, or accept that with `--force-conflicts`.',
@@ -98,7 +99,7 @@ function guestRefusal(adoption: Adoption & { readonly holder: { readonly kind: '
       hint: 'Add them to the files, and remove them after the adoption. Or accept that with `--force-conflicts`.',
     }
   if (!restarts && changes.every(({ from }) => from === undefined)) return undefined
-  const scaled = changes.some(({ path }) => path === 'spec.replicas')
+  const scaled = changes.some(({ path }) => path === objectFields.replicas)
     ? ' If an autoscaler sets `replicas`, remove that from the files.'
     : ''
   return {
@@ -109,13 +110,8 @@ function guestRefusal(adoption: Adoption & { readonly holder: { readonly kind: '
 
 /** The fields that an adoption changes, apart from the marks of Windlass. */
 export function adoptionChanges({ from, to }: ResourceDifference): FieldChange[] {
-  // Where there are no labels yet, those of Windlass would show as one new field.
-  const labelled = (state: unknown) => {
-    const { metadata, ...rest } = state as { readonly metadata?: object }
-    return { ...rest, metadata: { labels: {}, ...metadata } }
-  }
-  const changes = fieldDifference({ from: labelled(from), to: labelled(to) })
-  return changes.filter(({ path }) => !/^metadata\.(labels|annotations)\.windlass\.dev\//.test(path))
+  const changes = fieldDifference({ from: withLabelMap(from), to: withLabelMap(to) })
+  return changes.filter(({ path }) => !isWindlassMark(path))
 }
 
 /** Warns of fields that an adopted object loses with this change although no release has described them. */
@@ -124,9 +120,7 @@ export function reviewInheritedFields(context: PlanContext, resource: Resource, 
   const described = changesSinceApplied(context, resource).map(({ path }) => path)
   const isDescribed = (path: string) => described.some((other) => path.startsWith(other) || other.startsWith(path))
   const lost = fieldDifference(difference)
-    .filter(
-      ({ path, from }) => from !== undefined && /^spec\.(?!updateStrategy|replicas)/.test(path) && !isDescribed(path),
-    )
+    .filter(({ path, from }) => from !== undefined && isSettingField(path) && !isDescribed(path))
     .map(({ path }) => path)
   if (described.length === 0 || lost.length === 0) return
   context.warnings.push(

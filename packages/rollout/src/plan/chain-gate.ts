@@ -29,3 +29,12 @@ export function changedExternalChains(before: readonly Workload[], after: readon
     .filter(([, [one, other]]) => other === undefined || canonicalJson(one) !== canonicalJson(other))
     .map(([component]) => component)
 }
+
+export interface NamedNode {
+  readonly name: string
+  readonly ordinal: number
+}
+
+export function externalNodes({ external = [] }: ChainGateSpec): readonly NamedNode[] {
+  return external.map(({ name }, ordinal) => ({ name, ordinal }))
+}

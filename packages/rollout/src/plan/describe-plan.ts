@@ -11,9 +11,9 @@ export interface PlanDescription {
   readonly counts: Readonly<Record<Operation['kind'], number>>
   /** The least safe level among all operations. */
   readonly safety: Safety
-  /** For people: the changes of each component in each phase, in the order in which they start. */
+  /** People read these changes of each component in each phase, in the order in which they start. */
   readonly components: readonly ComponentDescription[]
-  /** For programs: all operations, as the history stores them. Each starts once those in its `after` have finished. */
+  /** Programs read these operations, as the history stores them. Each starts once those in its `after` have finished. */
   readonly operations: readonly Operation[]
   readonly warnings: readonly string[]
   readonly obstacles: readonly Obstacle[]

@@ -1,7 +1,8 @@
 import { isRecord } from '@windlass/contract/json-text'
 import { looksSecret, namesSecret } from '@windlass/contract/secret-names'
+import { holdsSecrets } from '@windlass/target/object-traits'
 import type { FieldChange } from './plan.ts'
-import { holdsSecrets, jsonDocument, masked, maskedLines, maskedValue } from './secrets.ts'
+import { jsonDocument, masked, maskedLines, maskedValue } from './secrets.ts'
 
 /** One value in two bodies; `undefined` in a body that has no such field. */
 interface Sides<Value = unknown> {

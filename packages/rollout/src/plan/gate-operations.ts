@@ -1,4 +1,5 @@
 import type { GateSpec } from '@windlass/target/gate-spec'
+import { isJobWorkload } from '@windlass/target/resource'
 import type { GateScope, Operation } from './plan.ts'
 import {
   changesProgram,
@@ -48,9 +49,9 @@ export function gateOperations(options: ResourceStep, wholeScope: GateScope): Op
 /** A job runs only once, so the workloads that it needs must be ready first, even in a plan without gates. */
 function isAwaitedByJob({ context: { rendered, observed }, resource, workload }: ResourceStep): boolean {
   if (workload === undefined) return false
-  const jobs = rendered.workloads.filter(({ rolling }) => rolling.kind === 'once').map((job) => job.resource)
   return rendered.resources.some(
-    ({ id, needs, digest }) => jobs.includes(id) && needs.includes(resource.id) && observed.get(id)?.digest !== digest,
+    ({ id, needs, digest }) =>
+      needs.includes(resource.id) && isJobWorkload(rendered, id) && observed.get(id)?.digest !== digest,
   )
 }
 

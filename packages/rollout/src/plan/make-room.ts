@@ -14,7 +14,7 @@ import { planResource } from './plan-resource.ts'
  */
 export function makeRoom(
   options: Omit<ResourceStep, 'workload'> & {
-    /** By id of an already planned resource: the operations after which it is in its wanted state. */
+    /** Maps the id of an already planned resource to the operations after which it is in its wanted state. */
     readonly exits: ReadonlyMap<string, readonly string[]>
   },
 ): { readonly removals: readonly Operation[]; readonly after: readonly string[] } {

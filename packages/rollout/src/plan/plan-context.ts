@@ -75,15 +75,15 @@ export interface PlanContext
   extends Omit<PlanReleaseOptions, 'earlier' | 'policy'>,
     Required<EarlierReleases>,
     Required<PlanPolicy> {
-  /** By id. A resource that is stopped to make room for another one is deleted from here. */
+  /** The keys are ids. A resource that is stopped to make room for another one is deleted from here. */
   readonly observed: Map<string, ObservedResource>
   readonly differences: ReadonlyMap<string, ResourceDifference>
   readonly obstacles: Obstacle[]
   /** Findings for {@link Plan.warnings}, added while planning. */
   readonly warnings: string[]
-  /** By id: the versions of each resource that the previous release or an unfinished one wanted. */
+  /** Maps the id of a resource to the versions that the previous release or an unfinished one wanted. */
   readonly versions: ReadonlyMap<string, readonly Resource[]>
-  /** By resource id: its name in messages. */
+  /** Maps the id of a resource to its name in messages. */
   readonly subjects: ReadonlyMap<string, string>
 }
 

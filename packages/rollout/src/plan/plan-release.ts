@@ -36,9 +36,9 @@ export function planRelease(options: PlanReleaseOptions): Plan {
   const goesBack = intent.kind === 'rollback'
   if (goesBack) context.warnings.push(...returningSecretWarnings(rendered, previous, intent.to))
   const operations: Operation[] = []
-  /** By resource id: the operations that must finish before a dependent of the resource starts. */
+  /** Maps the id of a resource to the operations that must finish before its dependents start. */
   const exits = new Map<string, readonly string[]>()
-  /** By id of a resource that is stopped to make room for another one: its removal. */
+  /** Maps the id of a resource that is stopped to make room for another one to its removal. */
   const stops = new Map<string, readonly string[]>()
   const trials = trialsIn(context)
   const later = new Set(trials.flatMap(({ resource, route }) => [resource.id, route.id]))

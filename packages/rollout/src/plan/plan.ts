@@ -161,7 +161,7 @@ export interface Plan {
   /** The wanted state after the run. */
   readonly rendered: Rendered
   readonly operations: readonly Operation[]
-  /** By resource id: the digest of the revision that a node keeps until it has reached its halt height. */
+  /** Maps the id of a resource to the digest of the revision that a node keeps until it has reached its halt height. */
   readonly halted?: ReadonlyMap<string, string> | undefined
   /** Sentences to show before the plan runs. */
   readonly warnings: readonly string[]

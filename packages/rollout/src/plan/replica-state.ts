@@ -7,16 +7,16 @@ export interface ReplicaComparison {
   readonly serving: readonly number[]
   /** Stopped by a user; these are in no other list. */
   readonly stopped: readonly number[]
-  /** Not created yet. */
+  /** These replicas are not created yet. */
   readonly missing: readonly number[]
   /** Beyond the wanted number. */
   readonly extra: readonly number[]
   readonly extraServing: readonly number[]
-  /** On another revision than the wanted one. */
+  /** These replicas run another revision than the wanted one. */
   readonly stale: readonly number[]
-  /** On the wanted revision, and failed. */
+  /** These replicas have failed on the wanted revision. */
   readonly failed: readonly number[]
-  /** On the wanted revision, and neither ready nor failed. */
+  /** These replicas run the wanted revision, and are neither ready nor failed. */
   readonly starting: readonly number[]
 }
 

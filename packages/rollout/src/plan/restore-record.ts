@@ -1,5 +1,6 @@
 import { CodedError } from '@windlass/errors/coded-error'
-import type { RecordStore } from '@windlass/target/target'
+import type { Rendered } from '@windlass/target/resource'
+import type { RecordStore, Target } from '@windlass/target/target'
 import { dataSourceSchema } from '@windlass/target/volumes'
 import { z } from 'zod'
 
@@ -31,7 +32,7 @@ export const restoreSchema = z.object({
   volumes: z.array(volumeSchema),
   /** The finished restore before it, which can still be undone if this one is given up while it fills. */
   previous: z.unknown().optional(),
-  /** Set for a resync, which is a restore of this one node. Earlier versions read it as a restore from an archive. */
+  /** A resync is a restore of this one node. Earlier versions read it as a restore from an archive. */
   node: z.string().optional(),
   /** Where a resync gets its data. A URL lacks the parts that may be secret. */
   source: dataSourceSchema.optional(),
@@ -90,4 +91,40 @@ export function restoredName(claim: string, id: string): string {
 /** Name of the claim that keeps the data from before a restore. */
 export function replacedName(claim: string, id: string): string {
   return `${claim}-replaced-${id}`
+}
+
+export function openRestore(component: string, { state, node }: Restore): CodedError {
+  const [verb, name] = node === undefined ? ['restore', component] : ['resync', node]
+  const command = `windlass ${verb} ${name}`
+  return new CodedError('ROLLOUT_RESTORE_OPEN', `The ${verb} of ${name} is not finished.`, {
+    hint:
+      state === 'undoing'
+        ? `Finish it with \`${command} --undo\`.`
+        : `Finish it with \`${command}${node ? ' --from …' : ''}\`, or go back with \`${command} --undo\`.`,
+  })
+}
+
+/** The unfinished restores, each as the error with which a deploy is refused. */
+export async function openRestores(
+  { records }: Target,
+  signal: AbortSignal,
+  isWanted: (component: string) => boolean = () => true,
+): Promise<readonly CodedError[]> {
+  const prefix = 'restore-of-'
+  const components = (await records.list({ prefix, signal })).map((name) => name.slice(prefix.length))
+  const open = components.filter(isWanted).map(async (component) => {
+    const restore = await readRestore({ records, purpose: 'restore', component, signal })
+    return restore === undefined || restore.state === 'restored' ? [] : openRestore(component, restore)
+  })
+  return (await Promise.all(open)).flat()
+}
+
+/**
+ * Throws `ROLLOUT_RESTORE_OPEN` if a component that `rendered` runs has an unfinished restore. Its claims may be missing,
+ * so that it would start with empty volumes.
+ */
+export async function refuseOpenRestores(target: Target, rendered: Rendered, signal: AbortSignal): Promise<void> {
+  const runs = (component: string) => rendered.workloads.some((workload) => workload.component === component)
+  const [open] = await openRestores(target, signal, runs)
+  if (open !== undefined) throw open
 }

@@ -1,5 +1,6 @@
 import { isRecord, jsonIn } from '@windlass/contract/json-text'
 import { looksSecret, passwordOfAddress } from '@windlass/contract/secret-names'
+import { holdsSecrets, isSecretObject, secretNamesOf } from '@windlass/target/object-traits'
 import type { Rendered } from '@windlass/target/resource'
 
 /** Parses a text that is a JSON object or array; returns `undefined` for any other text. */
@@ -7,16 +8,8 @@ export function jsonDocument(text: string): object | undefined {
   return /^\s*[[{]/.test(text) ? (jsonIn(text) as object | undefined) : undefined
 }
 
-/** Shown in place of a secret. */
+/** This text is shown in place of a secret. */
 export const masked = '(hidden)'
-
-/** Fields of a Kubernetes Secret that hold its values, whatever these are called. */
-const secretFields: ReadonlySet<string> = new Set(['data', 'stringData'])
-
-/** Whether a field of an object holds the values of a Secret. */
-export function holdsSecrets(object: unknown, field: string): boolean {
-  return isRecord(object) && object['kind'] === 'Secret' && secretFields.has(field)
-}
 
 /** Masks the secrets in a value, wherever their names are: in fields, in named list elements, in texts. */
 export function maskedValue(value: unknown): unknown {
@@ -42,20 +35,20 @@ function maskedText(text: string): string {
  * address is masked whatever its name.
  */
 export function maskedLines(lines: readonly string[]): string[] {
-  const isSecretObject = lines.some((line) => /^\s*(- )?["']?kind["']?:\s*["']?Secret\b/.test(line))
+  const showsSecret = lines.some((line) => /^\s*(- )?["']?kind["']?:\s*["']?Secret\b/.test(line))
   let secretIndent = Number.POSITIVE_INFINITY
   return lines.map((whole) => {
     const line = whole.replaceAll(passwordOfAddress, masked)
     const indent = line.search(/\S/)
     if (indent < 0) return line
     if (indent > secretIndent) return `${line.slice(0, indent)}${masked}`
-    const start = isSecretObject && /^\s*(data|stringData):/.test(line) ? line.indexOf(':') + 1 : secretStart(line)
+    const start = showsSecret && /^\s*(data|stringData):/.test(line) ? line.indexOf(':') + 1 : secretStart(line)
     secretIndent = start === undefined ? Number.POSITIVE_INFINITY : indent
     return start === undefined || start === line.length ? line : `${line.slice(0, start)}${masked}`
   })
 }
 
-/** Between a name and its value: `name value`, `name=value`, `name: value`, `"name":"value"`; not `host:port`. */
+/** Matches what follows the name in `name value`, `name=value`, `name: value` and `"name":"value"`, but not in `host:port`. */
 const separator = /^(?:["']?\s*=\s*|["']\s*:\s*|:\s+|\s+|["']?:?$)/
 
 /** Index at which the value of a secret starts in a line; the length of the line if the value is in the lines below. */
@@ -80,18 +73,12 @@ export function returningSecretWarnings(
   const present = new Map(previous?.resources.map(({ id }) => [withoutContentHash(id), id]))
   return rendered.resources.flatMap(({ id, component, body }) => {
     const now = present.get(withoutContentHash(id))
-    if (!isRecord(body) || body['kind'] !== 'Secret' || now === undefined || now === id) return []
-    return `${component} gets the secrets of release ${release} again: ${secretNames(body).join(', ')}. Values that were revoked since do not work.`
+    if (!isSecretObject(body) || now === undefined || now === id) return []
+    return `${component} gets the secrets of release ${release} again: ${secretNamesOf(body)?.join(', ') ?? 'all of them'}. Values that were revoked since do not work.`
   })
 }
 
 /** The id of an object without the digest that ends its name. */
 export function withoutContentHash(id: string): string {
   return id.replace(/^(v1\/(?:ConfigMap|Secret)\/.+)-[0-9a-f]{8,}$/, '$1')
-}
-
-function secretNames({ metadata }: Readonly<Record<string, unknown>>): readonly string[] {
-  const annotations = isRecord(metadata) && isRecord(metadata['annotations']) ? metadata['annotations'] : {}
-  const sources = annotations['windlass.dev/secret-sources']
-  return typeof sources === 'string' ? Object.keys(JSON.parse(sources)) : ['all of them']
 }

@@ -307,7 +307,7 @@ export interface ReleaseSummary {
   readonly by: string
   readonly createdAtMs: number
   readonly tookMs?: number
-  /** Omitted if there is nothing to list. */
+  /** An empty list is omitted. */
   readonly unverified?: readonly Unverified[]
 }
 

@@ -49,7 +49,7 @@ function lockedError(by: LeaseHolder): CodedError {
   })
 }
 
-/** For a caller that finds by other means that someone else is changing the release. */
+/** Makes the error for a caller that finds by other means that someone else is changing the release. */
 export function busyError(message: string, hint: string): CodedError {
   return new CodedError('ROLLOUT_LOCKED', message, { hint })
 }

@@ -1,5 +1,6 @@
 import { quotedLine } from '@windlass/contract/log-text'
 import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
+import { choosesProgram } from '@windlass/target/object-fields'
 import type { Observation, ObservedReplica } from '@windlass/target/observation'
 import type { Resource } from '@windlass/target/resource'
 import { collectChainFacts } from '../gates/chain-facts.ts'
@@ -20,11 +21,6 @@ export interface Migration {
   readonly digest: string
 }
 
-const programFields = /(^|\.)(image|imageId|program|entrypoint|command|arguments|args)($|[[:])/
-/** The start script of a node may choose its program by a variable or a file. */
-const nodeFields = /(^|\.)(content|environment|env|variables)($|[.[:])/
-const otherFields = /(^|\.)(probes|health|\w+Probe|lifecycle|backup)\.|WINDLASS_PEERS/
-
 /** The resources that run another program on their data in `release` than in `good`. */
 export function migratingResources(release: DescribedRelease, good: DescribedRelease | undefined): readonly Resource[] {
   const { resources, workloads } = release.rendered
@@ -33,9 +29,7 @@ export function migratingResources(release: DescribedRelease, good: DescribedRel
     const before = good?.rendered.resources.find((resource) => resource.id === id)
     const isChain = chainGateOf(workloads.find(({ resource }) => resource === id)) !== undefined
     if (before === undefined || !(isChain || stores.has(id))) return false
-    return fieldDifference({ from: before.body, to: body })
-      .filter(({ path }) => !otherFields.test(path))
-      .some(({ path }) => programFields.test(path) || (isChain && nodeFields.test(path)))
+    return fieldDifference({ from: before.body, to: body }).some(({ path }) => choosesProgram(path, { isChain }))
   })
 }
 
@@ -46,7 +40,7 @@ export class Migrations {
   readonly #before: readonly ObservedReplica[]
   /** Entries are `resource:ordinal`, or a resource for all of its replicas. */
   readonly #answered = new Set<string>()
-  /** By resource: the result of the last look that succeeded. */
+  /** Maps each resource to the result of the last look that succeeded. */
   readonly #found = new Map<string, readonly Migration[]>()
 
   /**

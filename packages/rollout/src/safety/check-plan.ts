@@ -172,7 +172,7 @@ function startedSigner(holder: Holder, { situation, risks }: Review): PastSigner
 /** The part of a plan that has no obstacle. In a rollback, a resource that cannot be restored must not block the others. */
 export function withoutObstructed<Plan extends RunnablePlan & Checked>(plan: Plan): Plan {
   const obstructed = new Set(plan.obstacles.map(({ resource }) => resource))
-  /** By id of a dropped operation: the operations that its dependents wait for instead. */
+  /** Maps the id of a dropped operation to the operations that its dependents wait for instead. */
   const instead = new Map<string, readonly string[]>()
   const operations = plan.operations.flatMap((operation) => {
     const after = [...new Set(operation.after.flatMap((id) => instead.get(id) ?? [id]))]

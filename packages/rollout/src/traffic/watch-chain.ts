@@ -15,7 +15,7 @@ const batch = 10
 
 const baselineSchema = z.object({
   height: z.int(),
-  /** By the address of their contract in lower case; `failed` ones reverted. */
+  /** The keys are the addresses of the contracts in lower case. A call has `failed` if it reverted. */
   calls: z.record(z.string(), z.object({ requests: z.int(), failed: z.int() })),
   /** The number of critical alerts that each replica of the detector had raised. */
   alerts: z.record(z.string(), z.number()),

@@ -9,7 +9,7 @@ import type { TargetContext } from '../plan/clock.ts'
 /** A validator that has caught up gets this many block times to vote. */
 const awaitedBlocks = 20
 
-/** For each node with voting power, the first block above `height` that has its vote; undefined if none does. */
+/** Finds for each node with voting power the first block above `height` that has its vote, if there is one. */
 export function firstVotes(context: TargetContext, chains: readonly ObservedChain[], height: number) {
   const votes = chains.flatMap(({ component, spec, facts }) =>
     answeringNodes(facts)

@@ -15,7 +15,7 @@ const incidentSchema = z.object({
   sinceMs: z.number(),
   reportedAtMs: z.number(),
   repeatedAtMs: z.number().optional(),
-  /** Set while none of its troubles is seen. */
+  /** None of the incident's troubles has been seen since this time. */
   quietSinceMs: z.number().optional(),
   /** How often it has seemed to be over and came back. */
   returns: z.int(),

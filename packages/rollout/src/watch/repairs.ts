@@ -15,7 +15,7 @@ import { expectedRelease } from '../releases/history.ts'
 
 /** A change that a watcher may make by itself. */
 export interface Repair {
-  /** In words, as `history` shows it: `restart node-1`. */
+  /** `history` shows the repair in these words: `restart node-1`. */
   readonly what: string
   readonly component: string
   /** Plans the repair without side effects. The observation must include the differences from the wanted state. */

@@ -300,7 +300,7 @@ export function timeText(atMs: number): string {
   return `${new Date(atMs).toISOString().slice(0, 16).replace('T', ' ')} UTC`
 }
 
-/** At most `length` UTF-16 code units, without half of a pair at the end. */
+/** Returns at most `length` UTF-16 code units, without half of a pair at the end. */
 export function cut(text: string, length: number): string {
   return text.length <= length ? text : `${text.slice(0, length - 1).replace(/[\ud800-\udbff]$/, '')}…`
 }

@@ -64,7 +64,7 @@ interface PlaceNeeds {
   readonly needs: readonly ClusterNeed[]
 }
 
-/** Empty if the stack cannot be rendered yet; `render` and `plan` then say why. */
+/** Returns nothing if the stack cannot be rendered yet; `render` and `plan` then say why. */
 async function needsOf(stack: Stack): Promise<readonly PlaceNeeds[]> {
   const { clusterNeeds } = await import('@windlass/render/kubernetes/cluster-needs')
   const environment = stack.cluster === undefined ? stack.environment : `${stack.environment}/${stack.cluster}`

@@ -10,7 +10,7 @@ import { commandWords } from '../release/command-words.ts'
 import { openRunningTarget, type RunningFlags, stackOfRunning } from '../release/running-release.ts'
 
 interface DiagnoseFlags extends RunningFlags {
-  /** Only findings about this component. */
+  /** Only the findings about this component are shown. */
   readonly component: string | undefined
   /** Seconds. */
   readonly timeout: number

@@ -2,6 +2,7 @@ import { describeError } from '@windlass/errors/describe-error'
 import { bytesText, cpuText } from '@windlass/rollout/amount-text'
 import { systemClock } from '@windlass/rollout/clock'
 import { healthOf, type ReleaseHealth, unseenHealth } from '@windlass/rollout/health'
+import { openRestores } from '@windlass/rollout/restore-record'
 import { isStandby } from '@windlass/stack/failover'
 import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
 import { exitCodeOf } from '../error-report.ts'
@@ -55,9 +56,7 @@ export async function health(options: HealthFlags, context: CommandContext): Pro
 }
 
 async function restoreNotes(target: OpenedTarget, { state }: ReleaseHealth, signal: AbortSignal) {
-  if (target.volumes === undefined || state === 'unknown') return []
-  // The restore module is imported on demand, because loading it delays the command.
-  const { openRestores } = await import('@windlass/rollout/restore-volumes')
+  if (state === 'unknown') return []
   const open = await openRestores(target, signal).catch(() => [])
   return open.map(({ message, hint }) => `${message} ${hint}`)
 }

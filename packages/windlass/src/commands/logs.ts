@@ -75,7 +75,7 @@ function workloadNamed(name: string | undefined, resources: readonly ObservedRes
 export interface Selection {
   readonly component?: string
   readonly replica?: number
-  /** Set if other replicas have the same ordinal: manifests and charts may have several workloads. */
+  /** The name tells replicas with the same ordinal apart: manifests and charts may have several workloads. */
   readonly replicaName?: string
 }
 

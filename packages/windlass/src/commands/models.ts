@@ -18,7 +18,7 @@ const lookEveryMs = 1_000
 type ModelKind = 'isolation-forest' | 'boosted-trees'
 
 interface ModelFlags extends DetectorFlags {
-  /** Its ID. */
+  /** The ID of the model. */
   readonly model: string
 }
 

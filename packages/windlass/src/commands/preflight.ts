@@ -64,7 +64,7 @@ const onCluster: RunChecks = async (described, mirrors, context, onOpened) => {
     secrets: secretPlaces(context),
     mirrors: registry ? [...mirrors, mirrorOfRegistry(registry)] : mirrors,
     built: images.filter(({ state }) => isRenamed || state === 'build').map(({ image }) => image),
-    // Only warnings: the deploy may run on another machine.
+    // These are only warnings, because the deploy may run on another machine.
     buildProblems: obstacles.map(({ message, hint }) => ({ state: 'warn', detail: message, remedy: hint })),
     signal,
   })

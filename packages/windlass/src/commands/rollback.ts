@@ -27,7 +27,7 @@ export async function rollBackTarget(
     readonly dryRun: boolean
     /** Deletes every workload first but keeps its data, for releases that can no longer be changed step by step. */
     readonly emergency: boolean
-    /** Also returns to the data from before the releases that may have migrated it. */
+    /** Whether to return also to the data from before the releases that may have migrated it. */
     readonly restore?: boolean
     /** Whether to back up data that the rollback may migrate. */
     readonly backup?: boolean

@@ -1,6 +1,7 @@
 import { hostname } from 'node:os'
 import { gauge } from '@windlass/contract/metric'
-import { type ExternalChain, externalNodes } from '@windlass/rollout/external-chain'
+import { externalNodes } from '@windlass/rollout/chain-gate'
+import type { ExternalChain } from '@windlass/rollout/external-chain'
 import { followReadiness } from '@windlass/rollout/follow-readiness'
 import type { ChainReadiness } from '@windlass/rollout/readiness'
 import { createHttpServer, type HttpServer } from '@windlass/service/http-server'

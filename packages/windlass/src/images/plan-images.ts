@@ -10,12 +10,12 @@ import type { ImageSource } from './image-recipe.ts'
 /** One image of a component. */
 export interface PlannedImage {
   readonly component: string
-  /** Of the setting in the component. */
+  /** The path of the setting in the component. */
   readonly path: readonly string[]
-  /** Its repository and tag within the registry. */
+  /** The repository and tag of the image within the registry. */
   readonly name: string
   readonly architecture: string
-  /** Undefined until it is built. */
+  /** An image has no digest until it is built. */
   readonly digest: string | undefined
   /** `kept`: the release has it, although this Windlass would build another. */
   readonly state: 'build' | 'present' | 'kept'

@@ -16,7 +16,7 @@ import { architectureLabel, openImages, type PlannedImage, planImage } from './p
 export interface StackImages {
   readonly stack: Stack
   readonly images: readonly ReportedImage[]
-  /** With `findObstacles`: what would stop a deploy from building and pushing the missing images. */
+  /** With `findObstacles`, this lists what would stop a deploy from building and pushing the missing images. */
   readonly obstacles?: readonly CodedError[]
 }
 
@@ -108,7 +108,7 @@ async function buildMissing(planned: readonly PlannedImage[], registry: Registry
   return digests
 }
 
-/** For commands that ask neither cluster nor registry: the tags that a deploy gives the present sources, for amd64 by default. */
+/** Returns the tags that a deploy gives the present sources, for amd64 by default. It asks neither cluster nor registry. */
 export async function tagImages(stack: Stack, builds: Builds, context: CommandContext): Promise<StackImages> {
   const read = sourceReader(builds, context)
   const images = await Promise.all(

@@ -10,6 +10,7 @@ import type { Precondition } from '@windlass/rollout/release-context'
 import { nameIn, originalNameOf } from '@windlass/stack/former-name'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
 import type { DescribedRelease } from '@windlass/target/holders-of'
+import { isJobWorkload } from '@windlass/target/resource'
 import type { RecordStore, Target, Volumes } from '@windlass/target/target'
 import type { BackedUpComponent, VolumeRequest } from '@windlass/target/volumes'
 import { z } from 'zod'
@@ -36,7 +37,7 @@ async function readBackups(records: RecordStore, signal: AbortSignal) {
   return recordSchema.safeParse(await records.read({ name, signal })).data?.backups ?? []
 }
 
-/** For each component whose data a later release may have changed, the backup that still suits this release. */
+/** Finds the backup that still suits this release, for each component whose data a later release may have changed. */
 export async function backupsFor(release: number, records: RecordStore, signal: AbortSignal) {
   const later = (await readBackups(records, signal)).filter((backup) => backup.release >= release)
   const bestLast = later.toSorted((one, other) => other.release - one.release || one.atMs - other.atMs)
@@ -135,9 +136,9 @@ function changedStores(stack: Stack, { rendered, operations }: Plan, current: De
       (stack.components[component]?.kind ?? 'compose') === 'compose' &&
       operations.some(({ kind, resource }) => kind === 'apply' && resource === id),
   )
-  const isJob = (id: string) =>
-    rendered.workloads.some(({ resource, rolling }) => resource === id && rolling.kind === 'once')
-  return new Set(changed.flatMap((one) => (isJob(one.id) ? one.needs : migrating.includes(one) ? [one.id] : [])))
+  return new Set(
+    changed.flatMap((one) => (isJobWorkload(rendered, one.id) ? one.needs : migrating.includes(one) ? [one.id] : [])),
+  )
 }
 
 const otherProgram = 'another image, command or variable may change its data'

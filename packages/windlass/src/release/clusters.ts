@@ -18,7 +18,7 @@ const answerMs = 15_000
 
 export interface Cluster {
   readonly name: string
-  /** As the file describes it. */
+  /** The stack as the file describes it. */
   readonly stack: Stack
   readonly target: OpenedTarget
   readonly roles: Roles | undefined
@@ -86,7 +86,7 @@ export async function openStandbys({ file, env = '' }: RunningFlags, context: Co
 
 /** `stack` as it is while `active` is the active cluster. */
 export function withActive(stack: Stack, active: string): Stack {
-  // In the order of a stored one, so that a deploy after a failover finds the same description.
+  // The fields have their stored order, so that a deploy after a failover finds the same description.
   return parseStack({ ...stack, failover: stack.failover && { ...stack.failover, active } })
 }
 

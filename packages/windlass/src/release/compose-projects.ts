@@ -13,7 +13,7 @@ interface ReadStack {
   readonly stack: Stack
   /** The names of the projects that were read now. */
   readonly projects: readonly string[]
-  /** Their compose files in their order, and their files with variables. */
+  /** The compose files of the projects in their order, and their files with variables. */
   readonly paths: readonly string[]
   readonly warnings: readonly string[]
 }
@@ -62,7 +62,7 @@ function numbering(): (value: string) => string {
   return (value) => hiddenValue(values.includes(value) ? values.indexOf(value) + 1 : values.push(value))
 }
 
-/** As for compose, that of the first file. */
+/** The default is the directory of the first file, as it is for compose. */
 function projectDirectoryOf({ files: [first], directory }: ComponentOf<'compose'>): string {
   return first === undefined ? directory : join(first, '..')
 }

@@ -73,7 +73,7 @@ export interface DeployOptions {
   readonly intent: Intent
   readonly flags: DeployFlags
   readonly context: CommandContext
-  /** Called once, when the release first waits for what it has started. */
+  /** This is called once, when the release first waits for what it has started. */
   readonly meanwhile?: ((say: RolloutReporter['say']) => void) | undefined
 }
 

@@ -1,7 +1,7 @@
 import type { Stack } from '@windlass/stack/stack'
 import type { OpenedTarget } from '../target/opened-target.ts'
 
-/** Well below the time limit of an apply: a slow chain must not fail the release. */
+/** This is well below the time limit of an apply, because a slow chain must not fail the release. */
 const fundingMs = 30_000
 
 /**

@@ -11,6 +11,7 @@ import {
   unscheduledChanges,
 } from '@windlass/stack/genesis-difference'
 import { parseStack, type Stack } from '@windlass/stack/stack'
+import { configMapEntriesOf } from '@windlass/target/pod-traits'
 import type { Rendered, Workload } from '@windlass/target/resource'
 
 const never: RolloutEnd = { height: Number.POSITIVE_INFINITY, timeSeconds: Number.POSITIVE_INFINITY }
@@ -71,13 +72,6 @@ function genesisOf(
   { resources }: Rendered,
 ): GenesisDocuments {
   const chain = stack?.components[component]
-  const workloadText = JSON.stringify(resources.find(({ id }) => id === resource)?.body ?? null)
-  const texts = resources.flatMap(({ body }) => {
-    const { kind, metadata, data, binaryData } = Object(body)
-    return kind === 'ConfigMap' && workloadText.includes(`"${metadata.name}"`)
-      ? Object.entries({ ...data, ...binaryData })
-      : []
-  })
   const described = chain?.kind === 'chain' ? describedGenesis(chain) : {}
-  return { ...genesisFiles(texts), ...described }
+  return { ...genesisFiles(configMapEntriesOf(resource, resources)), ...described }
 }

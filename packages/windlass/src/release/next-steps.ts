@@ -51,7 +51,7 @@ async function accountsOf(
   signal: AbortSignal,
 ): Promise<Pick<ChainAccess, 'accounts' | 'mnemonic'>> {
   const { developmentAccounts: count } = consensus
-  // Its libraries would delay the deploy.
+  // The import is lazy, because the libraries of this module would delay the deploy.
   const { checksumAddress, fundAccounts } = await import('@windlass/chain/fund-accounts')
   const addresses = mnemonicAccounts.map(({ address }) => address)
   const funded = count === 0 ? [] : await fundAccounts(url, addresses, signal).catch(() => [])

@@ -5,7 +5,7 @@ import type { ObservedResource } from '@windlass/target/observation'
 interface ServiceAddresses {
   /** The component, or the replica if there are several. */
   readonly name: string
-  /** By the name of the port: `127.0.0.1:8090`. */
+  /** Maps the name of a port to an address such as `127.0.0.1:8090`. */
   readonly addresses: Readonly<Record<string, string>>
 }
 

@@ -37,7 +37,7 @@ export async function formOfActive(cluster: Cluster, signal: AbortSignal): Promi
 
 export interface Steps {
   readonly signal: AbortSignal
-  /** Called with each step in words. */
+  /** Receives each step in words. */
   readonly say: (step: string) => void
 }
 

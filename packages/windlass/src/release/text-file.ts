@@ -7,7 +7,7 @@ export const standardInput = '-'
 type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be'
 
 export interface TextFile {
-  /** Without a byte-order mark. */
+  /** The text has no byte-order mark. */
   readonly text: string
   /** Encodes another text like this file: in its encoding, with its byte-order mark. */
   encode(text: string): Uint8Array

@@ -20,7 +20,7 @@ interface WantedStack {
 
 interface WantedFlags extends ComposeFlags {
   readonly file: string | undefined
-  /** For commands about a running release, which has its code already: the sources that the file names may be missing. */
+  /** Whether the sources that the file names may be missing. A running release has its code already. */
   readonly isSourceOptional?: boolean
 }
 

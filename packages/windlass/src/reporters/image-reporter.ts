@@ -5,7 +5,7 @@ import { wantsEventLines } from './event-lines.ts'
 /** An image that a deploy builds, as `--json` shows it. */
 export interface ReportedImage {
   readonly component: string
-  /** As the cluster pulls it; without a digest while it is not built. */
+  /** The cluster pulls the image by this name, which has no digest until it is built. */
   readonly image: string
   readonly state: 'build' | 'built' | 'present' | 'kept'
 }

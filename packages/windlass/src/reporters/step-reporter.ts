@@ -33,7 +33,7 @@ export function stepReporter(context: ProgressContext): StepReporter {
     const sinceMs = Date.now()
     timer = setInterval(() => write(`${text} (for ${durationText(Date.now() - sinceMs)})`), repeatMs).unref()
   }
-  /** By operation: its last progress without the numbers, and when that was printed. */
+  /** Maps each operation to its last progress without the numbers, and to the time when that was printed. */
   const printed = new Map<string, { readonly words: string; readonly atMs: number }>()
   const isCounting = (event: RolloutEvent) => {
     if (event.type !== 'operation-progress') return false

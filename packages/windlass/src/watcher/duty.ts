@@ -9,7 +9,7 @@ import type { WatchedPlace } from './open-place.ts'
 /** What every duty of the watcher works with. */
 export interface Watching extends WatchedPlace {
   readonly config: WatcherConfig
-  /** Has the last snapshot, and takes events, messages and troubles. */
+  /** The watch has the last snapshot, and takes events, messages and troubles. */
   readonly watch: Watch
   readonly words: CommandWords
   readonly clock: Clock

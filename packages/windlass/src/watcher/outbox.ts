@@ -11,7 +11,7 @@ interface OutboxOptions {
   readonly clock: Clock
   /** Stores `undelivered`; never rejects. */
   readonly save: () => Promise<void>
-  /** Called when a receiver begins to refuse messages, and for each message that is given up. */
+  /** The outbox calls this when a receiver begins to refuse messages, and for each message that it gives up. */
   readonly onProblem: (words: string) => void
 }
 

@@ -14,7 +14,7 @@ import {
 } from '@windlass/rollout/prepared-upgrade'
 import type { Release } from '@windlass/rollout/release'
 import type { Precondition } from '@windlass/rollout/release-context'
-import { openRestores } from '@windlass/rollout/restore-volumes'
+import { openRestores } from '@windlass/rollout/restore-record'
 import { rollOut } from '@windlass/rollout/roll-out'
 import { firstLine } from '@windlass/rollout/troubles'
 import { busyError } from '@windlass/rollout/with-lock'

@@ -82,7 +82,7 @@ function withConfirmation(address: string): string {
 
 const suppressEmbeds = 4
 
-/** At most 2,000 characters of Markdown, in which no name may notify anyone. */
+/** Discord takes at most 2,000 characters of Markdown. No name in them may notify anyone. */
 function discordBody(whole: string) {
   const escaped = whole.replaceAll(/[\\*_~`|[\]<>#]|^[-+]/gm, '\\$&')
   return { content: cut(escaped, 2_000), allowed_mentions: { parse: [] }, flags: suppressEmbeds }

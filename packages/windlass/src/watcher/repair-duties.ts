@@ -96,7 +96,7 @@ async function attempt(
 /** Ends a canary or blue-green release whose command is gone, once the time that it had promised is over. */
 export function abandonedTrials(watching: Watching): Duty {
   const { target, watch, clock } = watching
-  /** By trial: when it was first seen without its command, and whether its obstacle has been reported. */
+  /** Maps each trial to when it was first seen without its command, and whether its obstacle has been reported. */
   let seen = new Map<string, { readonly sinceMs: number; isReported: boolean }>()
   return {
     name: 'abandoned trials',

@@ -1,9 +1,6 @@
 import { CodedError } from '@windlass/errors/coded-error'
-import type { Resource } from '@windlass/target/resource'
+import { type Resource, secretSourcesAnnotation } from '@windlass/target/resource'
 import { z } from 'zod'
-
-/** Annotation of a rendered Secret: for each key without a value, where the deploying host finds the value. */
-const sourcesAnnotation = 'windlass.dev/secret-sources'
 
 /** Annotation of a Secret that is named after its content: its original name. */
 export const secretNameAnnotation = 'windlass.dev/secret-name'
@@ -27,7 +24,7 @@ const secretSchema = z.looseObject({
   metadata: z.looseObject({
     name: z.string(),
     annotations: z.looseObject({
-      [sourcesAnnotation]: z.string(),
+      [secretSourcesAnnotation]: z.string(),
       [secretNameAnnotation]: z.undefined().optional(),
     }),
   }),
@@ -49,7 +46,7 @@ export function sourcedSecrets(resources: readonly Resource[]): readonly Sourced
     const parsed = secretSchema.safeParse(resource.body)
     if (!parsed.success) return []
     const { metadata, stringData } = parsed.data
-    const origins = originsSchema.parse(JSON.parse(metadata.annotations[sourcesAnnotation]))
+    const origins = originsSchema.parse(JSON.parse(metadata.annotations[secretSourcesAnnotation]))
     const literals = Object.fromEntries(Object.entries(stringData).filter(([key]) => !(key in origins)))
     return [{ resource, name: metadata.name, origins, literals }]
   })

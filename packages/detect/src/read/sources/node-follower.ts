@@ -1,17 +1,16 @@
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
-import { z } from 'zod'
 import { publicChains } from '../transactions/public-chains.ts'
 import { readBlock } from '../transactions/read-block.ts'
 import type { ChainBlock } from '../transactions/transaction.ts'
 import { pause, type Wait } from '../waiting/wait.ts'
+import { blockCall, hashIn, headCall, headHeightIn, heightSchema, linkedBlocks, timestampIn } from './block-answers.ts'
 import { BlockReader, type ReadBlock, type StateReader } from './block-reader.ts'
 import { BlockRetries } from './block-retries.ts'
 import { Coverage } from './coverage.ts'
 import { type Cursor, FollowedChain, readCursor, rememberedBlocks, writeCursor } from './cursor.ts'
 import { HeadProgress } from './head-progress.ts'
 import { JsonRpcClient, type RpcCall } from './json-rpc-client.ts'
-import { wrongAnswer } from './rpc-answer.ts'
 import type { RpcTransport } from './rpc-transport.ts'
 import type { BlockSource, SourcedBlock, SourceEvents, SourceState } from './source.ts'
 
@@ -26,7 +25,6 @@ const comparisonIntervalMs = 3_000
 const comparisonTimeoutMs = 2_000
 /** Monitors count as blind if reading has failed for longer than a restart of a node takes. */
 const toleratedMs = 10_000
-const headCall: RpcCall = { method: 'eth_blockNumber', params: [] }
 
 export interface NodeFollowerOptions {
   readonly name: string
@@ -44,15 +42,6 @@ export interface NodeFollowerOptions {
   readonly events: SourceEvents
   readonly wait?: Wait
 }
-
-const heightSchema = z
-  .string()
-  .regex(/^0x[0-9a-f]+$/i)
-  .transform(Number)
-
-/** The hash identifies a block that was read before. */
-const identitySchema = z.object({ hash: z.string().toLowerCase() })
-const timeSchema = z.object({ timestamp: heightSchema })
 
 /**
  * Follows a chain through JSON-RPC nodes. Starts after the last committed block or, without one, at the head.
@@ -165,9 +154,9 @@ export class NodeFollower implements BlockSource {
     await this.#checkChain(signal)
     const { last } = this.#chain
     const [head, lastNow] = await this.#ask(last ? [headCall, blockCall(last.height, false)] : [headCall], signal)
-    const headHeight = this.#read(heightSchema, head, 'eth_blockNumber')
+    const headHeight = headHeightIn(this.#client.node, head)
     this.#head.note(headHeight, this.#options.now())
-    if (last !== undefined && (lastNow === null || this.#identify(lastNow, last.height) !== last.hash))
+    if (last !== undefined && (lastNow === null || hashIn(this.#client.node, lastNow, last.height) !== last.hash))
       await this.#returnToChain(headHeight, signal)
     return this.#confirmHead(headHeight, signal)
   }
@@ -221,7 +210,8 @@ export class NodeFollower implements BlockSource {
     if (count < 1) return []
     try {
       const calls = Array.from({ length: count }, (_, index) => blockCall(first + index, true))
-      return this.#linked(first, await this.#ask(calls, signal))
+      const answers = await this.#ask(calls, signal)
+      return linkedBlocks(this.#client.node, answers, { first, last: this.#chain.last })
     } catch (error) {
       if (!isLast || first === headHeight) throw error
       const [json] = await this.#ask([blockCall(headHeight, true)], signal)
@@ -232,29 +222,6 @@ export class NodeFollower implements BlockSource {
     }
   }
 
-  /** Parses consecutive blocks. Stops at a wrong parent hash: the chain was reorganised between the responses. */
-  #linked(first: number, answers: readonly unknown[]): ChainBlock[] {
-    const blocks: ChainBlock[] = []
-    const { last } = this.#chain
-    let parentHash = last?.height === first - 1 ? last.hash : undefined
-    for (const [index, json] of answers.entries()) {
-      const height = first + index
-      if (json === null) {
-        if (index > 0) break
-        throw this.#wrongAnswer(`that it has no block ${height}`)
-      }
-      const block = readBlock({ json, origin: `${this.#client.node}, block ${height},` })
-      if (Number(block.number) !== height) throw this.#wrongAnswer(`block ${block.number} to a request for ${height}`)
-      if (parentHash !== undefined && block.parentHash !== parentHash) {
-        if (index > 0) break
-        throw this.#wrongAnswer(`a block ${height} that does not follow its earlier block ${height - 1}`)
-      }
-      blocks.push(block)
-      parentHash = block.hash
-    }
-    return blocks
-  }
-
   /**
    * Drops the blocks that are no longer on the chain. Keeps those above the head of the node, which may be behind; they
    * are checked when the node reaches their height.
@@ -263,7 +230,7 @@ export class NodeFollower implements BlockSource {
     const lastHeight = this.#chain.last?.height ?? 0
     if (lastHeight - headHeight > rememberedBlocks) {
       const [head] = await this.#ask([blockCall(headHeight, false)], signal)
-      const { timestamp } = this.#read(timeSchema, head, `eth_getBlockByNumber of ${headHeight}`)
+      const timestamp = timestampIn(this.#client.node, head, headHeight)
       const isFresh = Math.abs(this.#options.now() / 1_000 - timestamp) < freshHeadSeconds
       if (isFresh && this.#isRecreated())
         return this.#continueAtHead(`the chain was recreated after height ${lastHeight}`)
@@ -276,7 +243,7 @@ export class NodeFollower implements BlockSource {
     let known = this.#chain.blocks.findLast(({ height }) => height <= headHeight)
     while (known !== undefined) {
       const [now] = await this.#ask([blockCall(known.height, false)], signal)
-      if (this.#identify(now, known.height) === known.hash) return
+      if (hashIn(this.#client.node, now, known.height) === known.hash) return
       this.#chain.dropFrom(known.height)
       known = this.#chain.last
     }
@@ -286,7 +253,7 @@ export class NodeFollower implements BlockSource {
   async #checkChain(signal: AbortSignal): Promise<void> {
     if (this.#checkedNode === this.#client.node) return
     const [genesis] = await this.#client.batch([blockCall(0, false)], signal)
-    const genesisHash = this.#identify(genesis, 0)
+    const genesisHash = hashIn(this.#client.node, genesis, 0)
     if (this.#genesisHash === undefined) {
       this.#genesisHash = genesisHash
       if (this.#storedCursor?.genesisHash === genesisHash) this.#chain = new FollowedChain(this.#storedCursor.blocks)
@@ -326,20 +293,6 @@ export class NodeFollower implements BlockSource {
     // The client may have switched to another node.
     await this.#checkChain(signal)
     return results
-  }
-
-  #identify(json: unknown, height: number): string {
-    return this.#read(identitySchema, json, `eth_getBlockByNumber of ${height}`).hash
-  }
-
-  #read<Value>(schema: z.ZodType<Value>, json: unknown, what: string): Value {
-    const result = schema.safeParse(json)
-    if (result.success) return result.data
-    throw this.#wrongAnswer(`${JSON.stringify(json)?.slice(0, 80)} to ${what}`)
-  }
-
-  #wrongAnswer(what: string): CodedError {
-    return wrongAnswer(this.#client.node, what)
   }
 
   #sourcedBlock({ block, subjects }: ReadBlock): SourcedBlock {
@@ -399,8 +352,4 @@ export class NodeFollower implements BlockSource {
   #reportFailure(error: unknown): void {
     this.#options.events.onFailure(this.name, error, { isRepeated: this.#failures > 0 })
   }
-}
-
-function blockCall(height: number, full: boolean): RpcCall {
-  return { method: 'eth_getBlockByNumber', params: [`0x${height.toString(16)}`, full] }
 }

@@ -1,17 +1,15 @@
 import type { IExternalSecret } from '@kubernetes-models/external-secrets/external-secrets.io/v1'
 import { omitEmpty } from '@windlass/contract/omit-empty'
 import type { SecretSource } from '@windlass/stack/secret'
+import { secretSourcesAnnotation } from '@windlass/target/resource'
 import type { IEnvVar, ISecret, IVolumeProjection } from 'kubernetes-models/v1'
-import { metadataOf, type ObjectContext, ownPrefix } from '../../object/context.ts'
+import { metadataOf, type ObjectContext } from '../../object/context.ts'
 import type { KubernetesObject, Manifest } from '../../object/object.ts'
 import { secretFileVariable } from '../../variable-names.ts'
 import type { PodVolumes } from '../pods/pod-volumes.ts'
 
 /** Directory of the files that contain secrets. */
 export const secretDirectory = '/run/secrets/windlass'
-
-/** Annotation that names, for each key of a Secret without its value, the source of the value on the deploying host. */
-const secretSourcesAnnotation = `${ownPrefix}/secret-sources`
 
 /** How often the External Secrets Operator checks for a new value. */
 const refreshInterval = '1h'

@@ -119,7 +119,7 @@ async function finedByRewards({ ask }: Beacon, epoch: number, indexes: readonly 
 /** A slot without a block may have no state. */
 const triedSlots = [0, 1, 2]
 
-/** For clients without the rewards API: fines are taken when an epoch begins. Lodestar 1.5.1 ignores indexes here. */
+/** Serves clients without the rewards API: fines are taken when an epoch begins. Lodestar 1.5.1 ignores indexes here. */
 async function finedByBalance(beacon: Beacon, publicKeys: readonly string[]) {
   const first = beacon.headEpoch * beacon.slotsPerEpoch
   const balancesAt = async (slots: readonly number[]) => {

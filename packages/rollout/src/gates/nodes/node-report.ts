@@ -36,7 +36,7 @@ export interface Head {
 
 interface Hashes {
   readonly state: 'answered'
-  /** By height; without the heights at which the node has no block. */
+  /** The keys are heights. A height at which the node has no block is left out. */
   readonly hashes: Readonly<Record<number, string>>
 }
 

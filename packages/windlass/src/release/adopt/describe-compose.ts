@@ -56,7 +56,7 @@ export async function describeCompose(
   }
 }
 
-/** As compose finds them: the first of its names, and the file that overrides it. */
+/** Finds the files as compose does: the first of the default names, and the file that overrides it. */
 function filesIn(directory: string): readonly string[] {
   const found = composeFileNames.map((name) => join(directory, name)).find(stackFiles.exists)
   const overrides = composeFileNames.map((name) => join(directory, name.replace('.', '.override.')))

@@ -3,7 +3,7 @@ import type { Stack } from '@windlass/stack/stack'
 import type { OpenedTarget } from '../../target/opened-target.ts'
 import { shellWord } from '../command-words.ts'
 
-/** For each adopted chart of which Helm still has a record: how to retire it. */
+/** Says how to retire each record that Helm still has of an adopted chart. */
 export async function helmRecordWarnings(
   stack: Stack,
   { existing }: Pick<OpenedTarget, 'existing'>,

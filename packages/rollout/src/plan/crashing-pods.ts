@@ -1,20 +1,7 @@
 import { whyPodsAreHeld } from '@windlass/target/object-traits'
+import { readsSettings } from '@windlass/target/pod-traits'
 import type { Resource } from '@windlass/target/resource'
 import type { ResourceStep } from './plan-context.ts'
-
-/** Whether the pods of a workload take variables or files from the resource `id`, a ConfigMap or Secret. */
-export function readsSettings({ body }: Resource, id: string): boolean {
-  const [, kind, name] = /^v1\/(ConfigMap|Secret)\/(.+)$/.exec(id) ?? []
-  return kind !== undefined && name !== undefined && refersTo(body, kind, name)
-}
-
-function refersTo(part: unknown, kind: string, name: string): boolean {
-  if (typeof part !== 'object' || part === null) return false
-  const reference = kind === 'Secret' ? /^secret(Ref|KeyRef)?$/ : /^configMap(Ref|KeyRef)?$/
-  return Object.entries(part).some(([field, value]) =>
-    reference.test(field) ? (value?.name ?? value?.secretName) === name : refersTo(value, kind, name),
-  )
-}
 
 /**
  * The ordinals of the crashing pods of an unchanged adopted workload whose settings the plan changes. That may be their repair,

@@ -1,0 +1,53 @@
+import type { Resource } from './resource.ts'
+
+/** Whether the pods of a workload take variables or files from the resource `id`, a ConfigMap or Secret. */
+export function readsSettings({ body }: Resource, id: string): boolean {
+  const [, kind, name] = /^v1\/(ConfigMap|Secret)\/(.+)$/.exec(id) ?? []
+  return kind !== undefined && name !== undefined && refersTo(body, kind, name)
+}
+
+function refersTo(part: unknown, kind: string, name: string): boolean {
+  if (typeof part !== 'object' || part === null) return false
+  const reference = kind === 'Secret' ? /^secret(Ref|KeyRef)?$/ : /^configMap(Ref|KeyRef)?$/
+  return Object.entries(part).some(([field, value]) =>
+    reference.test(field) ? (value?.name ?? value?.secretName) === name : refersTo(value, kind, name),
+  )
+}
+
+/** Returns the keys and values of the ConfigMaps that the resource `workload` names. */
+export function configMapEntriesOf(workload: string, resources: readonly Resource[]): [string, unknown][] {
+  const workloadText = JSON.stringify(resources.find(({ id }) => id === workload)?.body ?? null)
+  return resources.flatMap(({ body }) => {
+    const { kind, metadata, data, binaryData } = Object(body)
+    return kind === 'ConfigMap' && workloadText.includes(`"${metadata.name}"`)
+      ? Object.entries({ ...data, ...binaryData })
+      : []
+  })
+}
+
+interface Probe {
+  readonly initialDelaySeconds?: number
+  readonly periodSeconds?: number
+  readonly failureThreshold?: number
+}
+
+interface Container {
+  readonly name: string
+  readonly startupProbe?: Probe
+  readonly livenessProbe?: Probe
+}
+
+/** Returns for each container of a workload how long its probes may fail before Kubernetes kills it. */
+export function probeLimitsOf({ body }: Resource) {
+  const containers: readonly Container[] = Object(body).spec?.template?.spec?.containers ?? []
+  return containers.map(({ name, startupProbe, livenessProbe }) => ({
+    name,
+    startupSeconds: startupProbe ? secondsOf(startupProbe) : undefined,
+    livenessSeconds: livenessProbe ? secondsOf(livenessProbe) : undefined,
+  }))
+}
+
+/** How long a probe may fail from the start, with the defaults of Kubernetes. */
+function secondsOf({ initialDelaySeconds = 0, periodSeconds = 10, failureThreshold = 3 }: Probe): number {
+  return initialDelaySeconds + periodSeconds * failureThreshold
+}
