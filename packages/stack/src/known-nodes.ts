@@ -1,10 +1,11 @@
+import type { PresetName } from './components/chain-presets.ts'
 import { imageRepository } from './references.ts'
 
 /** What an image says about the node in it. */
 export type KnownNode =
   | {
       readonly role: 'node'
-      readonly facts: 'evm' | 'bitcoin' | 'cometbft'
+      readonly facts: PresetName
       /** The ports on which it usually answers `facts`, the most usual first. */
       readonly ports: readonly number[]
       /** Whether others make the blocks, so that the chain needs no quorum of these nodes. */

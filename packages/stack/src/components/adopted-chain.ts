@@ -1,5 +1,6 @@
 import { tcpPortSchema } from '@windlass/contract/quantities'
 import { z } from 'zod'
+import { presetsInWords } from './chain-presets.ts'
 import { chainFactsSchema, checkFacts, customChainFields } from './custom-chain.ts'
 import { ethereumFields } from './ethereum.ts'
 import { containerPathSchema } from './name.ts'
@@ -10,7 +11,7 @@ export const nodePortSchema = z.union([z.string().min(1), tcpPortSchema])
 /** The gates for nodes that the files of another tool describe. */
 export const adoptedChainSchema = z
   .strictObject({
-    facts: chainFactsSchema.describe('How to ask a node: the preset evm, bitcoin or cometbft, or your own requests'),
+    facts: chainFactsSchema.describe(`How to ask a node: the preset ${presetsInWords}, or your own requests`),
     port: nodePortSchema.optional().describe('Name or number of the port that answers; that of the preset by default'),
     quorum: customChainFields.quorum,
     signs: customChainFields.signs,

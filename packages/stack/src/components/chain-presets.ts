@@ -72,3 +72,7 @@ export const chainPresets = {
     },
   },
 } as const satisfies Readonly<Record<string, ChainPreset>>
+
+export type PresetName = keyof typeof chainPresets
+export const presetNames = Object.keys(chainPresets) as PresetName[]
+export const presetsInWords = `${presetNames.slice(0, -1).join(', ')} or ${presetNames.at(-1)}`

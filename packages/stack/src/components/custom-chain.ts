@@ -1,6 +1,6 @@
 import { type ChainRequests, chainRequestsSchema, quorumRuleSchema } from '@windlass/contract/chain-requests'
 import { z } from 'zod'
-import { type ChainPreset, chainPresets } from './chain-presets.ts'
+import { type ChainPreset, chainPresets, presetNames, presetsInWords } from './chain-presets.ts'
 import { servingProgramFields } from './container.ts'
 import { containerPathSchema } from './name.ts'
 import { ownFilesSchema } from './own-files.ts'
@@ -14,7 +14,7 @@ function fieldsOf(value: unknown): Fields {
   return typeof value === 'object' && value !== null ? (value as Fields) : {}
 }
 
-const presetSchema = z.enum(['evm', 'bitcoin', 'cometbft'])
+const presetSchema = z.enum(presetNames)
 
 /** Commands call the nodes themselves, so they cannot use the secrets of a cluster. */
 const [fromVariable, fromFile, , , literal] = secretSourceSchema.options
@@ -48,7 +48,7 @@ const upgradeSchema = z
 export const customChainFields = {
   facts: chainFactsSchema
     .optional()
-    .describe('With client: custom, how to ask a node: the preset evm, bitcoin or cometbft, or your own requests'),
+    .describe(`With client: custom, how to ask a node: the preset ${presetsInWords}, or your own requests`),
   quorum: quorumRuleSchema.optional().describe('What the chain needs to make blocks; that of the preset, or majority'),
   blockSeconds: z
     .number()
