@@ -3,13 +3,14 @@ import { expect, test } from 'vitest'
 import { outcomeOf } from '../harness/other-chains.ts'
 import { Place } from '../harness/place.ts'
 
-/** A node whose height follows the clock. With the variable MIGRATES, it never answers. */
-const program = `if (process.env.MIGRATES) setInterval(() => {}, 1000)
+/** A node whose height follows the clock. With the variable MIGRATES, it never answers. With VERSION, it converts its data. */
+const program = `if (process.env.VERSION) fs.writeFileSync(process.env.WINDLASS_DATA_DIR + '/rows', 'converted')
+if (process.env.MIGRATES) setInterval(() => {}, 1000)
 else require('node:http').createServer(({ url }, response) => {
   response.end(JSON.stringify({ height: Math.floor(Date.now() / 1000), hash: 'abc' + url.slice(1) }))
 }).listen(process.env.WINDLASS_RPC_PORT, '127.0.0.1')`
 
-test('a restore says what nodes lose, and a resumed deploy says why it takes no backup', async () => {
+test('a restore says what nodes lose, a rollback returns to a manual backup, and a resumed deploy says why it takes no backup', async () => {
   await using place = await Place.make()
   const copies = { to: join(place.directory, 'copies'), password: { from: 'file', path: 'password' } }
   const describe = (env: object) => {
@@ -38,6 +39,15 @@ test('a restore says what nodes lose, and a resumed deploy says why it takes no 
   const [, one] = await outcomeOf(place, ['restore', 'node-1', '--dry-run'])
   expect(one).toContain('Newer keys and wallets of node')
   expect(one).not.toContain('stop together')
+
+  place.write('home/data/node-0/rows', 'old')
+  place.write('home/data/node-1/rows', 'old')
+  await place.done(['backup'])
+  describe({ VERSION: '2' })
+  expect((await outcomeOf(place, ['deploy']))[1]).toContain('would return node to its backup')
+  expect(place.read('home/data/node-0/rows')).toBe('converted')
+  await place.done(['rollback', '--restore', '--yes'])
+  expect(place.read('home/data/node-0/rows')).toBe('old')
 
   describe({ MIGRATES: 'yes' })
   expect((await outcomeOf(place, ['deploy', '--timeout', '10']))[1]).toContain('node is not backed up first')

@@ -190,7 +190,10 @@ export interface VolumeOperations<Restored> {
   discard(request: { readonly claim: string; readonly signal: AbortSignal }): Promise<void>
   /** Throws if an exchange would fail or do harm, before any replica is stopped for it. */
   checkExchange?(request: ExchangeRequest): Promise<void>
-  /** Gives claims other volumes, and deletes none. Returns the replicas that stay stopped, because they lack their last vote. */
+  /**
+   * Gives claims other volumes, and deletes none. If all replicas restart, they start with the revision in `rendered`. Returns the
+   * replicas that stay stopped, because they lack their last vote.
+   */
   exchange(request: ExchangeRequest): Promise<readonly string[]>
 
   /** Starts one replica with restored data where it reaches nothing. Returns what proves the data, or throws why not. */

@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path'
 import type { Carried } from '@windlass/contract/data-task'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { ProcessReplica } from '@windlass/target/process-set'
+import type { Target } from '@windlass/target/target'
 import type { ExchangeRequest } from '@windlass/target/volumes'
 import { syncDirectory } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
@@ -48,11 +49,17 @@ export function checkExchange(home: Home, request: ExchangeRequest): void {
  * Gives directories other names, and deletes none. If it is cut short, its replicas stay stopped until it is repeated. Returns
  * the replicas that stay stopped because they lack their last vote.
  */
-export async function exchangeData(context: BackupContext, request: ExchangeRequest): Promise<readonly string[]> {
+export async function exchangeData(
+  context: BackupContext,
+  request: ExchangeRequest,
+  target: Pick<Target, 'apply'>,
+): Promise<readonly string[]> {
   const { home } = context
   const { bindings, restarted, carried, signal } = request
-  const { id } = setOf(request).resource
-  const replicas = readDesiredSet(home, id)?.replicas.filter(({ name }) => restarted.includes(name)) ?? []
+  const { resource } = setOf(request)
+  const { id } = resource
+  const present = readDesiredSet(home, id)
+  const replicas = present?.replicas.filter(({ name }) => restarted.includes(name)) ?? []
   const why =
     'is stopped while its data is exchanged; if that was interrupted, run `windlass restore` or `resync` again'
   await Promise.all(
@@ -80,6 +87,9 @@ export async function exchangeData(context: BackupContext, request: ExchangeRequ
   // The directories that the replicas give up make room for the others.
   for (const one of moves.toSorted((a, b) => Number(a.isTaken) - Number(b.isTaken))) move(one)
   for (const { launch } of replicas) if (launch.container) recordContainer(launch.dataDirectory, launch.container)
+  // A rollback asks for its own revision, because the present program would convert the restored data again.
+  const isWholeSet = replicas.length > 0 && replicas.length === present?.replicas.length
+  if (isWholeSet && present.digest !== resource.digest) await target.apply({ resource, replicas: 'all', signal })
   await resumeReplicas(context, { id, names: restarted }, signal)
   return held
 }

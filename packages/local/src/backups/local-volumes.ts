@@ -89,7 +89,7 @@ export function localVolumes(context: BackupContext, drillLock: LeaseLock, targe
     isDeleted: async ({ volume }) => partsOf(home, volume).some(({ path }) => path === undefined),
     discard: ({ claim }) => discardStaged(home, claim),
     checkExchange: async (request) => checkExchange(home, request),
-    exchange: (request) => exchangeData(context, request),
+    exchange: (request) => exchangeData(context, request, target()),
     startDrill: (request) => startDrill(context, target(), request),
     endDrill: async () => endDrill(context),
     publishDrill: async () => undefined,

@@ -95,23 +95,32 @@ export function backupFirst(options: {
         say(`${component} is not backed up now, because it may be migrating its data.`)
         continue
       }
+      const request = { rendered, component, report: say, signal }
+      const owner = { component: originalNameOf(running, component), release: current.number }
+      const isRetry = unfinishedReleases(releases).length > 0
+      const isHalted = haltUpgrades(plan, current).includes(wanted)
       // A copy may stop a node for hours, so it is taken unasked only where a migration is likely.
       if (backedUp === undefined || !(migrated.has(wanted) || backedUp.places[0] === 'snapshot')) {
         const command = `\`windlass backup ${component}\``
         if (backedUp) say(`${component} is not backed up first: ${why}. ${command} takes a backup.`)
         else if (await hasData({ target, signal }, current, component))
           say(`${component} has no \`backup\` to return to: ${why}. With that setting, ${command} takes one.`)
+        // After a failed release the newest backup may hold migrated data, and at a halt every second counts.
+        if (backedUp && !isPlanned && !isRetry && !isHalted && plan.intent.kind !== 'rollback')
+          await recordEarlierBackup(
+            { volumes, records, backedUp, request },
+            owner,
+            current.finishedAtMs ?? current.createdAtMs,
+          )
         continue
       }
       say(`${component} is backed up first: ${why}.`)
-      const request = { rendered, component, report: say, signal }
       if (isPlanned) {
         await volumes
           .checkBackup?.(request)
           .catch((error: unknown) => say(`That backup would fail: ${describeError(error).message}`))
         continue
       }
-      const isHalted = haltUpgrades(plan, current).includes(wanted)
       await volumes.takeBackup({ ...request, isQuick: true, isHalted }).catch((cause: unknown) => {
         if (!isCodedError(cause)) throw cause
         const message = `Nothing was changed: ${component} could not be backed up. ${cause.message}`
@@ -120,9 +129,7 @@ export function backupFirst(options: {
       })
       // A failed release may have migrated this data. Its backup must not replace the one from before that.
       if (plan.intent.kind === 'rollback' && plan.intent.to === current.number) continue
-      const owner = { component: originalNameOf(running, component), release: current.number }
-      const isRetry = unfinishedReleases(releases).length > 0
-      await recordBackup({ volumes, records, backedUp, request }, owner, isRetry)
+      await recordBackup({ volumes, records, backedUp, request }, owner, { isRetry })
     }
   }
 }
@@ -151,22 +158,45 @@ function haltUpgrades({ rendered, intent }: Plan, current: Pick<Plan, 'rendered'
 
 type RecordedBackup = z.infer<typeof backupSchema>
 
+type BackupOwner = Pick<RecordedBackup, 'component' | 'release'>
+
+interface BackupPlace {
+  readonly volumes: Volumes
+  readonly records: RecordStore
+  readonly backedUp: BackedUpComponent
+  readonly request: VolumeRequest
+}
+
+const earlierBackupMs = 60_000
+
+/** A backup that a user or the schedule took under the running release serves a rollback too. No release depends on finding it. */
+async function recordEarlierBackup(place: BackupPlace, owner: BackupOwner, deployedAtMs: number): Promise<void> {
+  const { component, report, signal } = place.request
+  const request = { ...place.request, signal: AbortSignal.any([signal, AbortSignal.timeout(earlierBackupMs)]) }
+  try {
+    // The time of a copy is in whole seconds.
+    const found = await recordBackup({ ...place, request }, owner, { notBeforeMs: deployedAtMs - 1_000 })
+    if (found)
+      report(`\`rollback --restore\` would return ${component} to its backup of ${new Date(found.atMs).toISOString()}.`)
+  } catch (error) {
+    signal.throwIfAborted()
+    report(
+      `The backups of ${component} cannot be listed, so \`rollback --restore\` will not know them: ${describeError(error).message}`,
+    )
+  }
+}
+
 /** Records the newest backup and exempts it from `keep`. Those of releases that have left the history lose that exemption. */
 async function recordBackup(
-  place: {
-    readonly volumes: Volumes
-    readonly records: RecordStore
-    readonly backedUp: BackedUpComponent
-    readonly request: VolumeRequest
-  },
-  owner: Pick<RecordedBackup, 'component' | 'release'>,
-  isRetry: boolean,
-): Promise<void> {
+  place: BackupPlace,
+  owner: BackupOwner,
+  { isRetry = false, notBeforeMs = 0 },
+): Promise<RecordedBackup | undefined> {
   const { volumes, records, backedUp, request } = place
   const { component, report, signal } = request
   const backups = await readBackups(records, signal)
   const earlier = backups.filter((backup) => backup.component === owner.component)
-  if (isRetry && earlier.some(({ release }) => release === owner.release)) return
+  if (isRetry && earlier.some(({ release }) => release === owner.release)) return undefined
   const listed = await volumes.listBackups({ ...request, from: backedUp.places[0] ?? 'snapshot', isApplied: true })
   const usable = listed.filter(({ problem }) => problem === undefined)
   const setHeld = async (backup: RecordedBackup, isHeld: boolean) => {
@@ -184,11 +214,13 @@ async function recordBackup(
   }
   const times = usable.slice(0, backedUp.replicas.length).map(({ atMs }) => atMs)
   const taken: RecordedBackup = { ...owner, sinceMs: Math.min(...times), atMs: Math.max(...times) }
+  if (times.length === 0 || taken.sinceMs < notBeforeMs) return undefined
   await setHeld(taken, true)
   const oldest = Math.min(...(await records.list({ prefix: recordPrefixes.release, signal })).map(releaseNumber))
   for (const backup of earlier) if (backup.isHeld && backup.release < oldest) await setHeld(backup, false)
   const kept = [...backups, taken].filter(({ isHeld }, index, all) => isHeld || index >= all.length - keptBackups)
   await records.write({ name, value: { version: 1, backups: kept }, signal })
+  return taken
 }
 
 /** Says which data is newer than a release, and how `windlass` returns to its backups; empty if there are none. */
