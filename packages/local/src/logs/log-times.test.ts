@@ -47,6 +47,15 @@ test('a line has the time at which it was completed, and `sinceMs` goes by that'
   expect(await since(noonMs + 2_001)).toHaveLength(1)
 })
 
+test('`sinceMs` reaches into the runs before a restart', async ({ signal }) => {
+  recordAt(1, 'one\n')
+  recordAt(2, 'two')
+  beginRun(home, replica, 1)
+  recordAt(3, 'three\n')
+  const lines = readLogs(home, { component: 'api', tailLines: 9, follow: false, sinceMs: noonMs + 2_000, signal })
+  expect(await Array.fromAsync(lines, ({ text }) => text)).toEqual(['two', 'three'])
+})
+
 test('times stay with their lines through a rotation and a new run', () => {
   const long = 'ä'.repeat(3_000)
   recordAt(1, 'one\n')

@@ -19,7 +19,9 @@ export async function* readLogs(home: Home, options: LogOptions): AsyncGenerator
     cursors.set(replica, cursor)
     const files = filesOfRun(home, replica, run, previous)
     const tail = lastTimedLines(files, tailLines, previous ? undefined : cursor.offset)
-    for (const line of tail) if (line.timeMs >= sinceMs) yield { component, replica, ...line }
+    const earlier = sinceMs > 0 && !previous ? earlierLines(home, { replica, run, sinceMs, tailLines }) : []
+    for (const line of [...earlier, ...tail].slice(-tailLines))
+      if (line.timeMs >= sinceMs) yield { component, replica, ...line }
   }
   if (!follow) return
   for await (const _ of directoryChanges([home.logs, home.status], 1_000, signal)) {
@@ -29,6 +31,18 @@ export async function* readLogs(home: Home, options: LogOptions): AsyncGenerator
       for (const line of cursor.read()) yield { component, replica, ...line }
     }
   }
+}
+
+/** The lines of the kept runs before `run` that have written something since then. */
+function earlierLines(
+  home: Home,
+  { replica, run, sinceMs, tailLines }: { replica: string; run: number; sinceMs: number; tailLines: number },
+): TimedLine[] {
+  const parts = logPartsOf(home, replica).filter((part) => part.run < run)
+  return [...Map.groupBy(parts, (part) => part.run).values()]
+    .map((ofRun) => ofRun.map(({ path }) => path))
+    .filter((files) => lastTimedLines(files, 1).some(({ timeMs }) => timeMs >= sinceMs))
+    .flatMap((files) => lastTimedLines(files, tailLines))
 }
 
 /** The requested replicas that are wanted or have a status, each once. Only a status has the number of the run. */

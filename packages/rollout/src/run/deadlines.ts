@@ -67,7 +67,7 @@ export function deadlineMs(operation: AnyOperation, rendered: Rendered, deadline
 
 /** Names the setting that extends the time limit of an operation, if there is one. */
 export function limitHint(operation: AnyOperation, rendered: Rendered): string | undefined {
-  const raise = (setting: string) => `To allow more time, raise ${setting}.`
+  const raise = (setting: string) => `If it is only slow, raise ${setting}.`
   if (['replace-replica', 'restart-replica', 'stop-replicas'].includes(operation.kind))
     return raise('`pod.drainSeconds` for a slow stop, or `pod.startupSeconds` for a slow start')
   if (operation.kind !== 'gate' || operation.gate.kind === 'traffic') return undefined

@@ -340,7 +340,7 @@ class PlanRun {
       ...blamed,
       cause: 'deadline',
       detail: `not done within ${timeoutMs / 1000} s${waiting ? `: ${waiting[1]}` : ''}`,
-      hint: 'To allow more time, raise --timeout.',
+      hint: 'If it is only slow, raise --timeout.',
       atMs: this.#options.clock.nowMs(),
     }
     this.#stop.abort()

@@ -148,7 +148,7 @@ async function finished(
   const keptLines = [
     options.undo
       ? `the restored volumes are kept, with what was written to them: ${kept.join(', ')}`
-      : `the replaced volumes are kept; to return to them: ${undo}`,
+      : `the backup is restored, and the replaced volumes are kept; to return to them: ${undo}`,
     target.place
       ? `to delete them: kubectl -n ${target.place.namespace} delete pvc ${kept.join(' ')}`
       : `they are in ${keptPlaces.join('; ')}`,

@@ -8,7 +8,7 @@ import { listenForInterruption } from '../interruption.ts'
 import { commandWords } from '../release/command-words.ts'
 import { fitLines } from '../reporters/text-layout.ts'
 import { fullDisk } from '../target/full-disk.ts'
-import { findHome, unwritableHome } from '../target/home.ts'
+import { findHome, homeBeside, stackFileAt, unwritableHome } from '../target/home.ts'
 import { processTerminal } from '../terminal.ts'
 import { addBackupCommands } from './backup-commands.ts'
 import { addChangingCommands } from './changing-commands.ts'
@@ -61,18 +61,26 @@ export function createProgram(host: NodeJS.Process): { run(): Promise<ExitCode> 
       const options = { ...Object.fromEntries(named), ...command.opts() }
       if (command.registeredArguments.length === 0 && command.args.length > 0) options.file = onlyFileOf(command)
       const global = command.optsWithGlobals<GlobalOptions>()
+      const takesStackFile = command.options.some(({ long }) => long === '--file')
+      if (takesStackFile) options.file = stackFileAt({ directory: host.cwd(), file: options.file })
+      const place = { directory: host.cwd(), file: takesStackFile ? options.file : undefined }
       using interruption = listenForInterruption(host, hasTerminal(host))
       const context: CommandContext = {
         directory: host.cwd(),
         environment: host.env,
-        home: findHome({ flag: global.home, environment: host.env, directory: host.cwd() }),
+        home: findHome({ flag: global.home, environment: host.env, ...place }),
         format: global.json ? 'json' : 'text',
         terminal: processTerminal({ color: global.color, streams: host }),
         interruption,
         verification: { observeSeconds: options.observe, isStrict: options.strict },
       }
+      const other = (global.home ?? host.env['WINDLASS_HOME']) === undefined ? homeBeside(place) : undefined
+      if (other !== undefined && other !== context.home)
+        context.terminal.stderr.write(
+          `warning: This command uses ${context.home}. For the release beside the file, pass --home ${other}.\n`,
+        )
       // `--env` names an environment of a stack file, so the project's stack file is used if none is given.
-      if (options.env !== undefined && command.options.some(({ long }) => long === '--file'))
+      if (options.env !== undefined && takesStackFile)
         options.file ??= (await import('../release/stack-file.ts')).stackFileHere(context)
       // Exit only after the other listeners have stopped the processes that would be left behind.
       interruption.force.addEventListener('abort', () => setImmediate(() => host.exit(exitCode.interrupted)))

@@ -10,7 +10,10 @@ export function timeMs(text: string): number {
   throw new InvalidArgumentError('It is not a time such as 2026-03-31T14:00Z.')
 }
 
-/** Reads a duration, or a time as the duration since then. */
+const dayMs = 86_400_000
+
+/** Reads a duration, or a time as the duration since then. A time of day is the latest such time in UTC, as in logs. */
 export function agoMs(text: string): number {
+  if (/^\d\d:\d\d[\d:.]*$/.test(text)) return (Date.now() - timeMs(`1970-01-01T${text}Z`)) % dayMs
   return /^\d{4}-/.test(text) ? Math.max(1, Date.now() - timeMs(text)) : milliseconds(text)
 }

@@ -18,7 +18,7 @@ export function requiredStackFile(file: string | undefined, context: CommandCont
   if (found !== undefined) return found
   throw usageError(
     'There is no windlass.yaml in this directory.',
-    'Pass a stack file, or create one with `windlass init`.',
+    'Pass a stack file, or create one with `windlass init`. For a compose project, add `--from compose.yaml` to that.',
   )
 }
 

@@ -78,7 +78,7 @@ export async function releasedStack(records: RecordStore, signal: AbortSignal, f
   throw new CodedError('WINDLASS_NO_RELEASE', 'There is no release yet.', {
     hint:
       file === undefined
-        ? 'Create a stack file with `windlass init`, then start it with `windlass up`.'
+        ? 'Create a stack file with `windlass init`, then start it with `windlass up`. Pass its name if that is not windlass.yaml.'
         : 'Start the stack file in this directory with `windlass up`.',
   })
 }

@@ -120,8 +120,12 @@ function runningLine({ phase, component, reason, sinceMs }: RunningOperation, ot
 
 /** A reason without the failed probes of a replica that starts; `undefined` if nothing else is left. */
 function withoutUsualStart({ state, reason }: Progress['verdict']): string | undefined {
-  const starting = [...reason.matchAll(/(\S+) is progressing \((?:Starting|BackOff)\)/g)].map(([, name]) => name)
+  const starting = [...reason.matchAll(/(\S+) is progressing \((?:Starting|BackOff|NotReady)\)/g)].map(
+    ([, name]) => name,
+  )
   if (starting.length > 0) return `${starting.join(', ')} ${starting.length === 1 ? 'is' : 'are'} starting`
+  const [, draining] = /(\S+) is progressing \(Draining\)/.exec(reason) ?? []
+  if (draining !== undefined) return `${draining} is stopping`
   const isSilent = state === 'unknown' && /^\S+ does not answer/.test(reason)
   return isSilent || /^no replica of \S+ is ready yet$/.test(reason) ? undefined : reason
 }

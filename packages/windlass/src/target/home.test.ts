@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { findHome, findStackFile, unwritableHome } from './home.ts'
+import { findHome, findStackFile, stackFileAt, unwritableHome } from './home.ts'
 
 let root: string
 
@@ -34,6 +34,17 @@ test('a compose project does not use the one of a folder above it, unless it has
   expect(findHome({ flag: undefined, environment: {}, directory })).toBe(join(directory, '.windlass'))
   writeFileSync(join(directory, 'windlass.yaml'), '')
   expect(findHome({ flag: undefined, environment: {}, directory })).toBe(join(root, 'project', '.windlass'))
+})
+
+test('a file or a folder of another project leads to its release, unless there is one here', () => {
+  const shop = join(root, 'shop')
+  mkdirSync(join(shop, '.windlass'), { recursive: true })
+  writeFileSync(join(shop, 'windlass.yaml'), '')
+  expect(stackFileAt({ directory: root, file: 'shop' })).toBe('shop/windlass.yaml')
+  const from = (directory: string) =>
+    findHome({ flag: undefined, environment: {}, directory, file: '../shop/windlass.yaml' })
+  expect(from(join(root, 'elsewhere'))).toBe(join(shop, '.windlass'))
+  expect(from(join(root, 'project'))).toBe(join(root, 'project', '.windlass'))
 })
 
 test('if there is none, it is created here', () => {

@@ -8,14 +8,15 @@ const stackFileNames = ['windlass.yaml', 'windlass.yml']
 
 /**
  * The state directory of the local release: `--home`, else `WINDLASS_HOME`, else the nearest `.windlass` in this
- * directory or above it (so that commands work from anywhere inside a project), else `.windlass` beside the stack file or here.
- * If the named directory holds other files, the state is in `.windlass` inside it. The search ends
- * at the folder of a compose project.
+ * directory or above it (so that commands work from anywhere inside a project), else the one beside the given `file`.
+ * A new one is beside the project's stack file, or here. If the named directory holds other files, the state is in `.windlass`
+ * inside it. The search ends at the folder of a compose project.
  */
 export function findHome(options: {
   readonly flag: string | undefined
   readonly environment: NodeJS.ProcessEnv
   readonly directory: string
+  readonly file?: string | undefined
 }): string {
   const named = options.flag ?? options.environment.WINDLASS_HOME
   if (named !== undefined) {
@@ -28,7 +29,24 @@ export function findHome(options: {
     if (dirname(directory) === directory || isComposeProject(directory)) break
   }
   const stackFile = findStackFile(options.directory)
-  return join(stackFile === undefined ? options.directory : dirname(stackFile), homeName)
+  return homeBeside(options) ?? join(stackFile === undefined ? options.directory : dirname(stackFile), homeName)
+}
+
+interface NamedFile {
+  readonly directory: string
+  readonly file?: string | undefined
+}
+
+/** The state directory beside a file, if there is one. */
+export function homeBeside({ directory, file }: NamedFile): string | undefined {
+  const home = file && resolve(directory, dirname(file), homeName)
+  return home && existsSync(home) ? home : undefined
+}
+
+/** A folder stands for the stack file in it. */
+export function stackFileAt({ directory, file }: NamedFile): string | undefined {
+  const inside = file ? stackFileNames.map((name) => join(file, name)) : []
+  return inside.find((path) => existsSync(resolve(directory, path))) ?? file
 }
 
 /**

@@ -31,10 +31,20 @@ async function* lastLogs(place: Place, options: LogOptions): AsyncGenerator<LogL
     if (replica !== undefined && ordinal !== replica) continue
     for (const run of containerRuns(pod)) {
       if (tailLines === 0 || (previous && !run.hasPrevious)) continue
-      const request = { pod: pod.metadata.name, container: run.container, tailLines, previous, signal }
-      const log = await readLog(place, { ...request, timestamps: true, sinceSeconds: sinceSecondsOf(options) })
-      const lines = log.split('\n')
-      if (lines.at(-1) === '') lines.pop()
+      const request = { pod: pod.metadata.name, container: run.container, tailLines, signal }
+      const read = async (previous: boolean) => {
+        const log = await readLog(place, {
+          ...request,
+          previous,
+          timestamps: true,
+          sinceSeconds: sinceSecondsOf(options),
+        })
+        return log.split('\n').filter((line) => line !== '')
+      }
+      const earlier = options.sinceMs !== undefined && run.hasPrevious && !previous ? await read(true) : []
+      const latest = await read(previous)
+      // While a container waits for its restart, both logs are that of the same run.
+      const lines = [...(earlier.at(-1) === latest.at(-1) ? [] : earlier), ...latest].slice(-tailLines)
       for (const { stamp, text } of lines.map(parseStamped))
         yield {
           component,

@@ -47,10 +47,10 @@ export async function describeCompose(
   return {
     text: `# yaml-language-server: $schema=windlass.schema.json\n${yamlOf({ name: named?.name, components: { compose: component } })}`,
     remarks: [
-      `Found ${containers.length} containers. Add \`profiles\` if you use any.`,
+      `Found ${containers.length} ${containers.length === 1 ? 'container' : 'containers'}. Add \`profiles\` if you use any.`,
       ...chains.map(
         ([name, { services }]) =>
-          `${services.join(', ')} get the gates of the chain ${name}. Check its \`port\`, and set its \`blockSeconds\`.`,
+          `The gates of the chain ${name} check ${services.join(', ')}. Check its \`port\`, and set its \`blockSeconds\`.`,
       ),
     ],
   }
