@@ -3,6 +3,7 @@ import type { LeaseLock, Target, Volumes } from '@windlass/target/target'
 import type { BackedUpComponent } from '@windlass/target/volumes'
 import { holdArguments } from '@windlass/target/volumes'
 import { setNameOf } from '../files/home.ts'
+import { forgetJobsNeeding } from '../state/finished-jobs.ts'
 import { processSetOf } from '../state/render-desired.ts'
 import { type BackupContext, backedUpSet } from './backup-context.ts'
 import { listCopies } from './copies.ts'
@@ -88,6 +89,10 @@ export function localVolumes(context: BackupContext, drillLock: LeaseLock, targe
     pathsOf: (volume) => partsOf(home, volume).flatMap(({ path }) => path ?? []),
     isDeleted: async ({ volume }) => partsOf(home, volume).some(({ path }) => path === undefined),
     discard: ({ claim }) => discardStaged(home, claim),
+    forgetRemovedJobs({ rendered: { resources }, component }) {
+      const kept = resources.map(({ id }) => id)
+      for (const { id } of resources.filter((one) => one.component === component)) forgetJobsNeeding(home, id, kept)
+    },
     checkExchange: async (request) => checkExchange(home, request),
     exchange: (request) => exchangeData(context, request, target()),
     startDrill: (request) => startDrill(context, target(), request),

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { appendFileSync, mkdtempSync, openSync, readFileSync, rmSync, statfsSync } from 'node:fs'
+import { appendFileSync, mkdtempSync, openSync, rmSync, statfsSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
@@ -48,13 +48,16 @@ test('a log that has grown too large is rotated within its run', () => {
   expect(tail(run, 10)).toEqual(['one', 'two', 'three'])
 })
 
-test('three parts are kept', () => {
-  let run = 0
-  for (const line of ['a', 'b', 'c', 'd', 'e']) {
-    run = beginRun(home, replica, run)
-    write(line)
-  }
-  expect(logPartsOf(home, replica).map(({ path }) => readFileSync(path, 'utf8'))).toEqual(['b\n', 'c\n', 'd\n'])
+test.each([
+  { runs: 40, bytes: 10, kept: 30 },
+  { runs: 6, bytes: 11 * 2 ** 20, kept: 3 },
+])('of $runs runs with $bytes bytes, the last $kept are kept', ({ runs, bytes, kept }) => {
+  for (let run = 1; run <= runs; run = beginRun(home, replica, run)) write('x'.repeat(bytes))
+  expect(
+    logPartsOf(home, replica)
+      .map(({ run }) => runs - run)
+      .toReversed(),
+  ).toEqual([...Array(kept).keys()])
 })
 
 test('the last lines of a log are found, whatever its length', () => {

@@ -7,8 +7,10 @@ import { type Home, supervisorLogOf } from '../files/home.ts'
 import { readRange, sizeOf } from './file-ranges.ts'
 import { marksOfRange, timesPathOf, writeMarks } from './log-times.ts'
 
-/** Finished files kept per replica, besides the current one. */
+/** The newest finished files of a replica always stay. Short runs must not displace a long one, so more stay while there is room. */
 const keptParts = 3
+const mostParts = 30
+const roomBytes = 32 * 2 ** 20
 const partBytes = 2 ** 20
 
 /** A finished log file: a whole run, or one part of a run with much output. */
@@ -119,7 +121,10 @@ function nextPart(home: Home, replica: string, run: number): string {
 }
 
 function dropOldParts(home: Home, replica: string): void {
-  for (const part of logPartsOf(home, replica).slice(0, -keptParts)) {
+  let totalBytes = 0
+  for (const [index, part] of logPartsOf(home, replica).toReversed().entries()) {
+    totalBytes += sizeOf(part.path) + sizeOf(timesPathOf(part.path))
+    if (index < keptParts || (index < mostParts && totalBytes <= roomBytes)) continue
     deleteOwn(timesPathOf(part.path))
     deleteOwn(part.path)
   }

@@ -54,13 +54,13 @@ export function hasFinished(home: Home, { name, revision, launch }: DesiredRepli
   return (finished === revision || finished?.startsWith(`${revision}+`) === true) && existsSync(launch.dataDirectory)
 }
 
-/** Lets the jobs run again that need a set whose data is gone, and those that need them. */
-export function forgetJobsNeeding(home: Home, id: string): void {
+/** Lets the jobs run again that need a set whose data is gone, and those that need them, except for the `kept` ones. */
+export function forgetJobsNeeding(home: Home, id: string, kept: readonly string[] = []): void {
   for (const file of listFiles(home.volumes).filter((name) => name.endsWith(suffix))) {
     const replica = basename(file, suffix)
     const finished = readDocument(recordOf(home, replica), finishedSchema)
-    if (!finished?.needs.includes(id)) continue
+    if (!finished?.needs.includes(id) || kept.includes(finished.id)) continue
     forgetFinished(home, replica)
-    forgetJobsNeeding(home, finished.id)
+    forgetJobsNeeding(home, finished.id, kept)
   }
 }

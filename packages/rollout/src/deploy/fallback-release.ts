@@ -116,13 +116,13 @@ export function runsWhole(
 export async function recoverRelease(
   context: ProcedureOptions,
   /** `rendered` determines how the replicas of resources with the same id are updated. */
-  seen: { readonly history: UsableHistory; readonly observation: Observation; readonly rendered: Rendered },
+  seen: { readonly history: UsableHistory; readonly observation: Observation } & Pick<Plan, 'rendered' | 'intent'>,
 ): Promise<{ readonly release: Release; readonly warning: string } | undefined> {
   const { target, clock, environment, holder, signal } = context
-  const { history, observation, rendered } = seen
+  const { history, observation, rendered, intent } = seen
   const { releases, damaged, nextNumber } = history
   const isDamaged = damaged.length > 0 && observation.resources.length > 0
-  if (!isDamaged && !hasUnrecorded({ observation, releases, rendered })) return undefined
+  if (!isDamaged && !hasUnrecorded({ observation, releases, rendered }, intent)) return undefined
 
   const { resources, workloads } = observedState(observation, {
     applied: await target.applied({ signal }),
@@ -151,12 +151,17 @@ interface Known {
 }
 
 /** Whether a resource was applied that no release of the history contains. */
-function hasUnrecorded({ observation, ...known }: Known & { readonly observation: Observation }): boolean {
+function hasUnrecorded(
+  { observation, ...known }: Known & { readonly observation: Observation },
+  intent: Plan['intent'],
+): boolean {
   // What exists only while a new version is tried is recorded in the steps of its release.
   const versions = known.releases.flatMap(({ rendered, operations }) => [
     ...rendered.resources,
     ...operations.flatMap((operation) => (operation.kind === 'apply' && operation.version) || []),
   ])
+  // The destination of a rollback is on record too, and a restore may have started parts of it already.
+  if (intent.kind === 'rollback') versions.push(...known.rendered.resources)
   const recorded = new Set(versions.map(({ id, digest }) => `${id} ${digest}`))
   return observation.resources.some(
     (seen) => seen.digest !== '' && !recorded.has(`${seen.id} ${seen.digest}`) && !isLeftOver(seen, known),

@@ -195,7 +195,7 @@ async function prepare(context: ProcedureOptions, wanted: WantedRelease, options
   const history = await readUsableReleases({ records, signal })
   const { releases } = history
   const observation = await target.observe({ wanted: rendered.resources, signal })
-  const found = await recoverRelease(context, { history, observation, rendered })
+  const found = await recoverRelease(context, { history, observation, rendered, intent })
   const recovered = found?.release
   const current = expectedRelease(releases)
   const unfinished = unfinishedReleases(releases)

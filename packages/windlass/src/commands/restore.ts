@@ -138,9 +138,10 @@ async function finished(
     if (options.undo) return state === 'filling' ? [] : restoredName(claim, id)
     return replaced === undefined ? [] : replacedName(claim, id)
   })
-  const undo = commandWords(options, undefined, context).windlass(
-    `${`restore ${options.component ?? ''}`.trim()} --undo`,
-  )
+  const { windlass } = commandWords(options, undefined, context)
+  // After a rollback, only the later program can read the replaced data.
+  const forward = options.startAs ? `${windlass(`rollback ${release.number}`)} && ` : ''
+  const undo = forward + windlass(`${`restore ${options.component ?? ''}`.trim()} --undo`)
   const keptPaths = volumes.flatMap(({ restored, replaced }) => pathsOf(options.undo ? restored : replaced))
   const keptPlaces = [...Map.groupBy(keptPaths, (path) => dirname(path))].map(
     ([parent, paths]) => `${parent}: ${paths.map((path) => basename(path)).join(', ')}`,

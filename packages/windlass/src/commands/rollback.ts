@@ -49,7 +49,7 @@ export async function rollBackTarget(
   if (options.restore && backups.length === 0)
     throw usageError(
       `No release after ${destination.number} took a backup first.`,
-      'Roll back without --restore. If the data was converted, `windlass backup list` shows what `windlass restore` can bring back.',
+      'Roll back without --restore. If the data was converted, `stop` the component, `restore` a backup, roll back, and `start` it.',
     )
   const command = commandWords(options, undefined, context).windlass(`rollback ${destination.number} --restore`)
   const offer = options.restore ? [] : restoreOffer(backups, command)
@@ -99,5 +99,7 @@ export async function rollBackTarget(
     await deployRendered(rendered, { ...wanted, emit: reporter.emit, until, backup }),
     target,
   )
+  if (options.restore && !options.dryRun)
+    for (const { component } of backups) target.volumes?.forgetRemovedJobs?.({ rendered, component })
   return { ...result, data: { ...(result.data as object), backups }, lines: [...lines, ...restored, ...offer] }
 }

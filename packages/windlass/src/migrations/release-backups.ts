@@ -102,7 +102,7 @@ export function backupFirst(options: {
       // A copy may stop a node for hours, so it is taken unasked only where a migration is likely.
       if (backedUp === undefined || !(migrated.has(wanted) || backedUp.places[0] === 'snapshot')) {
         const command = `\`windlass backup ${component}\``
-        if (backedUp) say(`${component} is not backed up first: ${why}. ${command} takes a backup.`)
+        if (backedUp) say(`${component} is not backed up first: ${why}. If you have no recent backup, run ${command}.`)
         else if (await hasData({ target, signal }, current, component))
           say(`${component} has no \`backup\` to return to: ${why}. With that setting, ${command} takes one.`)
         // After a failed release the newest backup may hold migrated data, and at a halt every second counts.
@@ -134,13 +134,13 @@ export function backupFirst(options: {
   }
 }
 
-/** Returns the ids of the compose services that may convert their data, and of those that a changed compose job needs. */
+/** Returns the ids of the local databases and compose services that may convert their data, and of those that a changed compose job needs. */
 function changedStores(stack: Stack, { rendered, operations }: Plan, current: DescribedRelease): ReadonlySet<string> {
   const migrating = migratingResources({ rendered, description: stack }, current)
   const changed = rendered.resources.filter(
     ({ id, component }) =>
       id.startsWith('processes/') &&
-      (stack.components[component]?.kind ?? 'compose') === 'compose' &&
+      ['compose', 'database'].includes(stack.components[component]?.kind ?? 'compose') &&
       operations.some(({ kind, resource }) => kind === 'apply' && resource === id),
   )
   return new Set(
