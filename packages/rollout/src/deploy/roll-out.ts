@@ -202,6 +202,7 @@ async function prepare(context: ProcedureOptions, wanted: WantedRelease, options
   // An emergency cannot wait, and under `up --watch`, a program that does not answer is a mistake in the last edit.
   const ignoresMigrations = options.recreate || context.observe?.cutShort !== undefined
   const situation = await readSituation(context, { wanted, releases, observation, ignoresMigrations })
+  const isBegun = intent.kind === 'rollback' && current !== undefined && runsAhead(rendered, current, observation)
   const planned = planRelease({
     rendered,
     collisions: findHandovers(situation),
@@ -217,7 +218,7 @@ async function prepare(context: ProcedureOptions, wanted: WantedRelease, options
       failedBefore: failedBefore((recovered ?? currentRelease(releases))?.rendered, observation),
     },
     policy: {
-      gates: options.until === 'applied' ? 'none' : unfinished.length > 0 ? 'all' : 'changed',
+      gates: options.until === 'applied' ? 'none' : unfinished.length > 0 || isBegun ? 'all' : 'changed',
       accept: { ...accept, stalledNetwork: accept.stalledNetwork || intent.kind === 'rollback' },
       recreate: options.recreate ?? false,
       owned: accept.conflicts ? 'take' : 'refuse',
@@ -345,4 +346,12 @@ export async function takenBackWarnings(options: {
 /** A secret or a value from a file of variables says nothing about the age of the stack file. */
 function isHidden(value = ''): boolean {
   return value === masked || value.search(hiddenValues) >= 0
+}
+
+/** Whether a restore has already started a workload with its wanted revision. The plan does not change it, but must verify it. */
+function runsAhead(wanted: Release['rendered'], current: Release, observation: Observation): boolean {
+  return observation.resources.some(({ id, digest, replicas }) => {
+    const isIn = ({ resources }: Release['rendered']) => resources.some((one) => one.id === id && one.digest === digest)
+    return replicas.length > 0 && isIn(wanted) && !isIn(current.rendered)
+  })
 }
