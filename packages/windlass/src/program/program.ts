@@ -74,7 +74,7 @@ export function createProgram(host: NodeJS.Process): { run(): Promise<ExitCode> 
         interruption,
         verification: { observeSeconds: options.observe, isStrict: options.strict },
       }
-      const other = (global.home ?? host.env['WINDLASS_HOME']) === undefined ? homeBeside(place) : undefined
+      const other = (global.home ?? host.env.WINDLASS_HOME) === undefined ? homeBeside(place) : undefined
       if (other !== undefined && other !== context.home)
         context.terminal.stderr.write(
           `warning: This command uses ${context.home}. For the release beside the file, pass --home ${other}.\n`,
