@@ -31,7 +31,7 @@ export async function connectContainer({ runtime, calls }: LaunchedContainer): P
   return network
 }
 
-/** What the engine is told about a container, whether a component or a compose service describes it. */
+/** The settings of a container, from a component or from a compose service. */
 export interface ContainerSpec {
   readonly runtime: ContainerRuntime
   readonly name: string
