@@ -20,11 +20,18 @@ export async function evidenceOf(home: Home, component: string, signal: AbortSig
     'supervisor.log': inLines(lastLines([supervisorLogOf(home)], logLines)),
   }
   for (const { name, run } of statuses.flatMap((status) => status.replicas)) {
-    files[`${name}.log`] = inLines(lastLinesWithPanic(filesOfRun(home, name, run, false), logLines))
+    files[`${name}.log`] = inLines(endOfRun(home, name, run))
     const previous = lastLinesWithPanic(filesOfRun(home, name, run, true), logLines)
     if (previous.length > 0) files[`${name}.previous.log`] = inLines(previous)
   }
   return Object.fromEntries(Object.entries(files).map(([name, text]) => [name, maskSecrets(home, text)]))
+}
+
+/** The restart after a crash renames the log, often while it is read here. Then it is read again. */
+function endOfRun(home: Home, replica: string, run: number): readonly string[] {
+  const files = filesOfRun(home, replica, run, false)
+  const lines = lastLinesWithPanic(files, logLines)
+  return filesOfRun(home, replica, run, false).join() === files.join() ? lines : endOfRun(home, replica, run)
 }
 
 function inJson(value: unknown): string {
