@@ -5,7 +5,7 @@ import { deleteOwn } from '@windlass/contract/own-files'
 import { ifPresent, listFiles } from '../files/atomic-file.ts'
 import { type Home, supervisorLogOf } from '../files/home.ts'
 import { readRange, sizeOf } from './file-ranges.ts'
-import { marksOfRange, timesPathOf, writeMarks } from './log-times.ts'
+import { appendMark, marksOfRange, presentMark, timesPathOf, writeMarks } from './log-times.ts'
 
 /** The newest finished files of a replica always stay. Short runs must not displace a long one, so more stay while there is room. */
 const keptParts = 3
@@ -47,12 +47,25 @@ export function beginRun(home: Home, replica: string, lastRun: number): number {
   const live = logPathOf(home, replica)
   const run = Math.max(lastRun, logPartsOf(home, replica).at(-1)?.run ?? 0)
   if (sizeOf(live) > 0) {
+    endLastLine(live)
     const part = nextPart(home, replica, run)
     moveTimes(live, part)
     renameSync(live, part)
   }
   dropOldParts(home, replica)
   return run + 1
+}
+
+/** A reader that follows the log would join an unfinished line to the first one of the next run. The line keeps its time. */
+function endLastLine(live: string): void {
+  const { endBytes, timeMs } = presentMark(live)
+  if (readRange(live, endBytes - 1, 1).toString() === '\n') return
+  try {
+    appendMark(live, { endBytes: endBytes + 1, timeMs, isLate: true })
+    appendFileSync(live, '\n')
+  } catch {
+    // A full disk must not prevent the next run.
+  }
 }
 
 /** Moves the output of a running process to a finished file once it, or the file with its times, exceeds `maxBytes`. */

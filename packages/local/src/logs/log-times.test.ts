@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import { ensureHome, type Home, homeAt } from '../files/home.ts'
 import { beginRun, logPathOf, rotateBySize } from './log-files.ts'
 import { appendMark, marksOfRange, presentMark, timesPathOf } from './log-times.ts'
-import { readLogs } from './read-logs.ts'
+import { LogCursor, readLogs } from './read-logs.ts'
 import { recordTimes } from './record-times.ts'
 import { filesOfRun, lastTimedLines } from './tail-log.ts'
 
@@ -101,4 +101,16 @@ test('a log that the user has emptied gets new times', () => {
   truncateSync(log)
   recordAt(2, 'two\n')
   expect(shown()).toEqual(['2 two'])
+})
+
+test('a line that a run leaves unfinished keeps its time, and is not joined to the next run', () => {
+  const cursor = new LogCursor({ home, replica, from: 'start' })
+  recordAt(1, 'loading')
+  expect([...cursor.read()]).toEqual([])
+  beginRun(home, replica, 1)
+  recordAt(2, 'started\n')
+  expect([...cursor.read()]).toEqual([
+    { text: 'loading', timeMs: noonMs + 1_000 },
+    { text: 'started', timeMs: noonMs + 2_000 },
+  ])
 })
