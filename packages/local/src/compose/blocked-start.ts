@@ -5,7 +5,8 @@ import { askRuntime, askRuntimeLater, type ContainerRuntime } from '../processes
  * container gets a setting with which it cannot start. Podman allows neither of these settings.
  *
  * - It is connected to a network that is then deleted. Docker names that network in its error.
- * - If it has no network of its own, it gets a CPU limit that the kernel refuses. The former limit can be computed from it.
+ * - If it has no network of its own, or Docker has no addresses left for another, it gets a CPU limit that the kernel refuses.
+ *   The former limit can be computed from it.
  */
 
 const blockingNetworkOf = (id: string) => `windlass-runs-this-service-${id.slice(0, 12)}`
@@ -22,9 +23,11 @@ export async function blockStart(runtime: ContainerRuntime, id: string): Promise
   const ask = (...words: readonly string[]) => askRuntimeLater(runtime, words)
   if (hasOwnNetwork) {
     await ask('network', 'create', '--internal', network)
-    await ask('network', 'connect', network, id)
-    await ask('network', 'rm', network)
-  } else if (cpus >= leastCpus) await ask('update', `--cpus=${(cpus / cpusDivisor).toFixed(9)}`, id)
+    const connected = await ask('network', 'connect', network, id)
+    const removed = await ask('network', 'rm', network)
+    if (connected !== undefined && removed !== undefined) return
+  }
+  if (cpus >= leastCpus) await ask('update', `--cpus=${(cpus / cpusDivisor).toFixed(9)}`, id)
   else if (cpus === 0 && quotaUs < addedQuotaUs) await ask('update', `--cpu-quota=${quotaUs + addedQuotaUs}`, id)
 }
 
