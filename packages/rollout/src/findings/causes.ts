@@ -271,10 +271,12 @@ export const causes = {
     'windlass history',
   ]),
   unfinished: advice(null, 'The release did not finish.', ['Deploy again.', 'windlass deploy']),
-  'no-release': advice(null, 'Nothing was deployed yet, or the release was removed.', [
-    'Deploy the stack file.',
-    'windlass deploy',
-  ]),
+  'no-release': advice(
+    null,
+    'Nothing was deployed yet, or the release was removed.',
+    ['Deploy the stack file.', 'windlass deploy'],
+    ['If you mean another project or a cluster, pass --file or --env.'],
+  ),
   drifted: advice(
     null,
     'It was changed by hand or by another tool.',

@@ -5,19 +5,20 @@ import { checkStack } from '@windlass/stack/load-stack'
 import { describeProblem, inFileOrder, isError } from '@windlass/stack/problem'
 import type { Stack } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
-import { stackFiles, standardInput } from '../release/text-file.ts'
+import { requiredSource } from '../release/stack-source.ts'
+import { stackFiles } from '../release/text-file.ts'
 
 /** Reports every problem of a description, in each of its environments or only the named one. */
 export async function check(
-  options: { readonly file: string; readonly env?: string | undefined; readonly strict: boolean },
+  options: { readonly file?: string | undefined; readonly env?: string | undefined; readonly strict: boolean },
   context: CommandContext,
 ): Promise<CommandResult> {
   const { env, strict } = options
-  const file = options.file === standardInput ? 'standard input' : options.file
+  const { name: file, ...source } = await requiredSource(options.file, context)
   const signal = context.interruption.drain
   const { environments, stacks, ...described } = await checkStack({
-    path: options.file,
     ...stackFiles,
+    ...source,
     signal,
     environment: env,
   })

@@ -5,6 +5,8 @@ import type { LogLine } from '@windlass/target/target'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 
+const nothingRuns = 'Nothing is running. For another project, pass --file; for a cluster, pass --env.'
+
 const usualLines = 50
 const mostLines = 1_000_000
 
@@ -24,7 +26,7 @@ export async function logs(
   const { stdout } = context.terminal
   const unwanted = AbortSignal.any([context.interruption.drain, stdout.abandoned])
   const observation = await target.observe({ signal: unwanted })
-  if (observation.resources.length === 0) context.terminal.stderr.write('Nothing is running.\n')
+  if (observation.resources.length === 0) context.terminal.stderr.write(`${nothingRuns}\n`)
   const stopped = (target.keptLogs?.() ?? []).map(({ component, ...replica }) => ({ component, replicas: [replica] }))
   const workload = workloadNamed(options.component, observation.resources)
   const { replicaName, ...chosen } = selection(workload?.component ?? options.component, [
@@ -101,7 +103,7 @@ export function selection(
   }
   const names = [...new Set([...components, ...replicas.map((replica) => replica.name)])]
   throw new CodedError('WINDLASS_USAGE', `Windlass runs no component or replica \`${name}\`.`, {
-    hint: names.length === 0 ? 'Nothing is running.' : `Use one of: ${names.join(', ')}.`,
+    hint: names.length === 0 ? nothingRuns : `Use one of: ${names.join(', ')}.`,
     details: { name, names },
   })
 }

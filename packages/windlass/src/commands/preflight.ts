@@ -7,6 +7,7 @@ import type { Stack } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
 import { withImages } from '../images/with-images.ts'
 import { readSourcesAt } from '../release/adopt/read-sources.ts'
+import { requiredSource } from '../release/stack-source.ts'
 import { loadWanted, sayWarnings } from '../release/wanted-stack.ts'
 import { checkLines } from '../reporters/check-lines.ts'
 import { openClusterOf, secretPlaces } from '../target/open-kubernetes.ts'
@@ -14,7 +15,7 @@ import { sayTarget } from '../target/open-target.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 
 interface PreflightFlags {
-  readonly file: string
+  readonly file: string | undefined
   readonly env?: string | undefined
   /** `docker.io=https://mirror.example.com`, or `*=…` for all other registries. */
   readonly mirror?: readonly string[]
@@ -22,6 +23,7 @@ interface PreflightFlags {
 
 /** Checks whether a description can run on the target of its environment. Changes nothing. */
 export async function preflight(options: PreflightFlags, context: CommandContext): Promise<CommandResult> {
+  const source = await requiredSource(options.file, context)
   const { stack, warnings } = await loadWanted(options, context)
   const mirrors = (options.mirror ?? []).map(mirrorOf)
   const { description, checks } = await (stack.target === 'local' ? onServer : onCluster)(
@@ -29,7 +31,7 @@ export async function preflight(options: PreflightFlags, context: CommandContext
     mirrors,
     context,
     (target) => {
-      sayTarget(target, context, 'preflight', options.file)
+      sayTarget(target, context, 'preflight', source.name)
       sayWarnings(warnings, context)
     },
   )

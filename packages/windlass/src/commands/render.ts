@@ -11,11 +11,12 @@ import { withImageTags } from '../images/with-images.ts'
 import { readSources } from '../release/adopt/read-sources.ts'
 import { readComposeProjects } from '../release/compose-projects.ts'
 import { refusePasswordInAddress } from '../release/copies-preconditions.ts'
+import { requiredSource } from '../release/stack-source.ts'
 import { stackFiles } from '../release/text-file.ts'
 import { writeRendered } from '../release/write-rendered.ts'
 
 interface RenderOptions {
-  readonly file: string
+  readonly file?: string | undefined
   readonly env?: string | undefined
   readonly component?: string | undefined
   /** Print the checks before going live instead of the objects. */
@@ -29,9 +30,9 @@ interface RenderOptions {
 /** Renders a description for one of its environments, one document per object. Does not affect the running release. */
 export async function render(options: RenderOptions, context: CommandContext): Promise<CommandResult> {
   if (options.kustomize !== undefined) return renderKustomize(options, options.kustomize, context)
-  const { file: path, env: environment } = options
+  const { path, readFile } = await requiredSource(options.file, context)
   const signal = context.interruption.drain
-  const loaded = await loadStack({ path, ...stackFiles, signal, unnamed: 'first', environment })
+  const loaded = await loadStack({ ...stackFiles, path, readFile, signal, unnamed: 'first', environment: options.env })
   if (!loaded.ok) throw invalidStack(loaded.problems)
   const stack = await readSources(await withTags(loaded.stack, context), { signal })
   if (options.component !== undefined) checkComponent(stack, options.component)
@@ -80,7 +81,8 @@ async function renderKustomize(
         'A kustomize tree always contains every component and every environment.',
       )
   const signal = context.interruption.drain
-  const loaded = await loadEveryStack({ path: options.file, ...stackFiles, signal })
+  const { path, readFile } = await requiredSource(options.file, context)
+  const loaded = await loadEveryStack({ ...stackFiles, path, readFile, signal })
   if (!loaded.ok) throw invalidStack(loaded.problems)
   for (const warning of loaded.warnings) context.terminal.stderr.write(`${describeProblem(warning)}\n`)
   const stacks = await Promise.all(

@@ -11,7 +11,7 @@ export function addDescribingCommands(program: Command, run: Run): void {
     .option('--env <name>', 'only this environment')
     .option('--strict', 'treat warnings as errors', false)
     .description('check a stack file and report every problem')
-    .action(run(async () => ofStackFile((await import('../commands/check.ts')).check)))
+    .action(run(async () => (await import('../commands/check.ts')).check))
 
   program
     .command('version')
@@ -57,7 +57,7 @@ export function addDescribingCommands(program: Command, run: Run): void {
     .option('--split <directory>', 'write one file per object')
     .option('--kustomize <directory>', 'write a base and an overlay per environment')
     .description('print the Kubernetes objects or processes of a stack, without applying them')
-    .action(run(async () => ofStackFile((await import('../commands/render.ts')).render)))
+    .action(run(async () => (await import('../commands/render.ts')).render))
 
   describing(program.command('keys'))
     .option('--env <name>', 'environment (default: local)')

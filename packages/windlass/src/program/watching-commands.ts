@@ -1,16 +1,7 @@
 import { type Command, Option } from 'commander'
 import { exitCode } from '../command.ts'
 import { onEveryCluster } from '../release/every-cluster.ts'
-import {
-  collect,
-  describing,
-  ofStackFile,
-  positiveNumber,
-  type Run,
-  running,
-  seconds,
-  wholeNumber,
-} from './shared-options.ts'
+import { collect, describing, positiveNumber, type Run, running, seconds, wholeNumber } from './shared-options.ts'
 import { agoMs } from './time-option.ts'
 
 /** Commands that read from a target and change nothing in it. */
@@ -20,7 +11,7 @@ export function addWatchingCommands(program: Command, run: Run): void {
     .option('--env <name>', 'environment of the stack file')
     .option('--mirror <host=url>', 'mirror of a registry, * for all; may be repeated', collect)
     .description('check whether a stack can run on its cluster or this machine, without changing anything')
-    .action(run(async () => onEveryCluster(ofStackFile((await import('../commands/preflight.ts')).preflight))))
+    .action(run(async () => onEveryCluster((await import('../commands/preflight.ts')).preflight)))
 
   running(program.command('status').alias('ps'))
     .option('-w, --watch', 'keep it up to date until Ctrl-C', false)

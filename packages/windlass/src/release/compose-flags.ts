@@ -21,27 +21,32 @@ export interface ComposeFlags {
   readonly env?: string | undefined
 }
 
-/** The stack of the compose files that the flags name; undefined if they name none. */
-export async function namedComposeStack(flags: ComposeFlags, context: CommandContext): Promise<Stack | undefined> {
+/** A stack file, or the description that stands for compose files. Messages use `name`. */
+export interface StackSource extends Pick<typeof stackFiles, 'readFile'> {
+  readonly name: string
+  readonly path: string
+}
+
+/** Describes the compose files that the flags name; undefined if they name none. */
+export async function namedComposeSource(flags: ComposeFlags): Promise<StackSource | undefined> {
   const files = flags.files ?? (flags.file === undefined ? [] : [flags.file])
   const [first] = files
   if (first === undefined || !(await holds(first, isComposeText))) return undefined
-  return composeStack(
-    dirname(resolve(first)),
-    { ...choiceOf(flags), files: files.map((file) => resolve(file)) },
-    flags,
-    context,
-  )
+  const choice = { ...choiceOf(flags), files: files.map((file) => resolve(file)) }
+  return composeSource(files.join(', '), dirname(resolve(first)), choice)
 }
 
-/** The stack of the files that compose would find in the working directory; undefined if it would find none. */
-export async function composeStackHere(flags: ComposeFlags, context: CommandContext): Promise<Stack | undefined> {
+/** Describes the files that compose would find in the working directory; undefined if it would find none. */
+export async function composeSourceHere(
+  flags: ComposeFlags,
+  context: CommandContext,
+): Promise<StackSource | undefined> {
   const { directory, environment } = context
   const isNamed =
     environment['COMPOSE_FILE'] ||
     (await holds(join(directory, '.env'), (text) => /^\s*(export )?COMPOSE_FILE=/m.test(text)))
-  if (!isNamed && !composeFileNames.some((name) => stackFiles.exists(join(directory, name)))) return undefined
-  return composeStack(directory, choiceOf(flags), flags, context)
+  const name = isNamed ? 'COMPOSE_FILE' : composeFileNames.find((file) => stackFiles.exists(join(directory, file)))
+  return name === undefined ? undefined : composeSource(name, directory, choiceOf(flags))
 }
 
 /** Throws `WINDLASS_USAGE` for a flag that a stack file would ignore. */
@@ -59,16 +64,18 @@ function choiceOf({ profile, envFile }: ComposeFlags): ComposeChoice {
   return { files: [], profiles: profile, envFiles: envFile?.map((file) => resolve(file)) }
 }
 
-async function composeStack(
-  directory: string,
-  choice: ComposeChoice,
+function composeSource(name: string, directory: string, choice: ComposeChoice): StackSource {
+  const text = JSON.stringify(composeDescription(directory, choice))
+  return { name, path: join(directory, 'the command line'), readFile: async () => text }
+}
+
+export async function composeStack(
+  { path, readFile }: StackSource,
   { env }: ComposeFlags,
   context: CommandContext,
 ): Promise<Stack> {
-  const text = JSON.stringify(composeDescription(directory, choice))
-  const path = join(directory, 'the command line')
   const signal = context.interruption.drain
-  const loaded = await loadStack({ ...stackFiles, path, readFile: async () => text, signal, environment: env })
+  const loaded = await loadStack({ ...stackFiles, path, readFile, signal, environment: env })
   if (!loaded.ok) throw invalidStack(loaded.problems)
   return loaded.stack
 }

@@ -6,7 +6,13 @@ import { parseStack, type Stack } from '@windlass/stack/stack'
 import type { RecordStore } from '@windlass/target/target'
 import type { CommandContext } from '../command.ts'
 import { openLocalTarget } from '../target/open-target.ts'
-import { type ComposeFlags, composeStackHere, namedComposeStack, refuseComposeFlags } from './compose-flags.ts'
+import {
+  type ComposeFlags,
+  composeSourceHere,
+  composeStack,
+  namedComposeSource,
+  refuseComposeFlags,
+} from './compose-flags.ts'
 import { withUnreadProjects } from './compose-projects.ts'
 import { withPortOffset } from './port-offset.ts'
 import { stackFileHere } from './stack-file.ts'
@@ -41,8 +47,8 @@ export async function loadWanted(options: WantedFlags, context: CommandContext):
 async function stackWithoutFile(flags: WantedFlags, records: RecordStore, context: CommandContext): Promise<Stack> {
   const signal = context.interruption.drain
   const release = latestRelease(await readRecentReleases({ records, signal }))
-  const found = release?.description ? undefined : await composeStackHere(flags, context)
-  if (found !== undefined) return found
+  const found = release?.description ? undefined : await composeSourceHere(flags, context)
+  if (found !== undefined) return composeStack(found, flags, context)
   refuseComposeFlags({ envFile: flags.envFile })
   return withUnreadProjects(await releasedStack(records, signal), flags.profile)
 }
@@ -50,8 +56,8 @@ async function stackWithoutFile(flags: WantedFlags, records: RecordStore, contex
 /** The stack of a file as it is written; `undefined` if there is no file. */
 export async function loadDescribed(flags: WantedFlags, context: CommandContext): Promise<WantedStack | undefined> {
   const { file, env } = flags
-  const ofCompose = await namedComposeStack(flags, context)
-  if (ofCompose !== undefined) return { stack: ofCompose, warnings: [] }
+  const ofCompose = await namedComposeSource(flags)
+  if (ofCompose !== undefined) return { stack: await composeStack(ofCompose, flags, context), warnings: [] }
   const path = file ?? stackFileHere(context)
   if (path === undefined) return undefined
   refuseComposeFlags(flags)

@@ -5,7 +5,7 @@ import { recogniseNode } from '@windlass/stack/known-nodes'
 import { nameFrom } from '@windlass/stack/name'
 import { imageRepository } from '@windlass/stack/references'
 import type { CommandContext } from '../../command.ts'
-import { namedComposeStack } from '../compose-flags.ts'
+import { composeStack, namedComposeSource } from '../compose-flags.ts'
 import { readComposeProjects } from '../compose-projects.ts'
 import { stackFiles } from '../text-file.ts'
 import { type DescribedSource, yamlOf } from './describe-source.ts'
@@ -19,7 +19,8 @@ export async function describeCompose(
   const files = paths.flatMap((path) => (statSync(path).isDirectory() ? filesIn(path) : [path]))
   const [first] = files
   if (first === undefined || !isComposeText(await stackFiles.readFile(first, {}))) return undefined
-  const named = await namedComposeStack({ files }, context)
+  const source = await namedComposeSource({ files })
+  const named = source && (await composeStack(source, {}, context))
   const read = named && (await readComposeProjects(named, context)).stack.components['compose']
   const containers = (read?.kind === 'compose' && read.containers) || []
   // The image of a node also runs its tools, which listen nowhere and are not restarted.
