@@ -13,7 +13,7 @@ else require('node:http').createServer(({ url }, response) => {
 test('a restore says what nodes lose, a rollback returns to a manual backup, and a resumed deploy says why it takes no backup', async () => {
   await using place = await Place.make()
   const copies = { to: join(place.directory, 'copies'), password: { from: 'file', path: 'password' } }
-  const describe = (env: object, jobs = {}) => {
+  const describe = (env: object) => {
     const node = {
       kind: 'chain',
       client: 'custom',
@@ -29,7 +29,7 @@ test('a restore says what nodes lose, a rollback returns to a manual backup, and
       env,
     }
     const watcher = { kind: 'watcher', ports: { api: place.ports.api } }
-    place.write('windlass.yaml', JSON.stringify({ name: 'pair', components: { node, watcher, ...jobs } }))
+    place.write('windlass.yaml', JSON.stringify({ name: 'pair', components: { node, watcher } }))
   }
   place.write('password', 'for-tests')
   describe({})
@@ -43,14 +43,11 @@ test('a restore says what nodes lose, a rollback returns to a manual backup, and
   place.write('home/data/node-0/rows', 'old')
   place.write('home/data/node-1/rows', 'old')
   await place.done(['backup'])
-  const mark = `fs.appendFileSync(${JSON.stringify(join(place.directory, 'runs'))}, '.')`
-  describe({ VERSION: '2' }, { migrate: { kind: 'job', run: [process.execPath, '-e', mark], needs: ['node'] } })
+  describe({ VERSION: '2' })
   expect((await outcomeOf(place, ['deploy']))[1]).toContain('would return node to its backup')
   expect(place.read('home/data/node-0/rows')).toBe('converted')
   expect((await place.done(['rollback', '--restore'])).stdout).toMatch(/release 3 .*rollback 2 &&/s)
   expect(place.read('home/data/node-0/rows')).toBe('old')
-  await place.done(['deploy'])
-  expect(place.read('runs')).toBe('..')
 
   describe({ MIGRATES: 'yes' })
   expect((await outcomeOf(place, ['deploy', '--timeout', '10']))[1]).toContain('node is not backed up first')

@@ -188,8 +188,8 @@ export interface VolumeOperations<Restored> {
   isDeleted?(request: { readonly volume: string; readonly signal: AbortSignal }): Promise<boolean>
   /** Deletes a claim that `fill` has created, with its volume. */
   discard(request: { readonly claim: string; readonly signal: AbortSignal }): Promise<void>
-  /** Lets the removed jobs that need a restored component run again when they return. A cluster remembers none. */
-  forgetRemovedJobs?(request: Pick<VolumeRequest, 'rendered' | 'component'>): void
+  /** Forgets that the jobs which need a resource have completed, so that they run when they are applied. A cluster remembers none. */
+  forgetJobs?(request: { readonly needing: string; readonly except: readonly string[] }): void
   /** Throws if an exchange would fail or do harm, before any replica is stopped for it. */
   checkExchange?(request: ExchangeRequest): Promise<void>
   /**

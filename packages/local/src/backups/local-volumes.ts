@@ -89,10 +89,7 @@ export function localVolumes(context: BackupContext, drillLock: LeaseLock, targe
     pathsOf: (volume) => partsOf(home, volume).flatMap(({ path }) => path ?? []),
     isDeleted: async ({ volume }) => partsOf(home, volume).some(({ path }) => path === undefined),
     discard: ({ claim }) => discardStaged(home, claim),
-    forgetRemovedJobs({ rendered: { resources }, component }) {
-      const kept = resources.map(({ id }) => id)
-      for (const { id } of resources.filter((one) => one.component === component)) forgetJobsNeeding(home, id, kept)
-    },
+    forgetJobs: ({ needing, except }) => forgetJobsNeeding(home, needing, except),
     checkExchange: async (request) => checkExchange(home, request),
     exchange: (request) => exchangeData(context, request, target()),
     startDrill: (request) => startDrill(context, target(), request),

@@ -4,7 +4,10 @@ import type { Target } from '@windlass/target/target'
 import type { BackedUpComponent } from '@windlass/target/volumes'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import { openRestore, readRestore } from '../plan/restore-record.ts'
+import { isRolledBackSince, releaseAt } from '../releases/data-release.ts'
+import { readHistory } from '../releases/history.ts'
 import { upgradedSince } from '../releases/missed-halts.ts'
+import { missedJobWarnings } from '../releases/restored-jobs.ts'
 import {
   type BackupChoice,
   chooseBackedUp,
@@ -34,6 +37,8 @@ export interface RestoreRequest extends BackupChoice, Pick<WantedAction, 'isDryR
   /** A component or a replica; all components if omitted. */
   readonly name?: string | undefined
   readonly mode: 'restore' | 'beside' | 'undo'
+  /** Whether the caller goes on with a rollback to the release that wrote the backup. */
+  readonly isPartOfRollback?: boolean | undefined
   readonly acceptQuorumLoss?: boolean | undefined
   /**
    * Finds the files that nodes keep. If it is omitted, no last vote is carried over, so the safety rules refuse to
@@ -71,6 +76,7 @@ export async function restoreVolumes(
       const keeps = await keptBySigners(context, step, facts)
       if (found) restores.push({ ...found, keeps })
       warnings.push(...(await nodeWarnings(step, found, keeps !== undefined)))
+      if (found) warnings.push(...(await releaseWarnings(step, found)))
     }
     if (mode === 'undo' && restores.length === 0) throw noRestore(name ?? 'the release')
     const options = { ...request, rendered, observation: facts.observation, restores, isBeside: mode === 'beside' }
@@ -132,14 +138,34 @@ async function nodeWarnings(
       `Newer keys and wallets of ${component} stay only in the replaced data. Copy them before you delete that.`,
     )
   if (planned === undefined) return warnings
-  const { restore } = planned
-  const dataMs = step.mode === 'undo' ? restore.startedAtMs : Math.min(...restore.volumes.map(({ atMs }) => atMs))
-  const height = await upgradedSince(step, component, dataMs)
+  const height = await upgradedSince(step, component, dataTimeMs(step, planned))
   if (height !== undefined)
     warnings.push(
       `This data is older than the upgrade at height ${height}. The new program can run it only if it had reached that height.`,
     )
   return warnings
+}
+
+/** Warns if the data that a component is about to get does not belong to the running release. */
+async function releaseWarnings(step: ComponentStep, planned: ComponentRestore): Promise<readonly string[]> {
+  const { target, release, mode, signal } = step
+  const isExchanged = mode === 'restore' || (mode === 'undo' && planned.restore.state !== 'filling')
+  if (!isExchanged || !release.isApplied || step.isPartOfRollback) return []
+  const { component, resource: id } = planned.backedUp
+  const { releases } = await readHistory({ records: target.records, signal })
+  const dataMs = dataTimeMs(step, planned)
+  const writer = releaseAt(releases, dataMs)
+  if (writer !== undefined && isRolledBackSince(writer, releases))
+    return [
+      `Release ${writer.number} wrote this data of ${component}, and was rolled back since. If it has migrated the data, run \`windlass rollback ${writer.number}\` first.`,
+    ]
+  // A node gets the transactions of a job from its peers again.
+  const isNode = step.filesOf?.(component) !== undefined
+  return isNode ? [] : missedJobWarnings({ id, dataMs }, release.rendered, releases)
+}
+
+function dataTimeMs({ mode }: ComponentStep, { restore }: ComponentRestore): number {
+  return mode === 'undo' ? restore.startedAtMs : Math.min(...restore.volumes.map(({ atMs }) => atMs))
 }
 
 /** A recorded restore may be of other replicas than those chosen now. */

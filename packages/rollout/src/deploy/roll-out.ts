@@ -26,6 +26,7 @@ import {
   unfinishedReleases,
 } from '../releases/history.ts'
 import type { Release } from '../releases/release.ts'
+import { forgetRestoredJobs } from '../releases/restored-jobs.ts'
 import { withLock } from '../releases/with-lock.ts'
 import { type Checked, checkPlan, withoutObstructed } from '../safety/check-plan.ts'
 import { findHandovers } from '../safety/handovers.ts'
@@ -132,6 +133,7 @@ async function rollOutLocked(
     return { state: 'unchanged', plan: { ...plan, warnings }, release: running }
   }
 
+  await forgetRestoredJobs(planning, plan.rendered, releases)
   const number = recovered ? recovered.number + 1 : nextNumber
   const operations = [...plan.operations]
   const started = { number, intent, description, rendered: plan.rendered, operations, releases, recovered }

@@ -1,7 +1,8 @@
 import type { Observation } from '@windlass/target/observation'
 import type { TargetContext } from '../plan/clock.ts'
 import { readRestore } from '../plan/restore-record.ts'
-import { lastDeployed, readHistory } from '../releases/history.ts'
+import { releaseAt } from '../releases/data-release.ts'
+import { readHistory } from '../releases/history.ts'
 import type { Release } from '../releases/release.ts'
 import { Migrations } from '../run/migrations.ts'
 
@@ -24,7 +25,7 @@ export async function restoredMigrations(
     if (restore === undefined || restore.startedAtMs < running.createdAtMs) continue
     const backedUpAtMs = Math.min(...restore.volumes.map(({ atMs }) => atMs))
     const { releases } = await readHistory({ records, signal })
-    const writer = lastDeployed(releases.filter(({ createdAtMs }) => createdAtMs <= backedUpAtMs))
+    const writer = releaseAt(releases, backedUpAtMs)
     resources.push(...(writer?.rendered.resources.filter(({ id }) => id === resource) ?? []))
   }
   if (resources.length === 0) return undefined

@@ -2,6 +2,8 @@ import { randomBytes } from 'node:crypto'
 import { isCodedError } from '@windlass/errors/coded-error'
 import { backUp } from '@windlass/rollout/back-up'
 import { chooseBackedUp } from '@windlass/rollout/choose-backups'
+import { releaseAt } from '@windlass/rollout/data-release'
+import { readHistory } from '@windlass/rollout/history'
 import type { Unverified } from '@windlass/rollout/unverified'
 import { backupsOf, copiesIn } from '@windlass/stack/backups'
 import { backupWarnings } from '@windlass/stack/loss-warnings'
@@ -81,16 +83,20 @@ export async function backupList(
   const found: FoundBackup[] = []
   for (const { component, places } of chooseBackedUp(volumes.backedUp(release.rendered), options.component))
     for (const from of places) found.push(...(await volumes.listBackups({ ...request, component, from })))
+  const { releases } = await readHistory({ records: target.records, signal: request.signal })
   const rows = found.map(({ claim, atMs, from, id, problem }) => [
     claim.replace(target.place ? 'data-' : '', ''),
     new Date(atMs).toISOString(),
     durationText(Math.max(0, volumes.nowMs() - atMs)),
     from,
     problem === undefined ? id.slice(0, 60) : `unusable: ${problem}`,
+    String(releaseAt(releases, atMs)?.number ?? '-'),
   ])
   return done(
     { target: target.description, backups: found },
-    rows.length === 0 ? ['there are no backups'] : tableLines([['REPLICA', 'TIME', 'AGE', 'FROM', 'ID'], ...rows]),
+    rows.length === 0
+      ? ['there are no backups']
+      : tableLines([['REPLICA', 'TIME', 'AGE', 'FROM', 'ID', 'RELEASE'], ...rows]),
   )
 }
 

@@ -60,6 +60,7 @@ export async function restore(options: RestoreFlags, context: CommandContext): P
     release: startedAs(opened, options),
     name,
     mode,
+    isPartOfRollback: options.startAs !== undefined,
     atMs: options.at,
     sinceMs,
     from,

@@ -99,7 +99,5 @@ export async function rollBackTarget(
     await deployRendered(rendered, { ...wanted, emit: reporter.emit, until, backup }),
     target,
   )
-  if (options.restore && !options.dryRun)
-    for (const { component } of backups) target.volumes?.forgetRemovedJobs?.({ rendered, component })
   return { ...result, data: { ...(result.data as object), backups }, lines: [...lines, ...restored, ...offer] }
 }

@@ -52,7 +52,7 @@ export async function verifyRunning(
     case 'failed': {
       const { component, detail } = result.failure
       const reason = component === undefined ? detail : `${component}: ${detail}`
-      const lines = [`release ${number} does not pass its gates; nothing was changed: ${reason}`]
+      const lines = [`release ${number} does not pass its gates: ${reason}`]
       return withOutcome({ exitCode: exitCode.failed, data, lines })
     }
   }

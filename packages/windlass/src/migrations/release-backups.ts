@@ -143,8 +143,14 @@ function changedStores(stack: Stack, { rendered, operations }: Plan, current: De
       ['compose', 'database'].includes(stack.components[component]?.kind ?? 'compose') &&
       operations.some(({ kind, resource }) => kind === 'apply' && resource === id),
   )
+  const withNewCode = operations
+    .filter(({ difference }) => difference.some(({ path }) => path.startsWith('file ')))
+    .map(({ resource }) => resource)
   return new Set(
-    changed.flatMap((one) => (isJobWorkload(rendered, one.id) ? one.needs : migrating.includes(one) ? [one.id] : [])),
+    changed.flatMap((one) => {
+      if (isJobWorkload(rendered, one.id)) return one.needs
+      return migrating.includes(one) || withNewCode.includes(one.id) ? [one.id] : []
+    }),
   )
 }
 

@@ -1,0 +1,20 @@
+import { lastDeployed } from './history.ts'
+import type { Release } from './release.ts'
+
+/** Finds the good release that ran at a time, and so has written the data of that time. */
+export function releaseAt(releases: readonly Release[], atMs: number): Release | undefined {
+  return lastDeployed(releases.filter(({ createdAtMs }) => createdAtMs <= atMs))
+}
+
+/** Whether the running release is a return to one before `release`. */
+export function isRolledBackSince(release: Release, releases: readonly Release[]): boolean {
+  const running = lastDeployed(releases)
+  return running !== undefined && originOf(running, releases) < originOf(release, releases)
+}
+
+/** Returns the number of the release that first deployed what `release` runs. It differs only for a rollback. */
+function originOf({ number, intent }: Release, releases: readonly Release[]): number {
+  if (intent.kind !== 'rollback') return number
+  const earlier = releases.find((release) => release.number === intent.to && release.number < number)
+  return earlier ? originOf(earlier, releases) : intent.to
+}

@@ -1,0 +1,54 @@
+import { isJobWorkload, type Rendered } from '@windlass/target/resource'
+import type { TargetContext } from '../plan/clock.ts'
+import { readRestore } from '../plan/restore-record.ts'
+import { lastDeployed } from './history.ts'
+import type { Release } from './release.ts'
+
+/* A restore can take away what a job has written, such as a migration, while the job still counts as completed. */
+
+/**
+ * Makes each job run again that returns with `rendered`, if data that it needs was restored after its last run. It does not
+ * matter whether a rollback or an edit removed the job, nor whether that was before the restore.
+ */
+export async function forgetRestoredJobs(
+  { target: { records, volumes }, signal }: Pick<TargetContext, 'target' | 'signal'>,
+  rendered: Rendered,
+  releases: readonly Release[],
+): Promise<void> {
+  const present = lastDeployed(releases)?.rendered.resources.map(({ id }) => id) ?? []
+  const isJobAdded = rendered.resources.some(({ id }) => isJobWorkload(rendered, id) && !present.includes(id))
+  if (volumes?.forgetJobs === undefined || !isJobAdded) return
+  // A restore is recorded under the name that its component had at that time.
+  const backedUp = releases.flatMap((release) => volumes.backedUp(release.rendered))
+  for (const [component, resource] of new Map(backedUp.map((one) => [one.component, one.resource]))) {
+    const restore = await readRestore({ records, purpose: 'restore', component, signal })
+    // A resync gives one node the same chain again.
+    if (restore === undefined || restore.node !== undefined) continue
+    const runSince = jobRunsSince(restore.startedAtMs, releases).map(({ job }) => job)
+    volumes.forgetJobs({ needing: resource, except: [...present, ...runSince] })
+  }
+}
+
+/** Warns of each job of `rendered` that needs the resource `id`, and that ran after the data which it is about to get. */
+export function missedJobWarnings(
+  { id, dataMs }: { readonly id: string; readonly dataMs: number },
+  rendered: Rendered,
+  releases: readonly Release[],
+): readonly string[] {
+  const runs = jobRunsSince(dataMs, releases)
+  return rendered.resources.flatMap(({ id: job, component, needs }) => {
+    const run = needs.includes(id) && runs.findLast((one) => one.job === job)
+    if (!run) return []
+    return `This data may lack what ${component} wrote in release ${run.release}. To run that job again afterwards: \`windlass restart ${component}\`.`
+  })
+}
+
+function jobRunsSince(sinceMs: number, releases: readonly Release[]) {
+  return releases
+    .filter(({ createdAtMs }) => createdAtMs >= sinceMs)
+    .flatMap(({ number, rendered, operations }) =>
+      operations
+        .filter((one) => one.kind === 'apply' && !one.hasRun && isJobWorkload(rendered, one.resource))
+        .map(({ resource }) => ({ job: resource, release: number })),
+    )
+}
