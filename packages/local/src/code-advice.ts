@@ -162,7 +162,7 @@ export function unfollowedRemarks(manifests: ReadonlyMap<string, Manifest>, writ
   ].filter((one) => typeof one === 'string')
 }
 
-/** Where programs run and where data lies that the user may not expect. `from` is the directory that paths are relative to. */
+/** Reports unexpected locations of programs and data. Paths are relative to the directory `from`. */
 export function codeNotes(home: Home, from: string): readonly string[] {
   const shown = (path: string) => (relative(from, path).startsWith('..') ? path : relative(from, path))
   const running = replicasInRunDirectories(home).flatMap((replica) => {

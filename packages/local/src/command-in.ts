@@ -4,7 +4,7 @@ import { type AttachedCommand, terminalOptions } from './run-program.ts'
 import { readDesiredSets } from './state/desired-set.ts'
 import { withSecretVariables } from './state/secret-files.ts'
 
-/** What runs a command in the container of a replica, or with the variables and the directory of its program. */
+/** Wraps a command so that it runs in the container of a replica, or with the variables and the directory of its program. */
 export function commandIn(home: Home, replica: string, command: readonly string[]): AttachedCommand {
   const set = readDesiredSets(home).find(({ replicas }) => replicas.some(({ name }) => name === replica))
   const found = set?.replicas.find(({ name }) => name === replica)

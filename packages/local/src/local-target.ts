@@ -91,7 +91,7 @@ export interface LocalTarget extends Target, AsyncDisposable {
   prepare(rendered: Rendered, options: PrepareOptions): Promise<Rendered>
   /** Returns a placeholder for `value` in a release. The value is stored separately with the first change. */
   hide(value: string): string
-  /** What the release that was prepared last takes over from compose, for a user to agree to; empty if nothing runs there. */
+  /** Describes what the last prepared release takes over from compose, for the user to confirm. It is empty if nothing runs there. */
   takeover(): readonly string[]
   /** Starts those containers of compose again whose successors are gone, and says which. */
   giveBack(): readonly string[]
@@ -114,7 +114,7 @@ export interface LocalTarget extends Target, AsyncDisposable {
   keptLogs(): readonly { readonly component: string; readonly name: string; readonly ordinal: number }[]
   /** Which files of the release that was prepared last are not deployed. */
   remarks(): readonly string[]
-  /** What a user would not expect about the code and data of programs. Paths are relative to a directory. */
+  /** Reports what a user would not expect about the code and data of programs. Paths are relative to a directory. */
   notes(directory: string): readonly string[]
   /**
    * Begins to compare with the stack file as it is now. The returned function resolves once that has changed, or the code of the

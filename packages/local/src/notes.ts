@@ -7,7 +7,7 @@ import { shutdownNotes } from './server/user-manager.ts'
 import { readDesiredSets } from './state/desired-set.ts'
 import { unseenVoteNotes } from './supervisor/last-votes.ts'
 
-/** What a user would not expect about a release on this machine. Paths are relative to `directory`. */
+/** Reports what a user would not expect about a release on this machine. Paths are relative to `directory`. */
 export function notesOf(home: Home, directory: string): readonly string[] {
   return [
     ...codeNotes(home, directory),

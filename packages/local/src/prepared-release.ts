@@ -168,7 +168,7 @@ export function recordApplied(home: Home, resource: Resource): void {
   if (hasCode(processSetOf(resource))) recordLatest(home, [versionOf(resource)])
 }
 
-/** What a plan should say about the code of the wanted resources, be they just prepared or from the history. */
+/** Returns a plan's advice on the code of the wanted resources, whether they were just prepared or come from the history. */
 export async function adviceOn(
   context: RevisionContext,
   wanted: readonly Resource[],

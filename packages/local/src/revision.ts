@@ -184,7 +184,7 @@ export function valuesOfRevision(
   )
 }
 
-/** What a plan should say about the interpreter and the secrets of a resource that a deploy has prepared. */
+/** Returns a plan's warnings about the interpreter and the secrets of a resource that a deploy has prepared. */
 export function revisionWarnings(resource: Resource, options: ReviseOptions): readonly string[] {
   const { home, environment, missing } = options
   const set = processSetOf(resource)

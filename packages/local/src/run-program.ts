@@ -13,7 +13,7 @@ const maxOutputBytes = 64 * 2 ** 20
 export function runProgram(options: {
   readonly program: string
   readonly args: readonly string[]
-  /** What it does, for the error message: `render the chart`. */
+  /** The error message names this purpose: `render the chart`. */
   readonly purpose: string
   /** Written to its standard input. */
   readonly input: string

@@ -13,7 +13,7 @@ import { supervisorEntry } from './supervisor-entry.ts'
 const maxStarts = 3
 /** A killed supervisor writes no file, so a waiting command must check whether it still runs. */
 const supervisorLookMs = 200
-/** How long a command leaves it to the systemd unit to start a supervisor. */
+/** A command waits this long for the systemd unit to start a supervisor. */
 const serviceMs = 30_000
 
 type Reached = (status: SetStatus, supervisor: Supervisor | undefined) => boolean

@@ -14,7 +14,7 @@ export interface SimulatedBody {
   readonly startsApartMs?: number
   /** `crash`: fails for good instead of becoming ready; `stuck`: never becomes ready. */
   readonly behaviour: 'good' | 'crash' | 'stuck'
-  /** What a replica reports if it crashes or is stuck. */
+  /** A replica reports this text if it crashes or is stuck. */
   readonly says?: string
   /** A Deployment starts the successor of a replica that runs before that has ended. */
   readonly kind?: string

@@ -19,7 +19,7 @@ export interface NodeSnapshots {
   restore(options: { readonly file: string; readonly dataDir: string; readonly signal: AbortSignal }): Promise<unknown>
 }
 
-/** What the work on backups needs of the local target. */
+/** Backups use these parts of the local target. */
 export interface BackupContext {
   readonly home: Home
   readonly values: HiddenValues

@@ -35,7 +35,7 @@ function runtimeOf(home: Home, { name }: ComposeReplica): ContainerRuntime {
   return containerOf(join(home.data, name))?.runtime ?? findContainerRuntime(`${name} is a container`)
 }
 
-/** What a container mounts, by its path there. The project's own folder and the paths of the system hold no data. */
+/** Lists what a container mounts, by its path there. The project's own folder and the paths of the system hold no data. */
 function sourcesOf(home: Home, { name, compose }: ComposeReplica) {
   const directory = join(home.data, name)
   const mounted = mountedAnonymous(directory)
@@ -105,7 +105,7 @@ export function lacksVolume(home: Home, replica: ComposeReplica): boolean {
   return volumes.some((volume) => askRuntime(runtime, ['volume', 'inspect', volume]) === undefined)
 }
 
-/** Where the files of a volume are; undefined if it does not exist, or is not on a disk of this machine. */
+/** Returns the directory of a volume, or undefined if it does not exist or is not on a disk of this machine. */
 export function directoryOfVolume(runtime: ContainerRuntime, name: string): string | undefined {
   // With the format `{{json .}}`, Podman 4.3 prints a list, and other engines print one object.
   const answer = askRuntime(runtime, ['volume', 'inspect', name])

@@ -4,7 +4,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { askRuntime, type ContainerRuntime } from '../processes/container-runtime.ts'
 import { recordVolumeMade, volumeOf } from '../state/container-records.ts'
 
-/** Where the files of a data directory are on this machine, and the command under which restic may read and write them. */
+/** Locates the files of a data directory on this machine, and names the command under which restic may read and write them. */
 export interface DataPlace {
   readonly directory: string
   readonly prefix: readonly string[]

@@ -10,7 +10,7 @@ interface Command {
   readonly cwd: string
 }
 
-/** What a drill asks of its agent. A failure is the answer `problem`. */
+/** A drill sends these requests to its agent. The agent answers a failure with `problem`. */
 export type AgentRequest =
   | ({ readonly kind: 'start' | 'run' } & Command)
   | ({ readonly kind: 'call' } & Omit<LoopbackRequest, 'signal'>)

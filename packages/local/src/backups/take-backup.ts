@@ -118,7 +118,7 @@ async function copyBetweenCommands(work: Work): Promise<void> {
   }
 }
 
-/** How to run a command where the program of the replica runs. */
+/** Says how to run a command where the program of the replica runs. */
 function inReplica({ context, replica }: Work, command: readonly string[]) {
   const { container, environment, directory, dataDirectory } = withSecretVariables(context.home, replica.launch)
   return {

@@ -38,7 +38,7 @@ function* candidatesIn(root: string): Iterable<string> {
     }
 }
 
-/** What identifies the key in a keystore of Ethereum, a validator key of CometBFT, or a file with 32 bytes in hex. */
+/** Identifies the key in an Ethereum keystore, a CometBFT validator key, or a file with 32 bytes in hex. */
 function keyIn(path: string): string | undefined {
   if ((fileAt(path)?.size ?? Number.POSITIVE_INFINITY) > limits.bytes) return undefined
   const text = ifReadable(() => readFileSync(path, 'utf8').trim()) ?? ''

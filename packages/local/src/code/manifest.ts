@@ -88,7 +88,7 @@ export interface CodeChange {
   readonly to: string | undefined
 }
 
-/** What differs between two versions, without the files that have turned out to be data. */
+/** Lists the differences between two versions, without the files that have turned out to be data. */
 export function codeChanges(from: Manifest, to: Manifest, isData: (path: string) => boolean): CodeChange[] {
   const versionIn = ({ files, links }: Manifest, path: string) => {
     const file = Object.hasOwn(files, path) ? files[path] : undefined

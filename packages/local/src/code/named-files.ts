@@ -53,7 +53,7 @@ function wordsIn(text: string): readonly string[] {
   return text.split(/[\s"'`=;&|<>(),]+/).filter((word) => word !== '')
 }
 
-/** What a word may stand for: a path, also without its extension, or a module as in `python3 -m a.b` and `uvicorn a:app`. */
+/** Lists the paths that a word may stand for. It may lack its extension, or name a module as in `python3 -m a.b` and `uvicorn a:app`. */
 function pathsOf(word: string, directory: string): readonly string[] {
   const path = resolve(directory, word)
   if (word === '.')

@@ -14,7 +14,7 @@ import type { WrittenFiles } from './written-files.ts'
 /** The code of a program as it is on disk now. */
 export interface PresentCode {
   readonly manifest: Manifest
-  /** What differs from the version that it was compared with. */
+  /** These files differ from the version that it was compared with. */
   readonly changes: readonly CodeChange[]
   /** The directories in which a change may be one of the code. */
   readonly directories: ReadonlySet<string>

@@ -42,7 +42,7 @@ export const runStateSchema = z.strictObject({
   home: z.string(),
   /** The program's own directory. */
   directory: z.string(),
-  /** Where versions go that would be lost. */
+  /** Versions that would be lost are kept here. */
   keepingPlace: z.string(),
   /** Maps the user's path of each real directory to what is known of its entries. */
   directories: z.record(z.string(), z.record(z.string(), entrySchema)),

@@ -77,7 +77,7 @@ export async function createRunDirectory(options: {
   readonly home: Home
   readonly replica: string
   readonly manifest: Manifest
-  /** How the user's files differ from `manifest`. */
+  /** These files of the user differ from `manifest`. */
   readonly changes: readonly CodeChange[]
   readonly written: WrittenFiles
 }): Promise<RunState> {
@@ -166,7 +166,7 @@ export function syncRunDirectory(
     if (state.directories[directory]) syncDirectory({ state, isFinal, onWritten }, directory)
 }
 
-/** What a program has written to a mounted file is not in the user's. */
+/** Keeps what a program has written to a mounted file, because the user's own file does not have it. */
 function keepWrittenMounts(state: RunState, written: WrittenFiles): void {
   for (const [path, identity] of Object.entries(state.mounted)) {
     const stats = fileAt(join(state.root, path))

@@ -11,7 +11,7 @@ interface IgnoreRules {
   readonly patterns: Ignore
 }
 
-/** What a walk finds: a file, a link to anything else, or a directory that it enters. */
+/** A walk finds files, links to anything else, and the directories that it enters. */
 export interface Found {
   readonly kind: 'file' | 'link' | 'directory'
   readonly path: string

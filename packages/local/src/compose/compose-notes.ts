@@ -10,7 +10,7 @@ import { composeLabels, hasEnded, labelOf } from './engine-containers.ts'
 import { overlaysOf } from './mounted-files.ts'
 import { foreignContainers, isCopyOf, recordedPredecessors, runningOneOffs } from './predecessors.ts'
 
-/** What a user would not expect about the containers of compose projects. Paths are relative to `directory`. */
+/** Reports what a user would not expect about the containers of compose projects. Paths are relative to `directory`. */
 export function composeNotes(home: Home, directory: string): readonly string[] {
   const replicas = readDesiredSets(home).flatMap((set) =>
     set.replicas.flatMap(({ name, launch: { container, dataDirectory } }) =>

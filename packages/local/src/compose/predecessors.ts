@@ -59,7 +59,7 @@ export function runningOneOffs(runtime: ContainerRuntime, project: string): read
   return listContainers(runtime, filters).filter((found) => !hasEnded(found))
 }
 
-/** The one-off container that has the key of a service, from its creation until the engine has removed it. */
+/** Finds the one-off container that has the key of a service, from its creation until the engine has removed it. */
 export function exclusiveOneOff(
   runtime: ContainerRuntime,
   { project, service }: ComposeContainer,

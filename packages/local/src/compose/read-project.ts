@@ -5,7 +5,7 @@ import { entriesOf, fileAt, isDirectory } from '../code/file-facts.ts'
 import { readFileIfPresent } from '../files/atomic-file.ts'
 
 export interface ProjectChoice {
-  /** Where compose is called. Paths are absolute. */
+  /** Compose is called in this directory. Paths are absolute. */
   readonly directory: string
   readonly files: readonly string[]
   readonly envFiles: readonly string[]
@@ -18,7 +18,7 @@ export interface ReadProject {
   readonly json: string
   /** The compose files themselves. */
   readonly texts: readonly string[]
-  /** What compose warns of, such as variables that are not set. */
+  /** Compose has printed these warnings, for example about variables that are not set. */
   readonly warnings: readonly string[]
 }
 

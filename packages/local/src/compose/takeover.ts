@@ -20,7 +20,7 @@ import {
 } from './predecessors.ts'
 import { abandonedData, sharedData, sharedKeyMount } from './storage-conflicts.ts'
 
-/** What compose has started for the services of a release. */
+/** Describes the containers that compose has started for the services of a release. */
 export interface Takeover {
   readonly runtime: ContainerRuntime
   /** The containers that compose has started, by the name of the replica that replaces them. */
@@ -183,7 +183,7 @@ function refusal(message: string, hint: string): CodedError {
   return new CodedError('LOCAL_TAKEOVER_REFUSED', message, { hint: `Nothing was changed. ${hint}` })
 }
 
-/** What a user has to agree to; empty if no container of compose runs. */
+/** Describes a takeover for the user to confirm. The list is empty if no container of compose runs. */
 export function takeoverLines({
   runtime,
   replaced,

@@ -38,7 +38,7 @@ export function findBuilder(environment: Variables, { mayRefuse }: { readonly ma
   })
 }
 
-/** What an image is made of. */
+/** An image is built from these inputs. */
 export interface ImageRecipe {
   readonly instructions: string
   readonly context: BuildContext

@@ -98,7 +98,7 @@ function childrenOf(pid: number): number[] {
   return readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean).map(Number)
 }
 
-/** What processes have written: characters, to anything, and bytes of the file pages that they have changed. */
+/** Counts the characters that processes have written to anything, and the bytes of the file pages that they have changed. */
 export interface WriteCounts {
   readonly chars: number
   readonly pageBytes: number

@@ -19,7 +19,7 @@ export async function prepareVolume(options: {
   readonly dataPath: string
   /** Replaces the user of the image. */
   readonly user: string | undefined
-  /** Where the owner is recorded. */
+  /** The owner is recorded in this directory. */
   readonly directory: string
 }): Promise<string[]> {
   const { container, image, dataPath, directory } = options

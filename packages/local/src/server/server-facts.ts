@@ -6,7 +6,7 @@ import { mountedAnonymous, readVolumeRecord } from '../compose/compose-volumes.t
 import type { Home } from '../files/home.ts'
 import { hasSystemd, startsAtBoot } from './systemd-unit.ts'
 
-/** What the checks of a server ask about it. Nothing is changed. */
+/** The checks of a server read these facts, and change nothing. */
 export interface ServerFacts {
   readonly hasSystemd: boolean
   readonly startsAtBoot: boolean

@@ -52,7 +52,7 @@ export function newContainerName(directory: string): string {
   return `windlass-${basename(directory)}-${randomUUID().slice(0, 8)}`
 }
 
-/** Where a volume that several containers share is on record, as the volume of a replica is in its data directory. */
+/** Returns the directory that records a shared volume, as the data directory of a replica records its own. */
 export function sharedDirectoryOf(home: Home, volume: string): string {
   return join(home.data, `shared.${volume}`)
 }

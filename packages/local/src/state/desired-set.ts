@@ -47,7 +47,7 @@ const probingSchema = z.strictObject({
   unprobedReadyMs: z.int().min(0),
 })
 
-/** How a process is probed, restarted, stopped and logged; may change while it runs. */
+/** These settings say how a process is probed, restarted, stopped and logged. They may change while it runs. */
 const careSchema = z.strictObject({
   probes: processSetSchema.shape.probes,
   probing: probingSchema,

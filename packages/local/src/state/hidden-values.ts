@@ -30,7 +30,7 @@ export class HiddenValues {
     this.#home = home
   }
 
-  /** What stands for a value in a release; the same for the same value. Writes nothing. */
+  /** Returns the placeholder of a value in a release. Equal values get the same one, and nothing is written. */
   hide(value: string): string {
     const { last, values } = readStore(this.#home)
     const known = [...Object.entries(values), ...this.#added].find(([, other]) => other === value)?.[0]

@@ -22,7 +22,7 @@ export function endPause(home: Home, replica: string): void {
   deleteOwn(recordOf(home, replica))
 }
 
-/** Why a replica must not start now. */
+/** Says why a replica must not start now. */
 export function pauseOf(home: Home, replica: string): string | undefined {
   const pause = readDocument(recordOf(home, replica), pauseSchema)
   return pause?.by === undefined || isRunning(pause.by) ? pause?.why : undefined

@@ -77,7 +77,7 @@ export function restsForGood(readiness: Pick<Readiness, 'state' | 'reason'>): bo
   return readiness.reason === completed.reason || (readiness.state === 'failed' && !passing.includes(readiness.reason))
 }
 
-/** How a run ended: `exited with code 1`. */
+/** Says how a run ended: `exited with code 1`. */
 export function endInWords(exit: ProcessExit): string {
   if (exit.cause === 'live-probe') return 'stopped answering and was restarted'
   if (exit.signal !== null) return `was killed by ${exit.signal}`

@@ -21,7 +21,7 @@ import type { Mount } from '../processes/private-mounts.ts'
 import type { Launch } from '../state/desired-set.ts'
 import type { RunnerContext } from './runner-context.ts'
 
-/** What a program of the user is started with. */
+/** A program of the user is started with these settings. */
 export interface Program extends Pick<Launch, 'entry' | 'arguments' | 'directory'> {
   readonly mounts?: readonly Mount[]
   /** The client of a container passes these variables on. */
@@ -37,7 +37,7 @@ function ownDirectory(described: string, { rule }: Manifest): string {
   return realDirectory(described) === rule.directory ? described : rule.directory
 }
 
-/** Where the program of one replica runs: in its own directory, if need be under mounts of stored code, or in a run directory. */
+/** The program of a replica runs in its own directory, if necessary under mounts of stored code, or in a run directory. */
 export class ProgramPlace {
   readonly #context: RunnerContext
   readonly #replica: string

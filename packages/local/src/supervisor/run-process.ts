@@ -76,11 +76,11 @@ export interface Run {
   readonly revision: string
   /** Unknown at first for a process that another supervisor started. */
   launch: Launch | undefined
-  /** What was last wanted of this process; still known after its replica has been removed or changed. */
+  /** This is the last desired state of the process. It is kept after its replica has been removed or changed. */
   wanted?: DesiredReplica
   hasEnded: boolean
   wasReady: boolean
-  /** Why the process must be restarted although it runs. */
+  /** The process must be restarted for this reason, although it runs. */
   unwell: string | undefined
   watch: AbortController
 }

@@ -13,7 +13,7 @@ export interface RunnerContext {
   readonly writes: WriteWatch
 }
 
-/** What the replicas of a set have in common. */
+/** All replicas of a set share these facts. */
 export interface SetFacts {
   readonly id: string
   readonly component: string
@@ -26,7 +26,7 @@ export interface SetFacts {
 /** The running replicas, by the process group that each of them leads. */
 export type RunningReplicas = ReadonlyMap<number, { readonly name: string; readonly draining: boolean }>
 
-/** Why a replica cannot be started, and when to try again. */
+/** Says why a replica cannot be started, and when to try again. */
 export interface StartObstacle {
   readonly finding: HealthFinding
   readonly retryMs: number

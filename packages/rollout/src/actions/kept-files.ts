@@ -10,7 +10,7 @@ import type { ActionContext, ActionFacts } from './run-action.ts'
 /** The files of the nodes of a component, and whether anything says where their keys are; `undefined` if it is no chain. */
 export type FilesOf = (component: string) => (NodeFiles & { readonly isListed: boolean }) | undefined
 
-/** What the nodes of a chain take along in an exchange, and whether they may have a key. It asks them, and changes nothing. */
+/** Asks the nodes of a chain which files they keep in an exchange, and whether they may have a key. It changes nothing. */
 export async function keptFilesOf(
   context: ActionContext,
   known: ActionFacts & { readonly wanted: DescribedRelease },

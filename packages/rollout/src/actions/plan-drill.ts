@@ -5,7 +5,7 @@ import type { BackedUpComponent } from '@windlass/target/volumes'
 import type { AnyOperation, AnyOperationOf, RunnablePlan } from '../plan/action-operation.ts'
 import { inSequence, operationOnVolumes } from './plan-restore.ts'
 
-/** What a drill of one component must prove. */
+/** Describes what a drill of one component must prove. */
 export interface WantedDrill
   extends Pick<AnyOperationOf<'drill'>, 'allowedTookMs' | 'allowedLostMs' | 'check' | 'isIdle'> {
   readonly backedUp: BackedUpComponent

@@ -138,7 +138,7 @@ export function planNodeTask(options: {
   readonly resource: Resource
   readonly replica: Pick<ObservedReplica, 'ordinal' | 'name'>
   readonly task: { readonly id: string; readonly words: readonly string[] }
-  /** What the node does, in words: `delete old blocks of its chain`. */
+  /** Says what the node does, in words: `delete old blocks of its chain`. */
   readonly effect: string
 }): RunnablePlan {
   const { rendered, resource, replica, task, effect } = options

@@ -9,7 +9,7 @@ const rolesSchema = z.object({
   active: z.string(),
   /** A failover that has not moved the data yet. `isLost`: the active cluster takes no last backup. */
   moving: z.object({ to: z.string(), startedAtMs: z.number(), isLost: z.boolean() }).optional(),
-  /** What the last failover has restored: the time of the data, and how long before the failover that was. */
+  /** For each component that the last failover restored, this has the time of the data and its age at the failover. */
   restored: z.array(z.object({ component: z.string(), atMs: z.number(), lostMs: z.number() })).optional(),
 })
 

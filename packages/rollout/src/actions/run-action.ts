@@ -26,7 +26,7 @@ import { readSituation } from '../safety/read-situation.ts'
 
 export type ActionContext = Omit<ProcedureOptions, 'environment'>
 
-/** What an action is planned from. */
+/** An action is planned from these facts. */
 export interface ActionFacts {
   /** The recent history, oldest first. */
   readonly releases: readonly Release[]

@@ -12,7 +12,7 @@ import type { LockedContext } from './release-context.ts'
 const maxLooks = 4
 
 interface ConfirmOptions extends Pick<Plan, 'rendered' | 'failedBefore'> {
-  /** How the plan ended. Only a completed one is checked, and may have left deleted objects that still exist. */
+  /** Says how the plan ended. Only a completed one is checked, and may have left deleted objects that still exist. */
   readonly ran: RunResult
   /** Ids of resources that may exist though they are not wanted: they are deleted later, or are none of this release. */
   readonly left: ReadonlySet<string>

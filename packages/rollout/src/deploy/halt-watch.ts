@@ -28,7 +28,7 @@ export class HaltWatch {
   bestHeight: number | undefined
   /** The height for which the chain's governance was last seen to plan an upgrade. */
   plannedHeight: number | undefined
-  /** How long the next look can wait. */
+  /** The next poll can wait this long. */
   pauseMs = 1_000
   readonly #halt: Halt
   #advancedAtMs = 0

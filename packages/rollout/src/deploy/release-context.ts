@@ -53,7 +53,7 @@ export interface ReleaseRun extends LockedContext {
   readonly keepRules: KeepRules | undefined
 }
 
-/** How a deploy ended. */
+/** Says how a deploy ended. */
 export type DeployResult =
   | { readonly state: 'planned'; readonly plan: Plan }
   /** Everything already runs as wanted, and the history says so. */

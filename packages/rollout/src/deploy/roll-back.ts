@@ -23,7 +23,7 @@ import { confirm } from './confirm.ts'
 import type { ReleaseRun } from './release-context.ts'
 import { type RestorableRelease, restorableRelease } from './restorable-release.ts'
 
-/** How a failed release ended. */
+/** Says how a failed release ended. */
 export interface FailureEnd {
   readonly status: 'failed' | 'rolled-back' | 'rollback-failed' | 'interrupted'
   readonly release: Release
@@ -39,7 +39,7 @@ export interface FailedRun extends ReleaseRun {
 /** Number of times that a rollback is tried while the target reports errors. */
 const maxAttempts = 3
 const pauseMs = 2_000
-/** How long a rollback waits to learn why a process has ended. */
+/** A rollback waits this long to learn why a process has ended. */
 const settleMs = 10_000
 const lookMs = 250
 

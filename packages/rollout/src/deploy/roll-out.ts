@@ -44,7 +44,7 @@ import { restorableRelease } from './restorable-release.ts'
 import { runRelease } from './run-release.ts'
 import { upgradeGuard } from './upgrade-guard.ts'
 
-/** What is to run, and why. */
+/** Describes what is to run, and why. */
 export interface WantedRelease {
   readonly rendered: Rendered
   /**

@@ -118,7 +118,7 @@ export function isBack({ name, ordinal }: NamedNode, before: NodeBaseline | unde
   }
 }
 
-/** What the gate could not check of a node that has passed it. */
+/** Says what the gate could not check of a node that has passed it. */
 function whyUnproven(facts: ChainFacts, ordinal: number, showsVotes: boolean): string | undefined {
   const nodes = answeringNodes(facts)
   const node = nodes.find((one) => one.ordinal === ordinal)

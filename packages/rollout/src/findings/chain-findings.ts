@@ -275,7 +275,7 @@ export interface ObservedChain {
   readonly resource: string
   readonly spec: ChainGateSpec
   readonly facts: ChainFacts
-  /** What was true of its nodes before, by name. */
+  /** Maps the name of each node to its earlier state. */
   readonly before?: Readonly<Record<string, NodeBaseline>> | undefined
   /** Forks ahead that only one of the clients of a node knows, in words. */
   readonly unknownForks?: readonly string[] | undefined

@@ -22,7 +22,7 @@ export async function collectEvidence(
   options: TargetContext & {
     readonly release: number
     readonly file: string | undefined
-    /** What has failed, if that is not the release itself. */
+    /** Names what has failed, if that is not the release itself. */
     readonly subject?: string
     readonly plan: RunnablePlan
     readonly failure: Failure

@@ -183,7 +183,7 @@ export async function readDetectors(
   )
 }
 
-/** What ready detectors report as wrong, such as a cache that refuses writes: no other replica could do better. */
+/** Collects the problems that ready detectors report, such as a cache that refuses writes. No other replica could do better. */
 export async function askDetectors(options: AskedRelease): Promise<readonly Finding[]> {
   const { rendered, observation } = options
   const detectors = rendered.workloads.flatMap(({ component, resource, gates }) => {

@@ -9,7 +9,7 @@ import type { ObservedChain } from './chain-findings.ts'
 import type { Diagnosis, DiagnosisInput } from './diagnose-failure.ts'
 import { listed, sentence } from './finding.ts'
 
-/** How a failure was handled. */
+/** Says how a failure was handled. */
 export type Aftermath =
   | { readonly kind: 'left' }
   /** The failed release was left in place, because these replicas may be migrating their data. */
@@ -26,7 +26,7 @@ export type Aftermath =
       readonly to: number | undefined
       readonly kept: readonly KeptChain[]
       readonly givenBack: readonly string[]
-      /** What the gates of the rollback have not covered. */
+      /** Lists what the gates of the rollback have not covered. */
       readonly unverified?: readonly Unverified[]
     }
   | { readonly kind: 'rollback-failed'; readonly to: number | undefined; readonly why: string }
@@ -39,7 +39,7 @@ export type Aftermath =
  */
 export function failureParagraph(options: {
   readonly release: number
-  /** What has stopped, if that is not the release itself. */
+  /** Names what has stopped, if that is not the release itself. */
   readonly subject?: string | undefined
   /** The steps of the release. */
   readonly operations: readonly Pick<Operation, 'id' | 'reason'>[]
@@ -79,7 +79,7 @@ export function failureParagraph(options: {
   ].join('\n')
 }
 
-/** What a supervisor says about restarting a program. It no longer holds when the report is read. */
+/** Matches what a supervisor says about restarting a program, which no longer holds when the report is read. */
 const restartPolicy =
   /; (exited [^;]+; at most \d+ restarts are allowed|it is tried again in \d+ s|restarts in \d+ ms)/g
 

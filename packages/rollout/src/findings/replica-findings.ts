@@ -6,7 +6,7 @@ import type { Finding } from './finding.ts'
 
 interface KnownReason {
   readonly cause: Cause
-  /** Why the replica does not run, or what it does. */
+  /** `since` says why the replica does not run, and `does` says what it does instead. */
   readonly since?: string
   readonly does?: string
 }
@@ -89,7 +89,7 @@ export function knownReason(readiness: Pick<Readiness, 'reason' | 'detail'>): Kn
   return known ?? (Object.hasOwn(reasons, reason) ? reasons[reason] : undefined)
 }
 
-/** Why something that is not ready does not run, in words. */
+/** Explains why a replica or a resource is not ready. */
 export function problemOf(name: string, readiness: Omit<Readiness, 'sinceMs'>): Pick<Finding, 'cause' | 'facts'> {
   const { state, reason, detail } = readiness
   const { cause = 'not-ready', since, does } = knownReason(readiness) ?? {}

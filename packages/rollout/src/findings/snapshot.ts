@@ -42,7 +42,7 @@ export interface ReleaseSnapshot {
   readonly gaps: readonly Finding[]
 }
 
-/** Why a part cannot be read, by error code. For all others, the target does not answer. */
+/** Maps the code of a failed read to its cause. Any other code means that the target does not answer. */
 const causes: ReadonlyMap<string, Finding['cause']> = new Map([
   ['ROLLOUT_RECORD_INVALID', 'record-damaged'],
   ['CLUSTER_FORBIDDEN', 'access-refused'],

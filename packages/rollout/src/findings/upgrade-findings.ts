@@ -23,7 +23,7 @@ export interface UpgradeNotice {
   readonly facts: string
   /** The estimated time; undefined if no node answers. */
   readonly dueAtMs: number | undefined
-  /** What a person has to do before then; undefined if everything is prepared. */
+  /** Says what a person has to do before then. It is undefined if everything is prepared. */
   readonly remedy?: string | undefined
 }
 
@@ -58,7 +58,7 @@ export async function askUpgrades(asked: Asked): Promise<UpgradesSeen> {
   return { prepared, notices: [...merged, ...forks] }
 }
 
-/** What follows the facts of a notice: its time and its remedy, as sentences. */
+/** Returns the time and the remedy of a notice, as sentences that follow its facts. */
 export function outlookOf({ dueAtMs, remedy }: UpgradeNotice): readonly string[] {
   const time = new Date(dueAtMs ?? Number.NaN).toJSON()?.slice(0, 16).replace('T', ' ')
   return [...(time ? [`It is due at about ${time} UTC.`] : []), ...(remedy ? [remedy] : [])]

@@ -13,7 +13,7 @@ export type NodeFacts = { readonly ordinal: number; readonly name: string } & (
   | (Extract<NodeReport, { state: 'answers' }> & {
       /** Canonical hashes of the node at the heights that were compared. */
       readonly hashes: Readonly<Record<number, string>>
-      /** How it compares with the reference node; omitted if it was not compared. */
+      /** Compares the node with the reference node. It is omitted if they were not compared. */
       readonly reference?: { readonly lagBlocks: number; readonly isSameChain: boolean } | undefined
     })
 )
@@ -26,7 +26,7 @@ export interface ChainFacts {
   readonly nodes: readonly NodeFacts[]
   /** The lowest head; omitted if no node answers. */
   readonly commonHeight?: number | undefined
-  /** Why the nodes were not compared with their reference node, in words. */
+  /** Says why the nodes were not compared with their reference node, in words. */
   readonly uncompared?: string | undefined
   /** The head of the reference node, also if no block could be compared with it. */
   readonly referenceHeight?: number | undefined
@@ -162,7 +162,7 @@ export interface NodeProgress {
   readonly bestHeightThen: number
   /** Height at which the node was first seen close to the best head and on the same chain as the others. */
   readonly inStepHeight: number | undefined
-  /** How far an Ethereum node was from its network when it was first seen far behind, and when. */
+  /** Records how far an Ethereum node was from its network when it was first seen far behind, and when. */
   readonly syncFrom: { readonly atMs: number; readonly missing: number } | undefined
   /** Time since which the node has continuously had too few peers. */
   readonly lonelySinceMs: number | undefined

@@ -91,7 +91,7 @@ export const chain: Gate<ChainGateSpec> = async function* (context) {
   }
 }
 
-/** What the release has done to the keys or the history of the nodes `subjects`. */
+/** Finds what the release has done to the keys or the history of the nodes `subjects`. */
 async function harmOfRelease(
   context: GateContext<ChainGateSpec> & Pick<ChainJudgement, 'recorded'>,
   facts: ChainFacts,

@@ -3,7 +3,7 @@ import { z } from 'zod'
 import type { AnsweringNode } from './chain-facts.ts'
 import { type NodeView, phaseOf } from './node-phase.ts'
 
-/** What was true of a node of a custom chain at an earlier time. */
+/** Records an earlier state of a node of a custom chain. */
 export const nodeBaselineSchema = z.object({
   id: z.string().optional(),
   power: z.number().optional(),

@@ -19,7 +19,7 @@ export type NodePhase =
   /** The node adds no blocks, although its network has newer ones. */
   | 'standing-still'
 
-/** What is known about a node besides its answers. Only the facts are required, so a node may be a mere address. */
+/** Holds what is known about a node besides its answers. Only the facts are required, so a node may be a mere address. */
 export interface NodeView {
   readonly facts: ChainFacts
   readonly spec: ChainGateSpec
@@ -73,7 +73,7 @@ export function networkHeightOf(facts: ChainFacts): number {
   return height
 }
 
-/** How far a node is from its network, in blocks; for a consensus client of Ethereum, in slots. */
+/** Returns how far a node is from its network, in blocks; for a consensus client of Ethereum, in slots. */
 export function missingOf({ status: { beacon, custom, height } }: AnsweringNode, facts: ChainFacts): number {
   // Not every custom chain knows what it lacks.
   if (custom) return Math.max(custom.missingBlocks, networkHeightOf(facts) - height)

@@ -9,7 +9,7 @@ export interface Verdict {
   readonly state: 'pass' | 'waiting' | 'fail' | 'unknown'
   /** The finding in words, with its numbers. */
   readonly reason: string
-  /** What caused a failure: the reason of a readiness, such as `ImageNotFound`, or a condition of a node. */
+  /** Names the cause of a failure: the reason of a readiness, such as `ImageNotFound`, or a condition of a node. */
   readonly condition?: string | undefined
 }
 
@@ -27,7 +27,7 @@ export type GateFacts =
       readonly commonHeight?: number | undefined
       /** Hash that all nodes have at the common height; omitted while they differ. */
       readonly commonHash?: string | undefined
-      /** What a pass does not include, in words: a long sync, or a reference node that could not be asked. */
+      /** Says what a pass does not include, in words: a long sync, or a reference node that could not be asked. */
       readonly remarks?: readonly string[] | undefined
     }
   /** The attestations of a validator that were included, or why none was waited for. */
@@ -50,7 +50,7 @@ export interface ChainNodeFact {
 }
 
 export interface GateReport extends Verdict {
-  /** What a verdict of `pass` does not cover. */
+  /** Lists what a verdict of `pass` does not cover. */
   readonly unverified?: readonly Unverified[] | undefined
   /** A volume or a machine is being created, which takes its own time. */
   readonly isProvisioning?: true

@@ -21,7 +21,7 @@ import { stopSecondSigners } from './stop-second-signers.ts'
 import { unusedChanges } from './unused-changes.ts'
 import { warningSigns } from './warning-signs.ts'
 
-/** How long new replicas must stay up. Without these settings, they are not observed. */
+/** These settings say how long new replicas must stay up. Without them, replicas are not observed. */
 export interface ObserveSettings {
   /** Applies if the stack does not set `timeouts.observeSeconds`. */
   readonly defaultMs: number

@@ -37,7 +37,7 @@ export async function stopSecondSigners(options: FailedPlan): Promise<string> {
   }
 }
 
-/** Of the nodes with one key, the one that has been running for longest goes on. */
+/** If several nodes have one key, all are stopped except the one that has run the longest. */
 async function stopsOf(options: FailedPlan): Promise<AnyOperationOf<'stop-replicas'>[]> {
   const { plan, before } = options
   const nodes = (await askKeys(options, plan.rendered.workloads)).toSorted(

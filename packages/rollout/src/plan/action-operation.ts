@@ -7,7 +7,7 @@ const replicasSchema = z.array(z.strictObject({ ordinal: z.int(), name: z.string
 
 const keptFilesSchema = nodeFilesSchema.extend({ needsVote: z.boolean() })
 
-/** What nodes take along to other data. With `needsVote`, one that has no last vote stays stopped. */
+/** Nodes keep these files when they get other data. With `needsVote`, one that has no last vote stays stopped. */
 export type KeptFiles = z.infer<typeof keptFilesSchema>
 
 /** Operations that only actions have. They never enter the record of a release, which older commands must read. */
@@ -72,7 +72,7 @@ type ActionOperation = z.infer<typeof actionOperationSchema>
 export type AnyOperation = Operation | ActionOperation
 export type AnyOperationOf<Kind extends AnyOperation['kind']> = Extract<AnyOperation, { kind: Kind }>
 
-/** What `runPlan` runs: the plan of a release, or of an action. */
+/** `runPlan` accepts the plan of a release or of an action. */
 export interface RunnablePlan extends Pick<Plan, 'rendered' | 'warnings' | 'halted'>, Partial<Pick<Plan, 'intent'>> {
   readonly operations: readonly AnyOperation[]
   /** The permission from `checkPlan`. A plan without a clearance may contain only gates. */

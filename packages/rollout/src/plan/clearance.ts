@@ -4,7 +4,7 @@ import type { PastSigner } from './signer-record.ts'
 export interface Clearance {
   /** The conditions for each permitted operation, by operation id. */
   readonly operations: ReadonlyMap<string, ClearedOperation>
-  /** What was known about signers when the plan was checked. */
+  /** These signers were known when the plan was checked. */
   readonly signers: readonly PastSigner[]
 }
 

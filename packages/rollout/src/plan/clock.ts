@@ -8,7 +8,7 @@ export interface Clock {
   sleep(options: { readonly ms: number; readonly signal: AbortSignal }): Promise<void>
 }
 
-/** What it takes to look at a target or to change it. */
+/** Every function that reads or changes a target needs this context. */
 export interface TargetContext {
   readonly target: Target
   readonly clock: Clock

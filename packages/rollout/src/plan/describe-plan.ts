@@ -84,7 +84,7 @@ function inPhases(operations: readonly Operation[]): (readonly Operation[])[] {
   return parts.flatMap((part) => [...Map.groupBy(part, ({ phase, component }) => `${phase} ${component}`).values()])
 }
 
-/** What a component undergoes, by the first of these kinds of operations that it has. */
+/** The first of these kinds of operations that a component has gives its change a name. */
 const changeKinds = Object.entries({ apply: 'apply', 'replace-replica': 'repair', remove: 'remove' } as const)
 
 function describeComponent(operations: readonly Operation[], workloads: ReadonlySet<string>): ComponentDescription {

@@ -37,7 +37,7 @@ export interface PlanReleaseOptions {
   readonly policy?: PlanPolicy
 }
 
-/** What earlier releases have left. */
+/** Describes what earlier releases have left. */
 interface EarlierReleases {
   /** The release that ran before. It explains differences and determines the order of removals. */
   readonly previous?: Rendered | undefined

@@ -179,7 +179,7 @@ function planRolling(
   return sequence.end()
 }
 
-/** Why a resource is applied; `undefined` if the applied version is right. */
+/** Says why a resource is applied, or returns `undefined` if the applied version is right. */
 function applyReason(step: ChangeStep, comparison: ReplicaComparison | undefined) {
   const { context, resource, change } = step
   const observed = context.observed.get(resource.id)
@@ -197,7 +197,7 @@ function applyReason(step: ChangeStep, comparison: ReplicaComparison | undefined
   return undefined
 }
 
-/** Why a resource is applied that is no part of the release yet. */
+/** Says why a resource is applied that is no part of the release yet. */
 function creationInWords({ context, resource, workload, change }: ChangeStep): string {
   if (change.adopts) return 'exists already and is adopted by the release'
   const holder = context.differences.get(resource.id)?.holder.kind

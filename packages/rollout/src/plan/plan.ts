@@ -62,7 +62,7 @@ export const operationFields = {
   phase: z.string(),
   /** Ids of operations that must have finished. */
   after: z.array(z.string()),
-  /** Why it is done, in words. */
+  /** Says why the operation is needed. */
   reason: z.string(),
   difference: z.array(fieldChangeSchema),
   safety: safetySchema,

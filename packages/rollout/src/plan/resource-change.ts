@@ -7,7 +7,7 @@ import { reviewHeldPods } from './held-pods.ts'
 import type { Obstacle } from './plan.ts'
 import { type PlanContext, subjectOf } from './plan-context.ts'
 
-/** How a resource reaches its wanted state, as far as the target reports it. */
+/** Describes how a resource reaches its wanted state, as far as the target reports it. */
 export interface ResourceChange {
   /** `leave`: only others have changed the resource, and their values are kept. */
   readonly way: 'in-place' | 'recreate' | 'around-replicas' | 'leave'
@@ -15,7 +15,7 @@ export interface ResourceChange {
   readonly takes: readonly FieldOwner[]
   /** Whether an existing object is adopted. */
   readonly adopts: boolean
-  /** Why the resource is applied again although its wanted version was the last one applied. */
+  /** Says why the resource is applied again although its wanted version was the last one applied. */
   readonly drift: string | undefined
   /** Whether replicas of the revision applied last restart; `undefined` if unknown. */
   readonly restarts: boolean | undefined
@@ -140,7 +140,7 @@ function ownersInWords(owners: readonly FieldOwner[]): string {
     .join('; ')
 }
 
-/** How a resource differs although its wanted version was the last one applied. */
+/** Says how a resource differs although its wanted version was the last one applied. */
 function driftOf({ changedBy, owners, volumes }: ResourceDifference): string {
   const changers = [...changedBy, ...owners]
   if (volumes === 'grow' && changers.length === 0) return 'has smaller volumes than described'

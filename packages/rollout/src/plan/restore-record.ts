@@ -34,9 +34,9 @@ export const restoreSchema = z.object({
   previous: z.unknown().optional(),
   /** A resync is a restore of this one node. Earlier versions read it as a restore from an archive. */
   node: z.string().optional(),
-  /** Where a resync gets its data. A URL lacks the parts that may be secret. */
+  /** A resync gets its data from here. A URL lacks the parts that may be secret. */
   source: dataSourceSchema.optional(),
-  /** What a resync does not take from its source. */
+  /** A resync does not take these files from its source. */
   files: nodeFilesSchema.optional(),
   /** The replaced data of a resync has missed the upgrade at this height. */
   missedHeight: z.int().optional(),
@@ -46,7 +46,7 @@ export const restoreSchema = z.object({
 
 export type Restore = z.infer<typeof restoreSchema>
 
-/** What volumes are filled for. Only those of a `restore` are ever given to the replicas. */
+/** Volumes are filled for one of these purposes. Only those of a `restore` are ever given to the replicas. */
 export const purposeSchema = z.enum(['restore', 'beside', 'drill'])
 
 /** The record of one component. */

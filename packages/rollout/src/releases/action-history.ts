@@ -23,7 +23,7 @@ const actionSchema = z.object({
   /** The plan, stored before the first change. */
   operations: z.array(anyOperationSchema),
   failure: failureSchema.optional(),
-  /** Why it failed, or what it has not verified. */
+  /** Explains why it failed, or what it has not verified. */
   paragraph: z.string().optional(),
 })
 

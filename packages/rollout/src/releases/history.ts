@@ -302,7 +302,7 @@ export interface ReleaseSummary {
   readonly number: number
   readonly status: string
   readonly what: string
-  /** What it changed: `node: image 1.4 → 1.5`. */
+  /** Lists what it changed: `node: image 1.4 → 1.5`. */
   readonly changes?: readonly string[]
   readonly by: string
   readonly createdAtMs: number

@@ -85,7 +85,7 @@ export function refuseOlderData(data: string, height: number | undefined): void 
   })
 }
 
-/** What a user should know of upgrades before the stack of these releases goes down. */
+/** Warns of the upgrades that the stack of these releases could miss while it is down. */
 export async function upgradesWhileDown(
   context: Context,
   releases: readonly Pick<Release, 'rendered'>[],

@@ -29,7 +29,7 @@ const preparedUpgradeSchema = z.object({
   replaces: z.string(),
 })
 
-/** What a person has deployed for the watcher to perform at a halt height. */
+/** A person has deployed this upgrade, and the watcher performs it at a halt height. */
 export type PreparedUpgrade = z.infer<typeof preparedUpgradeSchema>
 
 interface Stored {

@@ -79,12 +79,12 @@ export interface KeptChain {
   readonly release: number
 }
 
-/** Why the chain is kept, as a phrase that follows its name. */
+/** Says why the chain is kept, as a phrase that follows its name. */
 export function keptReason({ fromHeight, release }: KeptChain): string {
   return `keeps the rules of release ${release}: they change at height ${fromHeight}, and a node with the earlier rules would fork`
 }
 
-/** What follows `release 2` in a sentence about its status. */
+/** These phrases follow `release 2` in a sentence about its status. */
 export const statusInWords: Readonly<Record<Release['status'], string>> = {
   running: 'is being rolled out',
   deployed: 'is deployed',

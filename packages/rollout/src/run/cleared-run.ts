@@ -35,7 +35,7 @@ export class ClearedRun {
     this.#ended.add(id)
   }
 
-  /** Why an operation must not start; undefined if every holder of its claims was seen to end. */
+  /** Says why an operation must not start, or returns undefined if every holder of its claims was seen to end. */
   whyHeld(operation: AnyOperation): string | undefined {
     const open = this.conditionsOf(operation).requires.find((id) => !this.#ended.has(id))
     if (open === undefined) return undefined

@@ -69,7 +69,7 @@ function reasonIn(operation: ChangeOperation, { resources }: Observation, { plan
   }
 }
 
-/** What keeps a resource from being gone. */
+/** Says why a resource is not gone yet. */
 function endingOf(id: string, observed: ObservedResource | undefined): string {
   const [first, ...others] = observed?.replicas ?? []
   if (first === undefined) return `${id} is still being deleted`

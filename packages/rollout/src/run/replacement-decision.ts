@@ -8,7 +8,7 @@ import type { TargetContext } from '../plan/clock.ts'
 import { replicaCount } from '../plan/replica-state.ts'
 import { untilReplicaHalts } from './halted-replica.ts'
 
-/** What is needed to see what an operation waits for. */
+/** This context is needed to find out what an operation waits for. */
 export interface WaitContext extends TargetContext {
   readonly plan: Pick<RunnablePlan, 'rendered' | 'operations' | 'halted'>
 }

@@ -56,7 +56,7 @@ export type RolloutEvent =
       /** The final verdict of a gate. */
       readonly verdict?: Verdict
       readonly facts?: GateFacts | undefined
-      /** Why the operation turned out to be unnecessary. */
+      /** Says why the operation turned out to be unnecessary. */
       readonly skipped?: string
       /** Deleted objects that still exist, in words: a warning. */
       readonly left?: readonly string[]
@@ -80,7 +80,7 @@ export type RolloutEvent =
 
 export type Emit = (event: RolloutEvent) => void
 
-/** Why a run stopped, as data: kept in the release, the events and the evidence. */
+/** Describes why a run stopped. The release, the events and the evidence all store it. */
 export const failureSchema = z.strictObject({
   /** Id of the operation; omitted if no single operation is to blame. */
   operation: z.string().optional(),

@@ -314,7 +314,7 @@ class PlanRun {
     return { stage, operation: id, kind, component, phase, atMs: clock.nowMs() }
   }
 
-  /** Why an operation was stopped; its own error only says that it was. */
+  /** Says why an operation was stopped, because its own error only says that it was. */
   #haltedBy(detail: string): string {
     if (this.#failure) return 'the release has failed'
     return this.#options.signal.aborted ? 'interrupted by the user' : detail
@@ -363,7 +363,7 @@ function readyNow(facts: OperationProgress['facts']): number {
   return facts.replicas.filter(({ current, state }) => current && state === 'ready').length
 }
 
-/** What an operation changes or judges, as a failure names it. */
+/** Returns what an operation changes or judges, as a failure names it. */
 function subjectOf(operation: AnyOperation): Pick<Failure, 'operation' | 'component' | 'resource' | 'ordinals'> {
   const { id, component, resource } = operation
   const moved = operation.kind === 'gate' && operation.scope.kind === 'replicas' ? [...operation.scope.moved] : []

@@ -21,7 +21,7 @@ export const startsReplicas: Readonly<Record<AnyOperation['kind'], boolean>> = {
   drill: false,
 }
 
-/** What a plan does to the holders of claims. */
+/** Works out what a plan does to the holders of claims. */
 export class PlanEffects {
   readonly isRollback: boolean
   readonly #operations: readonly AnyOperation[]

@@ -4,7 +4,7 @@ import type { Obstacle } from '../plan/plan.ts'
 import type { PastSigner } from '../plan/signer-record.ts'
 import { replicasOf, type Situation } from './situation.ts'
 
-/** What a rule has found. It refuses the plan unless it is a warning, or the user has accepted it. */
+/** A rule reports a risk. That refuses the plan, unless it is a warning or the user has accepted it. */
 export type Risk = {
   readonly holder: Holder
   readonly isWarning?: boolean

@@ -48,7 +48,7 @@ export function isVacant(situation: Pick<Situation, 'data'>, claim: Claim): bool
   return ['empty', 'missing'].includes(stateOf(situation, claim))
 }
 
-/** The one definition of "it has data": what a holder mounts or declares, and a data directory once that has files. */
+/** This is the only definition of a holder's data: what it mounts or declares, and its data directory once that has files. */
 export function dataOf(situation: Pick<Situation, 'data'>, { data, declaresData }: Holder): readonly Claim[] {
   return data.filter((claim) => claim.kind !== 'directory' || declaresData || stateOf(situation, claim) === 'filled')
 }

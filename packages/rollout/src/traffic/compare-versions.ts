@@ -13,7 +13,7 @@ const fewestFailures = 5
 export function chanceOf(next: Failures, old: Failures): number {
   const failures = next.failed + old.failed
   if (next.failed * old.requests <= old.failed * next.requests) return 1
-  /** How much likelier `count + 1` of the failures are for the new version than `count`. */
+  /** Returns how much likelier `count + 1` of the failures are for the new version than `count`. */
   const step = (count: number) =>
     ((next.requests - count) * (failures - count)) / ((count + 1) * (old.requests - failures + count + 1))
   const negligible = 1e-12

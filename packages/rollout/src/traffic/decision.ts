@@ -10,7 +10,7 @@ const stepSchema = z.object({
   gate: z.string(),
   component: z.string(),
   percent: z.int(),
-  /** What was counted, what it waits for, and what happens without an answer. */
+  /** Says what was counted, what it waits for, and what happens without an answer. */
   reason: z.string(),
   /** When all requests go back at the latest, unless the step has passed. */
   backAtMs: z.number().optional(),

@@ -23,9 +23,9 @@ export function judgeTraffic(options: {
   /** `release 8`, `release 7` */
   readonly names: { readonly next: string; readonly old: string }
   readonly decision: TrafficDecision | undefined
-  /** What has happened on the chain. */
+  /** Describes the harm that was seen on the chain. */
   readonly harm: string | undefined
-  /** What could not be read this time: then only a person lets the step pass. */
+  /** These reads failed this time, so only a person can let the step pass. */
   readonly problems: readonly string[]
   readonly startedMs: number
   readonly nowMs: number

@@ -97,7 +97,7 @@ function spread(from: number, to: number): readonly number[] {
   return Array.from({ length: heights }, (_, index) => Math.round(from + ((to - from) * index) / (heights - 1)))
 }
 
-/** What wallets and explorers ask about a block; in a quiet chain, also about the logs of the blocks before it. */
+/** Returns the calls that wallets and explorers make about a block. In a quiet chain they include the logs of earlier blocks. */
 function callsAt(options: {
   readonly height: number
   /** The last height before it that is compared. */

@@ -5,7 +5,7 @@ import { callReplica, callRpc } from '../gates/replica-call.ts'
 import type { TargetContext } from '../plan/clock.ts'
 import { failsMore, failuresText } from './compare-versions.ts'
 
-/** What can stop a trial. Everything here throws if the chain or the detector does not answer. */
+/** These checks can stop a trial. Each throws if the chain or the detector does not answer. */
 type Watch = TargetContext & Pick<Trial, 'component' | 'reverts' | 'detector'> & { readonly rendered: Rendered }
 
 /** Blocks before a trial that show how often calls usually revert. */

@@ -17,9 +17,9 @@ const incidentSchema = z.object({
   repeatedAtMs: z.number().optional(),
   /** None of the incident's troubles has been seen since this time. */
   quietSinceMs: z.number().optional(),
-  /** How often it has seemed to be over and came back. */
+  /** Counts how often the incident seemed to be over and came back. */
   returns: z.int(),
-  /** What the watcher did about it, in sentences. */
+  /** These sentences say what the watcher did about it. */
   repairs: z.array(z.string()),
 })
 

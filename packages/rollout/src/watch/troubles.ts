@@ -19,7 +19,7 @@ export interface Trouble {
   readonly component?: string | undefined
   /** The adopted workload, which has incidents of its own. */
   readonly workload?: string | undefined
-  /** What is wrong with a replica. It tells the problems apart that have the same key. */
+  /** Names the fault of a replica, which tells problems with the same key apart. */
   readonly fault?: { readonly replica: string; readonly kind: Cause | 'down' } | undefined
   readonly isCritical: boolean
   /** Whether the problem usually resolves itself, as when a replica starts. It is then reported only after minutes. */

@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { baselineSchema } from '../gates/baseline-record.ts'
 import { incidentsSchema } from './incidents.ts'
 
-/** What a watcher remembers across restarts, besides its figures. */
+/** A watcher remembers this state across restarts, besides its figures. */
 export const watchStateSchema = z.object({
   version: z.literal(1).default(1),
   /** When the watcher first ran. */

@@ -28,7 +28,7 @@ export interface WatchOptions {
   readonly words: CommandWords
   /** The components that each one needs or calls. */
   readonly uses: Readonly<Record<string, readonly string[]>>
-  /** How long a problem must last. */
+  /** A problem must last this long. */
   readonly afterMs: number
   readonly nowMs: () => number
   /** Gets the events that people should hear of. */
@@ -237,7 +237,7 @@ export class Watch {
   }
 }
 
-/** What a watcher has stored about the last hours. */
+/** Returns what a watcher has stored about the last hours. */
 export function reportOf(
   { state, figures }: Pick<Watch, 'state' | 'figures'>,
   toMs: number,

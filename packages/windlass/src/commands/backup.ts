@@ -55,7 +55,7 @@ export async function backup(options: BackupFlags, context: CommandContext): Pro
   throw isCodedError(first) ? new FailedAction(first.code, first.message, first) : first
 }
 
-/** Where no release runs, applies those of the resources that backups need whose ids match. */
+/** If no release runs, this applies the resources that backups need and whose ids match. */
 async function applyMissing(
   { target, volumes, release }: OpenedBackups,
   ids: RegExp,

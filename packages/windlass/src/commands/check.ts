@@ -59,7 +59,7 @@ export async function check(
   }
 }
 
-/** What an environment, or one of its clusters, must have. */
+/** Lists what an environment, or one of its clusters, must have. */
 interface PlaceNeeds {
   readonly environment: string
   readonly needs: readonly ClusterNeed[]

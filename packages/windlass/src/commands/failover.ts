@@ -27,7 +27,7 @@ interface FailoverFlags extends RunningFlags, FailoverChoice {
   readonly yes: boolean
 }
 
-/** What the steps of the command share. */
+/** The steps of the command share this state. */
 interface Run {
   readonly options: FailoverFlags
   readonly context: CommandContext

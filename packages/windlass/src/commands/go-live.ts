@@ -27,7 +27,7 @@ interface GoLiveFlags {
   readonly probe?: string | true
   /** IDs of checks that were confirmed by hand. */
   readonly confirmed?: readonly string[]
-  /** What a person wants to remember about these confirmations. */
+  /** A person has left this note on the confirmations. */
   readonly note?: string
   /** Number of days after which they expire. */
   readonly expires: number

@@ -121,7 +121,7 @@ function failureKinds({ errors, mismatches, statusCodeStats = {} }: Result): str
     .join(', ')
 }
 
-/** Why a test stops; a doubled latency below 20 ms is noise. */
+/** Says why a test stops. A doubled latency below 20 ms is noise. */
 function problemOf(perSecond: number, part: Result, first: Result): string | undefined {
   if (failuresOf(part) > 0.01 * part.requests.total) return `more than 1 % fail (${failureKinds(part)})`
   if (part.requests.total < 0.9 * perSecond * partSeconds) return 'not all requests are answered in time'
@@ -155,7 +155,7 @@ async function requestsIn(file: string): Promise<readonly Request[]> {
   )
 }
 
-/** What a wallet of Ethereum asks when it opens, and otherwise the path of every route. Other chains have no usual calls. */
+/** Returns the first calls of an Ethereum wallet, and otherwise the path of every route. Other chains have no usual calls. */
 export function usualRequests({ components }: Stack, { routes }: ComponentOf<'ingress'>): readonly Request[] {
   const someone = `0x${'11'.repeat(20)}`
   const calls = [

@@ -8,7 +8,7 @@ import type { Builds } from '@windlass/stack/registry'
 import manifest from '../../package.json' with { type: 'json' }
 import type { CommandContext } from '../command.ts'
 
-/** What one image is built from. */
+/** One image is built from these inputs. */
 export interface ImageSource {
   /** Changes with anything that the build can see. */
   readonly version: string

@@ -20,7 +20,7 @@ export interface PlannedImage {
   /** `kept`: the release has it, although this Windlass would build another. */
   readonly state: 'build' | 'present' | 'kept'
   readonly source: ImageSource
-  /** Why it is unknown whether the registry has it. */
+  /** This error leaves it unknown whether the registry has the image. */
   readonly doubt?: CodedError | undefined
   readonly warnings: readonly string[]
 }

@@ -5,7 +5,7 @@ import type { Stack } from '@windlass/stack/stack'
 import type { CommandContext } from '../command.ts'
 import { readComposeProjects } from './compose-projects.ts'
 
-/** What keeps the compose projects of a stack from running, as far as their files show it. */
+/** Finds what keeps the compose projects of a stack from running, as far as their files show it. */
 export async function checkCompose(
   stack: Stack,
   file: string,

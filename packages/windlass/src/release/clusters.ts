@@ -32,7 +32,7 @@ export interface DescribedCluster extends Pick<Cluster, 'name' | 'stack'> {
 /** The clusters of an environment. */
 export interface Clusters {
   readonly answering: readonly Cluster[]
-  /** Why each of the others does not answer, by name. */
+  /** Maps the name of each of the others to the reason why it does not answer. */
   readonly silent: ReadonlyMap<string, string>
   /** The newest record; undefined if the environment has no standbys, or was never deployed. */
   readonly roles: Roles | undefined

@@ -4,7 +4,7 @@ import type { CodeOptions } from '@windlass/local/prepare-code'
 import { secretsOf } from '@windlass/stack/references'
 import type { Stack } from '@windlass/stack/stack'
 
-/** What a description says about the code of its programs. `changing` are the only components whose code may change. */
+/** Reads the settings for the code of programs from a description. Only the components in `changing` may get new code. */
 export function codeOptionsOf(
   { components }: Stack,
   stackFile: string | undefined,

@@ -9,7 +9,7 @@ export interface StepPlan {
   readonly cluster: string
   readonly step: 'prove' | 'stop' | 'mark' | 'restore' | 'start' | 'stand by'
   readonly operations: readonly AnyOperation[]
-  /** What the step does that can only be planned when it begins. */
+  /** These parts of the step can only be planned when it begins. */
   readonly unplanned?: readonly string[] | undefined
 }
 

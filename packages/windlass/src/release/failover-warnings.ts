@@ -8,7 +8,7 @@ interface Move {
   readonly lost: readonly string[]
 }
 
-/** What a failover leaves to the user, because it happens outside the clusters or the programs that Windlass controls. */
+/** Lists what a failover leaves to the user, because it happens outside the clusters or the programs that Windlass controls. */
 export function failoverWarnings(stack: Stack, { from, lost }: Move): readonly string[] {
   const isGuarded = (name: string) => stack.failover?.guard && copiesOf(stack.components[name]) !== undefined
   const unguarded = Object.keys(stack.components).filter((name) => moves(stack, name) && !isGuarded(name))

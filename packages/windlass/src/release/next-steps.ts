@@ -18,7 +18,7 @@ const mnemonicAccounts = [
   },
 ]
 
-/** How a wallet and a browser reach the release on this host. */
+/** Says how a wallet and a browser reach the release on this host. */
 export interface NextSteps {
   readonly chains: readonly ChainAccess[]
   readonly detectors: readonly { readonly component: string; readonly url: string }[]

@@ -9,7 +9,7 @@ import type { ActiveForm, Steps } from './standby.ts'
 
 const answerMs = 30_000
 
-/** How far each database with its own replication is behind in a standby. */
+/** Checks how far each database with its own replication is behind in a standby. */
 export function checkReplication(standby: ActiveForm, signal: AbortSignal): Promise<readonly CheckResult[]> {
   const checks = Object.entries(standby.stack.failover?.replicated ?? {}).map(
     async ([component, { maxLagSeconds }]) => {

@@ -3,7 +3,7 @@ import type { Release } from '@windlass/rollout/release'
 import type { Stack } from '@windlass/stack/stack'
 import type { BackedUpComponent } from '@windlass/target/volumes'
 
-/** What a restore of the `chosen` components cannot reach: the place where they ran before, and replicas that were scaled away. */
+/** Warns of what a restore of the `chosen` components cannot reach: the place where they ran before, and replicas that were scaled away. */
 export function restoreWarnings(
   { stack, release }: { readonly stack: Stack; readonly release: { readonly isApplied: boolean } },
   chosen: readonly BackedUpComponent[],

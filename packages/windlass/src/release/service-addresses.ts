@@ -9,7 +9,7 @@ interface ServiceAddresses {
   readonly addresses: Readonly<Record<string, string>>
 }
 
-/** Where the user's own services, databases and nodes listen on this machine. */
+/** Lists where the user's own services, databases and nodes listen on this machine. */
 export function serviceAddresses(
   { components }: Stack,
   resources: readonly ObservedResource[],

@@ -70,7 +70,7 @@ export async function checkPlace(
   return checks.filter(({ id, state }) => state === 'fail' || ['images', 'secrets', 'storage', 'room'].includes(id))
 }
 
-/** How far each component is behind: the cluster reads the copies itself, as it will in a failover. */
+/** Checks how far each component is behind: the cluster reads the copies itself, as it will in a failover. */
 export function checkCopies(
   { name, stack, volumes, rendered, copied }: ActiveForm,
   { say, signal }: Steps,

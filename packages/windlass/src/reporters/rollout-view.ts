@@ -98,7 +98,7 @@ function addOperation(phase: PhaseView, event: OperationEvent): void {
   }
 }
 
-/** What has failed stays failed, whatever ends afterwards. */
+/** A component or a phase that has failed stays failed, whatever ends afterwards. */
 function end(view: ComponentView | PhaseView, state: ViewState): void {
   if (view.state !== 'failed') view.state = state
 }

@@ -38,9 +38,9 @@ export interface OpenedTarget extends Target, AsyncDisposable {
   readonly foreignBounds?: ClusterTarget['foreignBounds']
   /** Forwards a port of this host to a replica; only for targets whose replicas run elsewhere. */
   readonly forward?: (options: ForwardOptions) => AsyncIterable<ForwardEvent>
-  /** What a Helm chart can ask about the cluster; only for clusters. */
+  /** Reads what a Helm chart can ask about the cluster. Only clusters have it. */
   readonly capabilities?: (signal: AbortSignal) => Promise<Capabilities>
-  /** What others have put into the namespace, and the values of Secrets from their files; only for clusters. */
+  /** Reads what others have put into the namespace, and the values of Secrets from their files. Only clusters have it. */
   readonly existing?: ClusterTarget['existing']
   readonly storedValues?: ClusterTarget['storedValues']
   /** The validators in a cluster. */

@@ -2,14 +2,14 @@ import { isRecord, jsonIn } from '@windlass/contract/json-text'
 import { systemCode } from '@windlass/errors/describe-error'
 import { withoutLogin } from '../target/call-reference.ts'
 
-/** Why a request was not accepted. It quotes neither the address nor the answer: both may contain a secret. */
+/** Says why a request was not accepted. It quotes neither the address nor the answer: both may contain a secret. */
 export interface Refusal {
   readonly problem: string
   /** `wrong-address` needs a person to correct it. `wait` passes by itself. */
   readonly kind: 'wrong-message' | 'wrong-address' | 'wait'
   /** The id that a group of Telegram has got when it became a supergroup. */
   readonly movedTo?: string | undefined
-  /** How long the service asks to wait. */
+  /** The service asks to wait this long. */
   readonly waitMs?: number | undefined
 }
 

@@ -6,7 +6,7 @@ import type { Watch } from '@windlass/rollout/watch'
 import type { Logger } from '@windlass/service/logger'
 import type { WatchedPlace } from './open-place.ts'
 
-/** What every duty of the watcher works with. */
+/** Every duty of the watcher gets this context. */
 export interface Watching extends WatchedPlace {
   readonly config: WatcherConfig
   /** The watch has the last snapshot, and takes events, messages and troubles. */
@@ -23,7 +23,7 @@ export interface Duty {
   readonly name: string
   /** Time from the start of one run to the start of the next, unless it takes longer. */
   readonly everyMs: number
-  /** What it throws is logged, and it runs again at its next time. `signal` aborts when the watcher stops. */
+  /** If it throws, the error is logged, and it runs again at its next time. `signal` aborts when the watcher stops. */
   run(signal: AbortSignal): Promise<void>
 }
 

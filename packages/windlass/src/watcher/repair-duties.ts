@@ -15,7 +15,7 @@ const restMs = 10 * minuteMs
 /** The plan if another command has changed the release since the last look. */
 const noChange = { rendered: { resources: [], workloads: [] }, operations: [], warnings: [] }
 
-/** What it takes to run a plan in the name of the watcher. */
+/** Builds the context for running a plan in the name of the watcher. */
 export function actionContext({ config, target, deadlines, clock }: Watching, signal: AbortSignal): ActionContext {
   return { target, deadlines, clock, signal, emit: () => undefined, holder: `the watcher ${config.name}` }
 }

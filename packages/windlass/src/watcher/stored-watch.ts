@@ -3,7 +3,7 @@ import { type FigureRows, figureRowsSchema } from '@windlass/rollout/figures'
 import { type WatchState, watchStateSchema } from '@windlass/rollout/watch-state'
 import { SlotFile } from './slot-file.ts'
 
-/** What a watcher keeps in its data directory. */
+/** A watcher keeps this in its data directory. */
 export interface StoredWatch {
   readonly state: WatchState
   readonly figures: FigureRows

@@ -15,7 +15,7 @@ const calls = [
 ]
 const countSchema = z.union([z.number(), quantitySchema])
 
-/** How far a sync has come. A client answers `false` if it thinks that it lacks nothing. */
+/** Describes the progress of a sync. A client answers `false` if it thinks that it lacks nothing. */
 const progressSchema = z
   .object({
     currentBlock: quantitySchema,

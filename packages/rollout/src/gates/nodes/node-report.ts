@@ -30,7 +30,7 @@ export interface Head {
   readonly state: 'answered'
   readonly height: number
   readonly timeSeconds?: number | undefined
-  /** What the node calls its chain. */
+  /** The node reports this name for its chain. */
   readonly network?: string | undefined
 }
 

@@ -8,7 +8,7 @@ import { askWindlassNode } from './windlass-node.ts'
 /** Asks one node; `undefined` if it does not answer. */
 export type NodeQuestion<T> = (source: NodeSource, node: AskedNode) => Promise<T | undefined>
 
-/** How the nodes of a chain are asked. */
+/** Chooses how the nodes of a chain are asked. */
 export function sourceOf({ source, custom }: ChainGateSpec): NodeSource {
   if (custom !== undefined) return describedNode(custom.requests)
   return source === 'ethereum'

@@ -8,7 +8,7 @@ import { type CommandContext, type CommandResult, exitCode } from '../../command
 import { errorLines } from '../../error-report.ts'
 import type { RunningFlags } from '../../release/running-release.ts'
 
-/** How the page was started, which decides what its actions are about. */
+/** The page was started with these flags, which decide what its actions apply to. */
 export interface PageFlags {
   /** Selects the running release. */
   readonly running: RunningFlags

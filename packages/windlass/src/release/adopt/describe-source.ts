@@ -15,7 +15,7 @@ import { readManifestFiles } from './manifest-files.ts'
 /** A description for files that exist already. */
 export interface DescribedSource {
   readonly text: string
-  /** What was found, and what the user has to look at. */
+  /** Says what was found, and what the user has to look at. */
   readonly remarks: readonly string[]
 }
 
@@ -114,7 +114,7 @@ async function chartOf(chart: string, choice: SourceChoice & { readonly namespac
   return { name, component, objects: chartObjectsIn(text).objects }
 }
 
-/** Where kubectl would apply the files; placeholders without kubectl or a kubeconfig. */
+/** Returns where kubectl would apply the files, or placeholders if there is no kubectl or kubeconfig. */
 async function currentPlace(signal: AbortSignal): Promise<{ readonly context: string; readonly namespace: string }> {
   const args = ['config', 'view', '--minify', '--output', 'jsonpath={.current-context}{"\\n"}{..namespace}']
   const text = await runProgram({ program: 'kubectl', args, purpose: 'name its context', input: '', signal }).catch(
