@@ -9,24 +9,26 @@ import { readCode } from './code/read-code.ts'
 import { readRunState } from './code/run-directory.ts'
 import { WrittenFiles } from './code/written-files.ts'
 import { listed } from './code-advice.ts'
-import { overlaysOf, unheldSettings } from './compose/mounted-files.ts'
+import { mountedScripts, overlaysOf, unheldSettings } from './compose/mounted-files.ts'
 import { mountedVersion } from './compose/prepare-project.ts'
 import { type Home, homeAt } from './files/home.ts'
 import { type DesiredReplica, readDesiredSets } from './state/desired-set.ts'
+import { finishedAtMs } from './state/finished-jobs.ts'
 import { readSetStatus } from './state/set-status.ts'
 
 type Found = Awaited<ReturnType<NonNullable<Target['unverifiedFiles']>>>
 
-/** Finds the running replicas of a home that may see other files than their release has. No gate can notice that. */
+/** Finds the replicas of a home that may see other files than their release has. No gate can notice that. */
 export async function unverifiedFiles(root: string, { isRollback }: { readonly isRollback: boolean }): Promise<Found> {
   const home = homeAt(root)
   const found: Found[] = []
   for (const { id, component, replicas } of readDesiredSets(home))
     for (const replica of replicas) {
       const { name, digest, launch } = replica
+      const compose = launch.container?.compose
+      if (compose?.kind === 'job') found.push(unheldScripts(home, { name, compose, isRollback }))
       const status = readSetStatus(home, id)?.replicas.find((one) => one.name === name)
       if (!status?.process || status.startedAtMs === null) continue
-      const compose = launch.container?.compose
       if (compose)
         found.push(changedSinceStart(name, compose, status.startedAtMs), missingMounted(home, replica, compose))
       const manifest = readManifestAt(manifestPath(home, { component, content: launch.content, digest }))
@@ -42,6 +44,36 @@ function changedSinceStart(name: string, compose: ComposeContainer, startedAtMs:
   if (changed.length === 0) return []
   const what = `${listed(changed.map((path) => relative(compose.directory, path)))} changed after the start of ${name}`
   return [{ what, command: `windlass restart ${name}` }]
+}
+
+/** A job does not run for a script that its release does not hold, and a rollback does not hide such a script from it. */
+function unheldScripts(
+  home: Home,
+  {
+    name,
+    compose,
+    isRollback,
+  }: { readonly name: string; readonly compose: ComposeContainer; readonly isRollback: boolean },
+): Found {
+  const ranAtMs = finishedAtMs(home, name)
+  if (ranAtMs === undefined) return []
+  const stored = manifestPath(home, mountedVersion(name, compose.content))
+  const { files = {} } = readManifestAt(stored) ?? {}
+  const [sinceMs, untilMs] = isRollback ? [fileAt(stored)?.mtimeMs ?? 0, ranAtMs] : [ranAtMs, Number.POSITIVE_INFINITY]
+  const changed = mountedScripts(compose).flatMap((path) => {
+    const file = relative(compose.directory, path)
+    const changedAtMs = fileAt(path)?.mtimeMs ?? 0
+    return files[file] === undefined && changedAtMs > sinceMs && changedAtMs <= untilMs ? file : []
+  })
+  if (changed.length === 0) return []
+  if (isRollback)
+    return [
+      {
+        what: `${name} has run with ${listed(changed)}, which a rollback does not take back`,
+        command: `windlass logs ${name}`,
+      },
+    ]
+  return [{ what: `${listed(changed)} changed after the last run of ${name}`, command: `windlass restart ${name}` }]
 }
 
 /** A stored file can be mounted only over one that exists. */

@@ -27,7 +27,9 @@ export function composeNotes(home: Home, directory: string): readonly string[] {
     const files = overlaysOf(dataDirectory, compose.content).map(({ original }) => relative(directory, original))
     return [
       ...copies.map(({ Name }) => `Compose runs a second instance of ${name}, the container ${Name}: stop it.`),
-      ...(files.length > 0 ? [`${name} sees ${files.join(', ')} as in its release; your files are unchanged.`] : []),
+      ...(files.length > 0
+        ? [`${name} uses its release's stored copy of ${files.join(', ')}; your files are unchanged.`]
+        : []),
     ]
   })
 }

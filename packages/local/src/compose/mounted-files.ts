@@ -38,7 +38,11 @@ function isConfiguration(path: string, isReadOnly: boolean): boolean {
   return hasExtension || isJson || name.startsWith('Caddyfile') || isSource(name)
 }
 
-function filesBelow(directory: string, isReadOnly: boolean): string[] {
+function configurationBelow(directory: string, isReadOnly: boolean): string[] {
+  return filesBelow(directory).filter((path) => isConfiguration(path, isReadOnly))
+}
+
+function filesBelow(directory: string): string[] {
   const files: string[] = []
   const open = [{ path: directory, level: 1 }]
   let seen = 0
@@ -49,7 +53,7 @@ function filesBelow(directory: string, isReadOnly: boolean): string[] {
     for (const entry of entries.filter(({ name }) => !isSkippedName(name) && !/^(data|uploads?)$/.test(name))) {
       const inside = join(path, entry.name)
       if (entry.isDirectory() && level < deepestLevel) open.push({ path: inside, level: level + 1 })
-      else if (entry.isFile() && isConfiguration(inside, isReadOnly)) files.push(inside)
+      else if (entry.isFile()) files.push(inside)
     }
   }
   return files
@@ -61,8 +65,8 @@ function configurationOf(mount: PathMount, written: readonly string[]): string[]
   if (isSecret || ofSystem.test(source)) return []
   const isReadOnly = options.includes('ro') && !written.some((path) => isInside(source, path) || isInside(path, source))
   if (fileAt(source) === undefined) {
-    if (isReadOnly) return filesBelow(source, true)
-    return isDataDirectory(mount) ? [] : filesBelow(source, false).filter((path) => !mayBeRecords(path, mount))
+    if (isReadOnly) return configurationBelow(source, true)
+    return isDataDirectory(mount) ? [] : configurationBelow(source, false).filter((path) => !mayBeRecords(path, mount))
   }
   const isNamed = isConfiguration(source, isReadOnly) || isConfiguration(target, isReadOnly)
   return isNamed || (isReadOnly && !isDataByName(source)) ? [source] : []
@@ -100,8 +104,18 @@ export function unheldSettings(container: ComposeContainer): readonly string[] {
     const { source, options, isSecret } = mount
     if (isSecret) return source
     if (options.includes('ro') || ofSystem.test(source) || isDataDirectory(mount)) return []
-    return filesBelow(source, false).filter((path) => mayBeRecords(path, mount) && !isComposeFile(path, container))
+    return configurationBelow(source, false).filter(
+      (path) => mayBeRecords(path, mount) && !isComposeFile(path, container),
+    )
   })
+}
+
+/** Lists the scripts that a job mounts. A release holds no SQL of a directory, because that may as well be a dump. */
+export function mountedScripts(container: ComposeContainer): readonly string[] {
+  return pathMounts(container)
+    .filter(({ source }) => !ofSystem.test(source))
+    .flatMap(({ source }) => (fileAt(source) ? source : filesBelow(source)))
+    .filter((path) => /\.sql$/i.test(path) || isSource(path))
 }
 
 /** The configuration that a container of a project mounts, as it is now. */

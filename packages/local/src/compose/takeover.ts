@@ -195,6 +195,7 @@ export function takeoverLines({
   const all = [...predecessors.values()].flat()
   const running = all.filter(({ isRunning, name }) => isRunning && !surplus.includes(name)).map(({ name }) => name)
   const stopped = all.filter(({ isRunning, isDone }) => !isRunning && !isDone).map(({ name }) => name)
+  const completed = all.filter(({ isDone }) => isDone).map(({ name }) => name)
   if (running.length === 0 && surplus.length === 0) return []
   return [
     ...(running.length > 0 ? [`Takes over from compose, with one restart each: ${running.join(', ')}.`] : []),
@@ -202,6 +203,11 @@ export function takeoverLines({
       ? [`These stop and get no successor, unless you set \`scale\` in the files: ${surplus.join(', ')}.`]
       : []),
     ...(stopped.length > 0 ? [`These are stopped now, and will run too: ${stopped.join(', ')}.`] : []),
+    ...(completed.length > 0
+      ? [
+          `These jobs have completed, and do not run now: ${completed.join(', ')}. If you changed one since, run \`windlass restart SERVICE\` afterwards.`,
+        ]
+      : []),
     ...(others.length > 0 ? [`These stay with compose: ${others.join(', ')}.`] : []),
     ...changes(),
     'Volumes and directories stay in use. Files outside them stay in the old containers, which are kept without a restart policy.',

@@ -11,7 +11,7 @@ import { processSetOf } from '../state/render-desired.ts'
 import { readSetStatuses } from '../state/set-status.ts'
 import { recordVolumes } from './compose-volumes.ts'
 import { prepareOverlays } from './mounted-files.ts'
-import { recordPredecessors, reinstate } from './predecessors.ts'
+import { recordedPredecessors, recordPredecessors, reinstate } from './predecessors.ts'
 import { mountedVersion, type PreparedProjects } from './prepare-project.ts'
 import type { Takeover } from './takeover.ts'
 
@@ -30,9 +30,13 @@ export async function wantProject(
     mkdirSync(dataDirectory, { recursive: true, mode: 0o700 })
     const found = takeover?.predecessors.get(name) ?? []
     const latest = found.toSorted((a, b) => (a.startedAt < b.startedAt ? -1 : 1)).at(-1)
+    // A job that compose has run may set up the data, and destroy it in a second run. That run counts only for the revision
+    // that takes it over.
+    const isKnownRun = recordedPredecessors(dataDirectory).some(
+      (known) => known.isDone && known.id === latest?.id && known.startedAt === latest.startedAt,
+    )
+    if (latest?.isDone && !isKnownRun) recordFinished(home, name, { id, revision, needs: [] })
     if (latest) recordPredecessors(dataDirectory, found)
-    // A job that compose has run may set up the data, and destroy it in a second run.
-    if (latest?.isDone) recordFinished(home, name, { id, revision, needs: [] })
     recordVolumes(dataDirectory, container, latest?.volumes ?? {})
     await prepareOverlays(home, { container, version: mountedVersion(name, container.content), dataDirectory })
   }

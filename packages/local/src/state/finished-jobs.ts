@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { deleteOwn } from '@windlass/contract/own-files'
 import type { Resource } from '@windlass/target/resource'
@@ -42,6 +42,11 @@ export function keepFinishedAfterMove(home: Home, replica: DesiredReplica): void
   )
   if (formerRevisions.some((former) => finished.revision.startsWith(former)))
     recordFinished(home, name, { ...finished, revision })
+}
+
+/** Returns when a job completed, or undefined if it has not. */
+export function finishedAtMs(home: Home, replica: string): number | undefined {
+  return statSync(recordOf(home, replica), { throwIfNoEntry: false })?.mtimeMs
 }
 
 export function forgetFinished(home: Home, replica: string): void {
