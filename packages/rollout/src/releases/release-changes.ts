@@ -1,4 +1,5 @@
 import { jsonIn } from '@windlass/contract/json-text'
+import type { ProcessSet } from '@windlass/target/process-set'
 import { fieldDifference } from '../plan/field-difference.ts'
 import type { FieldChange, Operation } from '../plan/plan.ts'
 import { objectName } from '../plan/plan-context.ts'
@@ -36,7 +37,21 @@ export function releaseChanges(release: Release, releases: readonly Release[]): 
 /** A release that was recovered from the running state has no description. */
 function componentsOf(release: Release | undefined): ReadonlyMap<string, unknown> | undefined {
   const { components } = Object(release?.description)
-  return components && new Map(Object.entries(components))
+  if (release === undefined || !components) return undefined
+  const described = new Map<string, object>()
+  const containers: { readonly name: string }[] = []
+  for (const [name, component] of Object.entries(components)) {
+    const { containers: ofCompose = [], ...settings } = Object(component)
+    described.set(name, settings)
+    containers.push(...ofCompose)
+  }
+  // A compose project holds the settings of its services, but users know each service as a component.
+  for (const { component, body } of containers.length > 0 ? release.rendered.resources : []) {
+    const { replicas } = body as ProcessSet
+    const service = containers.find(({ name }) => name === replicas[0]?.compose?.name)
+    if (service) described.set(component, { ...described.get(component), ...service, replicas: replicas.length })
+  }
+  return described
 }
 
 function componentChanges(
