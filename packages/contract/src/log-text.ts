@@ -36,7 +36,7 @@ export function timedLogText(
   const { text, timeMs, isTimeEstimated } = line
   if (timeMs === undefined) return logText(text)
   const isToday = Math.floor(timeMs / dayMs) === Math.floor(nowMs / dayMs)
-  const time = isToday ? clockText(timeMs) : new Date(timeMs).toISOString().slice(0, -1)
+  const time = isToday ? clockText(timeMs) : new Date(timeMs).toISOString()
   const fields = Math.abs((logTimeMs(text) ?? 0) - timeMs) < sameTimeMs ? fieldsOf(text) : undefined
   return `${isTimeEstimated ? '~' : ''}${time} ${fields ? fieldsText(fields) : text}`
 }
