@@ -634,3 +634,57 @@ volumes: { rows: {}, pages: {} }`,
   await place.done(['up', '--detach'])
   expect(state()).toEqual(['old', 'old', '710:999'])
 })
+
+test('a job that compose has run runs again when it changes, and a backup from before it repairs its damage', async (context) => {
+  requireCompose(context)
+  await using place = await Place.make()
+  const { project, docker, compose } = engineOf(place)
+  const describe = (command: string) =>
+    place.write(
+      'compose.yaml',
+      `services:
+  my_store: { ${sleeper(node)}, volumes: ["rows:/rows"] }
+  migrate:
+    image: "${node}"
+    command: [sh, -c, 'eval "$$STEP"']
+    environment: { STEP: "${command}" }
+    volumes: ["rows:/rows", "./sql:/sql:ro"]
+    depends_on: [my_store]
+  api: { ${sleeper(node)}, depends_on: { migrate: { condition: service_completed_successfully } } }
+volumes: { rows: {} }`,
+    )
+  const rows = () => docker('exec', `${project}-my_store-1`, 'ls', '/rows').split('\n')
+  mkdirSync(join(place.directory, 'sql'))
+  describe('mkdir /rows/one')
+  expect((await place.done(['check'])).stdout).toContain('compose.yaml is valid')
+  expect((await place.done(['render', 'compose.yaml'])).stdout).toContain('processes/my-store')
+  compose('up', '--detach')
+  using _ = { [Symbol.dispose]: () => void compose('down') }
+
+  place.write('password', 'for-tests')
+  const copies = { to: join(place.directory, 'copies'), password: { from: 'file', path: 'password' } }
+  const shop = { kind: 'compose', backups: { my_store: { method: 'copy', copies, before: ['true'] } } }
+  const watcher = { kind: 'watcher', ports: { api: place.ports.api }, notify: [] }
+  place.write('windlass.yaml', JSON.stringify({ name: 'shop', components: { shop, watcher } }))
+  expect((await place.done(['plan', '-f', 'compose.yaml'])).stderr).toMatch(/windlass.yaml.*this file is ignored/)
+  await place.done(['up', '--detach', '--yes'])
+
+  describe('touch /rows/two')
+  await place.done(['deploy'])
+  expect(rows()).toEqual(['one', 'two'])
+  expect((await place.done(['history'])).stdout).toContain('migrate: variables.STEP')
+
+  place.write('sql/2.sql', 'select 2')
+  expect((await place.done(['deploy'])).stdout).toContain('not verified: sql/2.sql changed after the last run')
+
+  describe('rmdir /rows/one; exit 1')
+  const failed = await place.run(['deploy'])
+  expect(failed.stdout).toContain('migrate-0 has run with sql/2.sql')
+  expect(failed.stdout).toContain('windlass rollback 2 --restore')
+  expect(rows()).toEqual(['two'])
+  expect((await place.run(['restore', 'my_store', '--at', '2020-01-01', '--dry-run'])).stderr).toContain(
+    'no usable backup',
+  )
+  expect((await place.done(['rollback', '--restore'])).stdout).toContain('release 2 runs')
+  expect(rows()).toEqual(['one', 'two'])
+})

@@ -162,6 +162,8 @@ export interface VolumeOperations<Restored> {
   /** The components whose copies `next` opens with other secrets than `running`. Pure. */
   changedAccess(running: Rendered, next: Rendered): readonly string[]
 
+  /** Whether `listBackups` reads copies without a pod, so that a dry run can list them too. */
+  readonly listsWithoutPod?: true
   /** The backups in one place, the newest first. All but snapshots are read by a temporary pod. Throws if they are unknown. */
   listBackups(request: ListRequest): Promise<readonly FoundBackup[]>
   /** Opens the copies with the secrets of a release that is not applied yet, and throws if that fails. */

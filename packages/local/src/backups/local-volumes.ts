@@ -58,6 +58,7 @@ export function localVolumes(context: BackupContext, drillLock: LeaseLock, targe
       )
     },
 
+    listsWithoutPod: true,
     async listBackups(request) {
       const { formerName, from } = request
       const { resource, repository, backup } = backedUpSet(context, request)

@@ -205,12 +205,13 @@ async function restoreToMake(step: ComponentStep): Promise<readonly ComponentRes
   const wanted = placesToSearch(backedUp, step)
   // A backup from a known time is the same in every place.
   const searched = step.sinceMs === undefined ? wanted : wanted.slice(0, 1)
-  const places = searched.filter((place) => !isDryRun || place === 'snapshot')
+  const places = searched.filter((place) => !isDryRun || place === 'snapshot' || volumes.listsWithoutPod)
   const found = await findBackups(volumes, places, { ...step, ...release, component })
   requireSnapshots(backedUp, step, found)
   if (places.length < searched.length) {
+    const until = step.atMs === undefined ? '' : ` up to ${new Date(step.atMs).toISOString()}`
     warnings.push(
-      `${component}: a dry run starts no pod, so it cannot read the ${searched.includes('copy') ? 'copies' : 'archives'}. The newest backup is restored; \`windlass backup list\` shows all.`,
+      `${component}: a dry run starts no pod, so it cannot read the ${searched.includes('copy') ? 'copies' : 'archives'}. The newest backup${until} is restored; \`windlass backup list\` shows all.`,
     )
     const usable = found.filter(({ atMs, problem }) => problem === undefined && atMs <= (step.atMs ?? atMs))
     if (!backedUp.replicas.every(({ claim }) => usable.some((backup) => backup.claim === claim))) return []

@@ -35,7 +35,10 @@ export function missedJobWarnings(
   rendered: Rendered,
   releases: readonly Release[],
 ): readonly string[] {
-  const runs = jobRunsSince(dataMs, releases)
+  const runs = jobRunsSince(
+    dataMs,
+    releases.filter(({ status }) => status === 'deployed'),
+  )
   return rendered.resources.flatMap(({ id: job, component, needs }) => {
     const run = needs.includes(id) && runs.findLast((one) => one.job === job)
     if (!run) return []

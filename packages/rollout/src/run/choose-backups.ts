@@ -17,8 +17,10 @@ export interface BackupChoice {
  */
 export function chooseBackedUp(
   all: readonly BackedUpComponent[],
-  name: string | undefined,
+  typed: string | undefined,
 ): readonly BackedUpComponent[] {
+  // The compose service `Web_App` is the component `web-app`.
+  const name = typed?.toLowerCase().replaceAll('_', '-')
   const whole = all.filter(({ component }) => name === undefined || component === name)
   if (whole.length > 0) return whole
   for (const backedUp of all) {

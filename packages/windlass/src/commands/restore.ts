@@ -71,8 +71,10 @@ export async function restore(options: RestoreFlags, context: CommandContext): P
     isDryRun: options.dryRun,
     report: reporter.step,
     async agrees(planned, warnings) {
-      // The start of the plan prints them too, but that is after the question.
-      if (!options.yes) sayWarningLines(warnings, context)
+      if (!options.yes) {
+        sayWarningLines(warnings, context)
+        reporter.omit(warnings)
+      }
       if (mode !== 'undo') for (const line of backupLines(planned, volumes.nowMs())) reporter.step(line)
       reporter.rest()
       return !opened.release.isApplied || mode === 'beside' || confirm(planned, options, context)

@@ -1,7 +1,9 @@
-import { lastDeployed, readHistory, rollbackDestination } from '@windlass/rollout/history'
+import { currentRelease, lastDeployed, readHistory, rollbackDestination } from '@windlass/rollout/history'
 import { refuseObstacles } from '@windlass/rollout/plan'
+import type { Release } from '@windlass/rollout/release'
 import { nameIn } from '@windlass/stack/former-name'
 import { parseStack } from '@windlass/stack/stack'
+import type { RecordStore } from '@windlass/target/target'
 import { type CommandContext, type CommandResult, usageError } from '../command.ts'
 import { backupsFor, restoreOffer } from '../migrations/release-backups.ts'
 import { commandWords } from '../release/command-words.ts'
@@ -17,6 +19,7 @@ import { runningStack } from '../release/wanted-stack.ts'
 import { chooseReporter } from '../reporters/choose-reporter.ts'
 import { sayTarget } from '../target/open-target.ts'
 import { restore } from './restore.ts'
+import { verifyRunning } from './verify.ts'
 
 /** Rolls back to an earlier release, exactly as it was rendered then, in a new release. */
 export const rollback = onEveryCluster(rollBackTarget, { isChanging: true, choose: rollbackClusters })
@@ -41,7 +44,9 @@ export async function rollBackTarget(
   await using target = await openRunningTarget(options, context)
   const signal = context.interruption.drain
   const { releases, damaged } = await readHistory({ records: target.records, signal })
-  const { release: number, emergency, acceptConsensusRisk } = options
+  const { emergency, acceptConsensusRisk } = options
+  const number =
+    options.release ?? (options.restore ? await releaseToRepair(releases, target.records, signal) : undefined)
   const destination =
     (emergency && number === undefined && lastDeployed(releases)) || rollbackDestination({ releases, damaged, number })
   sayTarget(target, context, 'rollback', `to release ${destination.number}`)
@@ -95,9 +100,25 @@ export async function rollBackTarget(
   const isBackedUp = options.backup !== false && !options.restore && !emergency && destination.description !== null
   const backup = isBackedUp ? { stack: parseStack(destination.description), say: reporter.say } : undefined
   const until = options.dryRun ? 'planned' : 'verified'
-  const { lines, ...result } = deployResult(
-    await deployRendered(rendered, { ...wanted, emit: reporter.emit, until, backup }),
-    target,
-  )
-  return { ...result, data: { ...(result.data as object), backups }, lines: [...lines, ...restored, ...offer] }
+  const deployed = await deployRendered(rendered, { ...wanted, emit: reporter.emit, until, backup })
+  const { lines, ...result } = deployResult(deployed, target)
+  const data = { ...(result.data as object), backups }
+  const isOnlyRestore =
+    options.restore && destination === currentRelease(releases) && deployed.plan.operations.length === 0
+  if (!isOnlyRestore) return { ...result, data, lines: [...lines, ...restored, ...offer] }
+  if (options.dryRun) return { ...result, data, lines: restored }
+  const verified = await verifyRunning(target, context)
+  const { outcome, unverified } = Object(verified.data)
+  return { ...verified, data: { ...data, outcome, unverified }, lines: [...verified.lines, ...restored] }
+}
+
+/** An automatic rollback returns the programs of a release, but not its data. Returns that release if it has a backup to restore. */
+async function releaseToRepair(
+  releases: readonly Release[],
+  records: RecordStore,
+  signal: AbortSignal,
+): Promise<number | undefined> {
+  const running = releases.at(-1)?.status === 'rolled-back' ? currentRelease(releases) : undefined
+  if (running === undefined) return undefined
+  return (await backupsFor(running.number, records, signal)).length > 0 ? running.number : undefined
 }

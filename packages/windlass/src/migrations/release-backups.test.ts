@@ -2,7 +2,8 @@ import type { Plan } from '@windlass/rollout/plan'
 import { stackSchema } from '@windlass/stack/stack'
 import type { RecordStore } from '@windlass/target/target'
 import { expect, test } from 'vitest'
-import { backupsFor, changedData } from './release-backups.ts'
+import { changedData } from './changed-data.ts'
+import { backupsFor } from './release-backups.ts'
 
 const job = { kind: 'job', image: 'shop:1', needs: ['db', 'node'] }
 const stack = stackSchema.parse({

@@ -2,18 +2,16 @@ import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
 import { haltsAhead } from '@windlass/rollout/halt-height'
 import { unfinishedReleases } from '@windlass/rollout/history'
-import { migratingResources } from '@windlass/rollout/migrations'
 import type { Plan } from '@windlass/rollout/plan'
 import { hasData } from '@windlass/rollout/read-situation'
 import { recordPrefixes, releaseNumber } from '@windlass/rollout/release'
 import type { Precondition } from '@windlass/rollout/release-context'
 import { nameIn, originalNameOf } from '@windlass/stack/former-name'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
-import type { DescribedRelease } from '@windlass/target/holders-of'
-import { isJobWorkload } from '@windlass/target/resource'
 import type { RecordStore, Target, Volumes } from '@windlass/target/target'
 import type { BackedUpComponent, VolumeRequest } from '@windlass/target/volumes'
 import { z } from 'zod'
+import { changedData, changedStores } from './changed-data.ts'
 import { changedNodes } from './changed-nodes.ts'
 
 const name = 'backups-before-releases'
@@ -42,25 +40,6 @@ export async function backupsFor(release: number, records: RecordStore, signal: 
   const later = (await readBackups(records, signal)).filter((backup) => backup.release >= release)
   const bestLast = later.toSorted((one, other) => other.release - one.release || one.atMs - other.atMs)
   return [...new Map(bestLast.map((backup) => [backup.component, backup])).values()]
-}
-
-/** The components whose data a plan may change in a way that the running programs cannot read, each with the reason. */
-export function changedData({ components }: Stack, { operations }: Plan): ReadonlyMap<string, string> {
-  const running = operations.filter((operation) => operation.kind !== 'apply' || !operation.hasRun)
-  const reasons = running.flatMap(({ kind, component: by, resource, safety }): [string, string][] => {
-    const component = components[by]
-    if (component?.kind === 'chain' && component.client !== 'windlass' && safety === 'needs-snapshot')
-      return [[by, 'its new client may convert the database']]
-    if (component?.kind !== 'job' || kind !== 'apply' || component.schedule !== undefined) return []
-    if (!resource.startsWith('batch/v1/Job/') && resource !== `processes/${originalNameOf({ components }, by)}`)
-      return []
-    const isTest = component.after.some((tested) => components[tested]?.kind !== 'database')
-    if (isTest && component.before.length === 0) return []
-    return [...component.needs, ...component.talksTo, ...component.after]
-      .filter((used) => components[used]?.kind !== 'chain')
-      .map((used) => [used, `${by} may migrate its data`])
-  })
-  return new Map(reasons)
 }
 
 /**
@@ -132,26 +111,6 @@ export function backupFirst(options: {
       await recordBackup({ volumes, records, backedUp, request }, owner, { isRetry })
     }
   }
-}
-
-/** Returns the ids of the local databases and compose services that may convert their data, and of those that a changed compose job needs. */
-function changedStores(stack: Stack, { rendered, operations }: Plan, current: DescribedRelease): ReadonlySet<string> {
-  const migrating = migratingResources({ rendered, description: stack }, current)
-  const changed = rendered.resources.filter(
-    ({ id, component }) =>
-      id.startsWith('processes/') &&
-      ['compose', 'database'].includes(stack.components[component]?.kind ?? 'compose') &&
-      operations.some(({ kind, resource }) => kind === 'apply' && resource === id),
-  )
-  const withNewCode = operations
-    .filter(({ difference }) => difference.some(({ path }) => path.startsWith('file ')))
-    .map(({ resource }) => resource)
-  return new Set(
-    changed.flatMap((one) => {
-      if (isJobWorkload(rendered, one.id)) return one.needs
-      return migrating.includes(one) || withNewCode.includes(one.id) ? [one.id] : []
-    }),
-  )
 }
 
 const otherProgram = 'another image, command or variable may change its data'

@@ -3,7 +3,13 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { dependsOnRunning, renderStack } from '@windlass/render/render-stack'
 import { systemClock } from '@windlass/rollout/clock'
 import { awaitHaltHeights } from '@windlass/rollout/halt-height'
-import { currentRelease, expectedRelease, latestRelease, readUsableReleases } from '@windlass/rollout/history'
+import {
+  currentRelease,
+  expectedRelease,
+  latestRelease,
+  readRecentReleases,
+  readUsableReleases,
+} from '@windlass/rollout/history'
 import type { Intent } from '@windlass/rollout/plan'
 import type { DeployResult, Precondition, ProcedureOptions } from '@windlass/rollout/release-context'
 import { type RollOutOptions, rollOut, type WantedRelease } from '@windlass/rollout/roll-out'
@@ -150,8 +156,9 @@ export async function deployStack(options: DeployOptions): Promise<DeployResult>
       addressPrecondition(stack),
     ],
   })
-  const former = currentRelease(releases)
-  if (former === undefined || !('evidence' in result)) return result
+  if (!('evidence' in result)) return result
+  const former = await readRecentReleases({ records: target.records, signal }).then(currentRelease, () => undefined)
+  if (former === undefined) return result
   const taken = await backupsFor(former.number, target.records, signal).catch(() => [])
   const { windlass } = commandWords({ file: file ?? flags.file, env: flags.env }, undefined, context)
   const offer = restoreOffer(taken, windlass(`rollback ${former.number} --restore`))

@@ -57,7 +57,8 @@ async function stackWithoutFile(flags: WantedFlags, records: RecordStore, contex
 export async function loadDescribed(flags: WantedFlags, context: CommandContext): Promise<WantedStack | undefined> {
   const { file, env } = flags
   const ofCompose = await namedComposeSource(flags)
-  if (ofCompose !== undefined) return { stack: await composeStack(ofCompose, flags, context), warnings: [] }
+  if (ofCompose !== undefined)
+    return { stack: await composeStack(ofCompose, flags, context), warnings: ignoredFileWarnings(context) }
   const path = file ?? stackFileHere(context)
   if (path === undefined) return undefined
   refuseComposeFlags(flags)
@@ -68,6 +69,14 @@ export async function loadDescribed(flags: WantedFlags, context: CommandContext)
   const withoutSources = await loadStack({ path, readFile: stackFiles.readFile, signal, environment: env })
   if (!withoutSources.ok) throw invalidStack(loaded.problems)
   return withoutSources
+}
+
+/** Named compose files are the whole description, so a deploy would remove what the project's stack file adds to them. */
+function ignoredFileWarnings(context: CommandContext): readonly Problem[] {
+  const file = stackFileHere(context)
+  if (file === undefined) return []
+  const message = 'this file is ignored, with its gates and backups, because the command names compose files'
+  return [{ severity: 'warning', file, path: '', message, hint: 'To use it, leave out the compose files.' }]
 }
 
 /**

@@ -6,6 +6,8 @@ import { type ProgressContext, wantsEventLines } from './event-lines.ts'
 export interface StepReporter extends Disposable {
   /** Prints one step, or what it waits for. */
   readonly step: (text: string) => void
+  /** Leaves these warnings out at the start of a plan, because the command has printed them before its question. */
+  readonly omit: (warnings: readonly string[]) => void
   /** Prints the events of a plan; `place` precedes each line. */
   readonly emitter: (place?: string) => (event: RolloutEvent) => void
   readonly emit: (event: RolloutEvent) => void
@@ -43,18 +45,22 @@ export function stepReporter(context: ProgressContext): StepReporter {
     printed.set(event.operation, { words, atMs: event.atMs })
     return false
   }
+  let omitted: readonly string[] = []
+  const omit = (warnings: readonly string[]) => {
+    omitted = warnings
+  }
   const emitter = (place?: string) => (event: RolloutEvent) => {
     if (wantsEventLines(context)) return write(JSON.stringify(event))
     if (isCounting(event)) return
-    for (const line of linesOf(event)) step(place === undefined ? line : `${place}: ${line}`)
+    for (const line of linesOf(event, omitted)) step(place === undefined ? line : `${place}: ${line}`)
   }
-  return { step, emitter, emit: emitter(), rest, [Symbol.dispose]: rest }
+  return { step, omit, emitter, emit: emitter(), rest, [Symbol.dispose]: rest }
 }
 
-function linesOf(event: RolloutEvent): readonly string[] {
+function linesOf(event: RolloutEvent, omitted: readonly string[]): readonly string[] {
   switch (event.type) {
     case 'plan-started':
-      return event.warnings.map((warning) => `warning: ${warning}`)
+      return event.warnings.filter((warning) => !omitted.includes(warning)).map((warning) => `warning: ${warning}`)
     case 'operation-started':
       return [event.reason]
     case 'operation-progress':
