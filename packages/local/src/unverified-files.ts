@@ -57,22 +57,18 @@ function unheldScripts(
 ): Found {
   const ranAtMs = finishedAtMs(home, name)
   if (ranAtMs === undefined) return []
-  const stored = manifestPath(home, mountedVersion(name, compose.content))
-  const { files = {} } = readManifestAt(stored) ?? {}
-  const [sinceMs, untilMs] = isRollback ? [fileAt(stored)?.mtimeMs ?? 0, ranAtMs] : [ranAtMs, Number.POSITIVE_INFINITY]
-  const changed = mountedScripts(compose).flatMap((path) => {
-    const file = relative(compose.directory, path)
-    const changedAtMs = fileAt(path)?.mtimeMs ?? 0
-    return files[file] === undefined && changedAtMs > sinceMs && changedAtMs <= untilMs ? file : []
-  })
+  const { files = {} } = readManifestAt(manifestPath(home, mountedVersion(name, compose.content))) ?? {}
+  const unheld = mountedScripts(compose)
+    .map((path) => relative(compose.directory, path))
+    .filter((file) => files[file] === undefined)
+  if (isRollback) {
+    const hasRunInThisCommand = ranAtMs > performance.timeOrigin
+    if (unheld.length === 0 || !hasRunInThisCommand) return []
+    const what = `${name} has run with ${listed(unheld)}, which a rollback does not take back`
+    return [{ what, command: `windlass logs ${name}` }]
+  }
+  const changed = unheld.filter((file) => (fileAt(join(compose.directory, file))?.mtimeMs ?? 0) > ranAtMs)
   if (changed.length === 0) return []
-  if (isRollback)
-    return [
-      {
-        what: `${name} has run with ${listed(changed)}, which a rollback does not take back`,
-        command: `windlass logs ${name}`,
-      },
-    ]
   return [{ what: `${listed(changed)} changed after the last run of ${name}`, command: `windlass restart ${name}` }]
 }
 
