@@ -147,7 +147,9 @@ test.skipIf(!hasImages)(
   'the node of mainnet says that it has no peers in a closed namespace (needs ETHEREUM_IMAGES)',
   async () => {
     const resources = { requests: { cpu: '100m', memory: '128Mi' }, limits: { cpu: '2', memory: '2Gi' } }
-    const start = 'node --input-type=module --eval "$0" && exec node node_modules/.bin/lodestar "$@"'
+    // Lodestar has `--nat` since 1.8, and the version in this image is older.
+    const start = `for word; do shift; [ "$word" = --nat ] || set -- "$@" "$word"; done
+      node --input-type=module --eval "$0" && exec node node_modules/.bin/lodestar "$@"`
     // Nothing looks for peers, and the list of them that Lodestar downloads is asked from the pod itself.
     const hostAliases = [{ ip: '127.0.0.1', hostnames: ['raw.githubusercontent.com'] }]
     const node = {

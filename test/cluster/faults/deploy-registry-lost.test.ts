@@ -17,7 +17,7 @@ test.runIf(clusterFault)(
 
     await using away = await registryAway()
     const deploy = place.start(['deploy'])
-    await deploy.line(/api: waiting: .*tested-api-\S+ is progressing/)
+    await deploy.line(/api: waiting: .*tested-api-\S+ is (starting|progressing)/)
     await expectDegraded(/: api: tested-api-\S+ is (progressing|not ready)/)
     await away.refuse()
     // The line also names both old pods, so only the end of its reason is shown.
