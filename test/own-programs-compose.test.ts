@@ -680,11 +680,11 @@ volumes: { rows: {} }`,
   describe('rmdir /rows/one; exit 1')
   const failed = await place.run(['deploy'])
   expect(failed.stdout).toContain('migrate-0 has run with sql/2.sql')
-  expect(failed.stdout).toContain('windlass rollback 2 --restore')
+  expect(failed.stdout).toContain('rollback 2 --restore')
   expect(rows()).toEqual(['two'])
   expect((await place.run(['restore', 'my_store', '--at', '2020-01-01', '--dry-run'])).stderr).toContain(
     'no usable backup',
   )
-  expect((await place.done(['rollback', '--restore'])).stdout).toContain('release 2 runs')
+  expect((await place.done(['rollback', '--restore'])).stdout).toMatch(/rollback to release 2 .*all gates passed/s)
   expect(rows()).toEqual(['one', 'two'])
 })

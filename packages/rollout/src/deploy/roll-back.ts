@@ -4,6 +4,7 @@ import type { Observation } from '@windlass/target/observation'
 import type { Resource } from '@windlass/target/resource'
 import { observeChains } from '../findings/chain-findings.ts'
 import type { Aftermath } from '../findings/paragraph.ts'
+import { unknownState } from '../outcome/run-verified.ts'
 import { type OperationOf, type Plan, refuseObstacles } from '../plan/plan.ts'
 import { objectName } from '../plan/plan-context.ts'
 import { planRelease } from '../plan/plan-release.ts'
@@ -111,7 +112,8 @@ async function tryRollBack(run: FailedRun): Promise<FailureEnd & { readonly isEr
       return { status: 'interrupted', release: planned, aftermath: { kind: 'rollback-interrupted', to } }
     if (result.state === 'failed') return failed(result.failure.detail, result.failure.cause === 'target-error')
     const kept = restorable?.kept ?? []
-    const unverified = withoutRepeats(found)
+    const ofFiles = await target.unverifiedFiles?.({ isRollback: true }).catch(unknownState)
+    const unverified = withoutRepeats([...found, ...(ofFiles ?? [])])
     if (restorable && (kept.length > 0 || run.fallback?.isMixed)) await writeMixed(run, restorable.release, plan)
     // The fallback had only been applied; now it has passed its gates.
     else if (fallback?.status === 'applied')

@@ -94,7 +94,7 @@ async function lastLook(options: VerifiedRunOptions, killed: KilledReplicas): Pr
   ]
 }
 
-function unknownState(error: unknown): readonly Unverified[] {
+export function unknownState(error: unknown): readonly Unverified[] {
   return [{ what: `the final state is unknown: ${describeError(error).message}`, command: 'windlass verify' }]
 }
 
