@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process'
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -25,6 +26,14 @@ describe('windlass render', () => {
     const objects = parseAllDocuments(stdout).map((document) => document.toJS())
     expect(objects[0]).toMatchObject({ kind: 'Namespace', metadata: { name: 'xai-blockchain' } })
     expect(objects.map(({ kind }) => kind)).toContain('StatefulSet')
+  })
+
+  test('reads a stack file from a pipe', async () => {
+    const pipe = join(directory, 'pipe')
+    execFileSync('mkfifo', [pipe])
+    const text = await readFile(join(stacks, 'local.yaml'))
+    const [{ stdout }] = await Promise.all([render(pipe), writeFile(pipe, text)])
+    expect(stdout).toContain('processes/node')
   })
 
   test('prints the same as JSON, and for a single component', async () => {

@@ -1,3 +1,4 @@
+import { stat } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import {
   type ComposeChoice,
@@ -56,8 +57,10 @@ export function refuseComposeFlags({ profile, envFile }: ComposeFlags): void {
   throw usageError('--profile and --env-file are for compose files.', hint)
 }
 
+/** A pipe can be read only once, so it is left to the loader of stack files. */
 async function holds(path: string, test: (text: string) => boolean): Promise<boolean> {
-  return path !== standardInput && test(await stackFiles.readFile(path, {}).catch(() => ''))
+  const stats = path === standardInput ? undefined : await stat(path).catch(() => undefined)
+  return stats?.isFile() === true && test(await stackFiles.readFile(path, {}).catch(() => ''))
 }
 
 function choiceOf({ profile, envFile }: ComposeFlags): ComposeChoice {
