@@ -2,9 +2,11 @@ import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { configDefaults, defineConfig } from 'vitest/config'
 import { RolloutsFirst } from './test/harness/rollouts-first.ts'
+import { suppressedErrors } from './test/harness/suppressed-errors.ts'
 
 // The closing totals of a whole run are added up over suites from this report.
 const report = process.env.VITEST_REPORT
+const reporters = [suppressedErrors, 'default']
 const servicesTests = 'packages/*/src/**/*.services.test.ts'
 /** Long tests of rare cases. */
 const exhaustiveTests = 'packages/*/src/**/*.exhaustive.test.ts'
@@ -61,7 +63,7 @@ export default defineConfig({
   test: {
     // Node.js runs the sources as they are. Without Vite in between, tests load in less time.
     experimental: { viteModuleRunner: false, nodeLoader: false },
-    reporters: report === undefined ? ['default'] : ['default', ['json', { outputFile: report }]],
+    reporters: report === undefined ? reporters : [...reporters, ['json', { outputFile: report }]],
     sequence: { sequencer: RolloutsFirst },
     tags: [{ name: 'rare', description: 'Takes long for its value: only `test:cluster:all` runs it.' }],
     projects: [
