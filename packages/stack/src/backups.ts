@@ -1,5 +1,6 @@
 import type { Backup } from './components/backup.ts'
 import { nameFrom } from './components/name.ts'
+import { hasPassword } from './copies-address.ts'
 import type { Draft } from './draft.ts'
 import type { Path } from './path.ts'
 import type { Stack } from './stack.ts'
@@ -33,4 +34,13 @@ export function backupsOf({ components }: Pick<Stack, 'components'>): ReadonlyMa
 
 export function copiesIn(backup: Backup | undefined) {
   return backup?.method === 'archive' ? undefined : backup?.copies
+}
+
+/** Names the backups whose destination contains a password, except those that the `running` stack already sends there. */
+export function withNewPasswordInAddress(stack: Stack, running: Stack | undefined): readonly string[] {
+  return [...backupsOf(stack)].flatMap(([name, backup]) => {
+    const to = copiesIn(backup)?.to
+    const isNew = copiesIn(running && backupsOf(running).get(name))?.to !== to
+    return to !== undefined && isNew && hasPassword(to) ? [name] : []
+  })
 }

@@ -17,3 +17,21 @@ export function nameIn(other: Named, stack: Named, name: string): string | undef
   const original = originalNameOf(stack, name)
   return Object.keys(other.components).find((candidate) => originalNameOf(other, candidate) === original)
 }
+
+/**
+ * Finds a component that continues one of `latest`, but does not state its original name. The stack file itself has to keep
+ * that name, because a restore on another machine has no history to find it in.
+ */
+export function forgottenName(
+  stack: Named,
+  latest: Named,
+): { readonly name: string; readonly continued: string; readonly original: string } | undefined {
+  for (const [name, { formerName }] of Object.entries(stack.components)) {
+    // A user corrects a wrong `formerName` by setting it to the component's own name.
+    if (formerName === name) continue
+    const continued = originalNameOf(stack, name)
+    const original = originalNameOf(latest, continued)
+    if (original !== continued) return { name, continued, original }
+  }
+  return undefined
+}

@@ -1,23 +1,20 @@
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import type { Precondition } from '@windlass/rollout/release-context'
-import { backupsOf, copiesIn } from '@windlass/stack/backups'
-import { hasPassword } from '@windlass/stack/copies-address'
+import { withNewPasswordInAddress } from '@windlass/stack/backups'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
 import type { Target } from '@windlass/target/target'
 
 /** Throws `WINDLASS_PASSWORD_IN_ADDRESS` for such a destination of copies, unless the `running` stack has it already. */
-export function refusePasswordInAddress({ components }: Stack, running?: Stack): void {
-  for (const [name, backup] of backupsOf({ components })) {
-    const to = copiesIn(backup)?.to
-    if (to === undefined || !hasPassword(to) || copiesIn(running && backupsOf(running).get(name))?.to === to) continue
-    throw new CodedError(
-      'WINDLASS_PASSWORD_IN_ADDRESS',
-      `The destination of the copies of ${name} contains a password.`,
-      {
-        hint: 'Everyone who may read pods would see it. Remove it from `to`, and set restic-rest-username and restic-rest-password under `secrets`.',
-      },
-    )
-  }
+export function refusePasswordInAddress(stack: Stack, running?: Stack): void {
+  const [name] = withNewPasswordInAddress(stack, running)
+  if (name === undefined) return
+  throw new CodedError(
+    'WINDLASS_PASSWORD_IN_ADDRESS',
+    `The destination of the copies of ${name} contains a password.`,
+    {
+      hint: 'Everyone who may read pods would see it. Remove it from `to`, and set restic-rest-username and restic-rest-password under `secrets`.',
+    },
+  )
 }
 
 export function addressPrecondition(stack: Stack): Precondition {

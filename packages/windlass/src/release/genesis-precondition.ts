@@ -1,7 +1,7 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { chainGateOf, haltUpgradeOf } from '@windlass/rollout/chain-gate'
 import type { Precondition, PreconditionFacts } from '@windlass/rollout/release-context'
-import { rolloutBlocks } from '@windlass/rollout/upgrade-guard'
+import { rolloutEndOf } from '@windlass/rollout/rule-changes'
 import {
   describedGenesis,
   type GenesisDocuments,
@@ -24,26 +24,21 @@ export function genesisPrecondition(next: Stack): Precondition {
   return async ({ current, rendered, chains }) => {
     if (current === undefined) return
     for (const workload of rendered.workloads) {
-      const spec = chainGateOf(workload)
-      if (spec === undefined || haltUpgradeOf(workload, current.rendered) !== undefined) continue
+      if (chainGateOf(workload) === undefined || haltUpgradeOf(workload, current.rendered) !== undefined) continue
       const previous = current.description === null ? undefined : parseStack(current.description)
       const [before, after] = [genesisOf(workload, previous, current.rendered), genesisOf(workload, next, rendered)]
       const changesBefore = (end: RolloutEnd) => unscheduledChanges(before, after, end)
       if (changesBefore(never).length === 0) continue
-      const nodes = (await chains()).find(({ resource }) => resource === workload.resource)?.facts.nodes ?? []
-      const head = Math.max(0, ...nodes.map((node) => (node.state === 'answers' ? node.status.height : 0)))
-      // A chain that is stopped, or has no blocks, must be able to get a corrected genesis.
-      if (head === 0) continue
-      const blocks = rolloutBlocks(workload, spec)
-      const end = { height: head + blocks, timeSeconds: Math.ceil(Date.now() / 1_000 + blocks * spec.blockTimeSeconds) }
+      const end = await rolloutEndOf(workload, chains, Date.now())
+      if (end === undefined) continue
       const [key] = changesBefore(end)
       if (key === undefined) continue
       const { component } = workload
       const remedy = `Schedule a fork well after height ${end.height} or Unix time ${end.timeSeconds}, or pass --accept-consensus-risk.`
-      const message = `The ${key} of ${component} would change, but the chain is already at ${head}: nodes with the old and the new rules would fork.`
+      const message = `The ${key} of ${component} would change, but the chain is already at ${end.head}: nodes with the old and the new rules would fork.`
       throw new CodedError('WINDLASS_CONSENSUS_CHANGE', message, {
         hint: `Nothing was changed. ${remedy} To change all nodes together, run \`windlass down\` first.`,
-        details: { component, key, head },
+        details: { component, key, head: end.head },
       })
     }
   }
