@@ -36,6 +36,7 @@ test.for([
   { name: 'db', commands: ['rollback'] },
   { name: 'db', commands: ['rollback', 'restore db --yes'] },
   { name: 'db', commands: ['restore db --yes', 'rollback'] },
+  { name: 'db', commands: ['rollback --restore', 'deploy', 'rollback'] },
   { name: 'store', commands: ['rollback --restore'] },
 ])('after $commands, the next deploy leaves $name migrated once', async ({ name, commands }) => {
   await using place = await Place.make()
@@ -46,6 +47,19 @@ test.for([
   await place.done(['deploy'])
   for (const command of commands) await place.done(command.split(' '))
   await place.done(['deploy'])
+  expect(place.read(rows)).toBe('rows migrated')
+})
+
+test('a job returns to data that was restored before its component was renamed', async () => {
+  await using place = await Place.make()
+  const describe = await startDatabase(place)
+  describe({ isMigrated: true })
+  await place.done(['deploy'])
+  await place.done(['rollback', '--restore'])
+  for (const isMigrated of [false, true]) {
+    describe({ name: 'store', isMigrated })
+    await place.done(['deploy'])
+  }
   expect(place.read(rows)).toBe('rows migrated')
 })
 

@@ -1,7 +1,7 @@
 import { isJobWorkload, type Rendered } from '@windlass/target/resource'
 import type { TargetContext } from '../plan/clock.ts'
 import { readRestore } from '../plan/restore-record.ts'
-import { lastDeployed } from './history.ts'
+import { lastDeployed, readHistory } from './history.ts'
 import type { Release } from './release.ts'
 
 /* A restore can take away what a job has written, such as a migration, while the job still counts as completed. */
@@ -13,11 +13,12 @@ import type { Release } from './release.ts'
 export async function forgetRestoredJobs(
   { target: { records, volumes }, signal }: Pick<TargetContext, 'target' | 'signal'>,
   rendered: Rendered,
-  releases: readonly Release[],
+  recent: readonly Release[],
 ): Promise<void> {
-  const present = lastDeployed(releases)?.rendered.resources.map(({ id }) => id) ?? []
+  const present = lastDeployed(recent)?.rendered.resources.map(({ id }) => id) ?? []
   const isJobAdded = rendered.resources.some(({ id }) => isJobWorkload(rendered, id) && !present.includes(id))
   if (volumes?.forgetJobs === undefined || !isJobAdded) return
+  const { releases } = await readHistory({ records, signal, known: recent })
   // A restore is recorded under the name that its component had at that time.
   const backedUp = releases.flatMap((release) => volumes.backedUp(release.rendered))
   for (const [component, resource] of new Map(backedUp.map((one) => [one.component, one.resource]))) {
