@@ -58,7 +58,7 @@ describe('jobs of a release on this machine', () => {
     const { exitCode, stdout } = await place.run(['deploy', stackOf({ version: '3', migration: 'bad' })])
     expect(exitCode, stdout).toBe(3)
     // It has no retries.
-    expect(stdout).toContain('migrate-0 crashes: it exited with code 5')
+    expect(stdout).toMatch(/migrate-0 failed: it exited with code 5.*"migrate must complete"/s)
     expect(stdout).toMatch(/^Its last lines:\n {2}migrated to 3$/m)
     expect(stdout).toMatch(/Everything was rolled back to release 2 and verified/)
     expect((await place.done(['health'])).stdout).toContain('healthy: release 2 (local) is deployed')

@@ -1,5 +1,5 @@
 import type { Observation, ObservedReplica, ObservedResource } from '@windlass/target/observation'
-import type { Rendered } from '@windlass/target/resource'
+import { isJobWorkload, type Rendered } from '@windlass/target/resource'
 import { answeringNodes } from '../gates/chain-facts.ts'
 import { harmCondition } from '../gates/earlier-nodes.ts'
 import { sharedKeyCondition } from '../gates/shared-keys.ts'
@@ -102,7 +102,7 @@ function explanationIn(input: DiagnosisInput): Explanation | undefined {
   ].filter((finding) => !isPassing(finding))
   const found =
     findings.find(({ cause }) => cause === 'stuck-rollout') ??
-    conditionIn(failure, replicas, observed) ??
+    conditionIn({ failure, rendered }, replicas, observed) ??
     findings.toSorted(bySpecificity)[0]
   // One look shows neither that a node has stood still nor that it had peers.
   const replica = found?.replica ?? replicas[0]?.name
@@ -120,7 +120,7 @@ function explanationIn(input: DiagnosisInput): Explanation | undefined {
 
 /** The condition that the gate saw: a moment later the cluster may already have started another attempt. */
 function conditionIn(
-  failure: Failure,
+  { failure, rendered }: Pick<DiagnosisInput, 'failure' | 'rendered'>,
   replicas: readonly ObservedReplica[],
   observed: ObservedResource | undefined,
 ): Explanation | undefined {
@@ -131,7 +131,11 @@ function conditionIn(
     replicas.find(({ readiness }) => readiness.reason === reason)
   const seen = [replica, observed].find((candidate) => candidate?.readiness.reason === reason)
   const detail = seen?.readiness.detail ?? failure.detail
-  return { ...problemOf(replica?.name ?? component, { state: 'failed', reason, detail }), replica: replica?.name }
+  const isJob = observed !== undefined && isJobWorkload(rendered, observed.id)
+  return {
+    ...problemOf(replica?.name ?? component, { state: 'failed', reason, detail }, { isJob }),
+    replica: replica?.name,
+  }
 }
 
 /** First the replicas that were being replaced or judged, then those of the revision that failed. */

@@ -1,5 +1,5 @@
 import type { ObservedResource, Readiness } from '@windlass/target/observation'
-import type { Rendered } from '@windlass/target/resource'
+import { isJobWorkload, type Rendered } from '@windlass/target/resource'
 import { isOnLostMachine, serves } from '../plan/replica-state.ts'
 import type { Cause } from './causes.ts'
 import type { Finding } from './finding.ts'
@@ -90,9 +90,15 @@ export function knownReason(readiness: Pick<Readiness, 'reason' | 'detail'>): Kn
 }
 
 /** Explains why a replica or a resource is not ready. */
-export function problemOf(name: string, readiness: Omit<Readiness, 'sinceMs'>): Pick<Finding, 'cause' | 'facts'> {
+export function problemOf(
+  name: string,
+  readiness: Omit<Readiness, 'sinceMs'>,
+  { isJob = false } = {},
+): Pick<Finding, 'cause' | 'facts'> {
   const { state, reason, detail } = readiness
-  const { cause = 'not-ready', since, does } = knownReason(readiness) ?? {}
+  const known = knownReason(readiness)
+  const { cause = 'not-ready', since } = known ?? {}
+  const does = isJob && known === crashes ? 'failed' : known?.does
   const explained = detail === '' ? '' : `: ${detail}`
   if (since !== undefined)
     return { cause, facts: `${name} ${state === 'failed' ? 'cannot run' : 'is not ready'}, since ${since}${explained}` }
@@ -123,6 +129,6 @@ export function replicaFindings(
         return { ...found, cause: 'stuck-rollout', facts }
       }
       const known = isOnLostMachine(readiness) ? { ...readiness, reason: 'NodeLost' } : readiness
-      return { ...found, ...problemOf(name, known) }
+      return { ...found, ...problemOf(name, known, { isJob: isJobWorkload(rendered, id) }) }
     })
 }

@@ -37,7 +37,7 @@ export function gateOperations(options: ResourceStep, wholeScope: GateScope): Op
       id: `gate:${resource.id}:${spec.kind}${occurrence === 0 ? '' : occurrence + 1}${step}`,
       kind: 'gate',
       ...operationOn(resource, after),
-      reason: gateReason(spec, scope, subjectOf(context, resource)),
+      reason: gateReason(spec, scope, options),
       gate: withEarlierUpgrades(context, spec, resource.component),
       scope,
       stalledNetwork: context.accept.stalledNetwork ? 'accept' : 'fail',
@@ -104,12 +104,13 @@ function withEarlierUpgrades(context: PlanContext, spec: GateSpec, component: st
   return { ...spec, upgradeHeights: [...new Set([...spec.upgradeHeights, ...heights])].toSorted((a, b) => a - b) }
 }
 
-function gateReason(spec: GateSpec, scope: GateScope, subject: string): string {
+function gateReason(spec: GateSpec, scope: GateScope, { context, resource, workload }: ResourceStep): string {
   if (scope.kind === 'network') return 'the network must produce blocks before its first node is replaced'
+  const subject = subjectOf(context, resource)
   const who = scope.kind === 'component' ? subject : `${subject} ${scope.moved.join(', ')}`
   switch (spec.kind) {
     case 'replicas-ready':
-      return `${who} must be ready`
+      return `${who} must ${workload?.rolling.kind === 'once' ? 'complete' : 'be ready'}`
     case 'endpoint-answers':
       return `${who} must answer ${spec.path} on port ${spec.port}`
     case 'chain':
