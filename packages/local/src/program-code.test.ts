@@ -139,14 +139,14 @@ test.each(Object.entries(layouts))(
 test('a rollback names the files that it leaves, and a deploy names the code that returns', async () => {
   await using project = await makeProject({ 's.js': serve("'v1'"), 'rates.csv': '1' }, [node, 's.js'])
   const first = await project.deploy()
-  expect(await unverifiedFiles(project.home.root, { isRollback: true })).toEqual([])
+  expect(await unverifiedFiles(project.home.root, { rollbackSinceMs: 0 })).toEqual([])
   // A table that changes while a program writes would count as its data.
   await project.target.remove({ id: first.id, volumes: 'keep', signal: project.suite.signal() })
   project.write({ 's.js': serve("'v2'"), 'rates.csv': '2' })
   const second = await project.deploy()
   await project.target.records.write({ name: 'release-000002', value: second, signal: project.suite.signal() })
   await project.suite.run(first)
-  expect(await unverifiedFiles(project.home.root, { isRollback: true })).toMatchObject([
+  expect(await unverifiedFiles(project.home.root, { rollbackSinceMs: 0 })).toMatchObject([
     { what: expect.stringMatching(/now: rates.csv$/) },
   ])
   expect((await project.plan(await project.prepare())).advice).toEqual([expect.stringContaining('was rolled back')])

@@ -19,14 +19,17 @@ import { readSetStatus } from './state/set-status.ts'
 type Found = Awaited<ReturnType<NonNullable<Target['unverifiedFiles']>>>
 
 /** Finds the replicas of a home that may see other files than their release has. No gate can notice that. */
-export async function unverifiedFiles(root: string, { isRollback }: { readonly isRollback: boolean }): Promise<Found> {
+export async function unverifiedFiles(
+  root: string,
+  { rollbackSinceMs }: { readonly rollbackSinceMs?: number | undefined },
+): Promise<Found> {
   const home = homeAt(root)
   const found: Found[] = []
   for (const { id, component, replicas } of readDesiredSets(home))
     for (const replica of replicas) {
       const { name, digest, launch } = replica
       const compose = launch.container?.compose
-      if (compose?.kind === 'job') found.push(unheldScripts(home, { name, compose, isRollback }))
+      if (compose?.kind === 'job') found.push(unheldScripts(home, { name, compose }, rollbackSinceMs))
       const status = readSetStatus(home, id)?.replicas.find((one) => one.name === name)
       if (!status?.process || status.startedAtMs === null) continue
       if (compose)
@@ -34,7 +37,7 @@ export async function unverifiedFiles(root: string, { isRollback }: { readonly i
       const manifest = readManifestAt(manifestPath(home, { component, content: launch.content, digest }))
       if (manifest === undefined || replica.ordinal > 0) continue
       found.push(staleBytecode(component, manifest), leavesRunDirectory(home, replica, manifest))
-      if (isRollback) found.push(await notRolledBack(home, component, manifest))
+      if (rollbackSinceMs !== undefined) found.push(await notRolledBack(home, component, manifest))
     }
   return found.flat()
 }
@@ -49,11 +52,8 @@ function changedSinceStart(name: string, compose: ComposeContainer, startedAtMs:
 /** A job does not run for a script that its release does not hold, and a rollback does not hide such a script from it. */
 function unheldScripts(
   home: Home,
-  {
-    name,
-    compose,
-    isRollback,
-  }: { readonly name: string; readonly compose: ComposeContainer; readonly isRollback: boolean },
+  { name, compose }: { readonly name: string; readonly compose: ComposeContainer },
+  rollbackSinceMs: number | undefined,
 ): Found {
   const ranAtMs = finishedAtMs(home, name)
   if (ranAtMs === undefined) return []
@@ -61,9 +61,8 @@ function unheldScripts(
   const unheld = mountedScripts(compose)
     .map((path) => relative(compose.directory, path))
     .filter((file) => files[file] === undefined)
-  if (isRollback) {
-    const hasRunInThisCommand = ranAtMs > performance.timeOrigin
-    if (unheld.length === 0 || !hasRunInThisCommand) return []
+  if (rollbackSinceMs !== undefined) {
+    if (unheld.length === 0 || ranAtMs < rollbackSinceMs) return []
     const what = `${name} has run with ${listed(unheld)}, which a rollback does not take back`
     return [{ what, command: `windlass logs ${name}` }]
   }

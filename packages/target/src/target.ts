@@ -108,7 +108,8 @@ export interface Target {
 
   /** Says where replicas may see other files than their release has, each with the command that would verify it. */
   unverifiedFiles?(options: {
-    readonly isRollback: boolean
+    /** If a rollback has just run, this is when its release began. */
+    readonly rollbackSinceMs?: number | undefined
   }): Promise<readonly { readonly what: string; readonly command: string }[]>
 
   /** Ends the adoption of these resources, whose release has succeeded: they can no longer be restored. */

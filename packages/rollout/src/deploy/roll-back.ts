@@ -112,7 +112,7 @@ async function tryRollBack(run: FailedRun): Promise<FailureEnd & { readonly isEr
       return { status: 'interrupted', release: planned, aftermath: { kind: 'rollback-interrupted', to } }
     if (result.state === 'failed') return failed(result.failure.detail, result.failure.cause === 'target-error')
     const kept = restorable?.kept ?? []
-    const ofFiles = await target.unverifiedFiles?.({ isRollback: true }).catch(unknownState)
+    const ofFiles = await target.unverifiedFiles?.({ rollbackSinceMs: release.createdAtMs }).catch(unknownState)
     const unverified = withoutRepeats([...found, ...(ofFiles ?? [])])
     if (restorable && (kept.length > 0 || run.fallback?.isMixed)) await writeMixed(run, restorable.release, plan)
     // The fallback had only been applied; now it has passed its gates.

@@ -90,7 +90,8 @@ async function lastLook(options: VerifiedRunOptions, killed: KilledReplicas): Pr
     ...(options.release && isObserved(options) ? await serviceProbes(options, options.release, after) : []),
     ...warningSigns(before, after),
     ...unusedIn(options, after),
-    ...((await target.unverifiedFiles?.({ isRollback })) ?? []),
+    ...((await target.unverifiedFiles?.({ rollbackSinceMs: isRollback ? options.release?.createdAtMs : undefined })) ??
+      []),
   ]
 }
 

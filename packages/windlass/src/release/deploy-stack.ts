@@ -238,7 +238,7 @@ export async function deployRendered(
   const warned = { ...plan, warnings: [...missing, ...plan.warnings, ...remarks] }
   if (result.state === 'planned') return { ...result, plan: warned }
   // A file that no release holds may have changed, although the plan is empty.
-  const files = (await target.unverifiedFiles?.({ isRollback: false })) ?? []
+  const files = (await target.unverifiedFiles?.({})) ?? []
   const paragraph = withUnverified(result.release.paragraph, [...unverifiedIn(result.release.paragraph), ...files])
   return { ...result, plan: warned, release: { ...result.release, paragraph } }
 }
