@@ -1,4 +1,5 @@
 import { askRuntime, askRuntimeLater, type ContainerRuntime } from '../processes/container-runtime.ts'
+import type { EngineContainer } from './engine-containers.ts'
 
 /*
  * `docker compose start` and `up` would run a kept container beside its successor. Docker has no switch against that, so the
@@ -29,6 +30,16 @@ export async function blockStart(runtime: ContainerRuntime, id: string): Promise
   }
   if (cpus >= leastCpus) await ask('update', `--cpus=${(cpus / cpusDivisor).toFixed(9)}`, id)
   else if (cpus === 0 && quotaUs < addedQuotaUs) await ask('update', `--cpu-quota=${quotaUs + addedQuotaUs}`, id)
+}
+
+/** Whether {@link blockStart} has taken effect. Rootless Docker may refuse or ignore a CPU limit. */
+export function isStartBlocked(runtime: ContainerRuntime, { Id, NetworkSettings }: EngineContainer): boolean {
+  if (runtime !== 'docker') return false
+  const network = blockingNetworkOf(Id)
+  const isConnected = Object.hasOwn(NetworkSettings?.Networks ?? {}, network)
+  if (isConnected && askRuntime(runtime, ['network', 'inspect', network]) === undefined) return true
+  const { cpus, quotaUs } = settingsOf(Id)
+  return (cpus > 0 && cpus < leastCpus) || quotaUs >= addedQuotaUs
 }
 
 /** Lets a kept container start again. */

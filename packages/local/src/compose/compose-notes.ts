@@ -5,10 +5,11 @@ import { findContainerRuntime } from '../processes/container-runtime.ts'
 import { excludesLabel, homeLabel } from '../processes/containers.ts'
 import { containerDirectories, originalHomeOf } from '../state/container-records.ts'
 import { readDesiredSets } from '../state/desired-set.ts'
+import { isStartBlocked } from './blocked-start.ts'
 import { readVolumeRecord } from './compose-volumes.ts'
 import { composeLabels, hasEnded, labelOf } from './engine-containers.ts'
 import { overlaysOf } from './mounted-files.ts'
-import { foreignContainers, isCopyOf, recordedPredecessors, runningOneOffs } from './predecessors.ts'
+import { foreignContainers, isCopyOf, isRetired, recordedPredecessors, runningOneOffs } from './predecessors.ts'
 
 /** Reports what a user would not expect about the containers of compose projects. Paths are relative to `directory`. */
 export function composeNotes(home: Home, directory: string): readonly string[] {
@@ -20,13 +21,21 @@ export function composeNotes(home: Home, directory: string): readonly string[] {
   const [first] = replicas
   if (first === undefined) return ifReadable(() => [...forgottenNotes(home), ...missedVolumeNotes(home)]) ?? []
   const foreign = ifReadable(() => foreignContainers(home, first.runtime)) ?? []
-  return replicas.flatMap(({ name, dataDirectory, compose }) => {
+  return replicas.flatMap(({ name, dataDirectory, runtime, compose }) => {
     const original = originalHomeOf(dataDirectory)
     if (original !== undefined) return [`${name} belongs to ${original}, of which this state directory is a copy.`]
-    const copies = foreign.filter((found) => !hasEnded(found) && isCopyOf(found, compose, Number.POSITIVE_INFINITY))
+    const copies = foreign.filter((found) => isCopyOf(found, compose, Number.POSITIVE_INFINITY))
+    const running = copies.filter((found) => !hasEnded(found))
+    const startable = copies.filter(
+      (found) => compose.kind !== 'job' && isRetired(found) && !isStartBlocked(runtime, found),
+    )
     const files = overlaysOf(dataDirectory, compose.content).map(({ original }) => relative(directory, original))
     return [
-      ...copies.map(({ Name }) => `Compose runs a second instance of ${name}, the container ${Name}: stop it.`),
+      ...running.map(({ Name }) => `Compose runs a second instance of ${name}, the container ${Name}: stop it.`),
+      ...startable.map(
+        ({ Name }) =>
+          `\`compose start\` would run a second instance of ${name}. Once you no longer need its old container: \`${runtime} rm ${Name}\`.`,
+      ),
       ...(files.length > 0
         ? [`${name} uses its release's stored copy of ${files.join(', ')}; your files are unchanged.`]
         : []),
