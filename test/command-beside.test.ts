@@ -139,6 +139,15 @@ describe('while a release runs in the background', () => {
       expect(lines.map((line) => line.replica)).toEqual(['node-1', 'node-1', 'node-1'])
     })
 
+    test('prints those of several names, and takes the options of Docker', async () => {
+      const lines = logLines(await place.done(['logs', '-t', '--tail', 'all', 'node-1', 'detector']))
+      expect(new Set(lines.map((line) => line.replica))).toEqual(new Set(['node-1', 'detector-0']))
+    })
+
+    test('prints a line once if the names overlap', async () => {
+      expect(logLines(await place.done(['logs', '--tail', '2', 'node-1', 'node']))).toHaveLength(6)
+    })
+
     test('prints those of all replicas by default, sorted by time', async () => {
       const end = await place.done(['logs', '--tail', '5'])
       expect([...new Set(logLines(end).map((line) => line.replica))].toSorted()).toEqual(replicas.toSorted())

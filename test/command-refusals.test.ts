@@ -19,7 +19,7 @@ describe('an invalid command is refused before it changes anything', () => {
 
   test.each([
     { words: ['deploy', 'stack.yaml', '--timeout', 'soon'], says: /not a number above 0/ },
-    { words: ['logs', '--tail', 'all'], says: /not a whole number/ },
+    { words: ['logs', '--tail', 'many'], says: /not a whole number/ },
     { words: ['set', 'config', 'node', 'mining.enabled'], says: /`mining.enabled` is not of the form key=value/ },
     { words: ['resync', 'node-0', '--from', 'http://127.0.0.1/chain.tar'], says: /needs --sha256/ },
     { words: ['resync', 'node-0', '--keep', 'keys'], says: /need --from/ },

@@ -528,6 +528,9 @@ test('a kept container in the network of the host cannot start until Windlass ha
   const kept = ['free', 'limited'].map((name) => compose('ps', '--quiet', name))
   await place.done(['up', '--detach', '--yes'])
   for (const id of kept) expect(() => docker('start', id)).toThrow('cpu')
+  expect((await place.done(['status'])).stdout).not.toContain('second instance')
+  docker('update', '--cpu-quota=-1', ...kept.slice(0, 1))
+  expect((await place.done(['status'])).stdout).toContain('would run a second instance of free-0')
 
   await place.done(['down', '--yes'])
   docker('start', ...kept)
@@ -657,6 +660,7 @@ volumes: { rows: {} }`,
   mkdirSync(join(place.directory, 'sql'))
   describe('mkdir /rows/one')
   expect((await place.done(['check'])).stdout).toContain('compose.yaml is valid')
+  expect((await place.done(['preflight'])).stdout).toMatch(/Secrets and containers.*all are there/)
   expect((await place.done(['render', 'compose.yaml'])).stdout).toContain('processes/my-store')
   compose('up', '--detach')
   using _ = { [Symbol.dispose]: () => void compose('down') }
@@ -667,7 +671,9 @@ volumes: { rows: {} }`,
   const watcher = { kind: 'watcher', ports: { api: place.ports.api }, notify: [] }
   place.write('windlass.yaml', JSON.stringify({ name: 'shop', components: { shop, watcher } }))
   expect((await place.done(['plan', '-f', 'compose.yaml'])).stderr).toMatch(/windlass.yaml.*this file is ignored/)
-  await place.done(['up', '--detach', '--yes'])
+  expect((await place.done(['up', '--detach', '--yes'])).stdout).not.toContain('second instance')
+  await place.done(['logs', 'my_store', 'api'])
+  expect(JSON.parse((await place.run(['diagnose', 'my_store', '--json'])).stdout)).toHaveProperty('symptoms')
 
   describe('touch /rows/two')
   await place.done(['deploy'])

@@ -17,10 +17,8 @@ export interface BackupChoice {
  */
 export function chooseBackedUp(
   all: readonly BackedUpComponent[],
-  typed: string | undefined,
+  name: string | undefined,
 ): readonly BackedUpComponent[] {
-  // The compose service `Web_App` is the component `web-app`.
-  const name = typed?.toLowerCase().replaceAll('_', '-')
   const whole = all.filter(({ component }) => name === undefined || component === name)
   if (whole.length > 0) return whole
   for (const backedUp of all) {

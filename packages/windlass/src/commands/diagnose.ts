@@ -21,8 +21,12 @@ export async function diagnose(options: DiagnoseFlags, context: CommandContext):
   const { component, timeout } = options
   await using target = await openRunningTarget(options, context, 'diagnose', ...(component ? [component] : []))
   const stack = await stackOfRunning(options, target, context)
-  if (component !== undefined && stack !== undefined && !Object.hasOwn(stack.components, component))
-    throw unknownComponent(component, Object.keys(stack.components))
+  if (component !== undefined && stack !== undefined && !Object.hasOwn(stack.components, component)) {
+    // The services of a compose project are components of the release, but not of the stack file.
+    const { resources } = await target.observe({ isQuick: true, signal: context.interruption.drain })
+    const known = new Set([...Object.keys(stack.components), ...resources.map((resource) => resource.component)])
+    if (!known.has(component)) throw unknownComponent(component, [...known])
+  }
   const report = await diagnoseRelease({
     target,
     clock: systemClock,

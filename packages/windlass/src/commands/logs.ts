@@ -4,6 +4,7 @@ import type { ObservedReplica, ObservedResource } from '@windlass/target/observa
 import type { LogLine } from '@windlass/target/target'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
+import { inTimeOrder, interleaved } from '../reporters/merge-logs.ts'
 
 const nothingRuns = 'Nothing is running. For another project, pass --file; for a cluster, pass --env.'
 
@@ -13,9 +14,9 @@ const mostLines = 1_000_000
 /** Prints the logs of the replicas, each line with its replica and time; with `--json` each line is a document. */
 export async function logs(
   options: RunningFlags & {
-    readonly component: string | undefined
+    readonly component: readonly string[]
     readonly follow: boolean
-    readonly tail?: number | undefined
+    readonly tail?: number | 'all' | undefined
     /** Milliseconds. */
     readonly since?: number | undefined
     readonly previous: boolean
@@ -28,24 +29,28 @@ export async function logs(
   const observation = await target.observe({ signal: unwanted })
   if (observation.resources.length === 0) context.terminal.stderr.write(`${nothingRuns}\n`)
   const stopped = (target.keptLogs?.() ?? []).map(({ component, ...replica }) => ({ component, replicas: [replica] }))
-  const workload = workloadNamed(options.component, observation.resources)
-  const { replicaName, ...chosen } = selection(workload?.component ?? options.component, [
-    ...observation.resources,
-    ...stopped,
-  ])
-  const lines = target.logs({
-    ...chosen,
-    follow: options.follow,
-    tailLines: options.tail ?? (options.since === undefined ? usualLines : mostLines),
-    sinceMs: options.since === undefined ? undefined : Date.now() - options.since,
-    previous: options.previous,
-    signal: unwanted,
+  const names = options.component.length > 0 ? options.component : [undefined]
+  const sources = names.map((name) => sourceNamed(name, observation.resources, stopped))
+  const { follow, previous, since, tail = since === undefined ? usualLines : 'all' } = options
+  const ended = new AbortController()
+  const request = {
+    follow,
+    previous,
+    tailLines: tail === 'all' ? mostLines : tail,
+    sinceMs: since === undefined ? undefined : Date.now() - since,
+    signal: AbortSignal.any([unwanted, ended.signal]),
+  }
+  // Names may overlap, as `node` and `node-0` do. The first source that has a replica gives all its lines.
+  const sourceOfReplica = new Map<string, object>()
+  const named = sources.map(async function* (source) {
+    for await (const line of target.logs({ ...source.chosen, ...request })) {
+      if (!source.has(line) || (sourceOfReplica.get(line.replica) ?? source) !== source) continue
+      sourceOfReplica.set(line.replica, source)
+      yield line
+    }
   })
   try {
-    for await (const line of inTimeOrder(lines, options)) {
-      const [pod = ''] = line.replica.split('/', 1)
-      if ((replicaName !== undefined && pod !== replicaName) || (workload && !workload.isPod(pod, line.cronJob)))
-        continue
+    for await (const line of inTimeOrder(interleaved(named), options)) {
       const text =
         context.format === 'json' ? JSON.stringify(line) : `${line.replica} | ${timedLogText(line, Date.now())}`
       stdout.write(`${text}\n`)
@@ -53,8 +58,25 @@ export async function logs(
   } catch (error) {
     // Ctrl-C and `| head` are the normal ways to stop following.
     if (!unwanted.aborted) throw error
+  } finally {
+    ended.abort()
   }
   return done(undefined)
+}
+
+/** Says which logs to request for a component, a workload or a replica, and which lines belong to it. */
+function sourceNamed(
+  name: string | undefined,
+  resources: readonly ObservedResource[],
+  stopped: readonly NamedReplicas[],
+) {
+  const workload = workloadNamed(name, resources)
+  const { replicaName, ...chosen } = selection(workload?.component ?? name, [...resources, ...stopped])
+  const has = ({ replica, cronJob }: LogLine) => {
+    const [pod = ''] = replica.split('/', 1)
+    return pod === (replicaName ?? pod) && (workload?.isPod(pod, cronJob) ?? true)
+  }
+  return { chosen, has }
 }
 
 /** The workload of manifests or a chart with this name, unless a component or a replica has it. */
@@ -74,6 +96,11 @@ function workloadNamed(name: string | undefined, resources: readonly ObservedRes
   return { component: first.component, isPod }
 }
 
+interface NamedReplicas {
+  readonly component: string
+  readonly replicas: readonly Pick<ObservedReplica, 'name' | 'ordinal'>[]
+}
+
 export interface Selection {
   readonly component?: string
   readonly replica?: number
@@ -82,13 +109,7 @@ export interface Selection {
 }
 
 /** `node` is a component, `node-0` a replica of it. Throws `WINDLASS_USAGE` for a name that is neither. */
-export function selection(
-  name: string | undefined,
-  resources: readonly {
-    readonly component: string
-    readonly replicas: readonly Pick<ObservedReplica, 'name' | 'ordinal'>[]
-  }[],
-): Selection {
+export function selection(name: string | undefined, resources: readonly NamedReplicas[]): Selection {
   if (name === undefined) return {}
   const components = resources.map((resource) => resource.component)
   if (components.includes(name)) return { component: name }
@@ -106,40 +127,4 @@ export function selection(
     hint: names.length === 0 ? nothingRuns : `Use one of: ${names.join(', ')}.`,
     details: { name, names },
   })
-}
-
-/** While a log is followed, lines that arrive within this time are sorted together. It is also their longest delay. */
-const gatherMs = 100
-
-/** Merges the lines of several replicas by time. Those of one replica keep their order, even if its clock was set back. */
-export async function* inTimeOrder(
-  lines: AsyncIterable<LogLine>,
-  { follow }: { readonly follow: boolean },
-): AsyncGenerator<LogLine> {
-  const reader = lines[Symbol.asyncIterator]()
-  const latest = new Map<string, number>()
-  let gathered: { readonly line: LogLine; readonly timeMs: number }[] = []
-  let next = reader.next()
-  try {
-    while ((await next).done !== true) {
-      const quiet = Promise.withResolvers<undefined>()
-      const timer = follow ? setTimeout(() => quiet.resolve(undefined), gatherMs) : undefined
-      // If a log cannot be read, the lines gathered so far are printed before the outer loop throws the error.
-      const arrival = () => (follow ? Promise.race([next, quiet.promise]) : next).catch(() => undefined)
-      let found = await arrival()
-      while (found?.done === false) {
-        const { replica } = found.value
-        const timeMs = Math.max(found.value.timeMs ?? 0, latest.get(replica) ?? 0)
-        latest.set(replica, timeMs)
-        gathered.push({ line: found.value, timeMs })
-        next = reader.next()
-        found = await arrival()
-      }
-      clearTimeout(timer)
-      for (const { line } of gathered.toSorted((a, b) => a.timeMs - b.timeMs)) yield line
-      gathered = []
-    }
-  } finally {
-    await reader.return?.()
-  }
 }

@@ -7,6 +7,7 @@ import type { Stack } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
 import { withImages } from '../images/with-images.ts'
 import { readSourcesAt } from '../release/adopt/read-sources.ts'
+import { stackFileHere } from '../release/stack-file.ts'
 import { requiredSource } from '../release/stack-source.ts'
 import { loadWanted, sayWarnings } from '../release/wanted-stack.ts'
 import { checkLines } from '../reporters/check-lines.ts'
@@ -24,6 +25,8 @@ interface PreflightFlags {
 /** Checks whether a description can run on the target of its environment. Changes nothing. */
 export async function preflight(options: PreflightFlags, context: CommandContext): Promise<CommandResult> {
   const source = await requiredSource(options.file, context)
+  // Without a stack file, the last release may decide which compose files are read, as it does for a deploy.
+  const file = options.file ?? stackFileHere(context)
   const { stack, warnings } = await loadWanted(options, context)
   const mirrors = (options.mirror ?? []).map(mirrorOf)
   const { description, checks } = await (stack.target === 'local' ? onServer : onCluster)(
@@ -31,7 +34,7 @@ export async function preflight(options: PreflightFlags, context: CommandContext
     mirrors,
     context,
     (target) => {
-      sayTarget(target, context, 'preflight', source.name)
+      sayTarget(target, context, 'preflight', ...(file === undefined ? [] : [source.name]))
       sayWarnings(warnings, context)
     },
   )

@@ -12,6 +12,7 @@ import { findHome, homeBeside, stackFileAt, unwritableHome } from '../target/hom
 import { processTerminal } from '../terminal.ts'
 import { addBackupCommands } from './backup-commands.ts'
 import { addChangingCommands } from './changing-commands.ts'
+import { componentNamesIn } from './component-names.ts'
 import { showDailyCommands } from './daily-help.ts'
 import { addDescribingCommands } from './describing-commands.ts'
 import { addDetectorCommands } from './detector-commands.ts'
@@ -85,7 +86,7 @@ export function createProgram(host: NodeJS.Process): { run(): Promise<ExitCode> 
       // Exit only after the other listeners have stopped the processes that would be left behind.
       interruption.force.addEventListener('abort', () => setImmediate(() => host.exit(exitCode.interrupted)))
       code = await runCommand(context, async () => {
-        const result = await (await load())(options, context)
+        const result = await (await load())({ ...options, ...(await componentNamesIn(options)) }, context)
         return finalResult(result, options.strict === true, (words) =>
           commandWords(options, undefined, context).windlass(words),
         )

@@ -35,11 +35,15 @@ export function addWatchingCommands(program: Command, run: Run): void {
     .action(run(async () => (await import('../commands/dashboard.ts')).dashboard))
 
   running(program.command('logs'))
-    .argument('[component]', 'only this component, or one replica of it: node, node-0')
+    .argument('[component...]', 'only these components, or replicas of them: node, node-0')
     .option('-f, --follow', 'stream new log lines', false)
-    .option('-n, --tail <lines>', 'number of earlier lines per replica (default: 50)', wholeNumber)
+    .option('-n, --tail <lines>', 'number of earlier lines per replica, or all (default: 50)', (text) =>
+      text === 'all' ? text : wholeNumber(text),
+    )
     .option('--since <time>', 'only the lines of this last time, such as 10m, or since 2026-03-31T14:00Z', agoMs)
     .option('--previous', 'logs of the previous run of each replica, such as before a crash', false)
+    // Docker and kubectl need this option. Here every line has its time.
+    .addOption(new Option('-t, --timestamps').hideHelp())
     .description('print the logs of the replicas')
     .action(run(async () => (await import('../commands/logs.ts')).logs))
 

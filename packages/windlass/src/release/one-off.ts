@@ -37,7 +37,7 @@ export async function prepareOneOff(
     if (replica === undefined)
       throw usageError(
         `The release has no service \`${name}\`.`,
-        `For a service of another profile, use \`docker compose run --rm --no-deps ${name}\`.`,
+        'For a service of another profile, use `docker compose run --rm --no-deps SERVICE`.',
       )
     const isExclusive = named.some(({ signs }) => maySign(signs))
     const running = resources

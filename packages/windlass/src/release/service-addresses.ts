@@ -32,9 +32,13 @@ function isBuiltIn(component: Component | undefined): boolean {
 /** `api: http://127.0.0.1:8090, 127.0.0.1:9100 (metrics)`. Only the name of a port tells its protocol. */
 export function serviceAddressLines(services: readonly ServiceAddresses[]): readonly string[] {
   return services.map(({ name, addresses }) => {
-    const places = Object.entries(addresses).map(([port, address]) =>
-      port === 'http' || port === 'https' ? `${port}://${address}` : `${address} (${port})`,
-    )
+    const places = Object.entries(addresses).map(([port, address]) => {
+      if (port === 'http' || port === 'https') return `${port}://${address}`
+      // The ports of a compose service are named after their numbers in the container.
+      const [, inside] = /^port-(\d+)$/.exec(port) ?? []
+      if (inside === undefined) return `${address} (${port})`
+      return address.endsWith(`:${inside}`) ? address : `${address} (port ${inside} inside)`
+    })
     return `${name}: ${places.join(', ')}`
   })
 }

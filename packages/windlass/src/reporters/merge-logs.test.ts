@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { inTimeOrder } from './logs.ts'
+import { inTimeOrder, interleaved } from './merge-logs.ts'
 
 const line = (replica: string, second: number | undefined) => ({
   component: 'node',
@@ -34,4 +34,18 @@ test('the lines of other replicas are printed although one log cannot be read', 
   const ordered = inTimeOrder(lines(), { follow: false })
   expect((await ordered.next()).value).toMatchObject({ replica: 'node-0' })
   await expect(ordered.next()).rejects.toThrow('its machine is lost')
+})
+
+test('a log that fails is reported after its lines, although another one goes on', async () => {
+  const line = { component: 'api', replica: 'api-0', text: 'started' }
+  async function* failing() {
+    yield line
+    throw new Error('The log is gone.')
+  }
+  async function* silent() {
+    yield await new Promise<never>(() => undefined)
+  }
+  const lines = interleaved([silent(), failing()])
+  expect((await lines.next()).value).toBe(line)
+  await expect(lines.next()).rejects.toThrow('The log is gone.')
 })
