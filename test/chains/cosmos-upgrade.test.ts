@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { openLocal } from '../../packages/windlass/src/target/open-local.ts'
 import { CosmosNetwork, minidWith, versions } from '../harness/cosmos-network.ts'
-import { processesIn, replicaProcesses } from '../harness/home-processes.ts'
+import { processesIn, replicaProcesses, supervisorProcess } from '../harness/home-processes.ts'
 import { messageReceiver } from '../harness/message-receiver.ts'
 import { healthText, needsNode, outcomeOf } from '../harness/other-chains.ts'
 import { Place } from '../harness/place.ts'
@@ -57,6 +57,8 @@ test('the watcher upgrades a validator and its sentries, despite a reboot at the
   const signalWatcher = (signal: NodeJS.Signals) =>
     process.kill(Number(replicaProcesses(place.home)['watcher-0']), signal)
   const logOfValidator = async () => (await place.done(['logs', 'validator', '--tail', '1000'])).stdout
+  // The upgrade must not begin before the reboot, and a running supervisor would replace the frozen watcher.
+  process.kill(Number(supervisorProcess(place.home)), 'SIGSTOP')
   signalWatcher('SIGSTOP')
   await network.startOthers(versions.v1)
   await expect.poll(logOfValidator, patiently).toContain(`NEEDED at height: ${height}`)

@@ -1,6 +1,6 @@
 import { createHttpServer } from '@windlass/service/http-server'
 import { createLogger } from '@windlass/service/logger'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { rpcBlock } from '../../../testing/rpc-blocks.ts'
 import { etherscanTransport } from './etherscan.ts'
 import { JsonRpcClient } from './json-rpc-client.ts'
@@ -13,7 +13,11 @@ const calls = Array.from({ length: 5 }, (_, height) => ({
 }))
 
 /** Simulates the documented API of Etherscan. */
-async function startEtherscan(options: { readonly callsPerSecond: number; readonly apiKey?: string }) {
+async function startEtherscan(options: {
+  readonly callsPerSecond: number
+  readonly apiKey?: string
+  readonly wait?: (ms: number) => Promise<void>
+}) {
   const server = createHttpServer({ logger: createLogger({ name: 'etherscan', level: 'error' }), port: 0, lingerMs: 0 })
   /** Answers to the next calls, before the server answers as usual. */
   const refusals: string[] = []
@@ -36,19 +40,23 @@ async function startEtherscan(options: { readonly callsPerSecond: number; readon
     urls: [url],
     timeoutMs: 5_000,
     onFailure: () => {},
-    connect: () => etherscanTransport({ url: `${url}/v2/api`, chainId: 10, apiKey, callsPerSecond }),
+    connect: () => etherscanTransport({ url: `${url}/v2/api`, chainId: 10, apiKey, callsPerSecond }, options.wait),
     wait: async () => {},
   })
   return { client, refusals, calledAtMs, [Symbol.asyncDispose]: () => server.close() }
 }
 
 test('sends calls one after the other within the rate limit', async () => {
-  await using etherscan = await startEtherscan({ callsPerSecond: 50 })
+  let nowMs = 0
+  using _clock = vi.spyOn(performance, 'now').mockImplementation(() => nowMs)
+  const wait = async (ms: number) => {
+    nowMs += ms
+  }
+  await using etherscan = await startEtherscan({ callsPerSecond: 50, wait })
   const { client, calledAtMs } = etherscan
   expect(await client.batch([{ method: 'eth_blockNumber', params: [] }], signal)).toEqual(['0x7'])
   expect(await client.batch(calls, signal)).toMatchObject(calls.map((_, height) => ({ number: `0x${height}` })))
-  expect(calledAtMs).toHaveLength(6)
-  expect((calledAtMs.at(-1) ?? 0) - (calledAtMs[0] ?? 0)).toBeGreaterThan(90)
+  expect(calledAtMs).toEqual([0, 20, 40, 60, 80, 100])
 })
 
 test.each([

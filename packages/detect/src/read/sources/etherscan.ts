@@ -26,7 +26,10 @@ const refusalSchema = z.object({ status: z.literal('0'), result: z.unknown() })
  *
  * Sources: docs.etherscan.io, "Geth/Parity Proxy", "Rate Limits" and "Common Error Messages".
  */
-export function etherscanTransport({ url, chainId, apiKey, callsPerSecond }: EtherscanOptions): RpcTransport {
+export function etherscanTransport(
+  { url, chainId, apiKey, callsPerSecond }: EtherscanOptions,
+  wait = pause,
+): RpcTransport {
   let nextAtMs = 0
   return {
     isSingle: true,
@@ -42,7 +45,7 @@ export function etherscanTransport({ url, chainId, apiKey, callsPerSecond }: Eth
       const nowMs = performance.now()
       const atMs = Math.max(nowMs, nextAtMs)
       nextAtMs = atMs + Math.ceil(secondMs / callsPerSecond)
-      if (atMs > nowMs) await pause(atMs - nowMs, signal)
+      if (atMs > nowMs) await wait(atMs - nowMs, signal)
       const reply = await fetchReply(address, { signal })
       const refusal = refusalSchema.safeParse(reply.json).data
       if (refusal !== undefined) return { ...reply, json: { id, error: String(refusal.result) } }
