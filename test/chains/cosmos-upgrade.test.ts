@@ -66,6 +66,8 @@ test('the watcher upgrades a validator and its sentries, despite a reboot at the
 
   // The validator has the new program while the rest of the network still stands.
   await expect.poll(logOfValidator, patiently).toContain('applying upgrade')
+  for (const words of [['deploy'], ['down', '--yes'], ['stop', 'validator']])
+    expect(await outcomeOf(place, words)).toEqual([4, expect.stringContaining('`windlass deploy --cancel-upgrade`')])
   signalWatcher('SIGKILL')
   await network.startOthers(versions.v2)
   await expect.poll(messages, patiently).toMatch(/The upgrade at height \d+ (is done|has failed)/)

@@ -14,7 +14,7 @@ import {
 import type { Release } from '@windlass/rollout/release'
 import type { DeployResult, Precondition } from '@windlass/rollout/release-context'
 import { unverifiedIn, withUnverified } from '@windlass/rollout/unverified'
-import { busyError } from '@windlass/rollout/with-lock'
+import { isWatcher, lockedError } from '@windlass/rollout/with-lock'
 import { parseStack, type Stack } from '@windlass/stack/stack'
 import { mayUpgrade } from '@windlass/stack/upgrades'
 import { usageError } from '../command.ts'
@@ -48,11 +48,8 @@ export async function deployAroundUpgrade(options: DeployOptions, deploy: Deploy
   if (found === undefined && !flags.atHalt) return deploy(options)
   const { releases } = await readUsableReleases(stored)
   const waiting = found && !hasBegun(found, releases) ? found : undefined
-  if (found && !waiting && !flags.dryRun && (await isLockedByWatcher(options)))
-    throw busyError(
-      `The watcher is performing the upgrade at height ${found.height}.`,
-      'Wait for its message, or take over with `windlass deploy --cancel-upgrade`.',
-    )
+  const watcher = found && !waiting && !flags.dryRun ? await lockingWatcher(options) : undefined
+  if (watcher !== undefined) throw await lockedError(watcher, { target, signal: stored.signal })
   const described = upgradesAhead(stack, releases)
   if (flags.atHalt && !waiting && Object.keys(described).length === 0) refusePassedUpgrade(stack)
   if (flags.atHalt || (waiting && !(await isDue(options, waiting, described))))
@@ -188,9 +185,9 @@ function wouldCancel({ settings, height }: PreparedUpgrade, why: string, remedy:
   })
 }
 
-async function isLockedByWatcher({ target, context }: Pick<DeployOptions, 'target' | 'context'>): Promise<boolean> {
+async function lockingWatcher({ target, context }: Pick<DeployOptions, 'target' | 'context'>) {
   const lease = await target.lock.inspect({ signal: context.interruption.drain })
-  return lease?.holder.startsWith('the watcher ') === true
+  return lease && isWatcher(lease) ? lease : undefined
 }
 
 /** Removes the prepared upgrade. A watcher that is performing it notices that, and is waited for until it has stopped in order. */
@@ -199,6 +196,6 @@ export async function cancelUpgrade(options: Pick<DeployOptions, 'target' | 'con
   const signal = context.interruption.drain
   await removePreparedUpgrade({ records: target.records, signal })
   sayLines(['no upgrade is prepared any more'], context)
-  if (await isLockedByWatcher(options)) sayLines(['waiting until the watcher releases the lock'], context)
-  while (await isLockedByWatcher(options)) await clock.sleep({ ms: 1_000, signal })
+  if (await lockingWatcher(options)) sayLines(['waiting until the watcher releases the lock'], context)
+  while (await lockingWatcher(options)) await clock.sleep({ ms: 1_000, signal })
 }
