@@ -606,6 +606,8 @@ volumes: { rows: {}, pages: {} }`,
   const startedAt = () => docker('inspect', '--format', '{{.State.StartedAt}}', `${project}-store-1`)
   const state = () => inStore('cat /rows/a /files/b; stat -c %a:%u /rows').split('\n')
   describe()
+  mkdirSync(join(place.directory, 'files'))
+  place.write('files/store.toml', 'peers = 1')
   await place.done(['up', '--detach'])
   inStore('echo old | tee /rows/a /files/b; chmod 710 /rows; chown 999 /rows')
   const before = startedAt()
@@ -622,11 +624,14 @@ volumes: { rows: {}, pages: {} }`,
     `no backup holds the volume ${project}_pages`,
   ])
 
+  place.write('files/store.toml', 'peers = 2')
+  await place.done(['deploy'])
   expect((await place.run(['restore', 'store', '--yes'])).stderr).toContain('cache-0 also uses the volume')
   await place.done(['stop', 'cache'])
-  await place.done(['restore', 'store', '--yes'])
+  const reverted = 'not verified: store-0 has started with another files/store.toml'
+  expect((await place.done(['restore', 'store', '--yes'])).stdout).toContain(reverted)
   expect(state()).toEqual(['old', 'old', '710:999'])
-  await place.done(['restore', 'store', '--undo'])
+  expect((await place.done(['restore', 'store', '--undo'])).stdout).not.toContain(reverted)
   expect(state()).toEqual(['new', 'new', '755:999'])
 
   rmSync(join(place.directory, 'files'), { recursive: true })

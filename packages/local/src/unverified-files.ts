@@ -3,7 +3,7 @@ import { basename, dirname, join, relative, resolve } from 'node:path'
 import type { ComposeContainer } from '@windlass/contract/container-settings'
 import type { Target } from '@windlass/target/target'
 import { changesToUndo } from './code/changes-to-undo.ts'
-import { entriesOf, fileAt, ifReadable } from './code/file-facts.ts'
+import { entriesOf, fileAt, hashFile, ifReadable } from './code/file-facts.ts'
 import { type Manifest, manifestPath, readManifestAt } from './code/manifest.ts'
 import { readCode } from './code/read-code.ts'
 import { readRunState } from './code/run-directory.ts'
@@ -33,7 +33,10 @@ export async function unverifiedFiles(
       const status = readSetStatus(home, id)?.replicas.find((one) => one.name === name)
       if (!status?.process || status.startedAtMs === null) continue
       if (compose)
-        found.push(changedSinceStart(name, compose, status.startedAtMs), missingMounted(home, replica, compose))
+        found.push(
+          changedSinceStart(name, compose, status.startedAtMs),
+          await unlikeRelease(home, replica, { compose, startedAtMs: status.startedAtMs }),
+        )
       const manifest = readManifestAt(manifestPath(home, { component, content: launch.content, digest }))
       if (manifest === undefined || replica.ordinal > 0) continue
       found.push(staleBytecode(component, manifest), leavesRunDirectory(home, replica, manifest))
@@ -71,20 +74,41 @@ function unheldScripts(
   return [{ what: `${listed(changed)} changed after the last run of ${name}`, command: `windlass restart ${name}` }]
 }
 
-/** A stored file can be mounted only over one that exists. */
-function missingMounted(home: Home, { name, launch }: DesiredReplica, { content, directory }: ComposeContainer): Found {
+/**
+ * Compares the mounted files with those of the release. One may be missing, because a stored file can be mounted only over one
+ * that exists. One may differ, because a restore or an edit came before the container's last start.
+ */
+async function unlikeRelease(
+  home: Home,
+  { name, launch }: DesiredReplica,
+  {
+    compose: { content, directory },
+    startedAtMs,
+  }: { readonly compose: ComposeContainer; readonly startedAtMs: number },
+): Promise<Found> {
   const { files = {} } = readManifestAt(manifestPath(home, mountedVersion(name, content))) ?? {}
-  const mounted = overlaysOf(launch.dataDirectory, content).map(({ original }) => original)
-  const missing = Object.keys(files).filter(
-    (file) => !fileAt(join(directory, file)) && !mounted.includes(join(directory, file)),
-  )
-  if (missing.length === 0) return []
-  return [
-    {
+  const overlaid = overlaysOf(launch.dataDirectory, content).map(({ original }) => original)
+  const missing: string[] = []
+  const other: string[] = []
+  for (const [file, { hash }] of Object.entries(files)) {
+    const path = join(directory, file)
+    if (overlaid.includes(path)) continue
+    const stats = fileAt(path)
+    if (stats === undefined) missing.push(file)
+    else if (stats.ctimeMs < startedAtMs && (await hashFile(path).catch(() => hash)) !== hash) other.push(file)
+  }
+  const found: Found[number][] = []
+  if (missing.length > 0)
+    found.push({
       what: `${name} lacks ${listed(missing)} of its release until you put that back`,
       command: `windlass restart ${name}`,
-    },
-  ]
+    })
+  if (other.length > 0)
+    found.push({
+      what: `${name} has started with another ${listed(other)} than its release has. After a restore, copy yours back from the replaced data and restart it`,
+      command: 'windlass plan',
+    })
+  return found
 }
 
 /** Python takes a module from its cache while the source has the size and the second in the header of the cached file (PEP 552). */

@@ -135,7 +135,11 @@ async function nodeWarnings(
     )
   if (!keepsKeys && files.own.length > 0)
     warnings.push(
-      `Newer keys and wallets of ${component} stay only in the replaced data. Copy them before you delete that.`,
+      `Newer keys and wallets of ${component} stay only in the replaced data, as do newer settings among that data. Copy them before you delete that.`,
+    )
+  if (keepsKeys)
+    warnings.push(
+      `${component} casts no vote until it has caught up again. A chain that needs its vote halts for that time.`,
     )
   if (planned === undefined) return warnings
   const height = await upgradedSince(step, component, dataTimeMs(step, planned))
