@@ -696,6 +696,12 @@ volumes: { rows: {} }`,
   expect((await place.run(['restore', 'my_store', '--at', '2020-01-01', '--dry-run'])).stderr).toContain(
     'no usable backup',
   )
-  expect((await place.done(['rollback', '--restore'])).stdout).toMatch(/rollback to release 2 .*all gates passed/s)
+  expect(failed.stdout).not.toContain('earlier attempt')
+  expect((await place.run(['deploy'])).stdout).toContain('after an earlier attempt had failed')
+  const { stdout } = await place.done(['rollback', '--restore'])
+  expect(stdout).toMatch(/rollback to release 2 .*all gates passed/s)
+  expect(rows()).toEqual(['two'])
+  const [, firstAt = ''] = /earlier attempt.*`--at (\S+)`/.exec(stdout) ?? []
+  await place.done(['restore', 'my_store', '--yes', '--at', firstAt])
   expect(rows()).toEqual(['one', 'two'])
 })

@@ -5,7 +5,7 @@ import { nameIn } from '@windlass/stack/former-name'
 import { parseStack } from '@windlass/stack/stack'
 import type { RecordStore } from '@windlass/target/target'
 import { type CommandContext, type CommandResult, usageError } from '../command.ts'
-import { backupsFor, restoreOffer } from '../migrations/release-backups.ts'
+import { backupsFor, restoreOffer, retryWarnings } from '../migrations/release-backups.ts'
 import { commandWords } from '../release/command-words.ts'
 import { consensusPrecondition } from '../release/consensus-rules.ts'
 import { deployResult } from '../release/deploy-result.ts'
@@ -94,6 +94,7 @@ export async function rollBackTarget(
       const flags = { ...options, component, sinceMs, at, startAs: rendered, beside: false, undo: false, yes: true }
       restored.push(...(await restore(flags, context)).lines)
     }
+    restored.push(...retryWarnings(backups).map((text) => `warning: ${text}`))
   }
   using reporter = await chooseReporter(context)
   // A restore has just set the present data aside, and an emergency cannot wait for replicas that may be lost.

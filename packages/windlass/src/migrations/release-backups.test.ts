@@ -3,7 +3,7 @@ import { stackSchema } from '@windlass/stack/stack'
 import type { RecordStore } from '@windlass/target/target'
 import { expect, test } from 'vitest'
 import { changedData } from './changed-data.ts'
-import { backupsFor } from './release-backups.ts'
+import { backupsFor, retryWarnings } from './release-backups.ts'
 
 const job = { kind: 'job', image: 'shop:1', needs: ['db', 'node'] }
 const stack = stackSchema.parse({
@@ -61,4 +61,10 @@ test('a rollback gets the last backup before the first migration after its relea
   const timesFor = async (release: number) =>
     (await backupsFor(release, records, new AbortController().signal)).map(({ atMs }) => atMs)
   expect(await Promise.all([1, 2, 3, 5, 6].map(timesFor))).toEqual([[10], [35], [35], [50], []])
+  const warningsFor = async (release: number) =>
+    retryWarnings(await backupsFor(release, records, new AbortController().signal))
+  expect(await Promise.all([1, 3].map(warningsFor))).toEqual([
+    [],
+    [expect.stringContaining('--at 1970-01-01T00:00:00.030Z')],
+  ])
 })

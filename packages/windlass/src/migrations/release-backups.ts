@@ -35,11 +35,21 @@ async function readBackups(records: RecordStore, signal: AbortSignal) {
   return recordSchema.safeParse(await records.read({ name, signal })).data?.backups ?? []
 }
 
+/** `firstAtMs` is the time of the first backup under the same release. If it is earlier, a release has failed in between. */
+type SuitedBackup = RecordedBackup & { readonly firstAtMs: number }
+
 /** Finds the backup that still suits this release, for each component whose data a later release may have changed. */
-export async function backupsFor(release: number, records: RecordStore, signal: AbortSignal) {
+export async function backupsFor(
+  release: number,
+  records: RecordStore,
+  signal: AbortSignal,
+): Promise<readonly SuitedBackup[]> {
   const later = (await readBackups(records, signal)).filter((backup) => backup.release >= release)
   const bestLast = later.toSorted((one, other) => other.release - one.release || one.atMs - other.atMs)
-  return [...new Map(bestLast.map((backup) => [backup.component, backup])).values()]
+  return [...new Map(bestLast.map((backup) => [backup.component, backup])).values()].map((best) => {
+    const first = bestLast.find((one) => one.component === best.component && one.release === best.release) ?? best
+    return { ...best, firstAtMs: first.atMs }
+  })
 }
 
 /**
@@ -189,8 +199,18 @@ async function recordBackup(
 }
 
 /** Says which data is newer than a release, and how `windlass` returns to its backups; empty if there are none. */
-export function restoreOffer(backups: readonly z.infer<typeof backupSchema>[], command: string): readonly string[] {
+export function restoreOffer(backups: readonly SuitedBackup[], command: string): readonly string[] {
   const taken = backups.map(({ component, atMs }) => `${component} (${new Date(atMs).toISOString()})`).join(', ')
-  const offer = `A later release may have migrated data. To restore its backup of ${taken}, without what was written since: ${command}`
-  return taken === '' ? [] : [offer]
+  const offer = `The data is not rolled back, and a later release may have migrated it. To restore its backup of ${taken}, without what was written since: ${command}`
+  return taken === '' ? [] : [offer, ...retryWarnings(backups)]
+}
+
+/** Only the user knows which is worse: what a failed release did to the data, or the loss of all that was written since. */
+export function retryWarnings(backups: readonly SuitedBackup[]): readonly string[] {
+  return backups
+    .filter(({ atMs, firstAtMs }) => firstAtMs < atMs)
+    .map(
+      ({ component, firstAtMs }) =>
+        `This backup of ${component} was taken after an earlier attempt had failed, and holds what that did to the data. For the data from before the first attempt, give \`restore\` that component and \`--at ${new Date(firstAtMs).toISOString()}\`.`,
+    )
 }
