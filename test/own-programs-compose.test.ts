@@ -675,7 +675,11 @@ volumes: { rows: {} }`,
   const shop = { kind: 'compose', backups: { my_store: { method: 'copy', copies, before: ['true'] } } }
   const watcher = { kind: 'watcher', ports: { api: place.ports.api }, notify: [] }
   place.write('windlass.yaml', JSON.stringify({ name: 'shop', components: { shop, watcher } }))
-  expect((await place.done(['plan', '-f', 'compose.yaml'])).stderr).toMatch(/windlass.yaml.*this file is ignored/)
+  place.write('compose.override.yaml', 'services: {}')
+  const planned = await place.done(['plan', '-f', 'compose.yaml'])
+  expect(planned.stderr).toMatch(/windlass.yaml.*this file is ignored/)
+  expect(planned.stderr).toContain('compose.override.yaml is not read')
+  rmSync(join(place.directory, 'compose.override.yaml'))
   expect((await place.done(['up', '--detach', '--yes'])).stdout).not.toContain('second instance')
   await place.done(['logs', 'my_store', 'api'])
   expect(JSON.parse((await place.run(['diagnose', 'my_store', '--json'])).stdout)).toHaveProperty('symptoms')

@@ -202,7 +202,11 @@ export function takeoverLines({
     ...(surplus.length > 0
       ? [`These stop and get no successor, unless you set \`scale\` in the files: ${surplus.join(', ')}.`]
       : []),
-    ...(stopped.length > 0 ? [`These are stopped now, and will run too: ${stopped.join(', ')}.`] : []),
+    ...(stopped.length > 0
+      ? [
+          `These are stopped now, and will run too: ${stopped.join(', ')}. A completed job runs again, without a backup, if its command or image differs, as after a \`build\`.`,
+        ]
+      : []),
     ...(completed.length > 0
       ? [
           `These jobs have completed, and do not run now: ${completed.join(', ')}. If you changed one since, run \`windlass restart SERVICE\` afterwards.`,

@@ -1,6 +1,7 @@
 import { errorLines } from '@windlass/contract/log-text'
 import { haltUpgradeOf } from '../plan/chain-gate.ts'
 import type { TargetContext } from '../plan/clock.ts'
+import { stoppedNotes } from '../plan/replica-state.ts'
 import { brokenOffRelease, canRollBack, readUsableReleases, rollbackDestination } from '../releases/history.ts'
 import type { Release } from '../releases/release.ts'
 import { logIn, readMaskedLogs } from '../run/replica-log.ts'
@@ -83,6 +84,7 @@ export async function diagnoseRelease(options: DiagnoseOptions): Promise<Release
       ? symptoms
       : symptoms.map((symptom) => ({ ...symptom, steps: symptom.steps.filter((step) => !isRollback(step)) })),
     notes: [
+      ...stoppedNotes(observation?.resources ?? []),
       ...unseenParts(snapshot),
       ...unseenServices.map(({ facts }) => facts),
       ...silent.map(({ replica }) => `not seen: ${replica} does not report its sources and cache`),

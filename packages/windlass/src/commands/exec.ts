@@ -19,7 +19,10 @@ export async function exec(
   const chosen = replicas.filter((one) => one.ordinal === (ordinal ?? one.ordinal))
   const replica = chosen.find(({ readiness }) => readiness.state === 'ready') ?? chosen[0]
   if (replica === undefined)
-    throw usageError(`${options.component} has no replica.`, '`windlass status` lists those that run.')
+    throw usageError(
+      `${options.component} does not run.`,
+      '`windlass status` says why. For a compose service, --new starts a container for the command.',
+    )
   return run(target.commandIn({ replica: replica.name, command: options.command }))
 }
 

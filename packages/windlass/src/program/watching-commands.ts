@@ -54,6 +54,8 @@ export function addWatchingCommands(program: Command, run: Run): void {
     // Habits from Docker and kubectl. Input and terminal are always passed on.
     .addOption(new Option('-i, --interactive').hideHelp())
     .addOption(new Option('-t, --tty').hideHelp())
+    .addOption(new Option('-T, --no-TTY').hideHelp())
+    .addHelpText('before', ({ command }) => refuseHelpOfOthers(command))
     .showHelpAfterError('hint: Write the command after --, as in `windlass exec api -- ls -l`.')
     .description('run a command in a replica')
     .action(run(async () => (await import('../commands/exec.ts')).exec))
@@ -76,4 +78,11 @@ export function addWatchingCommands(program: Command, run: Run): void {
     .option('--prune <count>', 'keep only this many past releases, and delete the others', wholeNumber)
     .description('list releases, show one, or delete old ones')
     .action(run(async () => (await import('../commands/history.ts')).history))
+}
+
+/** `exec db pg_dump -h HOST > dump.sql` must not succeed with the help of Windlass in that file. */
+function refuseHelpOfOthers(exec: Command): string {
+  const [, program, ...rest] = exec.args
+  if (rest.length > 0) exec.error(`error: -h or --help may be meant for ${program}, so nothing was run.`)
+  return ''
 }

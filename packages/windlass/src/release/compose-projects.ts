@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { delimiter, join, resolve } from 'node:path'
+import { basename, delimiter, join, resolve } from 'node:path'
 import { parseEnv } from 'node:util'
 import { hiddenValue } from '@windlass/contract/container-settings'
 import type { ComponentOf } from '@windlass/stack/component'
@@ -43,7 +43,7 @@ export async function readComposeProjects(
     components[name] = { ...component, containers }
     projects.push(...containers.slice(0, 1).map(({ project }) => project))
     paths.push(...pathsOf(component, directory, variable))
-    warnings.push(...read.warnings.map((warning) => `compose: ${warning}`))
+    warnings.push(...read.warnings.map((warning) => `compose: ${warning}`), ...unreadOverride(component))
   }
   return { stack: { ...stack, components }, projects, paths, warnings }
 }
@@ -76,6 +76,17 @@ function variablesOf(component: ComponentOf<'compose'>, directory: string): Node
 }
 
 const overrideNames = ['compose', 'docker-compose'].flatMap((name) => [`${name}.override.yml`, `${name}.override.yaml`])
+
+/** Plain `docker compose` reads an override file unasked. Someone who lists several files has chosen among them. */
+function unreadOverride({ files: [file, ...others] }: ComponentOf<'compose'>): readonly string[] {
+  if (file === undefined || others.length > 0 || !composeFileNames.includes(basename(file))) return []
+  return overrideNames
+    .filter((name) => stackFiles.exists(join(file, '..', name)))
+    .map(
+      (name) =>
+        `${name} is not read, because only ${basename(file)} is named. To use it, add it to \`files\`, or pass it with -f.`,
+    )
+}
 
 /** Compose does not print which files it has read, so this follows its rules. */
 function pathsOf(
