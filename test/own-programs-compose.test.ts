@@ -708,4 +708,5 @@ volumes: { rows: {} }`,
   const [, firstAt = ''] = /earlier attempt.*`--at (\S+)`/.exec(stdout) ?? []
   await place.done(['restore', 'my_store', '--yes', '--at', firstAt])
   expect(rows()).toEqual(['one', 'two'])
+  expect((await place.done(['down', '--yes'])).stderr).toContain('would run the version that was rolled back')
 })

@@ -34,7 +34,7 @@ export function composeNotes(home: Home, directory: string): readonly string[] {
       ...running.map(({ Name }) => `Compose runs a second instance of ${name}, the container ${Name}: stop it.`),
       ...startable.map(
         ({ Name }) =>
-          `\`compose start\` would run a second instance of ${name}. Once you no longer need its old container: \`${runtime} rm ${Name}\`.`,
+          `\`compose start\` would run a second instance of ${name}, because the start of ${Name} is not blocked. Use \`windlass start\`.`,
       ),
       ...(files.length > 0
         ? [`${name} uses its release's stored copy of ${files.join(', ')}; your files are unchanged.`]

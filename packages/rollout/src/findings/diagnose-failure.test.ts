@@ -270,6 +270,6 @@ describe('the paragraph', () => {
     }))
     const job = { ...failed, rendered: { ...failed.rendered, workloads } }
     const paragraph = failureParagraph({ release: 7, operations: [], diagnosis: diagnoseFailure(job), input: job })
-    expect(paragraph).toBe('node-0 crashes: it exited with code 1. Release 7 stopped.')
+    expect(paragraph).toBe('node-0 failed: it exited with code 1. Release 7 stopped.')
   })
 })

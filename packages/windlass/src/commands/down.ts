@@ -3,13 +3,13 @@ import { expectedRelease, readHistory } from '@windlass/rollout/history'
 import { defaultEnvironment } from '@windlass/stack/description'
 import { stackSchema } from '@windlass/stack/stack'
 import { operatorVolumes, unmarkedSecrets } from '@windlass/target/object-warnings'
-import type { RecordStore } from '@windlass/target/target'
 import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
 import { agrees } from '../release/agrees.ts'
 import { refuseDeletingExternals } from '../release/compose-externals.ts'
 import { sayWarningLines } from '../release/loss-warnings.ts'
 import { removeStack } from '../release/remove-stack.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
+import type { OpenedTarget } from '../target/opened-target.ts'
 
 /** Drains and stops the release, but only after confirmation. Keeps the data unless `volumes` is set. */
 export async function down(
@@ -21,7 +21,7 @@ export async function down(
     (error: unknown) => suggestStop(error, options.file),
   )
   if (options.volumes && target.place === undefined) await refuseDeletingExternals(target.records, context)
-  if (!options.volumes && target.place !== undefined) await warnOfLosses(target.records, context)
+  if (!options.volumes) await warnOfLosses(target, context)
   const question = options.volumes
     ? 'Stop everything and DELETE ALL DATA, including the history?'
     : 'Stop everything? Data is kept.'
@@ -49,11 +49,18 @@ function suggestStop(error: unknown, file = ''): never {
   throw new CodedError(error.code, error.message, { hint, cause: error.cause })
 }
 
-/** Names what a cluster may lose although the data is to be kept. */
-async function warnOfLosses(records: RecordStore, context: CommandContext): Promise<void> {
+const rolledBackCompose =
+  '`docker compose up` would run the version that was rolled back, and its migrations. Change your files back first, and pass --build.'
+
+/** Names what may be lost although the data is to be kept. */
+async function warnOfLosses({ records, place }: OpenedTarget, context: CommandContext): Promise<void> {
   const { releases } = await readHistory({ records, signal: context.interruption.drain })
   const release = expectedRelease(releases)
   const stack = stackSchema.safeParse(release?.description).data
   const resources = release?.rendered.resources ?? []
-  sayWarningLines([...operatorVolumes(resources), ...(stack ? unmarkedSecrets(stack, resources) : [])], context)
+  if (place !== undefined)
+    sayWarningLines([...operatorVolumes(resources), ...(stack ? unmarkedSecrets(stack, resources) : [])], context)
+  const isRolledBack = release?.intent.kind === 'rollback' || releases.at(-1)?.status === 'rolled-back'
+  const hasCompose = Object.values(stack?.components ?? {}).some(({ kind }) => kind === 'compose')
+  if (isRolledBack && hasCompose) sayWarningLines([rolledBackCompose], context)
 }
