@@ -55,6 +55,7 @@ export function addWatchingCommands(program: Command, run: Run): void {
     .addOption(new Option('-i, --interactive').hideHelp())
     .addOption(new Option('-t, --tty').hideHelp())
     .addOption(new Option('-T, --no-TTY').hideHelp())
+    .hook('preAction', refuseLateNoTty)
     .addHelpText('before', ({ command }) => refuseHelpOfOthers(command))
     .showHelpAfterError('hint: Write the command after --, as in `windlass exec api -- ls -l`.')
     .description('run a command in a replica')
@@ -85,4 +86,13 @@ function refuseHelpOfOthers(exec: Command): string {
   const [, program, ...rest] = exec.args
   if (rest.length > 0) exec.error(`error: -h or --help may be meant for ${program}, so nothing was run.`)
   return ''
+}
+
+/** `exec db pg_dump -T logs` must not run without its `-T`. Compose, too, takes its own only before the service. */
+function refuseLateNoTty(exec: Command): void {
+  const typed = exec.parent?.args ?? []
+  const [component = '', program] = exec.args
+  const later = typed.slice(typed.indexOf(component), typed.includes('--') ? typed.indexOf('--') : undefined)
+  if (exec.opts()['TTY'] === false && later.some((word) => /^-[it]*T/.test(word)))
+    exec.error(`error: -T may be meant for ${program}, so nothing was run.`)
 }
