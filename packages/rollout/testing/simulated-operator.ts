@@ -8,6 +8,7 @@ import type { ProcedureOptions } from '../src/deploy/release-context.ts'
 import { removeRelease } from '../src/deploy/remove-release.ts'
 import { type RollOutOptions, rollOut } from '../src/deploy/roll-out.ts'
 import { verifyRelease } from '../src/deploy/verify-release.ts'
+import { consentsOf } from '../src/plan/consent.ts'
 import { brokenOffRelease, expectedRelease } from '../src/releases/history.ts'
 import { planRevert } from '../src/watch/repairs.ts'
 import { type Program, signingStack } from './signing-stack.ts'
@@ -71,8 +72,8 @@ export class SimulatedOperator {
 
   #change(): Promise<string> {
     const until = this.#chance(15) ? 'applied' : 'verified'
-    const accept = { conflicts: this.#chance(30), quorumLoss: this.#chance(20) }
-    return this.#deploy(this.#edited(), { until, accept, rollbackOnFailure: !this.#chance(15) })
+    const consents = consentsOf({ forceConflicts: this.#chance(30), acceptQuorumLoss: this.#chance(20) })
+    return this.#deploy(this.#edited(), { until, consents, rollbackOnFailure: !this.#chance(15) })
   }
 
   #edited(): readonly Program[] {
@@ -182,7 +183,7 @@ export class SimulatedOperator {
     const used = file.flatMap(({ key }) => key ?? [])
     if (new Set(used).size < used.length || (await this.#down()) !== 'removed') return
     for (const program of file) this.#auditor.copyLastVote(program)
-    await this.#deploy(file, { accept: { doubleSigning: true } })
+    await this.#deploy(file, { consents: new Set(['double-signing']) })
   }
 
   async #moveKeyAway(): Promise<void> {

@@ -1,6 +1,7 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
 import type { ObservedResource } from '@windlass/target/observation'
+import { consentsOf } from '../plan/consent.ts'
 import { readRestore, refuseOpenRestores } from '../plan/restore-record.ts'
 import { readSigners } from '../plan/signer-record.ts'
 import { withLock } from '../releases/with-lock.ts'
@@ -169,7 +170,7 @@ async function runStep(
   const to = next.site.name
   const result = await runLockedAction(
     site.context,
-    { what: `failover to ${to}: ${step}`, plan, acceptDoubleSigning },
+    { what: `failover to ${to}: ${step}`, plan, consents: consentsOf({ acceptDoubleSigning }) },
     held,
   )
   site.context.signal.throwIfAborted()

@@ -6,6 +6,7 @@ import { lackOfPower, powerOf } from '../gates/voting-power.ts'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { countsPower } from '../plan/chain-gate.ts'
 import type { TargetContext } from '../plan/clock.ts'
+import { consentsOf } from '../plan/consent.ts'
 import { gateOperations } from '../plan/gate-operations.ts'
 import { operationOn, planContext } from '../plan/plan-context.ts'
 import { membersOf } from '../plan/quorum.ts'
@@ -76,7 +77,7 @@ export function planStart(options: RestartOptions): RunnablePlan {
     const stopped = left.length > 0 ? left : undefined
     context.observed.set(resource.id, { ...observed, replicas: [...observed.replicas, ...started], stopped })
     // A chain may need the nodes that stay stopped.
-    const gated = { ...context, accept: { stalledNetwork: stopped !== undefined } }
+    const gated = { ...context, consents: consentsOf({ acceptStalledNetwork: stopped !== undefined }) }
     operations.push(...gateOperations({ context: gated, resource, workload, after: [id] }, { kind: 'component' }))
     const names = new Set(replicas.map(({ name }) => name))
     for (const follower of rendered.resources.flatMap((other) => followersIn(other, rendered.resources, names)))

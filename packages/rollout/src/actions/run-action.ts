@@ -5,6 +5,7 @@ import type { ProcedureOptions } from '../deploy/release-context.ts'
 import { collectEvidence } from '../findings/collect-evidence.ts'
 import { runVerified } from '../outcome/run-verified.ts'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
+import type { Consents } from '../plan/consent.ts'
 import { refuseObstacles } from '../plan/plan.ts'
 import { withUnverified } from '../plan/unverified.ts'
 import {
@@ -49,7 +50,7 @@ export interface WantedAction {
   readonly lock?: LeaseLock | undefined
   /** The stack of the plan, if that is not the one of the last release. */
   readonly description?: unknown
-  readonly acceptDoubleSigning?: boolean | undefined
+  readonly consents?: Consents | undefined
   /** The action is only planned, without the lock. */
   readonly isDryRun?: boolean | undefined
 }
@@ -156,7 +157,7 @@ async function checkedPlan(context: ActionContext, action: WantedAction, facts: 
   const { description = latestRelease(facts.releases)?.description } = action
   const wanted = { rendered: plan.rendered, description }
   const situation = await readSituation({ ...context, signal: facts.signal }, { ...facts, wanted })
-  const checked = checkPlan(plan, situation, action.acceptDoubleSigning)
+  const checked = checkPlan(plan, situation, action.consents)
   refuseObstacles(checked)
   return checked
 }

@@ -44,7 +44,7 @@ export async function confirm(
         observation,
         intent: { kind: 'deploy' },
         earlier: { failedBefore },
-        policy: { owned, accept: { quorumLoss: true, stalledNetwork: true } },
+        policy: { owned, consents: new Set(['quorum-loss', 'stalled-network']) },
       })
       const isGoing = ({ kind, resource }: Operation) =>
         kind === 'remove' && (left.has(resource) || ran.left?.has(resource))

@@ -103,7 +103,7 @@ export function runsWhole(
       // Resources that had failed before and that no release changes do not count against the applied release.
       failedBefore,
     },
-    policy: { accept: { quorumLoss: true } },
+    policy: { consents: new Set(['quorum-loss']) },
   })
   return operations.every(({ phase }) => phase === removalPhase)
 }

@@ -156,7 +156,7 @@ it('no failed deploy removes a workload that served, whatever was lost', async (
         target.apply = (options) =>
           options.resource.id === refused ? Promise.reject(new Error('forbidden')) : apply(options)
         const state = await Promise.race([
-          deploy(rendered, { target, accept: { quorumLoss: true } }).then(
+          deploy(rendered, { target, consents: new Set(['quorum-loss']) }).then(
             (result) => result.state,
             () => 'threw' as const,
           ),

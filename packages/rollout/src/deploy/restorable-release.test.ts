@@ -93,7 +93,7 @@ test('a rollback keeps the rules of a chain whose gates saw it pass the change, 
     { upgradeHeights, app: { version: 2, behaviour: 'stuck' } },
     {
       target,
-      accept: { consensusRisk: true },
+      consents: new Set(['consensus-risk']),
       emit: ({ type }) => {
         if (type === 'rollback-started') isSilent = true
         if (type === 'plan-started') isSilent = false
@@ -112,7 +112,7 @@ test('a chain is rolled back too if its new program never started, however close
     const rendered = chainRelease({ replicas: 1, node, upgradeHeights })
     return simulation.deploy(rendered, {
       ...{ description: { upgradeHeights, app: { version: 1 } }, keepRules },
-      ...{ accept: { consensusRisk: true, quorumLoss: true } },
+      consents: new Set(['consensus-risk', 'quorum-loss']),
     })
   }
   await chain(1, [])

@@ -223,6 +223,6 @@ function planRollBack(run: FailedRun, restorable: RestorableRelease | undefined,
         ...failedBefore(restorable.release.rendered, observation),
       ]),
     },
-    policy: { gates: 'all', accept: { quorumLoss: true, stalledNetwork: true }, owned: 'yield' },
+    policy: { gates: 'all', consents: new Set(['quorum-loss', 'stalled-network']), owned: 'yield' },
   })
 }

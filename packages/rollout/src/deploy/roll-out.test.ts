@@ -208,7 +208,7 @@ describe('a release that fails', () => {
     await deploy(chainRelease({}))
     const height = world.network.height() + 5
     const forking = chainRelease({ node: { node: { forksAt: height } }, upgradeHeights: [height] })
-    const result = await deploy(forking, { accept: { consensusRisk: true } })
+    const result = await deploy(forking, { consents: new Set(['consensus-risk']) })
     expect(result.state).toBe('rolled-back')
     expect(paragraphOf(result)).toContain(
       `node-0 has different rules than node-1 and node-2 and left the chain at height ${height}, where rules change: node-0 rejects block`,
@@ -248,7 +248,7 @@ describe('a release that fails', () => {
     const { deploy, world, clock } = simulate()
     await deploy(chainRelease({}))
     world.network.stalledFromMs = clock.nowMs() - 60_000
-    const result = await deploy(chainRelease({ node: { version: 2 } }), { accept: { stalledNetwork: true } })
+    const result = await deploy(chainRelease({ node: { version: 2 } }), { consents: new Set(['stalled-network']) })
     expect(result.state).toBe('deployed')
   })
 

@@ -5,9 +5,9 @@ import type { Rendered } from '@windlass/target/resource'
 import type { RecordStore } from '@windlass/target/target'
 import { recordBaseline } from '../findings/baseline.ts'
 import { observeChains } from '../findings/chain-findings.ts'
+import { type Consents, noConsents } from '../plan/consent.ts'
 import { fieldDifference } from '../plan/field-difference.ts'
 import { type Intent, type Operation, type Plan, refuseObstacles } from '../plan/plan.ts'
-import type { AcceptedRisks } from '../plan/plan-context.ts'
 import { planRelease } from '../plan/plan-release.ts'
 import { removalPhase } from '../plan/plan-removal.ts'
 import { failedBefore } from '../plan/replica-state.ts'
@@ -66,7 +66,7 @@ export interface RollOutOptions {
   readonly until?: 'planned' | 'applied' | 'verified'
   /** Roll back to the last good release if this one fails; the default. */
   readonly rollbackOnFailure?: boolean
-  readonly accept?: AcceptedRisks
+  readonly consents?: Consents | undefined
   readonly preconditions?: readonly Precondition[]
   /**
    * Keeps a rollback from reverting rules that a chain has already passed; if omitted, a rollback reverts everything.
@@ -192,7 +192,7 @@ interface Prepared {
 async function prepare(context: ProcedureOptions, wanted: WantedRelease, options: RollOutOptions): Promise<Prepared> {
   const { target, clock, signal } = context
   const { rendered, description, intent, warnings = [] } = wanted
-  const { accept = {}, keepRules } = options
+  const { consents = noConsents, keepRules } = options
   const { records } = target
   const history = await readUsableReleases({ records, signal })
   const { releases } = history
@@ -221,12 +221,12 @@ async function prepare(context: ProcedureOptions, wanted: WantedRelease, options
     },
     policy: {
       gates: options.until === 'applied' ? 'none' : unfinished.length > 0 || isBegun ? 'all' : 'changed',
-      accept: { ...accept, stalledNetwork: accept.stalledNetwork || intent.kind === 'rollback' },
+      consents: intent.kind === 'rollback' ? new Set([...consents, 'stalled-network']) : consents,
       recreate: options.recreate ?? false,
-      owned: accept.conflicts ? 'take' : 'refuse',
+      owned: consents.has('conflicts') ? 'take' : 'refuse',
     },
   })
-  const checked = checkPlan(keepUnverified(planned, recovered ?? current, observation), situation, accept.doubleSigning)
+  const checked = checkPlan(keepUnverified(planned, recovered ?? current, observation), situation, consents)
   const kept = withoutRefused(checked)
   const isReplaced = current !== undefined && intent.kind === 'deploy'
   const takenBack = isReplaced
@@ -247,7 +247,10 @@ async function prepare(context: ProcedureOptions, wanted: WantedRelease, options
   const chains = once(() => observeChains({ target, clock, signal, rendered, observation }))
   // Chains may already follow the rules of a later, unfinished release instead of those of the current one.
   const restorable = current && (await restorableRelease({ current, releases, observation, chains, keepRules }))
-  const guards = [...(accept.consensusRisk ? [] : [upgradeGuard]), ...(accept.quorumLoss ? [] : [quorumGuard])]
+  const guards = [
+    ...(consents.has('consensus-risk') ? [] : [upgradeGuard]),
+    ...(consents.has('quorum-loss') ? [] : [quorumGuard]),
+  ]
   for (const precondition of [...guards, ...(options.preconditions ?? [])])
     await precondition({
       plan,

@@ -5,7 +5,7 @@ import { fieldDifference } from './field-difference.ts'
 import type { FieldChange, Obstacle } from './plan.ts'
 import { changesSinceApplied, type PlanContext, subjectOf } from './plan-context.ts'
 
-type Refusal = Pick<Obstacle, 'why' | 'hint'>
+type Refusal = Pick<Obstacle, 'why' | 'hint' | 'consent'>
 
 export interface Adoption {
   readonly context: PlanContext
@@ -51,6 +51,7 @@ export function adoptionRefusal(adoption: Adoption): Refusal | undefined {
     return {
       why: exists,
       hint: 'Remove it, choose another name, or adopt it with `--force-conflicts`; it is then deleted with the release.',
+      consent: 'conflicts',
     }
   context.warnings.push(
     `${exists}, and is adopted by this release; its other fields are kept. If the release fails, it is restored.`,
@@ -92,11 +93,13 @@ function guestRefusal(adoption: Adoption & { readonly holder: { readonly kind: '
     return {
       why: `the pods of ${subject} would restart, to get the label that network policies need`,
       hint: 'Adopt them with `rules: { defaultDeny: false }` in the environment, or accept that with `--force-conflicts`.',
+      consent: 'conflicts',
     }
   if (difference.undescribed?.length)
     return {
       why: `${subject} runs with settings that its files lack (${firstOf(difference.undescribed)}): its next change would drop them, and no rollback would bring them back`,
       hint: 'Add them to the files, and remove them after the adoption. Or accept that with `--force-conflicts`.',
+      consent: 'conflicts',
     }
   if (!restarts && changes.every(({ from }) => from === undefined)) return undefined
   const scaled = changes.some(({ path }) => path === objectFields.replicas)
@@ -105,6 +108,7 @@ function guestRefusal(adoption: Adoption & { readonly holder: { readonly kind: '
   return {
     why: restarts ? `${differs}, so its pods would restart` : differs,
     hint: `Make the files describe what runs, or apply them as they are with \`--force-conflicts\`.${scaled}`,
+    consent: 'conflicts',
   }
 }
 

@@ -40,7 +40,7 @@ export function gateOperations(options: ResourceStep, wholeScope: GateScope): Op
       reason: gateReason(spec, scope, options),
       gate: withEarlierUpgrades(context, spec, resource.component),
       scope,
-      stalledNetwork: context.accept.stalledNetwork ? 'accept' : 'fail',
+      stalledNetwork: context.consents.has('stalled-network') ? 'accept' : 'fail',
     }
   })
   return isUngated ? gates : [...gates, ...comparison(options, scope, step)]

@@ -36,6 +36,7 @@ export function reviewExchange(context: PlanContext, removed: readonly string[])
     code: 'ROLLOUT_NAME_TAKEN',
     why: `a stack of this name runs here already, and these files would delete all of its workloads: ${names.join(', ')}`,
     hint: 'For a second application, change `name` in the stack file. To replace the workloads, pass `--force-conflicts`; renamed ones get new, empty volumes.',
+    consent: 'conflicts',
   })
 }
 

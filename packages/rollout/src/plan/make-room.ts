@@ -47,11 +47,11 @@ export function makeRoom(
   return { removals, after: [...new Set([...after, ...removals.map(({ id }) => id), ...moved])] }
 }
 
-function mayStop(id: string, { rendered, keptIds, adopted, accept }: PlanContext): boolean {
+function mayStop(id: string, { rendered, keptIds, adopted, consents }: PlanContext): boolean {
   if (adopted.has(id)) return false
   if (!rendered.resources.some((resource) => resource.id === id)) return !keptIds.has(id)
   const workload = rendered.workloads.find(({ resource }) => resource === id)
-  return accept.quorumLoss || workload?.rolling.kind !== 'one-at-a-time' || workload.replicas === 1
+  return consents.has('quorum-loss') || workload?.rolling.kind !== 'one-at-a-time' || workload.replicas === 1
 }
 
 /**

@@ -1,22 +1,10 @@
 import type { ResourceDifference } from '@windlass/target/difference'
 import type { Observation, ObservedResource } from '@windlass/target/observation'
 import type { Rendered, Resource, Workload } from '@windlass/target/resource'
+import { type Consents, noConsents } from './consent.ts'
 import { fieldDifference } from './field-difference.ts'
 import type { FieldChange, Intent, Obstacle, Operation } from './plan.ts'
 import type { FailedBefore } from './replica-state.ts'
-
-/** Risks that a release may take. */
-export interface AcceptedRisks {
-  /** A change of rules at a height that the chain may reach before the rollout has reached every node. */
-  readonly consensusRisk?: boolean | undefined
-  readonly quorumLoss?: boolean | undefined
-  /** Updating the nodes of a network that produces no blocks, in order to repair it. A rollback always may. */
-  readonly stalledNetwork?: boolean | undefined
-  /** Taking over fields that others manage, and adopting existing objects. */
-  readonly conflicts?: boolean | undefined
-  /** Starting a key that may run elsewhere, or without its last vote. No other consent covers that. */
-  readonly doubleSigning?: boolean | undefined
-}
 
 /** Two resources of which only one can run at a time. */
 export interface Collision {
@@ -60,7 +48,7 @@ interface PlanPolicy {
    * gates only jobs: replicas that are replaced one by one still wait for the quorum, but the result is not checked.
    */
   readonly gates?: 'changed' | 'all' | 'none'
-  readonly accept?: Pick<AcceptedRisks, 'quorumLoss' | 'stalledNetwork' | 'consensusRisk'>
+  readonly consents?: Consents
   /** Remove every workload before it is applied, without waiting for replicas that cannot terminate. */
   readonly recreate?: boolean
   /**
@@ -93,7 +81,7 @@ export function planContext({ earlier = {}, policy, ...options }: PlanReleaseOpt
     adopted: new Set(),
     keptIds: new Set(),
     gates: 'changed',
-    accept: {},
+    consents: noConsents,
     recreate: false,
     owned: 'refuse',
     failedBefore: new Map(),

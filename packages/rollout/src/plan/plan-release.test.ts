@@ -261,7 +261,7 @@ describe('planning', () => {
     expect(() => planRelease({ rendered, observation, intent })).toThrow(
       expect.objectContaining({ code: 'ROLLOUT_QUORUM' }),
     )
-    const accepted = planRelease({ rendered, observation, intent, policy: { accept: { quorumLoss: true } } })
+    const accepted = planRelease({ rendered, observation, intent, policy: { consents: new Set(['quorum-loss']) } })
     expect(accepted.warnings).toEqual(['node falls to 1 of 2 replicas, below its quorum of 2.'])
     expect(find(accepted.operations, 'replace:sim/node:0')).toMatchObject({ quorum: 1 })
   })

@@ -118,7 +118,7 @@ export function planRelease(options: PlanReleaseOptions): Plan {
     ends: context.gates === 'none' ? 'applied' : 'verified',
     rendered,
     operations: withHaltAsOneStep([...withQuotaLast(context, operations, last), ...removals], halted),
-    halted: halted.size === 0 || context.accept.consensusRisk ? undefined : halted,
+    halted: halted.size === 0 || context.consents.has('consensus-risk') ? undefined : halted,
     warnings: context.warnings,
     obstacles: context.obstacles,
     failedBefore: context.failedBefore,

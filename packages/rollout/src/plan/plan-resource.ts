@@ -38,7 +38,7 @@ export function planResource(options: ResourceStep): ResourcePlan {
   const isUpgrade = context.intent.kind !== 'rollback' && haltUpgradeOf(workload, context.previous) !== undefined
   if (observed && isUpgrade) return planHaltUpgrade({ ...known, workload })
   const chain = chainGateOf(workload)
-  const ignoresPower = chain !== undefined && countsPower(chain) && context.accept.quorumLoss
+  const ignoresPower = chain !== undefined && countsPower(chain) && context.consents.has('quorum-loss')
   return planRolling({ ...known, workload, quorum: ignoresPower ? 0 : workload.rolling.quorum })
 }
 
@@ -143,7 +143,7 @@ function planRolling(
     workload,
     quorum,
     comparison,
-    acceptQuorumLoss: context.accept.quorumLoss === true,
+    acceptQuorumLoss: context.consents.has('quorum-loss'),
   })
   const sequence = operationSequence(options)
   const reason = applyReason(options, comparison)
@@ -160,7 +160,7 @@ function planRolling(
   const { waves, quorumServes } = rolling
   const pending = new Set(waves.flat())
   const takesServing = comparison.serving.some((ordinal) => pending.has(ordinal))
-  if (takesServing && quorumServes && !context.accept.stalledNetwork) sequence.gate({ kind: 'network' })
+  if (takesServing && quorumServes && !context.consents.has('stalled-network')) sequence.gate({ kind: 'network' })
   if (reason) sequence.apply(reason, 'hold')
   if (waves.length === 0) {
     if (sequence.changes() || !isSettled(options, comparison)) sequence.gate({ kind: 'component' })

@@ -2,6 +2,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import type { FieldOwner } from '@windlass/target/difference'
 import type { Rendered, Resource, Trial } from '@windlass/target/resource'
 import { z } from 'zod'
+import type { Consent } from './consent.ts'
 import { gateSpecSchema } from './rendered-schema.ts'
 import type { FailedBefore } from './replica-state.ts'
 
@@ -198,6 +199,8 @@ export interface Obstacle {
     | 'WINDLASS_NODE_SIGNS'
   readonly why: string
   readonly hint: string
+  /** This consent lifts the obstacle. If it is omitted, none does. */
+  readonly consent?: Consent | undefined
 }
 
 /** Throws the first {@link Obstacle} of a plan, with all of them in its message. */

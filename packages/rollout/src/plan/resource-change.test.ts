@@ -117,7 +117,7 @@ test('volumes never shrink: a deploy is refused, and a rollback keeps them large
 test('recreating a workload is refused if a quorum must serve, and otherwise a warning', () => {
   const difference = { way: { kind: 'recreate', fields: ['selector'] } } as const
   expect(planned({ difference }).obstacles).toMatchObject([{ code: 'ROLLOUT_IMMUTABLE' }])
-  const accepted = planned({ difference, rest: { policy: { accept: { quorumLoss: true } } } })
+  const accepted = planned({ difference, rest: { policy: { consents: new Set(['quorum-loss']) } } })
   expect(accepted).toMatchObject({ obstacles: [], kinds: ['remove', 'apply'] })
   const together = planned({ difference, rolling: { kind: 'together' } })
   expect(together).toMatchObject({ obstacles: [], kinds: ['remove', 'apply'] })
@@ -202,7 +202,7 @@ describe('an existing object outside of the release', () => {
       const difference = { way: { kind, fields: ['.spec.selector'] } }
       const { obstacles } = planned({
         difference,
-        rest: { earlier: { adopted }, policy: { accept: { quorumLoss: true } } },
+        rest: { earlier: { adopted }, policy: { consents: new Set(['quorum-loss']) } },
       })
       expect(obstacles).toMatchObject([{ code: 'ROLLOUT_NAME_TAKEN', why }])
     }

@@ -61,6 +61,7 @@ export function resourceChange(
       code: 'ROLLOUT_FIELD_OWNED',
       why: `other field managers changed ${subject}: ${ownersInWords(owners)}`,
       hint: 'Remove these fields from the stack file, release them in the other manager, or take them over with `--force-conflicts`.',
+      consent: 'conflicts',
     })
   if (owners.length > 0 && context.owned === 'yield' && isApplied) {
     context.warnings.push(`${subject} keeps the fields set by other managers: ${ownersInWords(owners)}.`)
@@ -114,11 +115,12 @@ const unknownChange: ResourceChange = {
 function adviseRecreation(review: Review, workload: Workload | undefined, fields: readonly string[]): void {
   const { context, subject, obstruct } = review
   const fixed = `${fields.join(', ')} cannot be changed in place`
-  if (workload?.rolling.kind === 'one-at-a-time' && !context.accept.quorumLoss)
+  if (workload?.rolling.kind === 'one-at-a-time' && !context.consents.has('quorum-loss'))
     obstruct({
       code: 'ROLLOUT_IMMUTABLE',
       why: `${subject} would lose all of its replicas at once: ${fixed}`,
       hint: 'Keep these fields, or accept the loss with `--accept-quorum-loss`.',
+      consent: 'quorum-loss',
     })
   else context.warnings.push(`${subject} is removed and recreated, and unavailable meanwhile: ${fixed}.`)
 }

@@ -2,6 +2,7 @@ import { maySign } from '@windlass/contract/signing'
 import { claimsExcept, type Holder, secretIdsOf } from '@windlass/target/claim'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import type { Clearance, ClearedOperation } from '../plan/clearance.ts'
+import { type Consents, noConsents } from '../plan/consent.ts'
 import type { Obstacle } from '../plan/plan.ts'
 import type { PastSigner } from '../plan/signer-record.ts'
 import { judgeMigrations } from './migration-rule.ts'
@@ -23,14 +24,15 @@ export interface Checked {
 /**
  * Applies the safety rules to a plan. Pure.
  *
- * The operations on a refused workload get no clearance, so no caller can run them. `acceptsDoubleSigning` is the only consent
- * that turns a refusal into a warning.
+ * The operations on a refused workload get no clearance, so no caller can run them. A consent
+ * turns the refusals that name it into warnings.
  */
 export function checkPlan<Plan extends RunnablePlan & Partial<Pick<Checked, 'obstacles'>>>(
   plan: Plan,
   situation: Situation,
-  acceptsDoubleSigning = false,
+  consents: Consents = noConsents,
 ): Plan & Checked {
+  const acceptsDoubleSigning = consents.has('double-signing')
   const effects = new PlanEffects(plan, situation)
   const risks = situation.wanted.flatMap((holder) =>
     Object.values(rules).flatMap((rule) => [...rule(holder, effects, situation)]),
@@ -49,7 +51,13 @@ export function checkPlan<Plan extends RunnablePlan & Partial<Pick<Checked, 'obs
     .map((operation) => [operation.id, clear(operation, { effects, situation, risks })] as const)
   const refusals = refused
     .filter((risk) => risk === refused.find(({ holder }) => holder === risk.holder))
-    .map((risk): Obstacle => ({ resource: risk.holder.resource, ...riskInWords(risk, situation) }))
+    .map(
+      (risk): Obstacle => ({
+        resource: risk.holder.resource,
+        ...riskInWords(risk, situation),
+        consent: risk.kind === 'still-running' ? undefined : 'double-signing',
+      }),
+    )
     .concat(migrating.refusals)
   return {
     ...plan,

@@ -27,7 +27,7 @@ test('a signer of an earlier Windlass gets no empty volume, also with --force-co
   const { deploy, world } = await running(signer)
   world.records.delete('signers')
   const renamed = [{ ...signer, name: 'val', volume: 'empty' }]
-  await expect(deploy(renamed, { accept: { conflicts: true } })).rejects.toThrow('in the volume claim votes')
+  await expect(deploy(renamed, { consents: new Set(['conflicts']) })).rejects.toThrow('in the volume claim votes')
   await deploy([])
   await expect(deploy(renamed)).rejects.toMatchObject({ code: 'WINDLASS_HISTORY_STAYS' })
   const { plan } = await deploy(renamed.map((one) => ({ ...one, described: { signs: false } })))
@@ -59,7 +59,7 @@ test('a rollback that must not return to a former signer restores the others, an
       { ...signer, name: 'val', volume: 'copy' },
       { name: 'api', version: 2 },
     ],
-    { accept: { doubleSigning: true } },
+    { consents: new Set(['double-signing']) },
   )
   const paragraph = expect.stringContaining('node may get the key of val')
   expect(await deploy(first, rollback)).toMatchObject({ state: 'failed', release: { paragraph } })

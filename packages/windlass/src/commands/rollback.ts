@@ -1,3 +1,4 @@
+import { consentsOf } from '@windlass/rollout/consent'
 import { currentRelease, lastDeployed, readHistory, rollbackDestination } from '@windlass/rollout/history'
 import { refuseObstacles } from '@windlass/rollout/plan'
 import type { Release } from '@windlass/rollout/release'
@@ -67,11 +68,7 @@ export async function rollBackTarget(
     environment: destination.environment,
     intent: { kind: 'rollback', to: destination.number },
     recreate: emergency,
-    accept: {
-      consensusRisk: acceptConsensusRisk,
-      conflicts: options.forceConflicts,
-      doubleSigning: options.acceptDoubleSigning,
-    },
+    consents: consentsOf(options),
     preconditions: [
       ...(options.cancelUpgrade ? [] : [keepsPreparedUpgrade({ records: target.records, signal }, destination)]),
       ...(acceptConsensusRisk || destination.description === null

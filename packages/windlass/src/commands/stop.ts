@@ -1,4 +1,5 @@
 import { appliedRendered } from '@windlass/rollout/applied-rendered'
+import { consentsOf } from '@windlass/rollout/consent'
 import { forgetMissedHalts, refuseMissedHalts } from '@windlass/rollout/missed-halts'
 import { planStart, planStop } from '@windlass/rollout/plan-stop'
 import { runAction } from '@windlass/rollout/run-action'
@@ -43,7 +44,7 @@ async function stopOrStart(command: keyof typeof commands, options: StopFlags, c
   const result = await runAction(procedure, {
     what: `${command} ${name}`,
     isDryRun,
-    acceptDoubleSigning: options.acceptDoubleSigning,
+    consents: consentsOf(options),
     async plan(facts) {
       const { observation, signal } = facts
       const chosen = replicaSelection(name, observation.resources)

@@ -2,6 +2,7 @@ import { resolve } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
 import { dependsOnRunning, renderStack } from '@windlass/render/render-stack'
 import { systemClock } from '@windlass/rollout/clock'
+import { consentsOf } from '@windlass/rollout/consent'
 import { awaitHaltHeights } from '@windlass/rollout/halt-height'
 import {
   currentRelease,
@@ -139,13 +140,7 @@ export async function deployStack(options: DeployOptions): Promise<DeployResult>
     timeoutMs: flags.timeout === undefined ? undefined : flags.timeout * 1_000,
     say: reporter.say,
     backup: flags.backup === false ? undefined : { stack, say: reporter.say },
-    accept: {
-      consensusRisk: acceptConsensusRisk,
-      doubleSigning: flags.acceptDoubleSigning,
-      quorumLoss: flags.acceptQuorumLoss,
-      stalledNetwork: flags.acceptStalledNetwork,
-      conflicts: flags.forceConflicts,
-    },
+    consents: consentsOf(flags),
     preconditions: [
       sameStackPrecondition(stack),
       renamePrecondition(stack),
@@ -214,7 +209,7 @@ export async function deployRendered(
           clock: systemClock,
           signal,
           isPlanned: !!report,
-          acceptsRisk: options.accept?.consensusRisk ?? false,
+          acceptsRisk: options.consents?.has('consensus-risk') ?? false,
           say: report ?? options.say ?? (() => undefined),
         }),
         ...(stack ? [lossWarnings(stack, warn)] : []),

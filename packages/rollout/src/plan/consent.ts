@@ -1,0 +1,44 @@
+/** A consent is a risk that the user has accepted with a flag. Each consent lifts only the refusals that name it. */
+export type Consent =
+  /** A key may start although it may run elsewhere, or without its last vote. */
+  | 'double-signing'
+  /** Nodes may stop although too few others remain. */
+  | 'quorum-loss'
+  /** A replica may stop although it may be migrating its data. */
+  | 'abandon-migration'
+  /** The rules of a chain may change at a height that it can reach before every node has them. */
+  | 'consensus-risk'
+  /** The nodes of a network that produces no blocks may be changed, in order to repair it. */
+  | 'stalled-network'
+  /** Fields that others manage may be taken over, and existing objects may be adopted. */
+  | 'conflicts'
+  /** An upgrade that is prepared for a halt height may be dropped. */
+  | 'cancel-upgrade'
+
+export type Consents = ReadonlySet<Consent>
+
+export const noConsents: Consents = new Set()
+
+const flags = {
+  'double-signing': { flag: '--accept-double-signing', option: 'acceptDoubleSigning' },
+  'quorum-loss': { flag: '--accept-quorum-loss', option: 'acceptQuorumLoss' },
+  'abandon-migration': { flag: '--abandon-migration', option: 'abandonMigration' },
+  'consensus-risk': { flag: '--accept-consensus-risk', option: 'acceptConsensusRisk' },
+  'stalled-network': { flag: '--accept-stalled-network', option: 'acceptStalledNetwork' },
+  conflicts: { flag: '--force-conflicts', option: 'forceConflicts' },
+  'cancel-upgrade': { flag: '--cancel-upgrade', option: 'cancelUpgrade' },
+} as const satisfies Record<Consent, { flag: string; option: string }>
+
+/** These are the parsed options of a command that give consents. */
+export type ConsentFlags = { readonly [Option in (typeof flags)[Consent]['option']]?: boolean | undefined }
+
+/** Returns the flag that gives a consent, such as `--accept-quorum-loss`. */
+export function flagOf(consent: Consent): string {
+  return flags[consent].flag
+}
+
+/** Returns the consents that the options of a command give. */
+export function consentsOf(options: ConsentFlags): Consents {
+  const all = Object.keys(flags) as Consent[]
+  return new Set(all.filter((consent) => options[flags[consent].option]))
+}
