@@ -1,0 +1,43 @@
+/** The estimated minutes of each preparation on a new machine. `.ci/run` has a function `prepare_NAME` for each. */
+export const preparationMinutes = {
+  addons: 3,
+  ansible: 1,
+  cases: 0,
+  cluster: 6,
+  cometbft: 3,
+  ethereum: 3,
+  kafka: 2,
+  litecoin: 1,
+  minid: 6,
+  podman: 2,
+  services: 2,
+  tutorial: 1,
+} as const
+
+export type Preparation = keyof typeof preparationMinutes
+
+/** A suite is a group of checks outside of `npm test`, which CI runs or leaves out as a whole. */
+export interface Suite {
+  readonly name: string
+  /** The estimated duration on two cores, without preparations. */
+  readonly minutes: number
+  /** Every run includes this suite. */
+  readonly always?: true
+  /** The suite runs whenever one of these packages, or one that they import, has changed, however long the run gets. */
+  readonly requiredBy?: readonly string[]
+  /** Glob patterns of the folders and files that are the subject of the suite. */
+  readonly sources?: readonly string[]
+  /** Glob patterns of its test files, without `.test.ts`. */
+  readonly tests: readonly string[]
+  /** The preparations are made in this order, and each only once in a run. */
+  readonly needs?: readonly Preparation[]
+  /** `.ci/run` has a function `on_PLACE` for each place. The default is `machine`. */
+  readonly place?: 'cluster' | 'podman' | 'docker'
+  /** The command gets the test files as arguments. The default is `npx vitest run`. */
+  readonly command?: string
+}
+
+/** Returns the glob patterns of the test files of a suite. */
+export function testPatterns(suite: Suite): string[] {
+  return suite.tests.map((pattern) => `${pattern}.test.ts`)
+}

@@ -1,0 +1,60 @@
+/**
+ * select-suites.ts [--output FILE] [SUITE...]: prints which suites CI runs, and why.
+ *
+ * The file gets a line for each suite, which `.ci/run` reads: name|choice|reason|minutes|place|needs|command|test files.
+ */
+import { globSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { parseArgs } from 'node:util'
+import checked from '../.ci/checked.json' with { type: 'json' }
+import { allFiles, changedFiles, packageImports } from './ci/checkout.ts'
+import {
+  checkMinutes,
+  type Decision,
+  estimateMinutes,
+  runMinutes,
+  selectByChange,
+  selectByName,
+} from './ci/selection.ts'
+import { testPatterns } from './ci/suite.ts'
+import { suites } from './ci/suites.ts'
+
+const root = join(import.meta.dirname, '..')
+
+function selectForCheckout(): Decision[] {
+  const files = changedFiles(root, checked.commit)
+  process.stdout.write(
+    files === undefined
+      ? `This checkout lacks the commit ${checked.commit} of .ci/checked.json, so all files count as changed.\n`
+      : `${files.length} files have changed since ${checked.commit}.\n`,
+  )
+  const change = { files: files ?? allFiles(root), imports: packageImports(root), turn: checked.turn }
+  return selectByChange(suites, change, runMinutes - checkMinutes)
+}
+
+/** The minutes of a line include the preparations that no earlier suite has made. */
+function lineOf({ suite, choice, reason }: Decision, index: number, decisions: readonly Decision[]): string {
+  const { name, place = 'machine', needs = [], command = 'npx vitest run' } = suite
+  const earlier = decisions.slice(0, index).map((decision) => decision.suite)
+  const minutes = estimateMinutes([...earlier, suite]) - estimateMinutes(earlier)
+  const files = globSync(testPatterns(suite), { cwd: root }).sort()
+  if (files.length === 0 && suite.tests.length > 0)
+    throw new Error(`The suite ${name} matches no test file. Correct it in scripts/ci/suites.ts.`)
+  return `${[name, choice, reason, minutes, place, needs.join(' '), command, files.join(' ')].join('|')}\n`
+}
+
+try {
+  const { values, positionals: names } = parseArgs({ allowPositionals: true, options: { output: { type: 'string' } } })
+  const decisions = names.length > 0 ? selectByName(suites, names) : selectForCheckout()
+  for (const { suite, choice, reason } of decisions) {
+    const mark = choice === 'omitted' ? 'omit' : 'run '
+    process.stdout.write(`${mark} ${suite.name.padEnd(24)} ${String(suite.minutes).padStart(2)} min  ${reason}\n`)
+  }
+  const selected = decisions.filter(({ choice }) => choice !== 'omitted').map(({ suite }) => suite)
+  const minutes = estimateMinutes(selected) + (names.length > 0 ? 0 : checkMinutes)
+  process.stdout.write(`The whole run takes about ${minutes} minutes.\n`)
+  if (values.output !== undefined) writeFileSync(values.output, decisions.map(lineOf).join(''))
+} catch (error) {
+  process.stderr.write(`${error instanceof Error ? error.message : error}\n`)
+  process.exitCode = 2
+}
