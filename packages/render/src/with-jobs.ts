@@ -53,6 +53,7 @@ function programDigest(component: Component): string {
     resources: ___,
     storage: ____,
     signs: _____,
+    migrates: ______,
     ...program
   } = withoutDefaults(component, defaultsOf(component.kind))
   return digestOf(program).slice(0, 12)

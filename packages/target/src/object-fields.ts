@@ -37,11 +37,11 @@ export function withLabelMap(body: unknown): object {
 const programFields = /(^|\.)(image|imageId|program|entrypoint|command|arguments|args)($|[[:])/
 
 /** The start script of a node may choose its program by a variable or a file. */
-const nodeFields = /(^|\.)(content|environment|env|variables)($|[.[:])/
+const nodeFields = /(^|\.)(content|environment|env|envFrom|variables)($|[.[:])/
 
 const otherFields = /(^|\.)(probes|health|\w+Probe|lifecycle|backup)\.|WINDLASS_PEERS/
 
 /** Whether a change of this field may make a replica run another program. This holds on both targets. */
-export function choosesProgram(path: string, { isChain }: { readonly isChain: boolean }): boolean {
-  return !otherFields.test(path) && (programFields.test(path) || (isChain && nodeFields.test(path)))
+export function choosesProgram(path: string, { countsVariables }: { readonly countsVariables: boolean }): boolean {
+  return !otherFields.test(path) && (programFields.test(path) || (countsVariables && nodeFields.test(path)))
 }

@@ -1,12 +1,12 @@
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import { probeLimitsOf } from '@windlass/target/pod-traits'
-import { migratingResources } from '../run/migrations.ts'
+import { changedMigrators } from '../plan/may-migrate.ts'
 
 const patientSeconds = 86_400
 
 /** Warns of the user's own probes with which Kubernetes would kill a pod while it migrates its data. */
 export function impatientProbes(wanted: DescribedRelease, good: DescribedRelease | undefined): readonly string[] {
-  return migratingResources(wanted, good).flatMap((resource) => {
+  return changedMigrators(wanted, good).flatMap(({ resource }) => {
     const containers = probeLimitsOf(resource)
     const { component } = resource
     const described = Object(wanted.description).components?.[component]

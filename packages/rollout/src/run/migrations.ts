@@ -1,13 +1,12 @@
 import { quotedLine } from '@windlass/contract/log-text'
-import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
-import { choosesProgram } from '@windlass/target/object-fields'
+import type { DescribedRelease } from '@windlass/target/holders-of'
 import type { Observation, ObservedReplica } from '@windlass/target/observation'
 import type { Resource } from '@windlass/target/resource'
 import { collectChainFacts } from '../gates/chain-facts.ts'
 import { isInFirstRun, phaseOf } from '../gates/node-phase.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import type { TargetContext } from '../plan/clock.ts'
-import { fieldDifference } from '../plan/field-difference.ts'
+import { changedMigrators, type Migrator } from '../plan/may-migrate.ts'
 import type { OperationOf } from '../plan/plan.ts'
 import { logIn, readMaskedLogs } from './replica-log.ts'
 
@@ -19,24 +18,14 @@ export interface Migration {
   readonly ordinal: number
   /** The revision that it runs. */
   readonly digest: string
-}
-
-/** The resources that run another program on their data in `release` than in `good`. */
-export function migratingResources(release: DescribedRelease, good: DescribedRelease | undefined): readonly Resource[] {
-  const { resources, workloads } = release.rendered
-  const stores = storesOf(release)
-  return resources.filter(({ id, body }) => {
-    const before = good?.rendered.resources.find((resource) => resource.id === id)
-    const isChain = chainGateOf(workloads.find(({ resource }) => resource === id)) !== undefined
-    if (before === undefined || !(isChain || stores.has(id))) return false
-    return fieldDifference({ from: before.body, to: body }).some(({ path }) => choosesProgram(path, { isChain }))
-  })
+  /** It may be migrating the data of these other components too. */
+  readonly others: readonly string[]
 }
 
 /** Knows which replicas of a release may be migrating their data, and which of them have answered since. */
 export class Migrations {
   readonly #release: DescribedRelease
-  readonly #candidates: readonly Resource[]
+  readonly #candidates: readonly Migrator[]
   readonly #before: readonly ObservedReplica[]
   /** Entries are `resource:ordinal`, or a resource for all of its replicas. */
   readonly #answered = new Set<string>()
@@ -49,12 +38,12 @@ export class Migrations {
    */
   constructor(release: DescribedRelease, good: DescribedRelease | undefined, before: Observation) {
     this.#release = release
-    this.#candidates = migratingResources(release, good)
+    this.#candidates = changedMigrators(release, good)
     this.#before = before.resources.flatMap(({ replicas }) => replicas)
   }
 
   concerns({ resource, scope }: OperationOf<'gate'>): boolean {
-    return scope.kind !== 'network' && this.#candidates.some(({ id }) => id === resource)
+    return scope.kind !== 'network' && this.#candidates.some((one) => one.resource.id === resource)
   }
 
   /** Notes that the replicas of a gate have answered. A node may be ready long before it does. */
@@ -67,15 +56,15 @@ export class Migrations {
 
   /** Finds the migrations of one resource, or of all. If the target cannot be read, the last result stands. */
   async find(context: TargetContext, resource?: string): Promise<readonly Migration[]> {
-    const open = this.#candidates.filter(({ id }) => id === (resource ?? id) && !this.#answered.has(id))
+    const open = this.#candidates.filter(({ resource: { id } }) => id === (resource ?? id) && !this.#answered.has(id))
     for (const candidate of open) {
       const found = await this.#look(context, candidate).catch(() => undefined)
-      if (found) this.#found.set(candidate.id, found)
+      if (found) this.#found.set(candidate.resource.id, found)
     }
-    return open.flatMap(({ id }) => this.#found.get(id) ?? [])
+    return open.flatMap(({ resource: { id } }) => this.#found.get(id) ?? [])
   }
 
-  async #look(context: TargetContext, resource: Resource): Promise<readonly Migration[] | undefined> {
+  async #look(context: TargetContext, { resource, others }: Migrator): Promise<readonly Migration[] | undefined> {
     const { id, component, digest } = resource
     const { resources } = await context.target.observe({ isQuick: true, signal: context.signal })
     const all = resources.find((observed) => observed.id === id)?.replicas ?? []
@@ -85,7 +74,7 @@ export class Migrations {
     for (const replica of started.map((one) => this.#withOwnRestarts(one)).filter(isInFirstRun)) {
       const isStarting = await this.#isStarting(context, resource, replica)
       if (isStarting)
-        migrations.push({ resource: id, component, replica: replica.name, ordinal: replica.ordinal, digest })
+        migrations.push({ resource: id, component, replica: replica.name, ordinal: replica.ordinal, digest, others })
       else this.#answered.add(`${id}:${replica.ordinal}`)
     }
     return migrations
@@ -113,16 +102,6 @@ export class Migrations {
   #workloadOf(id: string) {
     return this.#release.rendered.workloads.find(({ resource }) => resource === id)
   }
-}
-
-/** The resources of databases, and of compose services and jobs that write to a volume or a directory. */
-function storesOf(release: DescribedRelease): ReadonlySet<string> {
-  const { components } = Object(release.description)
-  const stores = holdersOf(release).filter(({ id, component, data }) => {
-    if (id.startsWith('compose/')) return data.some(({ kind }) => kind !== 'directory')
-    return components?.[component]?.kind === 'database' && data.length > 0
-  })
-  return new Set(stores.map(({ resource }) => resource))
 }
 
 /** The last line of the log of a migration, which usually shows its progress. */

@@ -29,5 +29,7 @@ export async function restoredMigrations(
     resources.push(...(writer?.rendered.resources.filter(({ id }) => id === resource) ?? []))
   }
   if (resources.length === 0) return undefined
+  const restored = new Set(resources.map(({ id }) => id))
+  resources.push(...running.rendered.resources.filter(({ id }) => !restored.has(id)))
   return new Migrations(running, { description: null, rendered: { resources, workloads: [] } }, observation)
 }

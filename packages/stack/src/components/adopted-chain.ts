@@ -58,6 +58,11 @@ export const statefulSetChainsSchema = z
   .describe('By the name of a StatefulSet: nodes that are replaced one at a time, with the gates of a chain')
 
 /** `signs` of compose projects, manifests and charts. */
+export const adoptedMigratesSchema = z
+  .union([z.boolean(), z.record(z.string().min(1), z.boolean())])
+  .optional()
+  .describe('Which services or objects may migrate data at their start, by name: {web: true}; true or false for all')
+
 export const adoptedSignsSchema = z
   .union([z.boolean(), z.record(z.string().min(1), z.boolean())])
   .optional()

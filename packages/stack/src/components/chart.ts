@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { adoptedSignsSchema, statefulSetChainsSchema } from './adopted-chain.ts'
+import { adoptedMigratesSchema, adoptedSignsSchema, statefulSetChainsSchema } from './adopted-chain.ts'
 import { statefulSetBackupsSchema } from './backup.ts'
 import { kubernetesObjectSchema } from './manifests.ts'
 import { dnsLabelSchema } from './name.ts'
@@ -33,6 +33,7 @@ export const chartSchema = z
     values: z.record(z.string(), z.unknown()).default({}).describe('Values of the chart'),
     talksTo: z.array(z.string()).default([]).describe('Components that its pods call'),
     signs: adoptedSignsSchema,
+    migrates: adoptedMigratesSchema,
     chains: statefulSetChainsSchema,
     backups: statefulSetBackupsSchema,
     isGuest: z.boolean().optional().describe('Set by Windlass: whether its objects are applied without added labels'),

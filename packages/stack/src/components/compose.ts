@@ -1,7 +1,7 @@
 import { composeContainerSchema } from '@windlass/contract/container-settings'
 import { tcpPortSchema } from '@windlass/contract/quantities'
 import { z } from 'zod'
-import { adoptedChainSchema, adoptedSignsSchema, adoptedVoteSchema } from './adopted-chain.ts'
+import { adoptedChainSchema, adoptedMigratesSchema, adoptedSignsSchema, adoptedVoteSchema } from './adopted-chain.ts'
 import { serviceBackupsSchema } from './backup.ts'
 import { placementFields } from './placement.ts'
 
@@ -31,6 +31,7 @@ export const composeSchema = z
       .describe('Name of the project, as with `docker compose -p`'),
     directory: z.string().min(1).default('.').describe('Where compose is called; that of the stack file by default'),
     signs: adoptedSignsSchema,
+    migrates: adoptedMigratesSchema,
     chains: z.record(z.string().min(1), composeChainSchema).default({}).describe('Gates for services that are nodes'),
     backups: serviceBackupsSchema,
     containers: z

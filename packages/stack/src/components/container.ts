@@ -57,8 +57,14 @@ export function buildContextOf(build: Build): string {
   return typeof build === 'string' ? build : build.context
 }
 
+const migratesSchema = z
+  .boolean()
+  .optional()
+  .describe('Whether a new version may migrate data at its start, so that it must not be stopped')
+
 /** Fields of every component that runs a program of the user. None has a default, so that no earlier release changes. */
 export const ownProgramFields = {
+  migrates: migratesSchema,
   mounts: z
     .record(containerPathSchema, mountSchema)
     .optional()

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { adoptedSignsSchema, statefulSetChainsSchema } from './adopted-chain.ts'
+import { adoptedMigratesSchema, adoptedSignsSchema, statefulSetChainsSchema } from './adopted-chain.ts'
 import { statefulSetBackupsSchema } from './backup.ts'
 import { placementFields } from './placement.ts'
 
@@ -19,6 +19,7 @@ export const manifestsSchema = z
       .optional()
       .describe('A file, a folder or a kustomize tree, or a list of them; read at each deploy'),
     signs: adoptedSignsSchema,
+    migrates: adoptedMigratesSchema,
     chains: statefulSetChainsSchema,
     backups: statefulSetBackupsSchema,
     objects: z

@@ -1,5 +1,6 @@
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
+import { changedData } from '@windlass/rollout/changed-data'
 import { haltsAhead } from '@windlass/rollout/halt-height'
 import { unfinishedReleases } from '@windlass/rollout/history'
 import type { Plan } from '@windlass/rollout/plan'
@@ -11,8 +12,6 @@ import { type Stack, stackSchema } from '@windlass/stack/stack'
 import type { RecordStore, Target, Volumes } from '@windlass/target/target'
 import type { BackedUpComponent, VolumeRequest } from '@windlass/target/volumes'
 import { z } from 'zod'
-import { changedData, changedStores } from './changed-data.ts'
-import { changedNodes } from './changed-nodes.ts'
 
 const name = 'backups-before-releases'
 const keptBackups = 50
@@ -70,13 +69,8 @@ export function backupFirst(options: {
     const { rendered } = current
     const all = volumes.backedUp(rendered)
     const running = stackSchema.safeParse(current.description).data ?? stack
-    const migrated = changedData(stack, plan)
-    const nodes = changedNodes(running, stack, plan).map((node) => [node, otherProgram] as const)
-    const stores = changedStores(stack, plan, current)
-    const services = all
-      .filter(({ resource }) => stores.has(resource))
-      .map(({ component }) => [component, otherProgram] as const)
-    for (const [wanted, why] of new Map([...services, ...nodes, ...migrated])) {
+    const changes = changedData({ rendered: plan.rendered, description: stack }, current, plan.operations)
+    for (const [wanted, { why, isLikely, deservesBackup }] of changes) {
       const component = nameIn(running, stack, wanted) ?? wanted
       const backedUp = all.find((found) => found.component === component)
       // The backup could stop that replica, and would hold data that is half migrated.
@@ -89,10 +83,10 @@ export function backupFirst(options: {
       const isRetry = unfinishedReleases(releases).length > 0
       const isHalted = haltUpgrades(plan, current).includes(wanted)
       // A copy may stop a node for hours, so it is taken unasked only where a migration is likely.
-      if (backedUp === undefined || !(migrated.has(wanted) || backedUp.places[0] === 'snapshot')) {
+      if (backedUp === undefined || !(isLikely || backedUp.places[0] === 'snapshot')) {
         const command = `\`windlass backup ${component}\``
         if (backedUp) say(`${component} is not backed up first: ${why}. If you have no recent backup, run ${command}.`)
-        else if (await hasData({ target, signal }, current, component))
+        else if (deservesBackup && (await hasData({ target, signal }, current, component)))
           say(`${component} has no \`backup\` to return to: ${why}. With that setting, ${command} takes one.`)
         // After a failed release the newest backup may hold migrated data, and at a halt every second counts.
         if (backedUp && !isPlanned && !isRetry && !isHalted && plan.intent.kind !== 'rollback')
@@ -122,8 +116,6 @@ export function backupFirst(options: {
     }
   }
 }
-
-const otherProgram = 'another image, command or variable may change its data'
 
 /** The components that a plan upgrades while their chain stands at its halt height. */
 function haltUpgrades({ rendered, intent }: Plan, current: Pick<Plan, 'rendered'>): readonly string[] {

@@ -1,0 +1,63 @@
+import type { DescribedRelease } from '@windlass/target/holders-of'
+import { chainGateOf } from './chain-gate.ts'
+import { changedMigrators, type Migrator, migratorsOf } from './may-migrate.ts'
+import type { Operation } from './plan.ts'
+
+/** A plan may change the data of a component so that the running programs cannot read it. */
+export interface DataChange {
+  readonly why: string
+  /** Whether a migration is likely enough for a backup that stops replicas. */
+  readonly isLikely: boolean
+  /** Whether a user should hear that the component has no backups. Many volumes of compose hold only caches. */
+  readonly deservesBackup: boolean
+}
+
+const otherProgram = 'another image, command or variable may change its data'
+
+/** Says whose data the operations of a release may change. The keys are the names of components in `wanted`. Pure. */
+export function changedData(
+  wanted: DescribedRelease,
+  running: DescribedRelease,
+  operations: readonly Operation[],
+): ReadonlyMap<string, DataChange> {
+  const changed = new Set(changedMigrators(wanted, running).map(({ resource }) => resource.id))
+  const changes = new Map<string, DataChange>()
+  for (const [id, migrator] of migratorsOf(wanted)) {
+    const starts = operations.filter((operation) => operation.resource === id && startsProgram(operation))
+    const hasNewCode = starts.some(({ difference }) => difference.some(({ path }) => path.startsWith('file ')))
+    if (starts.length === 0 || !(changed.has(id) || hasNewCode || migrator.kind === 'job')) continue
+    const { component } = migrator.resource
+    const own = migrator.hasOwnData ? ownChange(migrator, starts, wanted) : undefined
+    if (own && !changes.has(component)) changes.set(component, own)
+    for (const other of migrator.others) changes.set(other, likely(`${component} may migrate its data`))
+  }
+  return changes
+}
+
+/** A release that continues a failed one applies nothing, but gives the remaining nodes the new program. */
+function startsProgram(operation: Operation): boolean {
+  return operation.kind === 'replace-replica' || (operation.kind === 'apply' && !operation.hasRun)
+}
+
+function ownChange(
+  { kind, resource }: Migrator,
+  starts: readonly Operation[],
+  { rendered, description }: DescribedRelease,
+): DataChange | undefined {
+  if (kind === 'declared') return likely('its new version may migrate its data')
+  if (kind !== 'chain')
+    return resource.id.startsWith('processes/')
+      ? { why: otherProgram, isLikely: false, deservesBackup: false }
+      : undefined
+  const { custom, source } = chainGateOf(rendered.workloads.find((one) => one.resource === resource.id)) ?? {}
+  // Windlass's own node reads the data of its other versions.
+  if (custom === undefined && source === undefined) return undefined
+  const isDescribed = Object(description).components?.[resource.component]?.kind === 'chain'
+  if (isDescribed && starts.some(({ safety }) => safety === 'needs-snapshot'))
+    return likely('its new client may convert the database')
+  return { why: otherProgram, isLikely: false, deservesBackup: true }
+}
+
+function likely(why: string): DataChange {
+  return { why, isLikely: true, deservesBackup: true }
+}

@@ -1,0 +1,145 @@
+import { type DataFields, keepsData } from '@windlass/contract/keeps-data'
+import type { Holder } from '@windlass/target/claim'
+import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
+import { choosesProgram } from '@windlass/target/object-fields'
+import { hookEventsOf, isJobObject } from '@windlass/target/object-traits'
+import { isJobWorkload, type Rendered, type Resource } from '@windlass/target/resource'
+import { chainGateOf } from './chain-gate.ts'
+import { fieldDifference } from './field-difference.ts'
+
+/** A migrator is a workload that may convert data when it starts with another program. */
+export interface Migrator {
+  readonly resource: Resource
+  /** `declared` means `migrates: true`. A `store` is a database, or an adopted workload that writes to a volume. */
+  readonly kind: 'job' | 'declared' | 'chain' | 'store'
+  readonly hasOwnData: boolean
+  /** It may also migrate the data of these other components. */
+  readonly others: readonly string[]
+}
+
+/** Every released format of a component has these fields in this form, or lacks them. */
+interface StoredComponent extends DataFields {
+  readonly migrates?: boolean | Readonly<Record<string, boolean>>
+  readonly needs?: readonly string[]
+  readonly talksTo?: readonly string[]
+  readonly before?: readonly string[]
+  readonly after?: readonly string[]
+  readonly schedule?: string
+  readonly containers?: readonly { readonly service: string }[]
+  readonly chains?: Readonly<Record<string, unknown>>
+}
+
+interface Described {
+  readonly rendered: Rendered
+  readonly components: Readonly<Record<string, StoredComponent>>
+  readonly holders: readonly Holder[]
+}
+
+/**
+ * Says which workloads of a release may migrate data, and whose. The keys are resource ids. This is the only definition, which
+ * gates, rollbacks, backups and the safety rules share. Pure.
+ */
+export function migratorsOf(release: DescribedRelease): ReadonlyMap<string, Migrator> {
+  const { rendered, description } = release
+  const described = { rendered, components: Object(description).components ?? {}, holders: holdersOf(release) }
+  const migrators = rendered.resources.flatMap((resource) => asMigrator(resource, described) ?? [])
+  return new Map(migrators.map((migrator) => [migrator.resource.id, migrator]))
+}
+
+/** Returns the migrators that run another program in `release` than in `good`. A first release migrates nothing. */
+export function changedMigrators(release: DescribedRelease, good: DescribedRelease | undefined): readonly Migrator[] {
+  if (good === undefined) return []
+  return [...migratorsOf(release).values()].filter(({ resource, kind, others }) => {
+    const before = good.rendered.resources.find(({ id }) => id === resource.id)
+    if (kind === 'job') return before?.digest !== resource.digest
+    if (before === undefined) return others.length > 0
+    const changes = fieldDifference({ from: before.body, to: resource.body })
+    return changes.some(({ path }) => choosesProgram(path, { countsVariables: kind !== 'store' }))
+  })
+}
+
+function asMigrator(resource: Resource, described: Described): Migrator | undefined {
+  const { rendered, holders } = described
+  const workload = rendered.workloads.find((one) => one.resource === resource.id)
+  const isJob = isJobWorkload(rendered, resource.id) || isJobObject(resource)
+  if (!workload && !isJob && !holders.some((holder) => holder.resource === resource.id)) return undefined
+  const declared = declarationOf(resource, described)
+  if (declared === false || ownerOf(resource, described).schedule !== undefined) return undefined
+  if (chainGateOf(workload)) return { resource, kind: 'chain', hasOwnData: true, others: [] }
+
+  const hasOwnData = isStore(resource, described)
+  if (!isJob && !declared) return hasOwnData ? { resource, kind: 'store', hasOwnData, others: [] } : undefined
+  const others = usedStores(resource, described)
+  if (!isJob) return { resource, kind: 'declared', hasOwnData: hasData(resource, described), others }
+  const changesOthers = others.length > 0 && !isSmokeTest(resource, described)
+  const migrates = declared || hasOwnData || changesOthers || runsBeforeService(resource, described)
+  return migrates ? { resource, kind: 'job', hasOwnData, others } : undefined
+}
+
+/** Returns the setting `migrates` of a workload. Adopted files have it for each service or object, by name. */
+function declarationOf(resource: Resource, described: Described): boolean | undefined {
+  const { migrates } = ownerOf(resource, described)
+  if (typeof migrates !== 'object') return migrates
+  const name = resource.id.split('/').at(-1) ?? ''
+  // The Job of a hook has a digest after the name that the chart gives it.
+  const given = hookEventsOf(resource) ? name.replace(/-[0-9a-f]+$/, '') : name
+  const settings = [given, ...servicesOf(resource, described)].map((part) => migrates[part])
+  return settings.includes(false) ? false : settings.find((setting) => setting === true)
+}
+
+function servicesOf({ id }: Resource, { holders }: Described): readonly string[] {
+  return holders.filter((holder) => holder.resource === id && holder.id.startsWith('compose/')).map(({ name }) => name)
+}
+
+/** Compose services and adopted chains have component names of their own, which the description lacks. */
+function ownerOf(resource: Resource, described: Described): StoredComponent {
+  const all = Object.values(described.components)
+  const services = servicesOf(resource, described)
+  return (
+    all.find(({ containers }) => containers?.some(({ service }) => services.includes(service))) ??
+    described.components[resource.component] ??
+    all.find(({ chains = {} }) => Object.hasOwn(chains, resource.component)) ??
+    {}
+  )
+}
+
+function isStore(resource: Resource, described: Described): boolean {
+  const { kind } = ownerOf(resource, described)
+  const data = described.holders.filter((holder) => holder.resource === resource.id).flatMap((holder) => holder.data)
+  if (servicesOf(resource, described).length > 0) return data.some((claim) => claim.kind !== 'directory')
+  if (kind === 'manifests' || kind === 'chart') return data.some((claim) => claim.kind === 'volume-claim')
+  return kind === 'database' && data.length > 0
+}
+
+function hasData(resource: Resource, described: Described): boolean {
+  return isStore(resource, described) || keepsData(ownerOf(resource, described))
+}
+
+/** Returns the other components with data that a workload uses. No client migrates the data of a chain. */
+function usedStores(user: Resource, described: Described): readonly string[] {
+  const { resources, workloads } = described.rendered
+  const { needs = [], talksTo = [], after = [] } = ownerOf(user, described)
+  const named = [...needs, ...talksTo, ...after]
+  const excluded = workloads
+    .filter((workload) => chainGateOf(workload) !== undefined || workload.rolling.kind === 'once')
+    .map(({ component }) => component)
+  const stores = resources
+    .filter(({ id, component }) => user.needs.includes(id) || named.includes(component))
+    .filter(({ component }) => component !== user.component && !excluded.includes(component))
+    .filter((resource) => hasData(resource, described))
+  return [...new Set(stores.map(({ component }) => component))]
+}
+
+function isSmokeTest(job: Resource, described: Described): boolean {
+  const { after = [] } = ownerOf(job, described)
+  return after.some((tested) => described.components[tested]?.kind !== 'database')
+}
+
+/** A stack file says this with `before`, a compose file with `depends_on`, and a chart with a hook that its workloads wait for. */
+function runsBeforeService(job: Resource, described: Described): boolean {
+  const { kind, before = [] } = ownerOf(job, described)
+  if (kind === 'job') return before.length > 0
+  const waiting = described.rendered.resources.filter(({ needs }) => needs.includes(job.id)).map(({ id }) => id)
+  const isAdopted = kind === 'compose' || kind === 'chart' || kind === 'manifests'
+  return isAdopted && described.holders.some(({ resource, isJob }) => !isJob && waiting.includes(resource))
+}
