@@ -1,12 +1,13 @@
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { configDefaults, defineConfig } from 'vitest/config'
+import { expensiveFiles } from './test/harness/expensive-files.ts'
 import { RolloutsFirst } from './test/harness/rollouts-first.ts'
 import { suppressedErrors } from './test/harness/suppressed-errors.ts'
 
 // The closing totals of a whole run are added up over suites from this report.
 const report = process.env.VITEST_REPORT
-const reporters = [suppressedErrors, 'default']
+const reporters = [suppressedErrors, expensiveFiles, 'default']
 const servicesTests = 'packages/*/src/**/*.services.test.ts'
 /** Long tests of rare cases. */
 const exhaustiveTests = 'packages/*/src/**/*.exhaustive.test.ts'
@@ -28,7 +29,7 @@ const onCluster = {
 /** Only a test that hangs runs out of time, also on a machine that does twenty other things. */
 const patient = { testTimeout: 600_000, hookTimeout: 600_000, expect: { poll: { timeout: 120_000 } } }
 /** Their waits fail sooner if nothing progresses. Tests of other programs wait for the timers of these. */
-const watchful = { ...patient, setupFiles: ['test/harness/patient-polls.ts'] }
+const watchful = { ...patient, setupFiles: ['test/harness/measure-file.ts', 'test/harness/patient-polls.ts'] }
 export const packageTests = {
   include: ['packages/*/src/**/*.test.ts'],
   exclude: [...configDefaults.exclude, servicesTests, conformanceTests, exhaustiveTests],
@@ -73,6 +74,7 @@ export default defineConfig({
           name: 'whole',
           include: ['test/*.test.ts'],
           globalSetup: [bundled],
+          provide: { reusesProcesses: true },
           // They work in processes of their own, so the files can share what they have loaded.
           isolate: false,
           ...inParallel,

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { headOf } from './harness/chain.ts'
 import { ChainWatch, fewestAnswering } from './harness/chain-watch.ts'
-import { replicaProcesses } from './harness/home-processes.ts'
+import { isAlive, replicaProcesses } from './harness/home-processes.ts'
 import { KilledStack } from './harness/killed-stack.ts'
 import type { Place } from './harness/place.ts'
 import { stoppedAtFirstNode } from './harness/stopped-release.ts'
@@ -52,7 +52,9 @@ describe('changing a running release', () => {
 
     test('of a node: a deploy leaves the others alone', async () => {
       const before = replicaProcesses(place.home)
-      process.kill(before['node-1'] ?? 0, 'SIGKILL')
+      const pid = before['node-1'] ?? 0
+      process.kill(pid, 'SIGKILL')
+      await expect.poll(() => isAlive(pid)).toBe(false)
       await running.expectDegraded(/node-1 (is|crashes)/)
       await place.done(['deploy', stack])
       await running.expectOneRelease()

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { parseAllDocuments } from 'yaml'
 import { exitCode } from '../packages/windlass/src/command.ts'
-import { RunningCommand } from './harness/running-command.ts'
+import { runCommand } from './harness/run-command.ts'
 
 const hasHelm = spawnSync('helm', ['version']).error === undefined
 
@@ -87,13 +87,13 @@ async function emptyCluster() {
 }
 
 function run(args: readonly string[], cluster: { readonly environment: Readonly<Record<string, string>> }) {
-  return new RunningCommand({ arguments: args, directory, environment: cluster.environment }).ended
+  return runCommand({ arguments: args, directory, environment: cluster.environment })
 }
 
 async function render(description: object) {
   await writeFile(join(directory, 'windlass.json'), JSON.stringify(description))
-  const command = new RunningCommand({ arguments: ['render', 'windlass.json', '--env', 'test'], directory })
-  const ended = await command.ended
+  const command = runCommand({ arguments: ['render', 'windlass.json', '--env', 'test'], directory })
+  const ended = await command
   return { ...ended, objects: parseAllDocuments(ended.stdout).map((document) => document.toJS()) }
 }
 

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { exitCode } from '../packages/windlass/src/command.ts'
-import { RunningCommand } from './harness/running-command.ts'
+import { runCommand } from './harness/run-command.ts'
 
 interface Usage {
   /** `windlass set image <component> <image>` */
@@ -16,14 +16,14 @@ const help = '-h, --help'
 
 /** Reads the help texts of a command and all commands below it. */
 async function readProgram(words: readonly string[] = []): Promise<ReadonlyMap<string, Usage>> {
-  const { stdout } = await new RunningCommand({ arguments: [...words, '--help'], directory: import.meta.dirname }).ended
+  const { stdout } = await runCommand({ arguments: [...words, '--help'], directory: import.meta.dirname })
   const section = (title: string): string => new RegExp(`^${title}:\n((?: .*\n)*)`, 'm').exec(stdout)?.[1] ?? ''
   const options = [...section('Options').matchAll(/^ {2}(-\S.*?)(?: {2,}.*)?$/gm)].map(([, flags = '']) => flags)
   const usage = (/^Usage: (.*)$/m.exec(stdout)?.[1] ?? '').replace(' [options]', '')
   const described = [...section('Commands').matchAll(/^ {2}([a-z][\w-]*)/gm)].map(([, name = '']) => name)
   const named = [...section('More commands').matchAll(/: +(.*)/g)].flatMap(([, names = '']) => names.split(', '))
-  const children = [...described, ...named].flatMap((name) => (name === 'help' ? [] : [readProgram([...words, name])]))
-  const found = await Promise.all(children)
+  const children = [...described, ...named].filter((name) => name !== 'help')
+  const found = await Array.fromAsync(children, (name) => readProgram([...words, name]))
   return new Map([[words.join(' '), { usage, options }], ...found.flatMap((map) => [...map])])
 }
 

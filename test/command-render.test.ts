@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { parseAllDocuments } from 'yaml'
 import { exitCode } from '../packages/windlass/src/command.ts'
-import { RunningCommand } from './harness/running-command.ts'
+import { runCommand } from './harness/run-command.ts'
 
 const stacks = join(import.meta.dirname, '../stacks')
 
@@ -16,7 +16,7 @@ beforeEach(async () => {
 })
 afterEach(() => rm(directory, { recursive: true }))
 
-const render = (...words: readonly string[]) => new RunningCommand({ arguments: ['render', ...words], directory }).ended
+const render = (...words: readonly string[]) => runCommand({ arguments: ['render', ...words], directory })
 
 describe('windlass render', () => {
   test('prints every object of the first environment, and which one that is', async () => {

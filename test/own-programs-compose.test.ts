@@ -41,7 +41,7 @@ function engineOf(place: Place) {
 test('a project that compose runs is taken over with its rows, and a bad image and bad settings are rolled back', async (context) => {
   requireCompose(context)
   const postgres = runnableImage(context, ['docker.io/library/postgres:17', 'docker.io/library/postgres:15'])
-  await using place = await Place.make()
+  await using place = await Place.make({ ownProcess: true })
   const { project, docker, compose } = engineOf(place)
   const file = (image: string) => `
 services:
@@ -140,7 +140,7 @@ volumes: { dumps: {} }
 test('a takeover is refused if the files would leave data behind, or start a second copy on it', async (context) => {
   requireCompose(context)
   const image = runnableImage(context, [node])
-  await using place = await Place.make()
+  await using place = await Place.make({ ownProcess: true })
   const { project, docker, compose } = engineOf(place)
   const planned = async (service: string, mounts: string) => {
     write(service, mounts)
@@ -171,7 +171,7 @@ test('a takeover is refused if the files would leave data behind, or start a sec
 
 test('containers of a description know each other by name, share a volume, and get files and secrets', async (context) => {
   runnableImage(context, [node])
-  await using place = await Place.make()
+  await using place = await Place.make({ ownProcess: true })
   const { api, rpc, p2p } = place.ports
   const program = `
 const { readFileSync } = require('fs')
@@ -218,7 +218,7 @@ require('http').createServer(async ({ url }, reply) => {
 test('a service that shares the network of another one is restarted with it', async (context) => {
   requireCompose(context)
   const service = sleeper(runnableImage(context, [node]))
-  await using place = await Place.make()
+  await using place = await Place.make({ ownProcess: true })
   const { project, docker } = engineOf(place)
   place.write(
     'compose.yaml',
@@ -240,7 +240,7 @@ test('a service that shares the network of another one is restarted with it', as
 test('a service that crashes or hangs late is rolled back, and a changed secret file is not verified', async (context) => {
   requireCompose(context)
   const image = runnableImage(context, [node])
-  await using place = await Place.make()
+  await using place = await Place.make({ ownProcess: true })
   const probe = ['CMD', 'node', '-e', "require('http').get('http://127.0.0.1:8080', () => process.exit())"]
   const api = {
     image,
@@ -263,7 +263,7 @@ test('a service that crashes or hangs late is rolled back, and a changed secret 
 test('a rare health check is run again after the observation, and a stop during it is rolled back', async (context) => {
   requireCompose(context)
   const image = runnableImage(context, [node])
-  await using place = await Place.make()
+  await using place = await Place.make({ ownProcess: true })
   const { project, docker } = engineOf(place)
   // With the mode `once`, only the first check passes.
   const healthcheck = { test: 'mkdir /tmp/checked || test $$MODE != once', interval: '1h' }
@@ -291,7 +291,7 @@ test('a rare health check is run again after the observation, and a stop during 
 test('a takeover needs the files that compose had, and down names what stays with compose', async (context) => {
   requireCompose(context)
   const service = sleeper(runnableImage(context, [node]))
-  await using place = await Place.make()
+  await using place = await Place.make({ ownProcess: true })
   const { project, docker, compose } = engineOf(place)
   place.write(
     'compose.yaml',
@@ -322,7 +322,7 @@ test('a takeover needs the files that compose had, and down names what stays wit
 test('compose finds an anonymous volume that Windlass made, and down deletes one that compose has replaced', async (context) => {
   requireCompose(context)
   const service = sleeper(runnableImage(context, [node]))
-  await using place = await Place.make()
+  await using place = await Place.make({ ownProcess: true })
   const { project, docker, compose } = engineOf(place)
   const volumes = () => docker('volume', 'ls', '--quiet')
   const before = volumes()
@@ -345,8 +345,8 @@ test('compose finds an anonymous volume that Windlass made, and down deletes one
 test('a paused container, exchanged data, a copied home and a volume in use are reported as they are', async (context) => {
   requireCompose(context)
   const image = runnableImage(context, [node])
-  await using place = await Place.make()
-  await using copy = await Place.make()
+  await using place = await Place.make({ ownProcess: true })
+  await using copy = await Place.make({ ownProcess: true })
   const { project, docker } = engineOf(place)
   const write = (mount: string) =>
     place.write('compose.yaml', `services:\n  app: { ${sleeper(image)}, volumes: ["${mount}"] }\nvolumes: { db: {} }`)
@@ -380,7 +380,7 @@ test('a paused container, exchanged data, a copied home and a volume in use are 
 test('what a program writes to its settings after a rollback is not dropped unasked', async (context) => {
   requireCompose(context)
   const service = sleeper(runnableImage(context, [node])).replace('sleep 600', 'sh /start.sh')
-  await using place = await Place.make()
+  await using place = await Place.make({ ownProcess: true })
   const { project, docker } = engineOf(place)
   place.write('compose.yaml', `services:\n  app: { ${service}, volumes: ["./start.sh:/start.sh"] }`)
   place.write('start.sh', 'exec sleep 600\n')
@@ -401,7 +401,7 @@ test('what a program writes to its settings after a rollback is not dropped unas
 test('a takeover names variables that change, and a renamed service never runs beside its former self', async (context) => {
   requireCompose(context)
   const service = sleeper(runnableImage(context, [node]))
-  await using place = await Place.make()
+  await using place = await Place.make({ ownProcess: true })
   const { project, docker, compose } = engineOf(place)
   const settings = 'stop_grace_period: 2m, volumes: ["./keys:/keys"], environment: [NETWORK=$NETWORK, SAME=1, GRAFFITI]'
   const write = (name: string) => place.write('compose.yaml', `services:\n  ${name}: { ${service}, ${settings} }`)
@@ -423,7 +423,7 @@ test('a takeover names variables that change, and a renamed service never runs b
 test('a rollback brings back settings, but no key that was removed', async (context) => {
   requireCompose(context)
   const service = sleeper(runnableImage(context, [node]))
-  await using place = await Place.make()
+  await using place = await Place.make({ ownProcess: true })
   const { project, docker } = engineOf(place)
   const mounts = '["./keystore.json:/keystore.json:ro", "./app.toml:/app.toml:ro"]'
   place.write('compose.yaml', `services:\n  app: { ${service}, volumes: ${mounts} }`)
@@ -439,7 +439,7 @@ test('a rollback brings back settings, but no key that was removed', async (cont
 test('data outlives a forgotten project name, a deleted home, and down after its volume became external', async (context) => {
   requireCompose(context)
   const service = sleeper(runnableImage(context, [node]))
-  await using place = await Place.make()
+  await using place = await Place.make({ ownProcess: true })
   const { project, docker } = engineOf(place)
   const write = (volume: string) =>
     place.write(
@@ -467,7 +467,7 @@ test('data outlives a forgotten project name, a deleted home, and down after its
 
 test('a takeover starts a stopped replica before it stops one that runs', async (context) => {
   requireCompose(context)
-  await using place = await Place.make()
+  await using place = await Place.make({ ownProcess: true })
   const { project, docker, compose } = engineOf(place)
   place.write('compose.yaml', `services:\n  app: { ${sleeper(runnableImage(context, [node]))}, scale: 2 }`)
   compose('up', '--detach')
@@ -484,7 +484,7 @@ test('a takeover starts a stopped replica before it stops one that runs', async 
 test('after a takeover, a stop by compose lasts, and a signer never gets a second container', async (context) => {
   requireCompose(context)
   const service = sleeper(runnableImage(context, [node]))
-  await using place = await Place.make()
+  await using place = await Place.make({ ownProcess: true })
   const { project, docker, compose } = engineOf(place)
   place.write(
     'compose.yaml',
@@ -519,7 +519,7 @@ test('after a takeover, a stop by compose lasts, and a signer never gets a secon
 
 test('a kept container in the network of the host cannot start until Windlass has left', async (context) => {
   requireCompose(context)
-  await using place = await Place.make()
+  await using place = await Place.make({ ownProcess: true })
   const { docker, compose } = engineOf(place)
   const service = `${sleeper(node)}, network_mode: host`
   place.write('compose.yaml', `services:\n  free: { ${service} }\n  limited: { ${service}, cpus: 0.7 }`)
@@ -539,7 +539,7 @@ test('a kept container in the network of the host cannot start until Windlass ha
 
 test('neither Docker nor compose starts a stopped node whose last vote has gone back', async (context) => {
   requireCompose(context)
-  await using place = await Place.make()
+  await using place = await Place.make({ ownProcess: true })
   const { project, docker, compose } = engineOf(place)
   const program = `fs.appendFileSync('/data/starts', '.'); process.on('SIGTERM', process.exit)
 http.createServer(({ url }, reply) => reply.end(JSON.stringify({ height: Math.floor(Date.now() / 1000), hash: url }))).listen(8080)`
@@ -586,7 +586,7 @@ http.createServer(({ url }, reply) => reply.end(JSON.stringify({ height: Math.fl
 test('the volume and the directory of a service get backups without a restart, and are drilled and restored', async (context) => {
   requireCompose(context)
   if (spawnSync('restic', ['version']).status !== 0) context.skip('restic is not installed')
-  await using place = await Place.make()
+  await using place = await Place.make({ ownProcess: true })
   const { project, docker } = engineOf(place)
   place.write(
     'compose.yaml',
@@ -645,7 +645,7 @@ volumes: { rows: {}, pages: {} }`,
 
 test('a job that compose has run runs again when it changes, and a backup from before it repairs its damage', async (context) => {
   requireCompose(context)
-  await using place = await Place.make()
+  await using place = await Place.make({ ownProcess: true })
   const { project, docker, compose } = engineOf(place)
   const describe = (command: string) =>
     place.write(

@@ -51,7 +51,7 @@ test('a panic is shown although a long dump of goroutines follows it', async () 
 
 test('a container that crashes or hangs late is rolled back', async (context) => {
   const image = runnableImage(context, ['docker.io/library/node:24-bookworm-slim'])
-  await using place = await Place.make()
+  await using place = await Place.make({ ownProcess: true })
   const api = {
     kind: 'service',
     image,

@@ -29,7 +29,7 @@ http.server.HTTPServer(('127.0.0.1', int(os.environ['WINDLASS_HTTP_PORT'])), Han
 
 test('a chain, PostgreSQL in a container and a Python service start, survive a bad change and stop', async (context) => {
   const postgres = runnableImage(context, ['docker.io/library/postgres:17', 'docker.io/library/postgres:15'])
-  await using place = await Place.make()
+  await using place = await Place.make({ ownProcess: true })
   await place.done(['init', '--from', 'programs'])
   const text = place
     .read('windlass.yaml')

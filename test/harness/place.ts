@@ -5,7 +5,8 @@ import { createPublicClient, http, type PublicClient } from 'viem'
 import { expect, vi } from 'vitest'
 import { freePortRange, range, takenPorts } from '../../packages/contract/testing/free-ports.ts'
 import { processesIn } from './home-processes.ts'
-import { type CommandEnd, type CommandOptions, RunningCommand } from './running-command.ts'
+import { runCommand } from './run-command.ts'
+import { type CommandEnd, type CommandOptions, RunningCommand, type Surroundings } from './running-command.ts'
 
 const localStack = resolve(import.meta.dirname, '../../stacks/local.yaml')
 
@@ -23,12 +24,16 @@ export class Place implements AsyncDisposable {
   readonly ports: Readonly<Record<'p2p' | 'rpc' | 'metrics' | 'trafficMetrics' | 'api' | 'otherP2p', number>>
   readonly #firstPort: number
   readonly #started: RunningCommand[] = []
+  readonly #disposed = new AbortController()
+  readonly #surroundings: Surroundings
 
-  static async make(): Promise<Place> {
-    return new Place(await freePortRange(portCount))
+  /** The surroundings apply to all commands of the place. */
+  static async make(surroundings: Surroundings = {}): Promise<Place> {
+    return new Place(await freePortRange(portCount), surroundings)
   }
 
-  private constructor(firstPort: number) {
+  private constructor(firstPort: number, surroundings: Surroundings) {
+    this.#surroundings = surroundings
     this.directory = realpathSync(mkdtempSync(join(tmpdir(), 'windlass-command-')))
     this.home = join(this.directory, 'home')
     this.#firstPort = firstPort
@@ -61,17 +66,13 @@ export class Place implements AsyncDisposable {
   }
 
   start(words: readonly string[], options: Partial<CommandOptions> = {}): RunningCommand {
-    const command = new RunningCommand({
-      directory: this.directory,
-      ...options,
-      arguments: ['--home', this.home, ...words],
-    })
+    const command = new RunningCommand(this.#optionsOf(words, options))
     this.#started.push(command)
     return command
   }
 
   run(words: readonly string[], options: Partial<CommandOptions> = {}): Promise<CommandEnd> {
-    return this.start(words, options).ended
+    return runCommand(this.#optionsOf(words, options), this.#disposed.signal)
   }
 
   /** Runs a command that must succeed. */
@@ -105,6 +106,7 @@ export class Place implements AsyncDisposable {
   /** Takes the stack down, and fails if anything is left. */
   async [Symbol.asyncDispose](): Promise<void> {
     for (const command of this.#started) command.signal('SIGKILL')
+    this.#disposed.abort()
     try {
       await this.done(['down', '--yes', '--volumes'])
       await this.expectNothingLeft()
@@ -113,6 +115,10 @@ export class Place implements AsyncDisposable {
       for (const pid of processesIn(this.directory)) process.kill(pid, 'SIGKILL')
       rmSync(this.directory, { recursive: true, force: true })
     }
+  }
+
+  #optionsOf(words: readonly string[], options: Partial<CommandOptions>): CommandOptions {
+    return { directory: this.directory, ...this.#surroundings, ...options, arguments: ['--home', this.home, ...words] }
   }
 
   #quickChain(): Overrides {

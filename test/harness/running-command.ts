@@ -14,7 +14,7 @@ declare module 'vitest' {
 const source = resolve(import.meta.dirname, '../../packages/windlass/src/main.ts')
 
 /** Time limit for every command, so that a test that would wait forever reports what it waits for. */
-const defaultMaxRunMs = 300_000
+export const defaultMaxRunMs = 300_000
 
 /** Maximum number of characters of output that a failing test reports. */
 const maxSaidLength = 4_000
@@ -33,6 +33,8 @@ export interface Surroundings {
   readonly nodeOptions?: readonly string[]
   /** Runs the sources and not the bundle. */
   readonly fromSource?: boolean
+  /** Starts a new process, as a user does, also where `runCommand` would use that of an earlier command. */
+  readonly ownProcess?: boolean
 }
 
 export interface CommandOptions extends Surroundings {
@@ -82,7 +84,7 @@ export class RunningCommand {
       const look = (): void => {
         const line = `${this.#stdout}\n${this.#stderr}`.split('\n').find((text) => pattern.test(text))
         if (line !== undefined) found(line)
-        else if (this.#end) missing(new Error(`it ended without saying ${pattern}:\n${this.#said()}`))
+        else if (this.#end) missing(new Error(`it ended without saying ${pattern}:\n${lastSaid(this.#output())}`))
         else return
         this.#watchers.delete(look)
       }
@@ -114,15 +116,15 @@ export class RunningCommand {
     this.#child.stdout?.destroy()
   }
 
-  #untilEnd({ arguments: words, maxRunMs = defaultMaxRunMs }: CommandOptions): Promise<CommandEnd> {
+  #untilEnd(options: CommandOptions): Promise<CommandEnd> {
     return new Promise((ended, late) => {
       const bound = setTimeout(() => {
-        late(new Error(`windlass ${words.join(' ')} ran for over ${maxRunMs / 1000} s:\n${this.#said()}`))
+        late(lateCommand(options, this.#output()))
         this.signal('SIGKILL')
-      }, maxRunMs)
+      }, options.maxRunMs ?? defaultMaxRunMs)
       this.#child.once('close', (exitCode, signal) => {
         clearTimeout(bound)
-        this.#end = { exitCode, signal, stdout: this.#stdout, stderr: this.#stderr }
+        this.#end = { exitCode, signal, ...this.#output() }
         ended(this.#end)
         this.#changed()
       })
@@ -133,13 +135,24 @@ export class RunningCommand {
     for (const watcher of [...this.#watchers]) watcher()
   }
 
-  #said(): string {
-    return `${this.#stdout}\n${this.#stderr}`.slice(-maxSaidLength)
+  #output(): Output {
+    return { stdout: this.#stdout, stderr: this.#stderr }
   }
 }
 
+type Output = Pick<CommandEnd, 'stdout' | 'stderr'>
+
+/** Returns the error of a command that has exceeded its time limit. */
+export function lateCommand({ arguments: words, maxRunMs = defaultMaxRunMs }: CommandOptions, output: Output): Error {
+  return new Error(`windlass ${words.join(' ')} ran for over ${maxRunMs / 1000} s:\n${lastSaid(output)}`)
+}
+
+function lastSaid({ stdout, stderr }: Output): string {
+  return `${stdout}\n${stderr}`.slice(-maxSaidLength)
+}
+
 /** The environment of a user's shell, without variables that change where the command works or how it prints. */
-function ownEnvironment(): NodeJS.ProcessEnv {
+export function ownEnvironment(): NodeJS.ProcessEnv {
   const { WINDLASS_HOME: _, NO_COLOR: __, FORCE_COLOR: ___, NODE_OPTIONS: ____, ...rest } = process.env
   // One for all: programs keep it in their data directories, which are new in each test.
   return { ...rest, NODE_COMPILE_CACHE: join(dirname(inject('commandEntry')), 'compile-cache') }
