@@ -39,7 +39,7 @@ function writeStack(place: Place, node: object, validators: Readonly<Record<stri
   )
 }
 
-test('one node is pruned or synced again, unless the others would lose their quorum', async () => {
+test('one node is pruned or synced again, unless no other one serves', async () => {
   await using place = await Place.make()
   const logOf = (replica: string) => place.read(`home/data/${replica}/execution/log`)
   writeStack(place, { reference: { from: 'file', path: 'reference' } })
@@ -59,10 +59,10 @@ test('one node is pruned or synced again, unless the others would lose their quo
   const failed = await place.run(['prune', 'node-2', '--yes'])
   expect([failed.exitCode, failed.stderr]).toEqual([1, expect.stringContaining('--history.chain flag is required')])
 
-  writeStack(place, { config: { readiness: { minPeers: 2 } } })
-  await place.done(['deploy', '--wait', 'false'])
+  await place.done(['stop', 'node-1'])
+  await place.done(['stop', 'node-2'])
   const refused = await place.run(['resync', 'node-0', '--yes'])
-  expect(refused.stderr).toMatch(/would lose its quorum: 0 of the other nodes serve; node-1 has 1 of at least 2 peers/)
+  expect(refused.stderr).toMatch(/would lose its quorum: without node-0, 0 of 1 other replicas .*; node-1 is stopped/)
   expect(logOf('node-0')).toBe('started\n')
 })
 

@@ -22,7 +22,9 @@ export function chainWorkload(
   elsewhere = 0,
 ): Pick<Workload, 'replicas' | 'rolling' | 'gates' | 'turnoverMs'> {
   const custom = customOf(chain)
-  const counted = leastQuorum(custom?.quorum ?? 'majority', chain.replicas + elsewhere) - elsewhere
+  // The nodes of Ethereum do not vote, so one that serves is enough.
+  const rule = custom?.quorum ?? (isEthereum(chain) ? 'none' : 'majority')
+  const counted = leastQuorum(rule, chain.replicas + elsewhere) - elsewhere
   // Voting power is asked of the running nodes, before a release and before each replacement.
   const needed = custom?.requests.power ? 1 : counted
   const quorum = Math.max(1, needed)

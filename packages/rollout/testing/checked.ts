@@ -5,5 +5,13 @@ import { checkPlan } from '../src/safety/check-plan.ts'
 export function checked(plan: RunnablePlan): RunnablePlan {
   const observation = { atMs: 0, resources: [], warnings: [] }
   const holders = { wanted: [], present: [], absent: [], latest: [], signers: [], strangers: [], pods: [] }
-  return checkPlan(plan, { ...holders, data: new Map(), observation, warnings: [] })
+  return checkPlan(plan, {
+    ...holders,
+    deployed: [],
+    wantsNothing: false,
+    chains: new Map(),
+    data: new Map(),
+    observation,
+    warnings: [],
+  })
 }

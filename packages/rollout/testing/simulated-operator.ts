@@ -140,8 +140,8 @@ export class SimulatedOperator {
     return this.#run(`${what} ${component}`, (context) =>
       runAction(context, {
         what,
-        plan: (facts) =>
-          planner({ ...facts, rendered: appliedRendered(facts), component, acceptQuorumLoss: true }, context),
+        plan: (facts) => planner({ ...facts, rendered: appliedRendered(facts), component }),
+        consents: new Set(['quorum-loss']),
       }),
     )
   }

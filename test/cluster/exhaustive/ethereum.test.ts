@@ -93,8 +93,8 @@ describe.skipIf(!hasImages)(
 
       write('--cache=96')
       const deploy = place.start(['deploy'])
-      await deploy.line(/1 of 2 other replicas that must serve answer; eth-node-2 has 0 of at least 1 peers/)
-      expect([await uidOf('node-0'), await uidOf('node-1')]).toEqual([first, second])
+      // These nodes do not vote, so the one that still serves is enough.
+      await untilReplaced('node-0', first)
       await run('label', 'pod', 'eth-node-2', 'cut-off-')
 
       await untilReplaced('node-1', second)

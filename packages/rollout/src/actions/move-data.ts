@@ -153,7 +153,7 @@ async function restoreCopies(move: LockedMove, startedAtMs: number): Promise<rea
     })
     restores.push(...(await Promise.all(choices)))
     const open = restores.filter(({ restore }) => restore.state !== 'restored')
-    return planRestore({ rendered, observation, restores: open, acceptQuorumLoss: true })
+    return planRestore({ rendered, observation, restores: open })
   })
   return restores.map(({ backedUp: { component }, restore }) => ({
     component,
@@ -170,7 +170,7 @@ async function runStep(
   const to = next.site.name
   const result = await runLockedAction(
     site.context,
-    { what: `failover to ${to}: ${step}`, plan, consents: consentsOf({ acceptDoubleSigning }) },
+    { what: `failover to ${to}: ${step}`, plan, consents: consentsOf({ acceptDoubleSigning, acceptQuorumLoss: true }) },
     held,
   )
   site.context.signal.throwIfAborted()

@@ -5,6 +5,7 @@ import { goodBody, simulatedResource } from '../../testing/simulated-body.ts'
 import { chainRelease, quorumRelease, workload } from '../../testing/simulated-release.ts'
 import { SimulatedTarget } from '../../testing/simulated-target.ts'
 import { type Simulation, simulate } from '../../testing/simulation.ts'
+import { type ConsentFlags, consentsOf } from '../plan/consent.ts'
 import { readAction, readActions } from '../releases/action-history.ts'
 import { appliedRendered } from './applied-rendered.ts'
 import { planRestart, type RestartOptions } from './plan-restart.ts'
@@ -14,13 +15,14 @@ const { signal } = new AbortController()
 
 function restart(
   { clock, target }: Pick<Simulation, 'clock' | 'target'>,
-  options: Partial<RestartOptions> & { readonly isDryRun?: boolean } = {},
+  options: Partial<RestartOptions> & ConsentFlags & { readonly isDryRun?: boolean } = {},
 ) {
   return runAction(
     { target, clock, signal, emit() {}, holder: 'a test' },
     {
       what: 'restart',
       isDryRun: options.isDryRun,
+      consents: consentsOf(options),
       plan: (facts) => planRestart({ rendered: appliedRendered(facts), observation: facts.observation, ...options }),
     },
   )

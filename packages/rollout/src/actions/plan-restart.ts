@@ -3,9 +3,9 @@ import type { Observation, ObservedReplica, ObservedResource } from '@windlass/t
 import type { Rendered, Resource, Workload } from '@windlass/target/resource'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { gateOperations } from '../plan/gate-operations.ts'
+import { mayServe, membersOf, quorumOf } from '../plan/members.ts'
 import type { GateScope } from '../plan/plan.ts'
 import { operationOn, type PlanContext, planContext } from '../plan/plan-context.ts'
-import { membersOf, quorumWhileStopping } from '../plan/quorum.ts'
 import { stoppedNotes } from '../plan/replica-state.ts'
 import { orderResources } from '../plan/resource-order.ts'
 import { followersIn } from './followers.ts'
@@ -19,7 +19,6 @@ export interface RestartOptions {
   readonly replica?: number | undefined
   /** The name of the replica to restart, if the component has several workloads. */
   readonly replicaName?: string | undefined
-  readonly acceptQuorumLoss?: boolean | undefined
 }
 
 /** Kinds from manifests and charts whose controller starts a stopped replica again. */
@@ -30,7 +29,7 @@ export const restartedKinds = /^apps\/v1\/(Deployment|StatefulSet|DaemonSet)\//
  *
  * Components restart in the order of a deploy, so a job runs before the service that needs it. Replicas that do not serve
  * come first and together, because they may need each other. The others follow one at a time, each after the gates of
- * the one before. Throws `ROLLOUT_QUORUM`, and `ROLLOUT_UNFINISHED` for a replica of another release.
+ * the one before. Throws `ROLLOUT_UNFINISHED` for a replica of another release.
  */
 export function planRestart(options: RestartOptions): RunnablePlan {
   const { rendered, observation, component, replica, replicaName } = options
@@ -48,7 +47,7 @@ export function planRestart(options: RestartOptions): RunnablePlan {
     const chosen = observed.replicas.filter(({ ordinal, name }) =>
       isNamed ? (replica ?? ordinal) === ordinal && (replicaName ?? name) === name : followers.includes(name),
     )
-    for (const step of restartSteps({ context, resource, workload, observed }, chosen, options)) {
+    for (const step of restartSteps({ context, resource, workload, observed }, chosen)) {
       operations.push(...step.map((operation) => ({ ...operation, after: [...after] })))
       after = step.map(({ id }) => id)
     }
@@ -64,15 +63,11 @@ interface Restarted {
 }
 
 /** The operations for one resource; those of a step run at the same time. */
-function restartSteps(
-  restarted: Restarted,
-  chosen: readonly ObservedReplica[],
-  { acceptQuorumLoss }: RestartOptions,
-): AnyOperation[][] {
+function restartSteps(restarted: Restarted, chosen: readonly ObservedReplica[]): AnyOperation[][] {
   const { context, resource, workload, observed } = restarted
   refuseOtherRevision(resource, chosen)
   const members = membersOf(workload, observed)
-  const serving = new Set(members.filter(({ serves }) => serves).map(({ ordinal }) => ordinal))
+  const serving = new Set(members.filter(mayServe).map(({ ordinal }) => ordinal))
   const healthy = chosen.filter(({ ordinal }) => serving.has(ordinal))
   const broken = chosen.filter(({ ordinal }) => !serving.has(ordinal))
   if (healthy.length > 0 && members.length === 1 && workload?.rolling.kind !== 'once')
@@ -87,8 +82,6 @@ function restartSteps(
 
   return waves.flatMap((wave) => {
     const moved = wave.map(({ ordinal }) => ordinal)
-    const now = members.map((member) => ({ ...member, serves: serving.has(member.ordinal) }))
-    const quorum = acceptQuorumLoss ? 0 : quorumWhileStopping(workload, now, moved)
     for (const ordinal of moved) serving.add(ordinal)
     const scope: GateScope = hasFixedOrdinals(workload)
       ? { kind: 'replicas', ordinals: [...serving].toSorted((a, b) => a - b), moved }
@@ -98,7 +91,7 @@ function restartSteps(
     const gates = gateOperations({ context, resource, workload, after: [] }, scope).map(
       (gate) => ({ ...gate, id: `${gate.id}:after-${moved.join('+')}`, stalledNetwork }) as AnyOperation,
     )
-    return [wave.map((one) => restartOperation(resource, one, quorum)), gates]
+    return [wave.map((one) => restartOperation(resource, one, quorumOf(workload))), gates]
   })
 }
 

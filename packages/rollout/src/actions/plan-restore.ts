@@ -3,7 +3,6 @@ import type { Rendered, Resource } from '@windlass/target/resource'
 import type { BackedUpComponent, BackedUpReplica } from '@windlass/target/volumes'
 import type { AnyOperation, KeptFiles, RunnablePlan } from '../plan/action-operation.ts'
 import { operationOn } from '../plan/plan-context.ts'
-import { membersOf, quorumWhileStopping } from '../plan/quorum.ts'
 import type { Restore } from '../plan/restore-record.ts'
 import { noRestore } from '../run/volume-operations.ts'
 
@@ -18,12 +17,11 @@ interface RestorePlanOptions {
   readonly rendered: Rendered
   readonly observation: Observation
   readonly restores: readonly ComponentRestore[]
-  readonly acceptQuorumLoss?: boolean | undefined
 }
 
 /**
  * Plans restores. Pure. Every backup is read before any volume is exchanged, so that a damaged one changes nothing. With
- * `isBeside` none is exchanged. Throws `ROLLOUT_QUORUM`.
+ * `isBeside` none is exchanged.
  */
 export function planRestore(options: RestorePlanOptions & { readonly isBeside?: boolean | undefined }): RunnablePlan {
   const { rendered, restores, isBeside } = options
@@ -44,8 +42,7 @@ export function planRestore(options: RestorePlanOptions & { readonly isBeside?: 
 }
 
 /**
- * Plans the return to the data from before restores, whichever step they have reached. Pure. Throws `CLUSTER_NO_RESTORE`
- * and `ROLLOUT_QUORUM`.
+ * Plans the return to the data from before restores, whichever step they have reached. Pure. Throws `CLUSTER_NO_RESTORE`.
  */
 export function planUndo(options: RestorePlanOptions): RunnablePlan {
   const { rendered, restores } = options
@@ -60,7 +57,7 @@ export function planUndo(options: RestorePlanOptions): RunnablePlan {
 }
 
 function exchange(
-  { rendered, observation, acceptQuorumLoss }: RestorePlanOptions,
+  { rendered, observation }: RestorePlanOptions,
   { backedUp, restore, keeps }: ComponentRestore,
   direction: 'restore' | 'undo',
 ): AnyOperation {
@@ -70,10 +67,8 @@ function exchange(
   // An exchange that was cut short may have removed the resource.
   const hasBegun = restore.state === 'filled' || restore.state === 'undoing'
   const isDeployed = observed !== undefined || (hasBegun && restore.isDeployed)
-  const keepsQuorum = isDeployed && !hasBegun && !acceptQuorumLoss
-  const workload = rendered.workloads.find((candidate) => candidate.resource === resource)
-  const ordinals = replicas.map(({ ordinal }) => ordinal)
-  if (keepsQuorum) quorumWhileStopping(workload, membersOf(workload, observed), ordinals)
+  // An exchange that has begun is always finished.
+  const keepsQuorum = isDeployed && !hasBegun
   const stop = isDeployed ? `stopping ${replicas.map(({ name }) => name).join(', ')} and ` : ''
   return {
     ...operationOnVolumes(rendered, backedUp, 'exchange-volumes'),

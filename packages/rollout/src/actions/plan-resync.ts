@@ -4,11 +4,9 @@ import type { Rendered } from '@windlass/target/resource'
 import type { BackedUpComponent, BackedUpReplica } from '@windlass/target/volumes'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
-import type { TargetContext } from '../plan/clock.ts'
 import { gateOperations } from '../plan/gate-operations.ts'
 import { planContext } from '../plan/plan-context.ts'
 import { type ComponentRestore, planRestore } from './plan-restore.ts'
-import { planStop } from './plan-stop.ts'
 
 /** One node, and the component that it belongs to. */
 export interface DataNode {
@@ -23,21 +21,13 @@ interface ResyncPlanOptions {
   readonly node: DataNode
   /** A sibling that runs, and that stops while it is copied. */
   readonly stoppedDonor?: DataNode | undefined
-  readonly acceptQuorumLoss?: boolean | undefined
 }
 
-/**
- * Plans a resync: a restore from a sibling or an archive, followed by the gates of the node. It asks the nodes for their voting
- * power, and changes nothing. Throws `ROLLOUT_QUORUM`.
- */
-export async function planResync(options: ResyncPlanOptions, context: TargetContext): Promise<RunnablePlan> {
+/** Plans a resync: a restore from a sibling or an archive, followed by the gates of the node. Pure. */
+export function planResync(options: ResyncPlanOptions): RunnablePlan {
   const { rendered, observation, resync, node, stoppedDonor } = options
   const { name } = node.replica
   const hasSiblings = node.backedUp.replicas.length > 1
-  const mustBeSpared = resync.restore.state === 'filling' && hasSiblings && stateOf(observation, node) === 'ready'
-  for (const { backedUp, replica } of [stoppedDonor ?? [], mustBeSpared ? node : []].flat())
-    await planStop({ ...options, component: backedUp.component, replica: replica.ordinal }, context)
-
   const { operations } = planRestore({ ...options, restores: [resync] })
   const isStopped = stateOf(observation, node) === 'stopped'
   // The donor may have no peer but the broken node, so it need not follow the chain yet.

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import { chainRelease, quorumRelease } from '../../testing/simulated-release.ts'
 import { type Simulation, simulate } from '../../testing/simulation.ts'
 import { healthOf } from '../findings/health.ts'
+import { type ConsentFlags, consentsOf } from '../plan/consent.ts'
 import { appliedRendered } from './applied-rendered.ts'
 import { planRestart, type RestartOptions } from './plan-restart.ts'
 import { planStart, planStop } from './plan-stop.ts'
@@ -12,12 +13,13 @@ const { signal } = new AbortController()
 async function act(
   { clock, target }: Simulation,
   planner: typeof planStop | typeof planStart,
-  options: Partial<RestartOptions>,
+  options: Partial<RestartOptions> & ConsentFlags,
 ) {
   const context = { target, clock, signal, emit() {}, holder: 'a test' }
   const { state } = await runAction(context, {
     what: 'an action',
-    plan: (facts) => planner({ rendered: appliedRendered(facts), observation: facts.observation, ...options }, context),
+    consents: consentsOf(options),
+    plan: (facts) => planner({ rendered: appliedRendered(facts), observation: facts.observation, ...options }),
   })
   return state
 }

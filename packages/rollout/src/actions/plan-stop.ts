@@ -1,15 +1,11 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import type { Resource, Workload } from '@windlass/target/resource'
-import { type ObservedChain, observeChains } from '../findings/chain-findings.ts'
-import { lackOfPower, powerOf } from '../gates/voting-power.ts'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
-import { countsPower } from '../plan/chain-gate.ts'
-import type { TargetContext } from '../plan/clock.ts'
 import { consentsOf } from '../plan/consent.ts'
 import { gateOperations } from '../plan/gate-operations.ts'
+import { membersOf } from '../plan/members.ts'
 import { operationOn, planContext } from '../plan/plan-context.ts'
-import { membersOf } from '../plan/quorum.ts'
 import { isAllStopped } from '../plan/replica-state.ts'
 import { orderResources } from '../plan/resource-order.ts'
 import { followersIn } from './followers.ts'
@@ -23,19 +19,9 @@ interface Stoppable {
   readonly observed: ObservedResource
 }
 
-/**
- * Plans to stop a component or one of its replicas until it is started again. It asks the nodes of a chain for their
- * voting power, and changes nothing. Throws `ROLLOUT_QUORUM` and `ROLLOUT_NOT_STOPPABLE`.
- */
-export async function planStop(options: RestartOptions, context: TargetContext): Promise<RunnablePlan> {
-  const { rendered, observation, acceptQuorumLoss } = options
-  // Stopped nodes are asked too. One that has signed a recent block would otherwise count as another operator's.
-  const resources = stoppableOf(options).map(({ observed }) => ({
-    ...observed,
-    replicas: [...observed.replicas, ...(observed.stopped ?? [])],
-  }))
-  const asked = { ...context, rendered, observation: { ...observation, resources } }
-  const chains = acceptQuorumLoss ? [] : await observeChains(asked)
+/** Plans to stop a component or one of its replicas until it is started again. Pure. Throws `ROLLOUT_NOT_STOPPABLE`. */
+export function planStop(options: RestartOptions): RunnablePlan {
+  const { rendered } = options
   const operations: AnyOperation[] = []
   const warnings: string[] = []
   for (const stoppable of stoppableOf(options).toReversed()) {
@@ -44,8 +30,6 @@ export async function planStop(options: RestartOptions, context: TargetContext):
     const replicas = chosenOf(running, options)
     // A workload without replicas may still have pods that drain.
     if (isAllStopped(observed) || (replicas.length === 0 && options.replica !== undefined)) continue
-    const chain = chains.find((one) => one.resource === resource.id)
-    if (!acceptQuorumLoss) refuseQuorumLoss(stoppable, replicas, chain)
     if (replicas.length === running.length) warnings.push(...clientWarnings(resource, options))
     operations.push({
       id: `stop:${resource.id}`,
@@ -118,36 +102,4 @@ function clientWarnings({ id, component }: Resource, { rendered }: RestartOption
   const clients = rendered.resources.filter((other) => other.component !== component && other.needs.includes(id))
   const names = new Set(clients.map((client) => client.component))
   return [...names].map((name) => `${name} needs ${component}, and is not stopped with it.`)
-}
-
-/** Unlike a restart, a stop lasts. So it needs consent even if the chain is too small to spare a node. */
-function refuseQuorumLoss(stoppable: Stoppable, leaving: readonly Replica[], chain: ObservedChain | undefined): void {
-  const isByPower = chain !== undefined && countsPower(chain.spec)
-  const lack = isByPower ? lostPower(chain, leaving) : lostNodes(stoppable, leaving)
-  if (lack === undefined) return
-  const { component } = stoppable.resource
-  throw new CodedError('ROLLOUT_QUORUM', `${component} would lose its quorum: without ${namesOf(leaving)}, ${lack}.`, {
-    hint: 'Nothing was changed. Stop fewer nodes, bring back the absent ones first, or pass --accept-quorum-loss.',
-    details: { component },
-  })
-}
-
-function lostPower(chain: ObservedChain, leaving: readonly Replica[]): string | undefined {
-  const isPowerless = ({ ordinal }: Replica) =>
-    chain.facts.nodes.some((node) => node.ordinal === ordinal && powerOf(node) === 0)
-  if (leaving.every(isPowerless)) return undefined
-  return lackOfPower(
-    chain,
-    leaving.map(({ ordinal }) => ordinal),
-  )
-}
-
-function lostNodes({ workload, observed }: Stoppable, leaving: readonly Replica[]): string | undefined {
-  if (workload?.rolling.kind !== 'one-at-a-time' || workload.replicas === 1) return undefined
-  const { quorum } = workload.rolling
-  const serving = membersOf(workload, observed).filter(({ serves }) => serves)
-  const left = serving.filter((member) => !isAmong(leaving, member)).length
-  return left < quorum && serving.length >= quorum
-    ? `${left} of its replicas would serve, and ${quorum} must`
-    : undefined
 }

@@ -3,6 +3,7 @@ import type { Rendered } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import type { BackedUpComponent } from '@windlass/target/volumes'
 import type { RunnablePlan } from '../plan/action-operation.ts'
+import { consentsOf } from '../plan/consent.ts'
 import { openRestore, readRestore } from '../plan/restore-record.ts'
 import { isRolledBackSince, releaseAt } from '../releases/data-release.ts'
 import { readHistory } from '../releases/history.ts'
@@ -89,6 +90,7 @@ export async function restoreVolumes(
     plan,
     isDryRun,
     release: release.number,
+    consents: consentsOf({ acceptQuorumLoss: request.acceptQuorumLoss }),
     agrees: agrees && (({ warnings }: RunnablePlan) => agrees(restores, warnings)),
   }
   const result = await runAction(context, { ...wanted, description: release.description })

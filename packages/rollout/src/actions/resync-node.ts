@@ -1,6 +1,7 @@
 import type { Rendered } from '@windlass/target/resource'
 import type { DataSource } from '@windlass/target/volumes'
 import type { KeptFiles, RunnablePlan } from '../plan/action-operation.ts'
+import { consentsOf } from '../plan/consent.ts'
 import { openRestore, type Restore, readRestore } from '../plan/restore-record.ts'
 import { latestRelease } from '../releases/history.ts'
 import { forgetMissedHalts, missedHeightOf, refuseOlderData, upgradedSince } from '../releases/missed-halts.ts'
@@ -50,12 +51,19 @@ export async function resyncNode(context: ActionContext, request: ResyncRequest)
   const { node, from, isDryRun, agrees } = request
   const undo = (acceptQuorumLoss: boolean | undefined, keeps?: KeptFiles): WantedAction => ({
     what: `resync ${node} --undo`,
-    plan: (facts) => planReturn(planningOf(context, { ...request, acceptQuorumLoss }, facts), keeps),
+    plan: (facts) => planReturn(planningOf(context, request, facts), keeps),
+    consents: consentsOf({ acceptQuorumLoss }),
   })
   if (from === undefined)
     return { result: await runAction(context, { ...undo(request.acceptQuorumLoss), isDryRun, agrees }) }
   const plan = (facts: ActionFacts) => planRebuild(planningOf(context, request, facts), from)
-  const wanted = { what: `resync ${node}`, plan, isDryRun, agrees }
+  const wanted = {
+    what: `resync ${node}`,
+    plan,
+    isDryRun,
+    agrees,
+    consents: consentsOf({ acceptQuorumLoss: request.acceptQuorumLoss }),
+  }
   if (isDryRun) return { result: await runAction(context, wanted) }
 
   async function task(lost: AbortSignal): Promise<ResyncOutcome> {
@@ -93,7 +101,7 @@ function planningOf(context: ActionContext, request: ResyncRequest, facts: Actio
 }
 
 async function planRebuild(planning: Planning, from: string | ArchiveSource): Promise<RunnablePlan> {
-  const { context, rendered, observation, signal } = planning
+  const { context, rendered, observation } = planning
   const node = findNode(planning, planning.node)
   const { backedUp } = node
   const last = await lastRestore(planning, node)
@@ -105,7 +113,7 @@ async function planRebuild(planning: Planning, from: string | ArchiveSource): Pr
   const isStoppedForCopy = restore.source?.kind === 'sibling' && !restore.source.isSnapshot
   const stoppedDonor = donor && isStoppedForCopy && stateOf(observation, donor) === 'ready' ? donor : undefined
   const resync = { backedUp, restore, keeps: { ...keeps, own: restore.files?.own ?? keeps.own } }
-  const plan = await planResync({ ...planning, resync, node, stoppedDonor }, { ...context, signal })
+  const plan = planResync({ ...planning, resync, node, stoppedDonor })
   const preparation = volumesOf(context.target).preparation(rendered, true)
   return { ...withPreparation(plan, preparation), archiveUrl: typeof from === 'string' ? undefined : from.url }
 }

@@ -58,13 +58,14 @@ describe('a migration', () => {
   test.each([
     ['Ctrl-C', migrating],
     ['a reboot', { ...migrating, flaw: 'ends', flawAfterMs: 50_000 }],
-  ] as const)('is stopped by no other release after %s, and by a rollback only at its time limit', async (_, node) => {
+  ] as const)('is stopped by no other release after %s, and by a rollback only with consent', async (_, node) => {
     const validators = await interrupted(node)
     await validators.simulation.pause()
     await expect(validators.deploy({ node: { image: 'newer' } })).rejects.toMatchObject(refused)
     await expect(validators.deploy({ node: old }, rollback)).rejects.toMatchObject(refused)
     expect(await validators.deploy({ node })).toMatchObject(ended('failed', /nothing was stopped/))
-    const { plan } = await validators.deploy({ node: old }, rollback)
+    await expect(validators.deploy({ node: old }, rollback)).rejects.toMatchObject(refused)
+    const { plan } = await validators.deploy({ node: old }, { ...rollback, consents: new Set(['abandon-migration']) })
     expect(plan.warnings).toContainEqual(expect.stringContaining('This stops it'))
     expect(imagesOf(validators)).toEqual(['old'])
   })

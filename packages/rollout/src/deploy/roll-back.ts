@@ -87,7 +87,7 @@ async function tryRollBack(run: FailedRun): Promise<FailureEnd & { readonly isEr
     // answered before.
     const situation = await readSituation({ target, clock, signal: lost }, { ...known, ignoresMigrations: true })
     // The consent for a release does not cover the way back: the successor may have voted since.
-    const plan = checkPlan(planRollBack(run, restorable, situation), situation)
+    const plan = checkPlan(planRollBack(run, restorable, situation), situation, new Set(['quorum-loss']))
     planned = { ...release, rollback: { to, operations: [...plan.operations] } }
     // A record that cannot be written, for example because of a quota, must not keep what served from being restored.
     await writeRelease({ records: target.records, signal: lost, release: planned }).catch(() => lost.throwIfAborted())

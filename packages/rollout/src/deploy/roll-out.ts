@@ -37,7 +37,6 @@ import { completeAdoption } from './complete-adoption.ts'
 import { fallbackRelease, recoverRelease, runsWhole, stoppedFallback } from './fallback-release.ts'
 import { haltAfter } from './halt-height.ts'
 import { impatientProbes } from './impatient-probes.ts'
-import { quorumGuard } from './quorum-guard.ts'
 import { startRelease } from './record-release.ts'
 import type { DeployResult, KeepRules, LockedContext, Precondition, ProcedureOptions } from './release-context.ts'
 import { restorableRelease } from './restorable-release.ts'
@@ -201,8 +200,8 @@ async function prepare(context: ProcedureOptions, wanted: WantedRelease, options
   const recovered = found?.release
   const current = expectedRelease(releases)
   const unfinished = unfinishedReleases(releases)
-  // An emergency cannot wait, and under `up --watch`, a program that does not answer is a mistake in the last edit.
-  const ignoresMigrations = options.recreate || context.observe?.cutShort !== undefined
+  // Under `up --watch`, a program that does not answer is a mistake in the last edit.
+  const ignoresMigrations = context.observe?.cutShort !== undefined
   const situation = await readSituation(context, { wanted, releases, observation, ignoresMigrations })
   const isBegun = intent.kind === 'rollback' && current !== undefined && runsAhead(rendered, current, observation)
   const planned = planRelease({
@@ -247,10 +246,7 @@ async function prepare(context: ProcedureOptions, wanted: WantedRelease, options
   const chains = once(() => observeChains({ target, clock, signal, rendered, observation }))
   // Chains may already follow the rules of a later, unfinished release instead of those of the current one.
   const restorable = current && (await restorableRelease({ current, releases, observation, chains, keepRules }))
-  const guards = [
-    ...(consents.has('consensus-risk') ? [] : [upgradeGuard]),
-    ...(consents.has('quorum-loss') ? [] : [quorumGuard]),
-  ]
+  const guards = [...(consents.has('consensus-risk') ? [] : [upgradeGuard])]
   for (const precondition of [...guards, ...(options.preconditions ?? [])])
     await precondition({
       plan,

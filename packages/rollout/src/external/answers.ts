@@ -9,9 +9,9 @@ import { followChain } from '../gates/follow-chain.ts'
 import { keepingPeers, type NodeBaseline } from '../gates/node-baseline.ts'
 import { networkHeightOf } from '../gates/node-phase.ts'
 import { signedBlocks } from '../gates/nodes/described-node.ts'
+import { type Need, needInWords, whyNeeded } from '../gates/quorum.ts'
 import { callTimeoutMs, type NodeContext } from '../gates/replica-call.ts'
-import { whyNeeded } from '../gates/spare-node.ts'
-import { powerOf } from '../gates/voting-power.ts'
+import { type AskedChain, powerOf } from '../gates/voting-power.ts'
 import { chainGateOf, countsPower, externalNodes, type NamedNode } from '../plan/chain-gate.ts'
 import { withDeadline } from '../plan/clock.ts'
 import type { ExternalChain } from './external-chain.ts'
@@ -84,11 +84,22 @@ function judgeStop(observed: ObservedChain, node: NamedNode): Answer {
   const problem = own && whyNotServing(own, facts, spec)
   if (own?.state === 'silent' && own.isUnseen) return { answer: 'cannot-tell', reasons: [problem ?? own.reason], facts }
   const stalls = problem === undefined ? stallFindings(observed).map((finding) => finding.facts) : []
-  const need = whyNeeded(observed, { ...node, quorum: spec.quorum })
-  const reasons = [...stalls, ...(need ? [need.reason] : [])]
+  const need = needOf(observed, node)
+  const reasons = [...stalls, ...(need ? [needInWords(need, node.name)] : [])]
   if (reasons.length === 0) return { answer: 'yes', reasons: problem === undefined ? [] : [problem], facts }
   const isBlind = hasUnseen(facts) || (countsPower(spec) && facts.voters === undefined)
   return { answer: isBlind ? 'cannot-tell' : 'no', reasons, facts }
+}
+
+/** No target knows the readiness of external nodes, so only their answers count. */
+function needOf(chain: AskedChain, { ordinal }: NamedNode): Need | undefined {
+  const members = externalNodes(chain.spec).map((node) => ({ ...node, state: 'unknown' as const }))
+  const group = { members, quorum: chain.spec.quorum, chain }
+  // Windlass does not know whether the node comes back, so both cases must be safe.
+  return (
+    whyNeeded(group, { ordinals: [ordinal], outcome: 'stay-stopped' }) ??
+    whyNeeded(group, { ordinals: [ordinal], outcome: 'updated' })
+  )
 }
 
 /** Whether the chain would halt if, besides this node, the strongest validator that is not among the nodes were gone. */
@@ -97,7 +108,7 @@ function dependsOnUnnamed({ facts, spec }: ObservedChain, node: NamedNode): bool
   const unnamed = facts.voters?.filter(({ id, isSigning }) => isSigning !== false && !named.includes(id)) ?? []
   const [strongest] = unnamed.toSorted((one, other) => other.power - one.power)
   const voters = facts.voters?.map((voter) => (voter === strongest ? { ...voter, isSigning: false } : voter))
-  return whyNeeded({ facts: { ...facts, voters }, spec }, { ...node, quorum: spec.quorum }) !== undefined
+  return needOf({ facts: { ...facts, voters }, spec }, node) !== undefined
 }
 
 /** Is a node back after a change? `before` is what it had then. */

@@ -160,7 +160,9 @@ function aftermathSentence(aftermath: Aftermath, input: DiagnosisInput): string 
       return [
         `It was not rolled back, and nothing was stopped: the new program of ${listed(aftermath.replicas)} runs, and may be migrating its data.`,
         'To go on waiting, run `windlass deploy` again, for longer with --timeout.',
-        ...(hasHalt(input) ? [] : ['If it hangs, run `windlass rollback`, which can ruin data that is half migrated.']),
+        ...(hasHalt(input)
+          ? []
+          : ['If it hangs, run `windlass rollback --abandon-migration`, which can ruin data that is half migrated.']),
       ].join(' ')
     case 'continued':
       return 'It is the release that ran before, so there is nothing to roll back. What has started keeps running; correct the cause, then run `windlass up` again.'

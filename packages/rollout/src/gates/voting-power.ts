@@ -2,19 +2,61 @@ import { leastQuorum } from '@windlass/contract/chain-requests'
 import type { ChainGateSpec } from '@windlass/target/gate-spec'
 import { countsPower } from '../plan/chain-gate.ts'
 import { type AnsweringNode, answeringNodes, type ChainFacts, type NodeFacts } from './chain-facts.ts'
-import { whyNotServing } from './chain-problems.ts'
-import { signedBlocks } from './nodes/described-node.ts'
+import { headAgeMs, stallAtOneLook, whyNotServing } from './chain-problems.ts'
+import { signedBlocks, type Voter } from './nodes/described-node.ts'
 
 export function powerOf(node: NodeFacts): number | undefined {
   return node.state === 'answers' ? node.status.custom?.power : undefined
 }
 
+export interface AskedChain {
+  readonly facts: ChainFacts
+  readonly spec: ChainGateSpec
+}
+
+export function voterOf({ status }: AnsweringNode, { voters }: ChainFacts): Voter | undefined {
+  return voters?.find(({ id }) => id !== undefined && id === status.custom?.id)
+}
+
 /** Says that a validator is missing from the last blocks; undefined for one that signs, and for other nodes. */
-export function whyNotSigning({ name, status }: AnsweringNode, { voters }: ChainFacts): string | undefined {
-  const voter = voters?.find(({ id }) => id !== undefined && id === status.custom?.id)
-  return voter?.isSigning === false
-    ? `${name} has voting power, but signed none of the last ${signedBlocks} blocks`
+export function whyNotSigning(node: AnsweringNode, facts: ChainFacts): string | undefined {
+  return voterOf(node, facts)?.isSigning === false
+    ? `${node.name} has voting power, but signed none of the last ${signedBlocks} blocks`
     : undefined
+}
+
+/** Says why the power of a node does not count. One that signs the newest blocks counts, whatever else is wrong with it. */
+export function whyNotVoting(node: NodeFacts, chain: AskedChain): string | undefined {
+  const { facts, spec } = chain
+  if (node.state === 'silent') return whyNotServing(node, facts, spec)
+  if (voterOf(node, facts)?.isSigning && !isBlockOverdue(chain)) return undefined
+  return whyNotServing(node, facts, spec) ?? whyNotSigning(node, facts)
+}
+
+/** The time in a block may be that of the block before it, and a round may fail. */
+const overdueBlocks = 5
+const leastOverdueMs = 15_000
+
+function isBlockOverdue({ facts, spec }: AskedChain): boolean {
+  return (headAgeMs(facts) ?? 0) > Math.max(leastOverdueMs, overdueBlocks * spec.blockTimeSeconds * 1_000)
+}
+
+/** Whether a chain has stopped making blocks. A lack of power alone does not prove that, because it assumes the worst. */
+export function hasHalted(chain: AskedChain): boolean {
+  const { facts, spec } = chain
+  const lacksPower = facts.voters !== undefined && lackOfPower(chain, []) !== undefined
+  if (headAgeMs(facts) === undefined) return lacksPower
+  return isBlockOverdue(chain) && (lacksPower || stallAtOneLook(facts, spec) !== undefined)
+}
+
+/** Whether the nodes with these ordinals are all the validators of their chain. A silent one may be any validator. */
+export function hasAllPower({ nodes, voters = [] }: ChainFacts, ordinals: readonly number[]): boolean {
+  const chosen = nodes.filter(({ ordinal }) => ordinals.includes(ordinal))
+  if (powerOfAll(chosen) >= sum(voters.map(({ power }) => power))) return true
+  const isNamed = voters.every(({ id }) => id !== undefined)
+  return (
+    isNamed && chosen.length === nodes.length && chosen.filter((node) => powerOf(node) !== 0).length >= voters.length
+  )
 }
 
 /** The voting power of nodes; a key counts once, however many of them have it. */
@@ -28,7 +70,7 @@ function powerOfAll(nodes: readonly NodeFacts[]): number {
  * voting power. With `isHopeful`, all other nodes of the release count, whatever their present state.
  */
 export function lackOfPower(
-  { facts, spec }: { readonly facts: ChainFacts; readonly spec: ChainGateSpec },
+  { facts, spec }: AskedChain,
   leaving: readonly number[],
   isHopeful = false,
 ): string | undefined {
@@ -38,8 +80,7 @@ export function lackOfPower(
   const nodes = answeringNodes(facts)
   const isSilent = ({ state, ordinal }: NodeFacts) => state === 'silent' && !leaving.includes(ordinal)
   if (isHopeful && facts.nodes.some(isSilent)) return undefined
-  const problemOf = (node: NodeFacts) =>
-    whyNotServing(node, facts, spec) ?? (node.state === 'answers' ? whyNotSigning(node, facts) : undefined)
+  const problemOf = (node: NodeFacts) => whyNotVoting(node, { facts, spec })
   const staying = facts.nodes.filter(({ ordinal }) => !leaving.includes(ordinal))
   const voting = staying.filter((node) => isHopeful || problemOf(node) === undefined)
   const total = sum(voters.map(({ power }) => power))

@@ -27,7 +27,12 @@ export async function stopSecondSigners(options: FailedPlan): Promise<string> {
     if (operations.length === 0) return byHand
     const observation = await target.observe({ isQuick: true, signal })
     const situation = await readSituation(context, { wanted: release, releases: release ? [release] : [], observation })
-    const plan = checkPlan({ rendered: options.plan.rendered, operations, warnings: [] }, situation)
+    // A key that signs twice is worse than a chain that halts.
+    const plan = checkPlan(
+      { rendered: options.plan.rendered, operations, warnings: [] },
+      situation,
+      new Set(['quorum-loss']),
+    )
     const ran = await runPlan({ ...context, plan, stage, onFailure: 'go-on', emit: () => undefined })
     if (ran.state !== 'completed') return ran.state === 'failed' ? `${ran.failure.detail} ${byHand}` : byHand
     const names = operations.flatMap(({ replicas }) => replicas.map(({ name }) => name)).join(', ')

@@ -4,6 +4,8 @@ import type { PastSigner } from './signer-record.ts'
 export interface Clearance {
   /** The conditions for each permitted operation, by operation id. */
   readonly operations: ReadonlyMap<string, ClearedOperation>
+  /** Whether the user has accepted the loss of a quorum. Otherwise the runner asks again just before each stop. */
+  readonly mayLoseQuorum: boolean
   /** These signers were known when the plan was checked. */
   readonly signers: readonly PastSigner[]
 }

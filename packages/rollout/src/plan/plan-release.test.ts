@@ -254,27 +254,6 @@ describe('planning', () => {
     expect(find(operations, 'replace:sim/node:0')?.after).toContain('gate:sim/node:chain:3+4')
   })
 
-  it('refuses to replace a replica that the quorum needs, unless that is accepted', () => {
-    const before = nodes({}, { replicas: 2 })
-    const { rendered } = nodes({ version: 2 }, { replicas: 2 })
-    const observation = observed(seen(before.resource, ['ready', 'ready']))
-    expect(() => planRelease({ rendered, observation, intent })).toThrow(
-      expect.objectContaining({ code: 'ROLLOUT_QUORUM' }),
-    )
-    const accepted = planRelease({ rendered, observation, intent, policy: { consents: new Set(['quorum-loss']) } })
-    expect(accepted.warnings).toEqual(['node falls to 1 of 2 replicas, below its quorum of 2.'])
-    expect(find(accepted.operations, 'replace:sim/node:0')).toMatchObject({ quorum: 1 })
-  })
-
-  it('refuses to remove replicas that the quorum needs', () => {
-    const before = nodes({}, { replicas: 5 })
-    const { rendered } = nodes({}, { replicas: 3 })
-    const observation = observed(seen(before.resource, ['failed', 'failed', 'ready', 'ready', 'ready']))
-    expect(() => planRelease({ rendered, observation, intent })).toThrow(
-      expect.objectContaining({ code: 'ROLLOUT_QUORUM' }),
-    )
-  })
-
   it('restarts a workload with one replica, with a warning', () => {
     const before = nodes({}, { replicas: 1, quorum: 1 })
     const { rendered } = nodes({ version: 2 }, { replicas: 1, quorum: 1 })

@@ -143,7 +143,7 @@ function planRolling(
     workload,
     quorum,
     comparison,
-    acceptQuorumLoss: context.consents.has('quorum-loss'),
+    mayLoseQuorum: context.consents.has('quorum-loss'),
   })
   const sequence = operationSequence(options)
   const reason = applyReason(options, comparison)

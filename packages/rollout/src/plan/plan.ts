@@ -193,6 +193,8 @@ export interface Obstacle {
     | 'ROLLOUT_NAME_TAKEN'
     | 'ROLLOUT_OBJECT_INVALID'
     | 'ROLLOUT_PODS_HELD'
+    | 'ROLLOUT_QUORUM'
+    | 'WINDLASS_QUORUM'
     | 'LOCAL_TAKEOVER_REFUSED'
     | 'WINDLASS_HISTORY_STAYS'
     | 'WINDLASS_KEY_SIGNS'
@@ -201,6 +203,8 @@ export interface Obstacle {
   readonly hint: string
   /** This consent lifts the obstacle. If it is omitted, none does. */
   readonly consent?: Consent | undefined
+  /** The error has these fields besides the list of obstacles. */
+  readonly details?: Readonly<Record<string, unknown>> | undefined
 }
 
 /** Throws the first {@link Obstacle} of a plan, with all of them in its message. */
@@ -210,6 +214,6 @@ export function refuseObstacles({ obstacles }: Pick<Plan, 'obstacles'>): void {
   const message = [...new Set(obstacles.map(({ why }) => why))].join('. ')
   throw new CodedError(first.code, `Nothing was changed: ${message}.`, {
     hint: [...new Set(obstacles.map(({ hint }) => hint))].join(' '),
-    details: { obstacles },
+    details: { ...first.details, obstacles },
   })
 }

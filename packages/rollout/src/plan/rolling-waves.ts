@@ -1,4 +1,3 @@
-import { CodedError } from '@windlass/errors/coded-error'
 import type { Workload } from '@windlass/target/resource'
 import type { ReplicaComparison } from './replica-state.ts'
 
@@ -21,17 +20,16 @@ export type RollingUpdate =
  * Orders the replacement of replicas so that never fewer than `quorum` serve.
  *
  * Broken replicas come first, since replacing them interrupts nothing: one by one, or all at once if fewer than
- * `quorum` serve, because they may depend on each other to recover. Serving replicas follow one by one. If the workload
- * has too few replicas to spare one (`replicas - 1 < quorum`), `ROLLOUT_QUORUM` is thrown unless `acceptQuorumLoss`; a
- * workload with a single replica has nothing to keep serving and is replaced with a warning.
+ * `quorum` serve, because they may depend on each other to recover. Serving replicas follow one by one. The checker
+ * refuses the plan if the workload cannot spare one.
  */
 export function planRollingUpdate(options: {
   readonly workload: Workload
   readonly quorum: number
   readonly comparison: ReplicaComparison
-  readonly acceptQuorumLoss: boolean
+  readonly mayLoseQuorum: boolean
 }): RollingUpdate {
-  const { workload, quorum, comparison, acceptQuorumLoss } = options
+  const { workload, quorum, comparison, mayLoseQuorum } = options
   const { serving, stale, failed } = comparison
   if (serving.length === 0) return { kind: 'start-together', replace: failed }
 
@@ -44,36 +42,13 @@ export function planRollingUpdate(options: {
   const brokenWaves = quorumServes ? broken.map((ordinal) => [ordinal]) : broken.length > 0 ? [broken] : []
 
   const spare = workload.replicas - comparison.stopped.length - 1
-  const warnings: string[] = []
-  if (healthy.length > 0 && spare < quorum) {
-    if (workload.replicas === 1)
-      warnings.push(`${workload.component} has one replica and is unavailable while it restarts.`)
-    else if (acceptQuorumLoss)
-      warnings.push(
-        `${workload.component} falls to ${spare} of ${workload.replicas} replicas, below its quorum of ${quorum}.`,
-      )
-    else throw quorumError(workload, `Replacing one of its ${workload.replicas} replicas leaves ${spare}`, quorum)
-  }
-  const shrinkBreaks = !quorumServes && serving.length + comparison.extraServing.length >= quorum
-  if (shrinkBreaks && !acceptQuorumLoss)
-    throw quorumError(workload, `Of the ${workload.replicas} remaining replicas, ${serving.length} serve`, quorum)
-
+  const isAlone = healthy.length > 0 && workload.replicas === 1 && quorum > 0
+  const warnings = isAlone ? [`${workload.component} has one replica and is unavailable while it restarts.`] : []
   return {
     kind: 'waves',
     waves: [...brokenWaves, ...healthy.map((ordinal) => [ordinal])],
     quorumServes,
-    quorum: Math.min(quorum, spare),
+    quorum: mayLoseQuorum ? Math.min(quorum, spare) : quorum,
     warnings,
   }
-}
-
-function quorumError(workload: Workload, finding: string, quorum: number): CodedError {
-  return new CodedError(
-    'ROLLOUT_QUORUM',
-    `${workload.component} would lose its quorum: ${finding}, but ${quorum} must serve at all times.`,
-    {
-      hint: `Scale ${workload.component} to at least ${quorum + 1} serving replicas first, start stopped ones, or accept the loss of quorum.`,
-      details: { component: workload.component, replicas: workload.replicas, quorum },
-    },
-  )
 }

@@ -1,16 +1,16 @@
+import { CodedError } from '@windlass/errors/coded-error'
 import type { Observation, ObservedReplica } from '@windlass/target/observation'
-import { collectChainFacts } from '../gates/chain-facts.ts'
-import { sourceOf } from '../gates/nodes/node-source.ts'
-import { whyNeeded } from '../gates/spare-node.ts'
-import type { AnyOperationOf, RunnablePlan } from '../plan/action-operation.ts'
-import { countsPower } from '../plan/chain-gate.ts'
+import { askMembers, type Need, needInWords, whyNeeded } from '../gates/quorum.ts'
+import type { AnyOperation, AnyOperationOf, RunnablePlan } from '../plan/action-operation.ts'
+import { chainGateOf, countsPower } from '../plan/chain-gate.ts'
 import type { TargetContext } from '../plan/clock.ts'
-import { replicaCount } from '../plan/replica-state.ts'
+import { type Member, mayServe, membersOf, quorumOf, takesTurns } from '../plan/members.ts'
+import { stopsOf } from '../plan/stops.ts'
 import { untilReplicaHalts } from './halted-replica.ts'
 
 /** This context is needed to find out what an operation waits for. */
 export interface WaitContext extends TargetContext {
-  readonly plan: Pick<RunnablePlan, 'rendered' | 'operations' | 'halted'>
+  readonly plan: Pick<RunnablePlan, 'rendered' | 'operations' | 'halted' | 'clearance'>
 }
 
 type Replacement = AnyOperationOf<'replace-replica' | 'restart-replica'>
@@ -21,110 +21,115 @@ type ReplacementDecision =
   | { readonly state: 'waiting'; readonly reason: string }
   | { readonly state: 'fail'; readonly reason: string }
 
+const askAgainMs = 1_000
+
 /** Yields what the replacement of a replica waits for, and at last whether it may begin. Changes nothing. */
 export async function* replacementDecisions(
   operation: Replacement,
   context: WaitContext,
 ): AsyncGenerator<ReplacementDecision> {
-  const { target, clock, signal } = context
+  const { clock, signal, plan } = context
   if (yield* untilReplicaHalts(operation, context)) return yield { state: 'go' }
-  for (;;) {
-    let silence: Objection | undefined
-    for await (const observation of target.watch({ signal })) {
-      const decision = mayReplace({ ...context, operation, observation })
-      if (decision.state === 'waiting') {
-        yield decision
-        continue
-      }
-      if (decision.state === 'go') silence = await silenceAmong({ ...context, operation, replicas: decision.relied })
-      if (silence !== undefined) break
-      return yield decision
-    }
-    if (silence === undefined) return
-    yield silence
-    if (silence.state === 'fail') return
-    // Then start a new watch: the current one reports only changes, and there may be none.
-    await clock.sleep({ ms: askAgainMs, signal })
+  for (; ; await clock.sleep({ ms: askAgainMs, signal })) {
+    const observation = await presentState(context)
+    if (observation === undefined) return
+    // If the change does not affect the replica, applying it has already moved the replica to the wanted revision.
+    const updated = updatedReplicas(operation, plan, observation).find(({ ordinal }) => ordinal === operation.ordinal)
+    if (operation.kind === 'replace-replica' && updated?.readiness.state === 'ready')
+      return yield { state: 'unneeded', reason: `${updated.name} already runs the new revision` }
+    const need = await needNow(operation, context, observation)
+    if (need === undefined) return yield { state: 'go' }
+    if (!need.mayPass) return yield { state: 'fail', reason: need.reason }
+    yield { state: 'waiting', reason: need.reason }
   }
 }
 
-type Objection = Extract<ReplacementDecision, { state: 'waiting' | 'fail' }>
-
-const askAgainMs = 1_000
-
-/** The replica may be replaced once the `relied` replicas, which must serve meanwhile, really answer. */
-type ObservedDecision =
-  | Exclude<ReplacementDecision, { state: 'go' }>
-  | { readonly state: 'go'; readonly relied: readonly ObservedReplica[] }
+/** A donor that has just been copied needs some time until it serves again. */
+const returnMs = 120_000
 
 /**
- * Whether a replica may be replaced now: enough others are ready, or it does not serve itself.
- *
- * If the change does not affect the replica, applying it has already moved the replica to the wanted revision, and
- * there is nothing to do.
+ * Waits until the replicas that an operation stops can be spared, because hours may have passed since the plan was checked.
+ * Throws `ROLLOUT_QUORUM`.
  */
-function mayReplace(options: {
-  readonly operation: Replacement
-  readonly observation: Observation
-  readonly plan: WaitContext['plan']
-}): ObservedDecision {
-  const { operation, observation, plan } = options
-  const wanted = plan.rendered.resources.find((resource) => resource.id === operation.resource)?.digest
-  const observed = observation.resources.find((resource) => resource.id === operation.resource)
-  const replica = observed?.replicas.find((candidate) => candidate.ordinal === operation.ordinal)
-  if (operation.kind === 'replace-replica' && replica?.digest === wanted && replica?.readiness.state === 'ready')
-    return { state: 'unneeded', reason: `${replica.name} already runs the new revision` }
-  if (replica?.readiness.state !== 'ready' && replica?.readiness.state !== 'unknown') return { state: 'go', relied: [] }
-
-  const others = observed?.replicas.filter((candidate) => candidate.ordinal !== operation.ordinal) ?? []
-  const leaving = leavingBefore(operation, plan)
-  const stays = (other: ObservedReplica) => other.digest === wanted || !leaving.has(other.ordinal)
-  const ready = others.filter((other) => other.readiness.state === 'ready' && stays(other))
-  if (ready.length >= operation.quorum) return { state: 'go', relied: ready }
-  const reason = `${ready.length} of ${operation.quorum} other replicas that must serve are ready`
-  // A missing replica will be recreated, so it may still become ready: its node may just have come back.
-  const workload = plan.rendered.workloads.find((candidate) => candidate.resource === operation.resource)
-  const wantedOthers = workload === undefined ? others.length : replicaCount(workload, observed) - 1
-  const hopeful = wantedOthers - others.filter((other) => other.readiness.state === 'failed').length
-  return { state: hopeful >= operation.quorum ? 'waiting' : 'fail', reason }
+export async function awaitQuorum(
+  operation: AnyOperation,
+  context: WaitContext,
+  report: (reason: string) => void,
+): Promise<void> {
+  const { target, clock, signal, plan } = context
+  if (!plan.rendered.workloads.some(takesTurns) || plan.clearance?.mayLoseQuorum) return
+  const untilMs = clock.nowMs() + returnMs
+  for (; ; await clock.sleep({ ms: askAgainMs, signal })) {
+    const need = await needNow(operation, context, await target.observe({ isQuick: true, signal }))
+    if (need === undefined) return
+    if (!need.mayPass || clock.nowMs() >= untilMs)
+      throw new CodedError('ROLLOUT_QUORUM', `${operation.component} would lose its quorum now: ${need.reason}.`, {
+        hint: 'Bring back the absent nodes and run the command again, or pass --accept-quorum-loss.',
+        details: { component: operation.component },
+      })
+    report(need.reason)
+  }
 }
 
-/**
- * Replicas that the same step replaces first. They do not count as ready, so that two replicas that recovered after
- * planning are not replaced at once.
- */
-function leavingBefore(operation: Replacement, plan: WaitContext['plan']): ReadonlySet<number> {
-  const { resource, ordinal, after } = operation
-  return new Set(
-    plan.operations
-      .filter((other) => other.kind === 'replace-replica')
-      .filter((other) => other.resource === resource && other.ordinal < ordinal && other.after.join() === after.join())
-      .map((other) => other.ordinal),
+/** A watch outlasts a target that cannot be read for a moment. It returns undefined if the watch has ended. */
+async function presentState({ target, signal }: TargetContext): Promise<Observation | undefined> {
+  for await (const observation of target.watch({ signal })) return observation
+  return undefined
+}
+
+/** The nodes are asked too, because a target notices a lost machine only some time after the loss. */
+async function needNow(
+  operation: AnyOperation,
+  context: WaitContext,
+  observation: Observation,
+): Promise<Need | undefined> {
+  const { plan } = context
+  const isUpdate = operation.kind === 'replace-replica'
+  // An update still waits for as many others as its plan names, even with the consent.
+  if (plan.clearance?.mayLoseQuorum && !isUpdate) return undefined
+  const stop = stopsOf(operation, plan.rendered, observation).find(({ keepsQuorum }) => keepsQuorum)
+  const workload = plan.rendered.workloads.find(({ resource }) => resource === stop?.resource)
+  if (stop === undefined || !takesTurns(workload)) return undefined
+  const observed = membersOf(
+    workload,
+    observation.resources.find(({ id }) => id === stop.resource),
   )
+  const leaving = observed.filter(({ ordinal }) => stop.ordinals.includes(ordinal))
+  const spec = chainGateOf(workload)
+  if (!(spec && countsPower(spec)) && (observed.length === 1 || !leaving.some(mayServe))) return undefined
+  const members = isUpdate ? markUnreliable(observed, operation, { plan, observation }) : observed
+  const chain = await askMembers(context, workload, members)
+  const need = whyNeeded({ members, chain, quorum: isUpdate ? operation.quorum : quorumOf(workload) }, stop)
+  return need && { ...need, reason: needInWords(need, leaving.map(({ name }) => name).join(', ')) }
 }
 
 /**
- * Asks the nodes that must serve during a replacement whether they do: a target notices a lost host only some time
- * after the loss. Returns why too few answer; `undefined` if enough do, or if the replaced replica is not a chain node.
+ * An update does not rely on replicas whose state is unknown, or on those that the same step replaces first. Otherwise two
+ * replicas that have recovered after the planning would be replaced at once.
  */
-async function silenceAmong(
-  options: WaitContext & {
-    readonly operation: Replacement
-    /** Replicas that the target reports as ready. */
-    readonly replicas: readonly ObservedReplica[]
-  },
-): Promise<Objection | undefined> {
-  const { plan, operation, replicas } = options
-  const { component, resource, quorum, ordinal } = operation
-  const workload = plan.rendered.workloads.find((candidate) => candidate.resource === resource)
-  const chain = workload?.gates.find((gate) => gate.kind === 'chain')
-  if (chain === undefined || replicas.length === 0) return undefined
-  const byPower = countsPower(chain) && quorum > 0
-  // Voting power is only complete with the nodes that are not ready.
-  const all = byPower ? Array.from({ length: workload?.replicas ?? 0 }, (_, one) => one) : []
-  const further = [...new Set([...all, ...(sourceOf(chain).knowsReadiness ? [] : [ordinal])])]
-    .filter((one) => !replicas.some((replica) => replica.ordinal === one))
-    .map((one) => ({ ordinal: one, name: `${component}-${one}` }))
-  const facts = await collectChainFacts({ ...options, component, spec: chain, replicas: [...replicas, ...further] })
-  return whyNeeded({ facts, spec: chain }, { ordinal, name: `${component}-${ordinal}`, quorum })
+function markUnreliable(
+  members: readonly Member[],
+  operation: Replacement,
+  { plan, observation }: Pick<WaitContext, 'plan'> & { readonly observation: Observation },
+): readonly Member[] {
+  const { resource, ordinal, after } = operation
+  const updated = updatedReplicas(operation, plan, observation).map((replica) => replica.ordinal)
+  const first = plan.operations
+    .filter((other) => other.kind === 'replace-replica')
+    .filter((other) => other.resource === resource && other.ordinal < ordinal && other.after.join() === after.join())
+    .map((other) => other.ordinal)
+    .filter((other) => !updated.includes(other))
+  return members.map((member) => ({
+    ...member,
+    isUnreliable: member.state === 'unknown' || first.includes(member.ordinal),
+  }))
+}
+
+function updatedReplicas(
+  { resource }: Replacement,
+  { rendered }: WaitContext['plan'],
+  { resources }: Observation,
+): readonly ObservedReplica[] {
+  const wanted = rendered.resources.find(({ id }) => id === resource)?.digest
+  return resources.find(({ id }) => id === resource)?.replicas.filter(({ digest }) => digest === wanted) ?? []
 }

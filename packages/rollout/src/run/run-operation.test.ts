@@ -88,8 +88,9 @@ describe('a node on a lost machine that still appears ready', () => {
   })
 
   it('is awaited while it is missing and being recreated', async () => {
-    const { target, deploy } = simulate()
+    const { target, deploy, clock } = simulate()
     await deploy(chainRelease({}))
+    const backAtMs = clock.nowMs() + 20_000
     const watch = target.watch.bind(target)
     target.watch = async function* (options) {
       for await (const seen of watch(options)) {
@@ -97,7 +98,7 @@ describe('a node on a lost machine that still appears ready', () => {
           ...resource,
           replicas: resource.replicas.filter(({ ordinal }) => ordinal !== 2),
         }))
-        yield { ...seen, resources }
+        if (clock.nowMs() < backAtMs) yield { ...seen, resources }
         yield seen
       }
     }

@@ -12,7 +12,7 @@ import { drillBackup } from './drill-backup.ts'
 import { awaitEarlierMigrations, awaitingMigrations } from './migration-waits.ts'
 import type { Migrations } from './migrations.ts'
 import { type ChangeOperation, changeWaits } from './operation-waits.ts'
-import { replacementDecisions } from './replacement-decision.ts'
+import { awaitQuorum, replacementDecisions } from './replacement-decision.ts'
 import { discardVolumes, exchangeVolumes, fillVolumes, volumesOf } from './volume-operations.ts'
 
 export interface OperationContext {
@@ -84,10 +84,12 @@ async function runOnVolumes(operation: VolumeOperation, context: OperationContex
     case 'back-up':
       return volumesOf(target).takeBackup(work)
     case 'fill-volumes':
+      if (operation.restore.source?.kind === 'sibling') await untilSpared(operation, context)
       return fillVolumes(operation, work, plan.archiveUrl)
     case 'discard-volumes':
       return discardVolumes('restore', work)
     case 'exchange-volumes':
+      if (operation.keepsQuorum) await untilSpared(operation, context)
       if (operation.keeps && operation.direction === 'restore') await rememberIdentities(operation, context)
       return exchangeVolumes(operation, { ...work, signal: abandonSignal })
     case 'mark-copies':
@@ -95,6 +97,11 @@ async function runOnVolumes(operation: VolumeOperation, context: OperationContex
     case 'drill':
       return drillBackup(operation, { ...work, clock, abandonSignal })
   }
+}
+
+function untilSpared(operation: AnyOperation, context: OperationContext): Promise<void> {
+  const report = (reason: string) => context.report({ state: 'waiting', reason })
+  return awaitQuorum(operation, { ...context, signal: context.stopSignal }, report)
 }
 
 async function runApply(operation: OperationOf<'apply'>, context: OperationContext): Promise<OperationResult> {
@@ -136,6 +143,7 @@ async function runStopOrStart(
   context: OperationContext,
 ): Promise<OperationResult> {
   const { target, abandonSignal: signal } = context
+  if (operation.kind === 'stop-replicas') await untilSpared(operation, context)
   const choice = { id: operation.resource, ordinals: operation.replicas.map(({ ordinal }) => ordinal), signal }
   const change = operation.kind === 'stop-replicas' ? target.stopReplicas(choice) : target.startReplicas(choice)
   await reporting(operation, context, change)

@@ -255,7 +255,10 @@ describe('running a plan', () => {
       deadlines: { replaceMs: 5_000, gateMs: 5_000 },
     })
     expect(result).toMatchObject({
-      failure: { operation: 'replace:sim/n:1', detail: '1 of 2 other replicas that must serve are ready' },
+      failure: {
+        operation: 'replace:sim/n:1',
+        detail: '1 of 2 other replicas that must serve are ready; n-2 is not ready',
+      },
     })
     const ready = simulation.world
       .observe()

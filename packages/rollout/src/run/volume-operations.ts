@@ -3,7 +3,6 @@ import { CodedError } from '@windlass/errors/coded-error'
 import type { Target, Volumes } from '@windlass/target/target'
 import type { VolumeRequest } from '@windlass/target/volumes'
 import type { AnyOperationOf, RunnablePlan } from '../plan/action-operation.ts'
-import { membersOf, quorumWhileStopping } from '../plan/quorum.ts'
 import {
   type Restore,
   type RestoreRecord,
@@ -87,10 +86,7 @@ export async function exchangeVolumes(operation: AnyOperationOf<'exchange-volume
   const record = recordOf(work, 'restore')
   const found = await readRestore(record)
   if (found === undefined) throw noRestore(work.component)
-  // The quorum is checked again, because filling the volumes may have taken hours. An exchange that has begun is always
-  // finished.
   const hasBegun = found.state === 'filled' || found.state === 'undoing'
-  if (operation.keepsQuorum && !hasBegun) await requireQuorum(operation, work)
   const isUndo = direction === 'undo'
   const deleted = await deletedVolumes(found, work)
   if (!isUndo && found.volumes.some(({ restored }) => deleted.has(restored)))
@@ -147,16 +143,6 @@ export function requireReplaced({ volumes }: Restore, deleted: ReadonlySet<strin
   throw new CodedError('CLUSTER_NO_RESTORE', message, {
     hint: '`windlass backup list` shows the backups that `windlass restore --at` can return to.',
   })
-}
-
-async function requireQuorum(
-  { resource, replicas }: AnyOperationOf<'exchange-volumes'>,
-  { target, rendered, signal }: VolumeWork,
-): Promise<void> {
-  const workload = rendered.workloads.find((candidate) => candidate.resource === resource)
-  const observed = (await target.observe({ isQuick: true, signal })).resources.find(({ id }) => id === resource)
-  const stopped = replicas.map(({ ordinal }) => ordinal)
-  quorumWhileStopping(workload, membersOf(workload, observed), stopped)
 }
 
 export function noRestore(component: string): CodedError {

@@ -5,12 +5,12 @@ import type { Clearance, ClearedOperation } from '../plan/clearance.ts'
 import { type Consents, noConsents } from '../plan/consent.ts'
 import type { Obstacle } from '../plan/plan.ts'
 import type { PastSigner } from '../plan/signer-record.ts'
-import { judgeMigrations } from './migration-rule.ts'
 import { asPastSigner } from './past-signers.ts'
 import { PlanEffects, startsReplicas } from './plan-effects.ts'
 import { type Risk, riskInWords } from './risk.ts'
 import { rules } from './rules.ts'
 import { hasStopped, mayHaveVoted, replicasOf, type Situation } from './situation.ts'
+import { type StopRisk, stopRules } from './stop-rules.ts'
 
 export interface Checked {
   readonly clearance: Clearance
@@ -43,14 +43,15 @@ export function checkPlan<Plan extends RunnablePlan & Partial<Pick<Checked, 'obs
   const warned = risks.filter((risk) => !refused.some(({ holder }) => holder === risk.holder))
   const sentencesOf = (chosen: readonly Risk[]) => [...new Set(chosen.map((risk) => warningOf(risk, situation)))]
 
-  const migrating = judgeMigrations(plan, situation)
+  const ofStops = Object.values(stopRules).flatMap((rule) => [...rule(effects, situation)])
+  const isTaken = ({ isIntended, obstacle: { consent } }: StopRisk) => isIntended || (consent && consents.has(consent))
+  const refusedStops = ofStops.filter((risk) => !isTaken(risk)).map(({ obstacle }) => obstacle)
   const isWithheld = withheldBy(refused, effects, situation)
   const operations = plan.operations.map((one) => (acceptsDoubleSigning ? one : awaitingSigners(one, situation)))
   const cleared = operations
-    .filter((operation) => !isWithheld(operation) && migrating.refusals.length === 0)
+    .filter((operation) => !isWithheld(operation) && refusedStops.length === 0)
     .map((operation) => [operation.id, clear(operation, { effects, situation, risks })] as const)
   const refusals = refused
-    .filter((risk) => risk === refused.find(({ holder }) => holder === risk.holder))
     .map(
       (risk): Obstacle => ({
         resource: risk.holder.resource,
@@ -58,7 +59,7 @@ export function checkPlan<Plan extends RunnablePlan & Partial<Pick<Checked, 'obs
         consent: risk.kind === 'still-running' ? undefined : 'double-signing',
       }),
     )
-    .concat(migrating.refusals)
+    .concat(refusedStops)
   return {
     ...plan,
     operations,
@@ -66,7 +67,7 @@ export function checkPlan<Plan extends RunnablePlan & Partial<Pick<Checked, 'obs
       ...plan.warnings,
       ...situation.warnings,
       ...sentencesOf(warned),
-      ...migrating.warnings,
+      ...ofStops.filter(isTaken).map(({ warning }) => warning),
       ...deletedVotes(plan, situation),
       ...keptKeys(plan, situation),
       ...unguardedHistories(effects, situation),
@@ -74,7 +75,7 @@ export function checkPlan<Plan extends RunnablePlan & Partial<Pick<Checked, 'obs
     obstacles: [...refusals, ...(plan.obstacles ?? [])],
     refusals,
     leftBehind: sentencesOf(warned.filter(({ kind }) => kind === 'data-left')),
-    clearance: { operations: new Map(cleared), signers: situation.signers },
+    clearance: { operations: new Map(cleared), signers: situation.signers, mayLoseQuorum: consents.has('quorum-loss') },
   }
 }
 

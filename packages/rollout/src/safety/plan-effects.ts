@@ -1,5 +1,7 @@
 import { type Holder, secretIdsOf, sharedClaims } from '@windlass/target/claim'
+import type { Rendered } from '@windlass/target/resource'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
+import { type Stop, stopsOf } from '../plan/stops.ts'
 import { findHandovers, type Handover } from './handovers.ts'
 import type { Situation } from './situation.ts'
 
@@ -21,15 +23,27 @@ export const startsReplicas: Readonly<Record<AnyOperation['kind'], boolean>> = {
   drill: false,
 }
 
-/** Works out what a plan does to the holders of claims. */
+export interface PlannedStop extends Stop {
+  readonly operation: AnyOperation
+}
+
+/** Works out what a plan does to replicas and to the holders of claims. The rules see nothing else of a plan. */
 export class PlanEffects {
-  readonly isRollback: boolean
+  /** Whether the plan takes its keys and secrets from a stored release, instead of from what the user has written now. */
+  readonly revivesRelease: boolean
+  readonly rendered: Rendered
+  /** The stops are in the order of the plan. */
+  readonly stops: readonly PlannedStop[]
   readonly #operations: readonly AnyOperation[]
   readonly #situation: Situation
   readonly #handovers: readonly Handover[]
 
-  constructor({ operations, intent }: RunnablePlan, situation: Situation) {
-    this.isRollback = intent?.kind === 'rollback'
+  constructor({ operations, intent, rendered }: RunnablePlan, situation: Situation) {
+    this.revivesRelease = intent?.kind === 'rollback'
+    this.rendered = rendered
+    this.stops = operations.flatMap((operation) =>
+      stopsOf(operation, rendered, situation.observation).map((stop) => ({ ...stop, operation })),
+    )
     this.#operations = operations
     this.#situation = situation
     this.#handovers = findHandovers(situation)

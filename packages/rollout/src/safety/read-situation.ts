@@ -4,9 +4,12 @@ import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
 import type { Observation, ObservedResource } from '@windlass/target/observation'
 import type { Target } from '@windlass/target/target'
 import { collectChainFacts } from '../gates/chain-facts.ts'
-import { chainGateOf } from '../plan/chain-gate.ts'
+import { sourceOf } from '../gates/nodes/node-source.ts'
+import { askMembers } from '../gates/quorum.ts'
+import { chainGateOf, countsPower } from '../plan/chain-gate.ts'
 import type { Clearance } from '../plan/clearance.ts'
 import type { TargetContext } from '../plan/clock.ts'
+import { membersOf } from '../plan/members.ts'
 import { type PastSigner, readSigners, withLatest, writeSigners } from '../plan/signer-record.ts'
 import { lastDeployed, readHistory } from '../releases/history.ts'
 import type { Release } from '../releases/release.ts'
@@ -45,7 +48,10 @@ export async function readSituation(
   const asItRan = (holder: Holder) => withKnown(withKeyFiles(target, holder, recorded), recorded)
   const deployed = (good ? holdersOf(good) : []).map(asItRan)
   const found = (await presentHolders(context, known)).map(asItRan)
-  const present = await Promise.all(found.map((holder) => withAnswers(context, holder, known)))
+  const [present, chains] = await Promise.all([
+    Promise.all(found.map((holder) => withAnswers(context, holder, known))),
+    askChains(context, known),
+  ])
   const wanted = holdersOf(known.wanted).map((holder) =>
     withKnown(withKeyFiles(target, holder, []), [...recorded, ...present]),
   )
@@ -69,6 +75,9 @@ export async function readSituation(
   return {
     pods: (wanted.some(startsAnew) && (await target.runningPods?.(signal))) || [],
     wanted,
+    wantsNothing: described.rendered.resources.length === 0,
+    deployed,
+    chains,
     present,
     absent,
     latest: latest ? holdersOf(latest) : [],
@@ -168,6 +177,25 @@ async function withAnswers(context: TargetContext, holder: Holder, known: Known)
     keys: keys.length === nodes.length ? keys : holder.keys,
     mayHavePower: answers.some((answer) => answer?.power !== 0),
   }
+}
+
+/** Asks the running chains who votes and who serves. The readiness of Windlass's own node already says that. */
+async function askChains(
+  context: TargetContext,
+  { wanted, releases, observation }: Known,
+): Promise<Situation['chains']> {
+  const asked = wanted.rendered.workloads.map(async (workload) => {
+    const observed = observation.resources.find(({ id }) => id === workload.resource)
+    const spec = chainGateOf(workload)
+    if (!spec || !observed?.replicas.length || sourceOf(spec).knowsReadiness) return []
+    // A node that has yet to be created has signed nothing.
+    const running = lastDeployed(releases)?.rendered.workloads.find(({ resource }) => resource === observed.id)
+    const members = membersOf(running ?? workload, observed)
+    if (members.length === 1 && !countsPower(spec)) return []
+    const chain = await askMembers(context, { ...workload, component: observed.component }, members)
+    return chain ? [[observed.id, chain] as const] : []
+  })
+  return new Map((await Promise.all(asked)).flat())
 }
 
 /** Looks only at the data of signers, and at the data that the release drops or adds. */

@@ -12,7 +12,7 @@ export type Risk = {
   /** Whether the description accepts it, as `newHistoryUntil` does. */
   readonly isAccepted?: boolean
 } & (
-  | { readonly kind: 'lost-machine' | 'overlap' | 'older-votes' | 'removed-key' | 'more-replicas' }
+  | { readonly kind: 'lost-machine' | 'overlap' | 'older-votes' | 'removed-key' | 'retired-key' | 'more-replicas' }
   | { readonly kind: 'same-program' | 'shared-votes' | 'stopped-key'; readonly other: Holder }
   | { readonly kind: 'outsider'; readonly pod: string; readonly claims: readonly Claim[] }
   | { readonly kind: 'moved-mount'; readonly volume: string; readonly from: string; readonly to: string }
@@ -132,6 +132,12 @@ export function riskInWords(risk: Risk, situation: Situation): Words {
       const why = risk.isWarning ? left : `${name} could sign again without the last vote: ${left}`
       return { code: 'WINDLASS_HISTORY_STAYS', why, hint: risk.isWarning ? '' : keepVotes }
     }
+    case 'retired-key':
+      return {
+        code: 'WINDLASS_KEY_SIGNS',
+        why: `${name} would sign again with a key that the running release does not sign with, and that may sign elsewhere by now`,
+        hint: `Deploy the earlier version without that key. If the key has signed nowhere else since, ${consent}.`,
+      }
     case 'removed-key':
       return {
         code: 'WINDLASS_KEY_SIGNS',

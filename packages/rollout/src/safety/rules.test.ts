@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { type Program, signingStack } from '../../testing/signing-stack.ts'
+import { quorumRelease } from '../../testing/simulated-release.ts'
 import { simulate } from '../../testing/simulation.ts'
 import { VoteAuditor } from '../../testing/vote-auditor.ts'
 
@@ -97,6 +98,14 @@ describe('a validator of Ethereum', () => {
     expect(await release(stopped, moved, { client: 'lighthouse' })).toBe('deployed')
   })
 
+  test('does not sign again through a rollback, unless the user consents', async () => {
+    const { deploy } = await running(validator({}))
+    await deploy([validator(stopped)])
+    await expect(deploy([validator({})], rollback)).rejects.toThrow('that the running release does not sign with')
+    const consents = new Set(['double-signing'])
+    expect(await deploy([validator({})], { ...rollback, consents })).toMatchObject({ state: 'deployed' })
+  })
+
   test('never goes back to an older history', async () => {
     await expect(release(stopped, moved, {})).rejects.toThrow('is with lighthouse in validators')
     const exported = [stopped, moved, { ...moved, ...stopped }]
@@ -125,4 +134,42 @@ test('a signer does not start beside a pod of another deployer that has its Secr
   const pod = { name: 'old-0', resource: 'apps/v1/StatefulSet/old', inputs: [{ kind: 'secret', name: 'key1' }] }
   Object.assign(target, { runningPods: async () => [pod] })
   await expect(deploy([signer])).rejects.toThrow('the pod old-0 runs outside this stack')
+})
+
+describe('a chain that counts its nodes', () => {
+  function nodes(replicas: number, version: number) {
+    const { resources, workloads } = quorumRelease({ replicas, version })
+    return { resources, workloads: workloads.map((workload) => ({ ...workload, replicas })) }
+  }
+
+  test('is updated only with consent if it cannot spare a node', async () => {
+    const { deploy } = simulate()
+    await deploy(nodes(2, 1))
+    await expect(deploy(nodes(2, 2))).rejects.toMatchObject({ code: 'ROLLOUT_QUORUM' })
+    const { state, plan } = await deploy(nodes(2, 2), { consents: new Set(['quorum-loss']) })
+    expect([state, plan.warnings]).toEqual(['deployed', [expect.stringContaining('n would lose its quorum')]])
+  })
+
+  test('is not scaled down to nodes that have failed', async () => {
+    const { deploy, world } = simulate()
+    await deploy(nodes(5, 1))
+    for (const ordinal of [0, 1]) world.breakReplica('sim/n', ordinal)
+    await expect(deploy(nodes(3, 1))).rejects.toThrow('without n-3, n-4, 1 of 2')
+  })
+})
+
+test('a shared password is no key, unless two signers get it', async () => {
+  const node = { ...signer, secret: 'metrics-password' }
+  const other = { name: 'other', secret: 'metrics-password', volume: 'more' }
+  const { deploy } = await running(node)
+  await expect(deploy([node, { ...other, key: 'key2' }])).rejects.toThrow('node and other both get')
+  expect(await deploy([node, other])).toMatchObject({ state: 'deployed', plan: { warnings: [] } })
+})
+
+test('a refusal shows every risk that its flag would accept', async () => {
+  const second = { name: 'second', key: 'key2', volume: 'more' }
+  const { deploy } = await running({ ...signer, dataPath: '/data' }, second)
+  await expect(deploy([{ ...signer, dataPath: '/dat', key: 'key2' }, second])).rejects.toThrow(
+    /both get the secret.*votes at \/dat/,
+  )
 })

@@ -1,5 +1,5 @@
 import { maySign } from '@windlass/contract/signing'
-import { type Holder, sharedClaims } from '@windlass/target/claim'
+import { type Claim, claimsExcept, type Holder, sharedClaims } from '@windlass/target/claim'
 import {
   cannotHaveVoted,
   isMereSuccessor,
@@ -17,7 +17,9 @@ import {
   hasStopped,
   haveOtherKeys,
   hidesKey,
+  holdsKey,
   isFilled,
+  keySources,
   mayHaveVoted,
   outsidersOf,
   replicasOf,
@@ -27,87 +29,131 @@ import {
   wasMoved,
 } from './situation.ts'
 
-/** A rule names the risks that a plan has for one wanted holder. `risk.ts` has the words for each. */
-export type Rule = (holder: Holder, plan: PlanEffects, situation: Situation) => Iterable<Risk>
+/** A rule finds one kind of risk for one wanted holder. `risk.ts` has the words for each. */
+type Rule<Kind> = (holder: Holder, plan: PlanEffects, situation: Situation) => Iterable<Risk & { readonly kind: Kind }>
 
-/** Every plan passes these rules before it runs: deploys, rollbacks, removals, actions and repairs. */
-export const rules: Record<string, Rule> = {
-  /** A claim is taken only after its holder has ended. `handovers.ts` says what must end first. */
-  *holderEndsFirst(holder, plan) {
+/** These rules protect keys and votes in every plan. Each has the name of its risk. */
+export const rules: { [Kind in Risk['kind']]: Rule<Kind> } = {
+  /** A claim is taken only after its holder has ended. */
+  *'still-running'(holder, plan) {
     if (!plan.starts(holder)) return
     for (const handover of plan.handoversTo(holder))
       if (handover.mustEnd && plan.removalFor(handover) === undefined)
         yield { kind: 'still-running', holder, other: handover.from, because: handover.because }
   },
 
-  /** No key goes to a second workload or a further replica, in this stack, in another one, or in a copy of it. */
-  *keyRunsOnce(holder, plan, situation) {
+  /** No key goes to a second workload of the stack. */
+  *'shared-key'(holder, plan, situation) {
     for (const other of situation.wanted) {
-      const claims = other.id === holder.id || other.isJob || holder.isJob ? [] : sharedKeys(holder, other)
+      const claims = keysOfBoth(holder, other)
       if (claims.length === 0) continue
-      const isNew = plan.starts(holder) && !sharedBefore(situation, holder, other)
-      const signs = [holder.signs, other.signs]
-      const isCopy = isNew && getsAllKeysOf(other, holder) && situation.signers.some(({ id }) => id === other.id)
-      const isLikely = isCopy || (signs.includes('yes') && signs.every(maySign))
-      if (isNew || isLikely) yield { kind: 'shared-key', holder, other, claims, isWarning: !(isNew && isLikely) }
+      const beginsToShare = plan.starts(holder) && !sharedBefore(situation, holder, other)
+      const isRefused = beginsToShare && (bothSign(holder, other) || copiesSigner(situation, holder, other))
+      if (beginsToShare || bothSign(holder, other))
+        yield { kind: 'shared-key', holder, other, claims, isWarning: !isRefused }
     }
-    for (const { name, keys } of plan.starts(holder) && holder.signs === 'yes' ? situation.strangers : []) {
+  },
+
+  /** No key starts while a validator of another stack signs with it. */
+  *'foreign-signer'(holder, plan, { strangers }) {
+    if (!plan.starts(holder) || holder.signs !== 'yes') return
+    for (const { name, keys } of strangers) {
       const key = holder.keys.find((own) => keys.includes(own))
       if (key !== undefined) yield { kind: 'foreign-signer', holder, stranger: name, key }
     }
-    if (!mayHaveVoted(holder)) return
-    const runsAlready = situation.pods.some(({ resource }) => resource === holder.resource)
-    for (const outsider of plan.starts(holder) ? outsidersOf(situation, holder) : [])
-      yield { kind: 'outsider', holder, ...outsider, isWarning: runsAlready }
-    const before = [...situation.absent, ...situation.present].findLast(({ id }) => id === holder.id)
-    const grows = holder.replicas > (before?.replicas || 1) && (before !== undefined || !holder.isChain)
-    if (holder.signs === 'yes' && plan.starts(holder) && grows)
-      yield { kind: 'more-replicas', holder, isWarning: holder.isChain || before === undefined }
-    const isTwin = ({ id, signs, program }: Holder) =>
-      id !== holder.id && signs === 'yes' && program !== undefined && program === holder.program
-    const twin = !before && hidesKey(holder) && holder.keys.length === 0 && situation.wanted.find(isTwin)
-    if (twin) yield { kind: 'same-program', holder, other: twin, isWarning: replicasOf(situation, twin).length === 0 }
-    const { original } = situation.observation
-    const serves = replicasOf(situation, holder).some(({ readiness }) => readiness.state === 'ready')
-    if (original !== undefined && before) yield { kind: 'copied-state', holder, original, isWarning: serves }
   },
 
-  /** A signer may have been stopped because its key has moved away, so only `start` ends that: no rename, and no `down` and `up`. */
-  *stoppedKeyStaysStopped(holder, plan, situation) {
+  /** No signer starts beside a pod of another deployer that gets its secrets. */
+  *outsider(holder, plan, situation) {
+    if (!plan.starts(holder) || !mayHaveVoted(holder)) return
+    const runsAlready = situation.pods.some(({ resource }) => resource === holder.resource)
+    for (const outsider of outsidersOf(situation, holder))
+      yield { kind: 'outsider', holder, ...outsider, isWarning: runsAlready }
+  },
+
+  /** A signer gets no further replicas with the same secrets. */
+  *'more-replicas'(holder, plan, situation) {
+    if (!plan.starts(holder) || !mayHaveVoted(holder) || holder.signs !== 'yes') return
+    const before = formerSelf(situation, holder)
+    if (before === undefined && holder.isChain) return
+    if (holder.replicas > (before?.replicas || 1))
+      yield { kind: 'more-replicas', holder, isWarning: holder.isChain || before === undefined }
+  },
+
+  /** A signer that finds its key by itself is not started a second time under another name. */
+  *'same-program'(holder, _plan, situation) {
+    if (!mayHaveVoted(holder) || formerSelf(situation, holder) || holder.program === undefined) return
+    if (!hidesKey(holder) || holder.keys.length > 0) return
+    const other = situation.wanted.find(
+      ({ id, signs, program }) => id !== holder.id && signs === 'yes' && program === holder.program,
+    )
+    if (other) yield { kind: 'same-program', holder, other, isWarning: replicasOf(situation, other).length === 0 }
+  },
+
+  /** A signer does not start from a copy of its state directory. */
+  *'copied-state'(holder, _plan, situation) {
+    const { original } = situation.observation
+    if (original === undefined || !mayHaveVoted(holder) || !formerSelf(situation, holder)) return
+    const serves = replicasOf(situation, holder).some(({ readiness }) => readiness.state === 'ready')
+    yield { kind: 'copied-state', holder, original, isWarning: serves }
+  },
+
+  /** A key that a user has stopped stays stopped until the user starts it, because it may have moved away. */
+  *'stopped-key'(holder, plan, situation) {
     if (!plan.starts(holder) || !mayHaveVoted(holder)) return
     const keepsStop = hasStopped(situation, holder) && !plan.removes(holder)
     for (const other of stoppedSigners(situation, holder))
       if (other.id !== holder.id || !keepsStop) yield { kind: 'stopped-key', holder, other }
   },
 
-  /** The replica of a signer is replaced only after it has ended, which a lost machine or a Deployment does not ensure. */
-  *replicaEndsFirst(holder, plan, situation) {
-    const replicas = maySign(holder.signs) ? replicasOf(situation, holder) : []
-    if (replicas.length === 0) return
-    const mayBeLost = situation.observation.lostNodes?.length && replicas.some((one) => one.readiness.state !== 'ready')
-    if (mayBeLost && plan.givesUpLost(holder)) yield { kind: 'lost-machine', holder }
-    if (holder.overlapsOn.length > 0)
-      yield { kind: 'overlap', holder, isWarning: !holder.overlapsOn.some((change) => plan.replaces(holder, change)) }
+  /** A signer on a machine that does not answer is not replaced. */
+  *'lost-machine'(holder, plan, situation) {
+    if (!maySign(holder.signs) || !plan.givesUpLost(holder) || !situation.observation.lostNodes?.length) return
+    if (replicasOf(situation, holder).some(({ readiness }) => readiness.state !== 'ready'))
+      yield { kind: 'lost-machine', holder }
   },
 
-  /** A key that has voted never starts on empty or older data, unless its history comes along. */
-  *votesComeAlong(holder, plan, situation) {
-    const sharer = mayHaveVoted(holder) && plan.restoredBeside(holder)
-    if (sharer) yield { kind: 'shared-votes', holder, other: sharer }
-    if (!plan.starts(holder) || !maySign(holder.signs) || !holder.keepsVotes) return
-    const isCarried = plan.carriesVote(holder)
-    if (mayHaveVoted(holder) && plan.restores(holder) && !isCarried) yield { kind: 'older-votes', holder }
+  /** A signer is not replaced by a controller that starts the next replica before the last one has ended. */
+  *overlap(holder, plan, situation) {
+    if (!maySign(holder.signs) || holder.overlapsOn.length === 0 || replicasOf(situation, holder).length === 0) return
+    yield { kind: 'overlap', holder, isWarning: !holder.overlapsOn.some((change) => plan.replaces(holder, change)) }
+  },
+
+  /** The votes of a signer are not replaced along with the data of another workload. */
+  *'shared-votes'(holder, plan) {
+    const other = mayHaveVoted(holder) && plan.restoredBeside(holder)
+    if (other) yield { kind: 'shared-votes', holder, other }
+  },
+
+  /** A signer gets older data only if its last vote comes along. */
+  *'older-votes'(holder, plan) {
+    if (mayHaveVoted(holder) && plan.restores(holder) && !plan.carriesVote(holder))
+      yield { kind: 'older-votes', holder }
+  },
+
+  /** A signer does not start after its data has vanished. */
+  *'lost-votes'(holder, plan, situation) {
+    if (!plan.starts(holder) || !mayHaveVoted(holder) || holder.slashingHistory?.isRemote) return
+    const claims = plan.carriesVote(holder) ? [] : vanishedData(situation, holder)
     const isAccepted = situation.observation.atMs < (holder.newHistoryUntilMs ?? 0)
-    const claims = mayHaveVoted(holder) && !holder.slashingHistory?.isRemote ? vanishedData(situation, holder) : []
-    if (claims.length > 0 && !isCarried) yield { kind: 'lost-votes', holder, claims, isAccepted }
-    const moved = movedMount(situation, holder)
+    if (claims.length > 0) yield { kind: 'lost-votes', holder, claims, isAccepted }
+  },
+
+  /** A signer sees its data at the same path as before. */
+  *'moved-mount'(holder, plan, situation) {
+    const moved = startsWithVotes(holder, plan) && movedMount(situation, holder)
     if (moved) yield { kind: 'moved-mount', holder, ...moved }
+  },
+
+  /** A key starts only on the data that it has last voted on. */
+  *'votes-elsewhere'(holder, plan, situation) {
+    if (!startsWithVotes(holder, plan)) return
     for (const other of signersWithLaterVotes(situation, holder))
       yield { kind: 'votes-elsewhere', holder, other, isWarning: isMereSuccessor(other, holder) }
   },
 
   /** A release that exchanges data for other data is refused if a signer takes part, and otherwise names what stays behind. */
-  *noDataLeftBehind(holder, plan, situation) {
+  *'data-left'(holder, plan, situation) {
     if (!plan.starts(holder)) return
     const former = [...situation.present, ...situation.absent]
     const placesOf = (holders: readonly Holder[]) => holders.flatMap(({ data, inputs }) => [...data, ...inputs])
@@ -123,15 +169,75 @@ export const rules: Record<string, Rule> = {
     }
   },
 
-  /** A rollback gives a signer no stored secret that the user has changed or removed since: its key may sign elsewhere now. */
-  *removedKeyStaysAway(holder, plan, { latest, present }) {
-    if (!plan.isRollback || !mayHaveVoted(holder)) return
-    // If a release has given two nodes the same key, the rollback is the remedy.
-    if (present.some(({ id, keys }) => id === holder.id && new Set(keys).size < keys.length)) return
-    const kept = new Set(latest.flatMap(({ storedSecrets }) => storedSecrets))
-    if (holder.storedSecrets.some((secret) => !kept.has(secret)) && plan.changesSecretsOf(holder))
-      yield { kind: 'removed-key', holder }
+  /** A stored release gives a signer no secret that the user has changed or removed since. */
+  *'removed-key'(holder, plan, situation) {
+    if (!revivesSigner(holder, plan, situation) || !plan.changesSecretsOf(holder)) return
+    const kept = new Set(situation.latest.flatMap(({ storedSecrets }) => storedSecrets))
+    if (holder.storedSecrets.some((secret) => !kept.has(secret))) yield { kind: 'removed-key', holder }
   },
+
+  /** A stored release gives a signer no key that the running release does not sign with. */
+  *'retired-key'(holder, plan, situation) {
+    if (!revivesSigner(holder, plan, situation) || !plan.starts(holder) || holder.signs !== 'yes') return
+    if (!signsAlready(situation, holder)) yield { kind: 'retired-key', holder }
+  },
+}
+
+/** Sharing alone does not make a secret a key: it must be known to hold one, or both workloads must be signers. */
+function keysOfBoth(one: Holder, other: Holder): readonly Claim[] {
+  if (one.id === other.id || one.isJob || other.isJob) return []
+  if (maySign(one.signs) && maySign(other.signs)) return sharedKeys(one, other)
+  const [signer, reader] = maySign(one.signs) ? [one, other] : [other, one]
+  return sharedKeys(signer, reader).filter((claim) => holdsKey(signer, claim))
+}
+
+function bothSign(one: Holder, other: Holder): boolean {
+  const signs = [one.signs, other.signs]
+  return signs.includes('yes') && signs.every(maySign)
+}
+
+function copiesSigner({ signers }: Situation, holder: Holder, signer: Holder): boolean {
+  return getsAllKeysOf(signer, holder) && signers.some(({ id }) => id === signer.id)
+}
+
+function formerSelf({ absent, present }: Situation, holder: Holder): Holder | undefined {
+  return [...absent, ...present].findLast(({ id }) => id === holder.id)
+}
+
+function startsWithVotes(holder: Holder, plan: PlanEffects): boolean {
+  return plan.starts(holder) && maySign(holder.signs) && holder.keepsVotes
+}
+
+/** If a release has given two nodes the same key, the return to their earlier keys is the remedy. */
+function revivesSigner(holder: Holder, plan: PlanEffects, { present }: Situation): boolean {
+  const hasKeyTwice = present.some(({ id, keys }) => id === holder.id && new Set(keys).size < keys.length)
+  return plan.revivesRelease && mayHaveVoted(holder) && !hasKeyTwice
+}
+
+/** Whether the running release signs with every key of a holder, as far as public keys, secrets and data show that. */
+function signsAlready({ present, absent, deployed }: Situation, holder: Holder): boolean {
+  const signersOf = (holders: readonly Holder[]) => holders.filter(({ signs }) => maySign(signs))
+  // A validator exports its history as soon as it has `signing: false`, even if that release is never verified.
+  if (holder.slashingHistory) {
+    const signed = signersOf([...present, ...absent]).flatMap(({ keys }) => keys)
+    return holder.keys.every((key) => signed.includes(key))
+  }
+  const signers = signersOf([...present, ...deployed])
+  // Only a claim with an id stands for a value. A name alone may have changed while the key has stayed.
+  const keys = keySources(holder).filter((claim) => claim.id !== undefined && holdsKey(holder, claim))
+  if (keys.length > 0)
+    return (
+      claimsExcept(
+        keys,
+        signers.flatMap(({ inputs }) => inputs),
+      ).length === 0
+    )
+  return signers.some(
+    (signer) =>
+      signer.id === holder.id ||
+      sharedClaims(signer.data, holder.data).length > 0 ||
+      sharedKeys(signer, holder).length > 0,
+  )
 }
 
 /** Whether `holder` has run beside `other` with this key before, so that the plan adds no risk. */

@@ -42,10 +42,13 @@ test.each(firstSeeds)(
   },
 )
 
-test.each(Object.keys(rules))('the simulation finds a violation without the rule %s', async (name) => {
-  vi.spyOn(rules, name).mockReturnValue([])
-  expect(await firstViolation(1)).toBeDefined()
-})
+test.each(['still-running', 'shared-key', 'stopped-key', 'older-votes'] as const)(
+  'the simulation finds a violation without the rule %s',
+  async (name) => {
+    vi.spyOn(rules, name).mockReturnValue([])
+    expect(await firstViolation(1)).toBeDefined()
+  },
+)
 
 test('the simulation finds a violation if an expired or failed removal counts as an end', async () => {
   vi.spyOn(ClearedRun.prototype, 'whyHeld').mockReturnValue(undefined)

@@ -10,6 +10,7 @@ import {
 } from '@windlass/target/claim'
 import type { Signer } from '@windlass/target/ethereum-operations'
 import type { Observation, ObservedReplica } from '@windlass/target/observation'
+import type { AskedChain } from '../gates/voting-power.ts'
 import type { PastSigner } from '../plan/signer-record.ts'
 import type { LeftMigration } from './migration-rule.ts'
 
@@ -17,6 +18,10 @@ import type { LeftMigration } from './migration-rule.ts'
 export interface Situation {
   /** The holders that the plan is for. */
   readonly wanted: readonly Holder[]
+  /** Whether the plan leaves nothing of the stack. */
+  readonly wantsNothing: boolean
+  /** The holders of the last good release. */
+  readonly deployed: readonly Holder[]
   /** The holders that the target has, in each revision that a replica runs. They may be stopped, or about to end. */
   readonly present: readonly Holder[]
   /** The holders of the last good release that the target no longer has, as after `down`. */
@@ -32,6 +37,8 @@ export interface Situation {
   /** The state of the data of each claim, by claim id. */
   readonly data: ReadonlyMap<string, DataState>
   readonly migrations?: readonly LeftMigration[] | undefined
+  /** The answers of the chains whose readiness does not show who can be spared, by resource id. */
+  readonly chains: ReadonlyMap<string, AskedChain>
   readonly observation: Observation
   readonly warnings: readonly string[]
 }
@@ -87,6 +94,21 @@ export function sharedKeys(one: Holder, other: Holder): readonly Claim[] {
   if (signs.includes('no') || !signs.some(maySign) || haveOtherKeys(one, other)) return []
   const known = sharedClaims(publicKeys(one), publicKeys(other))
   return known.length > 0 ? known : sharedClaims(keySources(one), keySources(other))
+}
+
+/** Windlass cannot read most secrets, so their names have to say that they are keys. */
+const keyName = /(?<!(api|access|secret|encryption|license|tls)[-_.]?)key|mnemonic|seed|wallet|validator|signer/i
+
+/** Whether an input of a signer is known to hold a key, or is a volume, which may hold anything. */
+export function holdsKey(signer: Holder, claim: Claim): boolean {
+  if (claim.kind === 'secret') return keyName.test(claim.name)
+  if (claim.kind !== 'path') return true
+  const keyFiles = signer.inputs
+    .filter(({ kind }) => kind === 'key-file')
+    .map(({ name }): Claim => ({ kind: 'path', name }))
+  return (
+    sharedClaims([claim], [...keyFiles, ...signer.data]).length > 0 || keyName.test(claim.name.split('/').at(-1) ?? '')
+  )
 }
 
 export function publicKeys({ keys }: Holder): readonly Claim[] {

@@ -313,18 +313,18 @@ describe('repairs', () => {
     const [repair = expect.fail(), ...others] = await follow()
     expect([repair.what, others]).toEqual(['restart node-1', []])
     const context = { target, clock, signal, holder: 'the watcher', emit: () => undefined }
-    await runAction(context, {
-      what: repair.what,
-      plan: ({ observation }) => repair.plan(chainRelease({}), observation),
-    })
+    const restart = () =>
+      runAction(context, {
+        what: repair.what,
+        plan: ({ observation }) => repair.plan(chainRelease({}), observation),
+      })
+    await restart()
     expect(await readActions({ records: target.records, signal })).toMatchObject([
       { status: 'done', what: 'restart node-1' },
     ])
 
     world.breakReplica('sim/node', 0)
-    expect(() => repair.plan(chainRelease({}), world.observe())).toThrow(
-      expect.objectContaining({ code: 'ROLLOUT_QUORUM' }),
-    )
+    await expect(restart()).rejects.toMatchObject({ code: 'ROLLOUT_QUORUM' })
   })
 
   it('restart no node of a chain that has stalled', async () => {

@@ -138,7 +138,8 @@ type Refuse = (path: string | readonly string[], message: string) => void
 /** Reports the fields of a custom chain on another one. */
 export function refuseCustomFields(chain: Fields, refuse: Refuse): void {
   const needs = 'needs client: custom with `facts`'
-  for (const key of Object.keys(customChainFields)) if (chain[key] !== undefined) refuse(key, needs)
+  for (const key of Object.keys(customChainFields))
+    if (key !== 'migrates' && chain[key] !== undefined) refuse(key, needs)
   for (const name of Object.keys(chain['ports'] ?? {}))
     if (name !== 'rpc' && !usualPorts.includes(name))
       refuse(['ports', name], `expected p2p, rpc, ws or metrics: another port ${needs}`)

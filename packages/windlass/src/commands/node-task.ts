@@ -1,16 +1,12 @@
 import { randomUUID } from 'node:crypto'
 import { CodedError } from '@windlass/errors/coded-error'
-import { collectChainFacts } from '@windlass/rollout/chain-facts'
-import { whyNotServing } from '@windlass/rollout/chain-problems'
-import { systemClock } from '@windlass/rollout/clock'
+import { consentsOf } from '@windlass/rollout/consent'
 import { expectedRelease } from '@windlass/rollout/history'
 import { planNodeTask } from '@windlass/rollout/plan-restart'
 import { type ActionFacts, runAction } from '@windlass/rollout/run-action'
 import { parseStack } from '@windlass/stack/stack'
-import type { ChainGateSpec } from '@windlass/target/gate-spec'
 import type { ObservedReplica } from '@windlass/target/observation'
-import type { Rendered, Resource, Workload } from '@windlass/target/resource'
-import type { Target } from '@windlass/target/target'
+import type { Rendered, Resource } from '@windlass/target/resource'
 import { type Execute, usageError } from '../command.ts'
 import { undoneResult } from '../release/action-result.ts'
 import { agrees } from '../release/agrees.ts'
@@ -42,9 +38,9 @@ export function nodeTask(kind: keyof typeof tasks): Execute<TaskFlags> {
     const result = await runAction(procedureOf(kind, target, context, reporter), {
       what: `${kind} ${options.replica}`,
       isDryRun: options.dryRun,
-      async plan(facts) {
+      consents: consentsOf(options),
+      plan(facts) {
         const node = chooseNode(kind, options.replica, facts)
-        if (!options.acceptQuorumLoss) await requireQuorum(node, target, facts.signal)
         const task = { id: randomUUID(), words: [kind, ...(options.arguments ?? [])] }
         return planNodeTask({ ...node, task, effect })
       },
@@ -64,10 +60,7 @@ export function nodeTask(kind: keyof typeof tasks): Execute<TaskFlags> {
 interface ChosenNode {
   readonly rendered: Rendered
   readonly resource: Resource
-  readonly workload: Workload
-  readonly spec: ChainGateSpec
   readonly replica: ObservedReplica
-  readonly others: readonly ObservedReplica[]
 }
 
 /** Throws `WINDLASS_USAGE` unless `name` is one node with a client that can do the task. */
@@ -77,32 +70,14 @@ function chooseNode(kind: keyof typeof tasks, name: string, { releases, observat
   const release = expectedRelease(releases)
   const workload = release?.rendered.workloads.find((candidate) => candidate.component === component)
   const resource = release?.rendered.resources.find(({ id }) => id === workload?.resource)
-  const spec = workload?.gates.find((gate) => gate.kind === 'chain')
   const chain = release?.description ? parseStack(release.description).components[component] : undefined
   const replicas = observation.resources.find(({ id }) => id === resource?.id)?.replicas ?? []
   const replica = replicas.find((candidate) => candidate.ordinal === ordinal)
   const isAble = chain?.kind === 'chain' && clients.includes(chain.client)
-  if (!release || !workload || !resource || !spec || !replica || !isAble)
+  if (!release || !resource || !replica || !isAble)
     throw usageError(
       `Cannot ${kind} ${name}.`,
       `Name one replica of a chain with ${clients.join(', ')}.${kind === 'resync' ? ' Any other node needs --from.' : ''}`,
     )
-  const others = replicas.filter((other) => other !== replica)
-  return { rendered: release.rendered, resource, workload, spec, replica, others }
-}
-
-/** Asks the other nodes whether they serve: Ethereum's clients count as ready while they are cut off. */
-async function requireQuorum(node: ChosenNode, target: Target, signal: AbortSignal): Promise<void> {
-  const { workload, spec, replica, others } = node
-  const { component } = workload
-  const replicas = [...others, replica]
-  const facts = await collectChainFacts({ target, clock: systemClock, signal, component, spec, replicas })
-  const asked = facts.nodes.filter(({ ordinal }) => ordinal !== replica.ordinal)
-  const problems = asked.flatMap((other) => whyNotServing(other, facts, spec) ?? [])
-  const serving = asked.length - problems.length
-  if (serving >= Math.min(spec.quorum, workload.replicas - 1)) return
-  const message = [`${component} would lose its quorum: ${serving} of the other nodes serve`, ...problems]
-  throw new CodedError('WINDLASS_QUORUM', `${message.join('; ')}.`, {
-    hint: 'Nothing was changed. Wait for the other nodes, or pass --accept-quorum-loss.',
-  })
+  return { rendered: release.rendered, resource, replica }
 }

@@ -1,4 +1,5 @@
 import { appliedRendered } from '@windlass/rollout/applied-rendered'
+import { consentsOf } from '@windlass/rollout/consent'
 import { planRestart } from '@windlass/rollout/plan-restart'
 import { runAction } from '@windlass/rollout/run-action'
 import { unverifiedIn } from '@windlass/rollout/unverified'
@@ -23,7 +24,7 @@ interface RestartFlags extends RunningFlags {
 
 /** Restarts replicas one after the other, each only after the one before has passed its gates. */
 export async function restart(options: RestartFlags, context: CommandContext): Promise<CommandResult> {
-  const { component: name, dryRun: isDryRun, acceptQuorumLoss } = options
+  const { component: name, dryRun: isDryRun } = options
   const words = name ? ['restart', name] : ['restart']
   await using target = await openRunningTarget(options, context, ...words)
   const stack = target.place && (await runningStack(target.records, context.interruption.drain))
@@ -32,10 +33,11 @@ export async function restart(options: RestartFlags, context: CommandContext): P
   const result = await runAction(procedureOf('restart', keepingOutputs(target), context, reporter), {
     what: words.join(' '),
     isDryRun,
+    consents: consentsOf(options),
     plan(facts) {
       const { observation } = facts
       const chosen = replicaSelection(name, observation.resources)
-      return planRestart({ rendered: appliedRendered(facts), observation, acceptQuorumLoss, ...chosen })
+      return planRestart({ rendered: appliedRendered(facts), observation, ...chosen })
     },
   })
   const restarted = result.plan.operations.flatMap((one) => (one.kind === 'restart-replica' ? one.name : []))

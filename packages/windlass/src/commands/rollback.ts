@@ -35,6 +35,8 @@ export async function rollBackTarget(
     readonly restore?: boolean
     /** Whether to back up data that the rollback may migrate. */
     readonly backup?: boolean
+    readonly abandonMigration?: boolean
+    readonly acceptQuorumLoss?: boolean
     readonly cancelUpgrade?: boolean
     readonly acceptConsensusRisk: boolean
     readonly acceptDoubleSigning?: boolean

@@ -36,7 +36,7 @@ const commands = {
 } as const
 
 async function stopOrStart(command: keyof typeof commands, options: StopFlags, context: CommandContext) {
-  const { component: name, dryRun: isDryRun, acceptQuorumLoss } = options
+  const { component: name, dryRun: isDryRun } = options
   const { plan, outcome, unchanged } = commands[command]
   await using target = await openRunningTarget(options, context, command, name)
   using reporter = await chooseReporter(context)
@@ -48,10 +48,7 @@ async function stopOrStart(command: keyof typeof commands, options: StopFlags, c
     async plan(facts) {
       const { observation, signal } = facts
       const chosen = replicaSelection(name, observation.resources)
-      const planned = await plan(
-        { rendered: appliedRendered(facts), observation, acceptQuorumLoss, ...chosen },
-        { ...procedure, signal },
-      )
+      const planned = plan({ rendered: appliedRendered(facts), observation, ...chosen })
       if (!options.acceptConsensusRisk) await refuseMissedHalts({ target, signal }, planned)
       return planned
     },

@@ -94,6 +94,8 @@ export function addChangingCommands(program: Command, run: Run): void {
     .option('--restore', 'also restore the backups from before later migrations; newer data is set aside', false)
     .option('--no-backup', 'do not back up data that the rollback may migrate')
     .option('--cancel-upgrade', 'cancel the prepared upgrade first', false)
+    .option('--abandon-migration', 'stop a replica that may be migrating, which can ruin its data', false)
+    .option('--accept-quorum-loss', 'replace nodes even if too few others remain for the quorum', false)
     .option('--emergency', 'delete and recreate all workloads; nothing serves meanwhile', false)
     // A rollback asks nothing, but accepts `--yes` because scripts pass it to every command that changes something.
     .addOption(new Option('--yes').hideHelp())

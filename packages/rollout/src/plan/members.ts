@@ -1,0 +1,45 @@
+import type { ObservedResource } from '@windlass/target/observation'
+import type { Workload } from '@windlass/target/resource'
+
+/** A member is a replica that a workload has or should have, as its target sees it. */
+export interface Member {
+  readonly ordinal: number
+  readonly name: string
+  readonly state: 'ready' | 'unknown' | 'progressing' | 'failed' | 'missing' | 'stopped'
+  /** Whether others must not count on it, although it may serve now. */
+  readonly isUnreliable?: boolean | undefined
+}
+
+/** Returns the members of a workload in the order of their ordinals. */
+export function membersOf(workload: Workload | undefined, observed: ObservedResource | undefined): readonly Member[] {
+  const present = (observed?.replicas ?? []).map(({ ordinal, name, readiness: { state } }) => ({
+    ordinal,
+    name,
+    state,
+  }))
+  const absent = Array.from({ length: workload?.replicas ?? 0 }, (_, ordinal) => ordinal)
+    .filter((ordinal) => !present.some((member) => member.ordinal === ordinal))
+    .map((ordinal): Member => {
+      const stopped = observed?.stopped?.find((replica) => replica.ordinal === ordinal)
+      return {
+        ordinal,
+        name: stopped?.name ?? `${workload?.component}-${ordinal}`,
+        state: stopped ? 'stopped' : 'missing',
+      }
+    })
+  return [...present, ...absent].toSorted((a, b) => a.ordinal - b.ordinal)
+}
+
+export function mayServe({ state }: Member): boolean {
+  return state === 'ready' || state === 'unknown'
+}
+
+/** Returns the number of replicas that a workload needs for its work. Only chains have such a quorum. */
+export function quorumOf(workload: Workload | undefined): number {
+  return workload?.rolling.kind === 'one-at-a-time' ? workload.rolling.quorum : 0
+}
+
+/** Whether the replicas of a workload stand in for each other, so that they are stopped in turn. */
+export function takesTurns(workload: Workload | undefined): workload is Workload {
+  return quorumOf(workload) > 0 || workload?.rolling.kind === 'in-turn'
+}

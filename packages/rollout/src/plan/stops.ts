@@ -1,0 +1,70 @@
+import type { Observation } from '@windlass/target/observation'
+import type { Rendered } from '@windlass/target/resource'
+import type { AnyOperation } from './action-operation.ts'
+import { replicaCount } from './replica-state.ts'
+
+/** A stop is the effect of an operation that ends replicas of one resource at the same time. */
+export interface Stop {
+  readonly resource: string
+  readonly ordinals: readonly number[]
+  readonly outcome: /** They start again at once, as they were. */
+    | 'restarted'
+    /** They start again with the wanted revision. */
+    | 'updated'
+    | 'get-other-data'
+    /** They stand while their data is copied. */
+    | 'copied'
+    /** They stand until a user starts them. */
+    | 'stay-stopped'
+    | 'removed'
+  /** Whether the other replicas are meant to carry on meanwhile. They are not if the whole workload is removed, for example. */
+  readonly keepsQuorum: boolean
+}
+
+/** Says which replicas an operation stops. Every new kind of operation must answer here. Pure. */
+export function stopsOf(operation: AnyOperation, rendered: Rendered, observation: Observation): readonly Stop[] {
+  const { resource } = operation
+  const observed = observation.resources.find(({ id }) => id === resource)
+  const all = ordinalsOf(observed?.replicas ?? [])
+  const stop = (ordinals: readonly number[], outcome: Stop['outcome'], keepsQuorum: boolean): Stop[] =>
+    ordinals.length === 0 ? [] : [{ resource, ordinals, outcome, keepsQuorum }]
+  switch (operation.kind) {
+    case 'apply': {
+      const workload = rendered.workloads.find((one) => one.resource === resource)
+      const count = workload ? replicaCount(workload, observed) : Number.POSITIVE_INFINITY
+      const surplus = all.filter((ordinal) => ordinal >= count)
+      const isRolling = operation.replicas === 'hold'
+      return [...stop(surplus, 'removed', isRolling), ...stop(isRolling ? [] : all, 'updated', false)]
+    }
+    case 'replace-replica':
+      return stop([operation.ordinal], 'updated', operation.quorum > 0)
+    case 'restart-replica':
+      return stop([operation.ordinal], 'restarted', true)
+    case 'stop-replicas':
+      return stop(ordinalsOf(operation.replicas), 'stay-stopped', true)
+    case 'exchange-volumes':
+      return stop(ordinalsOf(operation.replicas), 'get-other-data', operation.keepsQuorum)
+    case 'remove':
+      return stop(operation.replicas === 'keep' ? [] : all, 'removed', false)
+    case 'back-up':
+      // The setting `backup.stop` has accepted what this does to a chain.
+      return stop(all, 'copied', false)
+    case 'fill-volumes': {
+      const { source } = operation.restore
+      if (source?.kind !== 'sibling' || source.isSnapshot) return []
+      const donor = observation.resources.find(({ replicas }) => replicas.some(({ name }) => name === source.name))
+      return donor ? [{ resource: donor.id, ordinals: [source.ordinal], outcome: 'copied', keepsQuorum: true }] : []
+    }
+    case 'start-replicas':
+    case 'gate':
+    case 'grow-volumes':
+    case 'discard-volumes':
+    case 'mark-copies':
+    case 'drill':
+      return []
+  }
+}
+
+function ordinalsOf(replicas: readonly { readonly ordinal: number }[]): readonly number[] {
+  return replicas.map(({ ordinal }) => ordinal)
+}

@@ -1,0 +1,132 @@
+import type { Workload } from '@windlass/target/resource'
+import { type Need, whyNeeded } from '../gates/quorum.ts'
+import { countsPower } from '../plan/chain-gate.ts'
+import { flagOf } from '../plan/consent.ts'
+import { type Member, mayServe, membersOf, quorumOf, takesTurns } from '../plan/members.ts'
+import type { Obstacle } from '../plan/plan.ts'
+import type { LeftMigration } from './migration-rule.ts'
+import type { PlanEffects, PlannedStop } from './plan-effects.ts'
+import type { Situation } from './situation.ts'
+
+/** The risk of a stop refuses the whole plan, unless the user has accepted it. The plan then has the `warning`. */
+export interface StopRisk {
+  readonly obstacle: Obstacle
+  readonly warning: string
+  /** Whether the stop has no other purpose, so that it needs no further consent. */
+  readonly isIntended?: boolean
+}
+
+type StopRule = (plan: PlanEffects, situation: Situation) => Iterable<StopRisk>
+
+/** These rules judge the replicas that a plan stops. Each has the name of its risk. */
+export const stopRules: Record<'abandoned-migration' | 'lost-quorum', StopRule> = {
+  /** A replica that may be migrating keeps running, and so does the database that it migrates. */
+  *'abandoned-migration'(plan, situation) {
+    for (const migration of situation.migrations ?? []) {
+      const stops = plan.stops.filter((stop) => interrupts(stop, migration, { plan, situation }))
+      if (stops.length > 0)
+        yield migrationRisk(
+          migration,
+          stops.some((stop) => givesUp(stop, situation)),
+        )
+    }
+  },
+
+  /** No replica stops while its chain or its clients cannot spare it. */
+  *'lost-quorum'(plan, situation) {
+    for (const workload of plan.rendered.workloads.filter(takesTurns)) {
+      const stops = plan.stops.filter(({ resource, keepsQuorum }) => keepsQuorum && resource === workload.resource)
+      const risks = stops.flatMap(
+        (stop, index) => quorumRisk(stop, stops.slice(0, index), { workload, situation }) ?? [],
+      )
+      // The further replicas of a workload repeat the risk of the first.
+      yield* risks.slice(0, 1)
+    }
+  },
+}
+
+function interrupts(
+  { resource, ordinals, outcome }: PlannedStop,
+  migration: LeftMigration,
+  { plan, situation }: { readonly plan: PlanEffects; readonly situation: Situation },
+): boolean {
+  const observed = situation.observation.resources.find(({ id }) => id === resource)
+  const isOwn = resource === migration.resource && ordinals.includes(migration.ordinal)
+  if (!isOwn && !migration.others.includes(observed?.component ?? '')) return false
+  // A replica that has the wanted revision already keeps running.
+  const wanted = plan.rendered.resources.find(({ id }) => id === resource)?.digest
+  return outcome !== 'updated' || wanted !== (isOwn ? migration.digest : observed?.digest)
+}
+
+/** Whether the replica is meant to stay stopped, its data is replaced, the whole stack ends, or it is deleted by force. */
+function givesUp({ outcome, operation }: PlannedStop, { wantsNothing }: Situation): boolean {
+  const isForced = operation.kind === 'remove' && operation.replicas === 'give-up-lost'
+  return outcome === 'stay-stopped' || outcome === 'get-other-data' || wantsNothing || isForced
+}
+
+function migrationRisk({ resource, replica, lastLine }: LeftMigration, isIntended: boolean): StopRisk {
+  const subject = `${replica} has not answered yet, and may be migrating its data`
+  return {
+    isIntended,
+    warning: `${subject}. This stops it, which can ruin data that is half migrated.`,
+    obstacle: {
+      resource,
+      code: 'ROLLOUT_MIGRATING',
+      consent: 'abandon-migration',
+      why: `${subject}, and this would stop it. Its last line is: ${lastLine}`,
+      hint: `Wait until it answers. If it hangs, run \`windlass stop ${replica}\` first, or pass ${flagOf('abandon-migration')} to \`rollback\`. Both can ruin data that is half migrated.`,
+    },
+  }
+}
+
+/** Judges a stop in the state that the `earlier` stops of its workload will leave. */
+function quorumRisk(
+  stop: PlannedStop,
+  earlier: readonly PlannedStop[],
+  { workload, situation }: { readonly workload: Workload; readonly situation: Situation },
+): StopRisk | undefined {
+  const members = membersOf(
+    workload,
+    situation.observation.resources.find(({ id }) => id === stop.resource),
+  )
+  const chain = situation.chains.get(stop.resource)
+  const removed = earlier.flatMap(({ outcome, ordinals }) => (outcome === 'removed' ? ordinals : []))
+  const ordinals = [...stop.ordinals, ...removed]
+  const repaired = earlier.flatMap((one) => one.ordinals)
+  // An update waits for every replica that can come back. Absent voting power is refused before anything has changed.
+  const isAwaited = ({ state }: Member) =>
+    stop.outcome === 'updated' && (chain && countsPower(chain.spec) ? state === 'missing' : state !== 'stopped')
+  const returning = members
+    .filter((member) => !ordinals.includes(member.ordinal) && (repaired.includes(member.ordinal) || isAwaited(member)))
+    .map(({ ordinal }) => ordinal)
+  // Whoever runs a single node expects no quorum of nodes.
+  const quorum = members.length === 1 ? 0 : quorumOf(workload)
+  const need = whyNeeded({ members, chain, returning, quorum }, { ...stop, ordinals })
+  // One lost request refuses no release, because the runner asks again.
+  if (need === undefined || (need.of === 'unknown-power' && stop.outcome === 'updated')) return undefined
+  return quorumInWords(need, { ...stop, ordinals }, { workload, members })
+}
+
+function quorumInWords(
+  need: Need,
+  { resource, ordinals, operation }: PlannedStop,
+  { workload, members }: { readonly workload: Workload; readonly members: readonly Member[] },
+): StopRisk {
+  const { component, replicas } = workload
+  const leaving = members.filter(({ ordinal }) => ordinals.includes(ordinal))
+  const loss = need.of === 'power' ? 'would halt' : 'would lose its quorum'
+  const why = `${component} ${loss}: without ${leaving.map(({ name }) => name).join(', ')}, ${need.reason}`
+  const serving = members.filter((member) => mayServe(member) && !leaving.includes(member)).length
+  return {
+    warning: `You have accepted that ${why}.`,
+    obstacle: {
+      resource,
+      // Scripts know the refusal of an Ethereum node's task by a code of its own.
+      code: operation.kind === 'restart-replica' && operation.task ? 'WINDLASS_QUORUM' : 'ROLLOUT_QUORUM',
+      consent: 'quorum-loss',
+      why,
+      hint: `Bring back the absent nodes or add others first, or pass ${flagOf('quorum-loss')}.`,
+      details: { component, replicas, ordinals, serving, quorum: quorumOf(workload) },
+    },
+  }
+}
