@@ -49,10 +49,10 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   render: ['render-stack.ts', 'workflow', 'charts', 'kubernetes', 'dashboards', 'processes', 'promql', 'object', '.'],
   'render/kubernetes': ['.', 'kustomize', 'network', 'components', 'ingress', 'monitoring', 'objects', 'pods'],
   rollout: [
-    '.',
     'watch',
     'actions',
     'deploy',
+    'change',
     'outcome',
     'safety',
     'external',
@@ -75,7 +75,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'release',
     'images',
     'watcher',
-    'migrations',
+
     'reporters',
     'external',
     'target',

@@ -1,8 +1,9 @@
 import type { DescribedRelease } from '@windlass/target/holders-of'
-import { moveData, type Site } from '../src/actions/move-data.ts'
+import { type ClusterSite, moveData } from '../src/actions/move-data.ts'
+import { releaseIntent } from '../src/actions/release-intent.ts'
 import { rolesOfFailover } from '../src/actions/roles.ts'
-import type { ProcedureOptions } from '../src/deploy/release-context.ts'
-import { rollOut } from '../src/deploy/roll-out.ts'
+import { change } from '../src/change/change.ts'
+import type { Site } from '../src/change/site.ts'
 import type { SimulatedTarget } from './simulated-target.ts'
 
 interface SimulatedFailover {
@@ -15,11 +16,11 @@ interface SimulatedFailover {
 }
 
 /** Moves a whole release to a standby, in the steps of `windlass failover`. */
-export async function failOver(context: ProcedureOptions, { release, standby, isLost, copyVotes }: SimulatedFailover) {
+export async function failOver(context: Site, { release, standby, isLost, copyVotes }: SimulatedFailover) {
   const common = { roles: undefined, isActiveOnly: () => true, report: () => undefined }
   const inStandby = { ...context, target: standby }
-  const from: Site = { ...common, name: 'eu', context }
-  const to: Site = { ...common, name: 'us', context: inStandby }
+  const from: ClusterSite = { ...common, name: 'eu', context }
+  const to: ClusterSite = { ...common, name: 'us', context: inStandby }
   const lost = isLost ? [from.name] : []
   const known = { version: 1, atMs: 0, active: from.name } as const
   const form = { ...release, copied: isLost ? [] : standby.volumes.backedUp(release.rendered) }
@@ -34,5 +35,8 @@ export async function failOver(context: ProcedureOptions, { release, standby, is
     untilReplicated: async () => [],
   })
   copyVotes?.()
-  return rollOut(inStandby, { ...release, intent: { kind: 'deploy' } }, { rollbackOnFailure: false })
+  return change(
+    inStandby,
+    releaseIntent({ ...release, environment: 'test', intent: { kind: 'deploy' } }, { rollbackOnFailure: false }),
+  )
 }

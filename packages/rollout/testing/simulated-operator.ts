@@ -2,11 +2,13 @@ import { isCodedError } from '@windlass/errors/coded-error'
 import { appliedRendered } from '../src/actions/applied-rendered.ts'
 import { planRestart } from '../src/actions/plan-restart.ts'
 import { planStart, planStop } from '../src/actions/plan-stop.ts'
+import { releaseIntent } from '../src/actions/release-intent.ts'
 import { restoreVolumes } from '../src/actions/restore-volumes.ts'
-import { runAction } from '../src/actions/run-action.ts'
-import type { ProcedureOptions } from '../src/deploy/release-context.ts'
+import { actionIntent } from '../src/actions/run-action.ts'
+import { type ChangeOptions, change } from '../src/change/change.ts'
+import type { Site } from '../src/change/site.ts'
 import { removeRelease } from '../src/deploy/remove-release.ts'
-import { type RollOutOptions, rollOut } from '../src/deploy/roll-out.ts'
+import type { RollOutOptions } from '../src/deploy/roll-out.ts'
 import { verifyRelease } from '../src/deploy/verify-release.ts'
 import { consentsOf } from '../src/plan/consent.ts'
 import { brokenOffRelease, expectedRelease } from '../src/releases/history.ts'
@@ -110,7 +112,7 @@ export class SimulatedOperator {
     return { name, key, volume: volumeOf(name), stopsAfterMs, replicas: this.#pick([1, 2]) }
   }
 
-  async #deploy(file: readonly Program[], options: RollOutOptions = {}): Promise<string> {
+  async #deploy(file: readonly Program[], options: RollOutOptions & ChangeOptions = {}): Promise<string> {
     // A workload keeps its kind, so the kind goes with the name.
     const stack = signingStack(
       file.map((one) => (one.name === 'b' ? { ...one, kind: 'Deployment', replicas: 1 } : one)),
@@ -119,7 +121,7 @@ export class SimulatedOperator {
       [name, secret, volume, behaviour].join(' '),
     )
     const end = await this.#run(`deploy [${words.join('; ')}] ${JSON.stringify(options)}`, (context) =>
-      rollOut(context, { ...stack, intent: { kind: 'deploy' } }, options),
+      change(context, releaseIntent({ ...stack, environment: 'test', intent: { kind: 'deploy' } }, options), options),
     )
     if (['deployed', 'applied', 'killed'].includes(end) && file.every(({ secret }) => !secret)) this.#file = file
     return end
@@ -128,7 +130,10 @@ export class SimulatedOperator {
   async #rollBack(recreate = this.#chance(25)): Promise<unknown> {
     const to = this.#pick((await this.#simulation.releases()).filter(({ status }) => status === 'deployed'))
     return this.#run(`rollback ${to.number}${recreate ? ' --emergency' : ''}`, (context) =>
-      rollOut(context, { ...to, intent: { kind: 'rollback', to: to.number } }, { recreate }),
+      change(
+        context,
+        releaseIntent({ ...to, environment: 'test', intent: { kind: 'rollback', to: to.number } }, { recreate }),
+      ),
     )
   }
 
@@ -138,16 +143,19 @@ export class SimulatedOperator {
     component = this.#pick(this.#file)?.name,
   ): Promise<string> {
     return this.#run(`${what} ${component}`, (context) =>
-      runAction(context, {
-        what,
-        plan: (facts) => planner({ ...facts, rendered: appliedRendered(facts), component }),
-        consents: new Set(['quorum-loss']),
-      }),
+      change(
+        context,
+        actionIntent({
+          what,
+          plan: (facts) => planner({ ...facts, rendered: appliedRendered(facts), component }),
+        }),
+        { consents: new Set(['quorum-loss']) },
+      ),
     )
   }
 
   #down(): Promise<string> {
-    return this.#run('down', (context) => removeRelease({ ...context, volumes: 'keep' }))
+    return this.#run('down', (context) => removeRelease({ ...context, environment: 'test', volumes: 'keep' }))
   }
 
   async #restore(): Promise<void> {
@@ -213,11 +221,14 @@ export class SimulatedOperator {
     if (release === undefined || brokenOffRelease(releases)) return
     const component = this.#pick(release.rendered.workloads)?.component
     await this.#run(`repair ${component}`, (context) =>
-      runAction(context, {
-        what: 'repair',
-        release: release.number,
-        plan: ({ observation }) => planRevert(component, release.rendered, observation),
-      }),
+      change(
+        context,
+        actionIntent({
+          what: 'repair',
+          release: release.number,
+          plan: ({ observation }) => planRevert(component, release.rendered, observation),
+        }),
+      ),
     )
   }
 
@@ -251,10 +262,7 @@ export class SimulatedOperator {
     standby.kill()
   }
 
-  async #run(
-    what: string,
-    command: (context: ProcedureOptions) => Promise<{ readonly state: string }>,
-  ): Promise<string> {
+  async #run(what: string, command: (context: Site) => Promise<{ readonly state: string }>): Promise<string> {
     const { world, clock } = this.#simulation
     const fault = !this.#isLucky && this.#chance(35) ? this.#pick(faults) : undefined
     const [faultyCall, faultyMethod] = [this.#below(50), this.#pick(['remove', 'apply', undefined, undefined])]

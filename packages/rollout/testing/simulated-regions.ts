@@ -1,8 +1,7 @@
 import type { Rendered } from '@windlass/target/resource'
-import { moveData, type Site } from '../src/actions/move-data.ts'
+import { type ClusterSite, moveData } from '../src/actions/move-data.ts'
 import { type RestoreRequest, restoreVolumes } from '../src/actions/restore-volumes.ts'
 import { isBelievedActive, type Roles, readRoles, rolesOfFailover, writeRoles } from '../src/actions/roles.ts'
-import { refuseOpenRestores } from '../src/plan/restore-record.ts'
 import { goodBody, simulatedResource } from './simulated-body.ts'
 import { SimulatedClock } from './simulated-clock.ts'
 import { deployOptions, quorumRelease } from './simulated-release.ts'
@@ -110,9 +109,8 @@ export class RegionCommand {
     const { clock, version } = this.#regions
     const target = this.targets[name]
     const rendered = regionRelease(isActive, version)
-    const preconditions = [() => refuseOpenRestores(target, rendered, signal)]
     const options = deployOptions({ target, clock, rendered })
-    return rollOutWith({ ...options, ...this.context(name), preconditions, rollbackOnFailure: false })
+    return rollOutWith({ ...options, ...this.context(name), rollbackOnFailure: false })
   }
 
   backUp(name: Region, component = 'db') {
@@ -127,7 +125,7 @@ export class RegionCommand {
   async failover(to: Region): Promise<Roles> {
     const { lost: off, clock, version } = this.#regions
     const answering = regionNames.filter((name) => name !== off)
-    const sites: Site[] = []
+    const sites: ClusterSite[] = []
     for (const name of answering) {
       const roles = await readRoles(this.targets[name], signal)
       sites.push({ name, roles, context: this.context(name), isActiveOnly: ({ id }) => id === 'sim/db', report() {} })
@@ -140,7 +138,11 @@ export class RegionCommand {
     const lost = off === undefined ? [] : [off]
     const roles = rolesOfFailover(known, { to, lost, marked, nowMs: clock.nowMs() })
     const copied = volumes.backedUp(rendered).filter(({ component }) => component === 'db')
-    const formOf = (name: string) => ({ rendered, copied, site: sites.find((site) => site.name === name) as Site })
+    const formOf = (name: string) => ({
+      rendered,
+      copied,
+      site: sites.find((site) => site.name === name) as ClusterSite,
+    })
     const takesLast = roles.moving !== undefined && !roles.moving.isLost && roles.active !== to
     const moved = await moveData({
       sites,

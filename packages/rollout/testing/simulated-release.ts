@@ -1,7 +1,9 @@
 import type { ChainGateSpec } from '@windlass/target/gate-spec'
 import type { Rendered, Resource, Workload } from '@windlass/target/resource'
-import type { ProcedureOptions } from '../src/deploy/release-context.ts'
-import type { RollOutOptions, WantedRelease } from '../src/deploy/roll-out.ts'
+import type { ReleaseOptions } from '../src/actions/release-intent.ts'
+import type { ChangeOptions } from '../src/change/change.ts'
+import type { Site } from '../src/change/site.ts'
+import type { WantedRelease } from '../src/deploy/roll-out.ts'
 import type { RolloutEvent } from '../src/run/rollout-event.ts'
 import { goodBody, type SimulatedBody, simulatedResource } from './simulated-body.ts'
 import type { SimulatedClock } from './simulated-clock.ts'
@@ -73,7 +75,7 @@ export function workload(resource: Resource, replicas: number): Workload {
 }
 
 /** Everything that a rollout takes, in one object. */
-export type RollOutArguments = ProcedureOptions & WantedRelease & RollOutOptions
+export type RollOutArguments = Site & WantedRelease & ReleaseOptions & ChangeOptions
 
 /** Arguments of a rollout that collects its events in `events`. */
 export function deployOptions(options: {

@@ -1,6 +1,7 @@
 import type { Rendered } from '@windlass/target/resource'
+import { releaseIntent } from '../src/actions/release-intent.ts'
+import { change } from '../src/change/change.ts'
 import type { DeployResult } from '../src/deploy/release-context.ts'
-import { rollOut } from '../src/deploy/roll-out.ts'
 import { healthOf, type ReleaseHealth } from '../src/findings/health.ts'
 import { readHistory } from '../src/releases/history.ts'
 import type { Release } from '../src/releases/release.ts'
@@ -24,7 +25,7 @@ export interface Simulation {
 }
 
 export function rollOutWith(all: RollOutArguments): Promise<DeployResult> {
-  return rollOut(all, all, all)
+  return change(all, releaseIntent(all, all), all)
 }
 
 export function simulate(): Simulation {

@@ -1,4 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import type { Verdict } from '@windlass/rollout/verdict-schema'
 import type { Interruption } from './interruption.ts'
 import type { Terminal } from './terminal.ts'
 
@@ -43,6 +44,8 @@ export interface CommandResult {
   readonly data: unknown
   /** The result in words, line by line. */
   readonly lines: readonly string[]
+  /** A change or a verification has a verdict, from which `withVerdictShown` completes the other fields. */
+  readonly verdict?: Verdict | undefined
 }
 
 /** The result of a command that has succeeded. */

@@ -1,8 +1,10 @@
+import { type ChangeOptions, change } from '@windlass/rollout/change'
 import { systemClock } from '@windlass/rollout/clock'
 import { describePlan, type PlanDescription } from '@windlass/rollout/describe-plan'
 import { healthOf, type ReleaseHealth } from '@windlass/rollout/health'
 import type { DeployResult } from '@windlass/rollout/release-context'
-import { type RollOutOptions, rollOut } from '@windlass/rollout/roll-out'
+import { releaseIntent } from '@windlass/rollout/release-intent'
+import type { RollOutOptions } from '@windlass/rollout/roll-out'
 import type { Rendered, Resource, Workload } from '@windlass/target/resource'
 import { expect } from 'vitest'
 import type { ReleasePlace } from './release-place.ts'
@@ -13,14 +15,22 @@ const patienceMs = 200_000
 export async function deployRelease(
   { target }: ReleasePlace,
   rendered: Rendered,
-  options: RollOutOptions = {},
+  options: RollOutOptions & ChangeOptions = {},
 ): Promise<DeployResult> {
   const deadlines = { applyMs: 60_000, replaceMs: 60_000, removeMs: 60_000, gateMs: 60_000 }
   const signal = AbortSignal.timeout(patienceMs)
   const emit = () => undefined
-  return rollOut(
-    { target, deadlines, environment: 'test', clock: systemClock, signal, emit, holder: 'a test' },
-    { rendered, description: rendered.resources.map(({ digest }) => digest), intent: { kind: 'deploy' } },
+  return change(
+    { target, deadlines, clock: systemClock, signal, emit, holder: 'a test' },
+    releaseIntent(
+      {
+        rendered,
+        description: rendered.resources.map(({ digest }) => digest),
+        environment: 'test',
+        intent: { kind: 'deploy' },
+      },
+      options,
+    ),
     options,
   )
 }
@@ -36,7 +46,7 @@ export async function expectDeploy(
 }
 
 export async function planOf(place: ReleasePlace, desired: Rendered): Promise<PlanDescription> {
-  return describePlan((await deployRelease(place, desired, { until: 'planned' })).plan)
+  return describePlan((await deployRelease(place, desired, { isDryRun: true })).plan)
 }
 
 export function healthIn({ target }: ReleasePlace): Promise<ReleaseHealth> {

@@ -7,7 +7,7 @@ import type { ActionFacts } from './run-action.ts'
  * The release as the target has it. After a release that failed and was not rolled back, some resources are as that one
  * describes them, and others as the one before.
  */
-export function appliedRendered({ releases, observation }: ActionFacts): Rendered {
+export function appliedRendered({ releases, observation }: Pick<ActionFacts, 'releases' | 'observation'>): Rendered {
   const { resources = [], workloads = [] } = expectedRelease(releases)?.rendered ?? {}
   const later = brokenOffRelease(releases)?.rendered
   const applied = new Map(observation.resources.map(({ id, digest }) => [id, digest]))

@@ -1,22 +1,24 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
 import type { ObservedResource } from '@windlass/target/observation'
+import { change } from '../change/change.ts'
+import { headingOf, holdSites } from '../change/hold-sites.ts'
+import type { Hold, Site } from '../change/site.ts'
 import { consentsOf } from '../plan/consent.ts'
 import { readRestore, refuseOpenRestores } from '../plan/restore-record.ts'
 import { readSigners } from '../plan/signer-record.ts'
-import { withLock } from '../releases/with-lock.ts'
 import { findBackups, newestBackups } from '../run/choose-backups.ts'
 import { volumesOf } from '../run/volume-operations.ts'
 import { doubleSigningRefusal, failoverRule } from '../safety/failover-rule.ts'
 import { type ActiveRelease, planFence, planMarks, planProof } from './plan-failover.ts'
 import { type ComponentRestore, planRestore } from './plan-restore.ts'
 import { laterRoles, type Roles, readRoles, unseenClusters, writeRoles } from './roles.ts'
-import { type ActionContext, type ActionFacts, runLockedAction, type WantedAction } from './run-action.ts'
+import { type ActionFacts, actionIntent, type WantedAction } from './run-action.ts'
 
 /** A cluster that answers. */
-export interface Site {
+export interface ClusterSite {
   readonly name: string
-  readonly context: ActionContext
+  readonly context: Site
   /** The roles that this cluster had on record when the failover was decided. */
   readonly roles: Roles | undefined
   readonly isActiveOnly: (resource: Pick<ObservedResource, 'id' | 'component'>) => boolean
@@ -25,14 +27,16 @@ export interface Site {
 }
 
 export interface Move {
-  readonly sites: readonly Site[]
+  readonly sites: readonly ClusterSite[]
+  /** A caller that goes on to start the releases holds all clusters already. */
+  readonly hold?: Hold
   /** The record of this failover. */
   readonly roles: Roles
   /** Whether an earlier command has begun this failover. */
   readonly isContinued: boolean
-  readonly next: ActiveRelease & DescribedRelease & { readonly site: Site }
+  readonly next: ActiveRelease & DescribedRelease & { readonly site: ClusterSite }
   /** The active cluster, if it takes a last backup. */
-  readonly last: (ActiveRelease & { readonly site: Site }) | undefined
+  readonly last: (ActiveRelease & { readonly site: ClusterSite }) | undefined
   /** Clusters that a person knows to be off. */
   readonly lost: readonly string[]
   readonly acceptDoubleSigning?: boolean | undefined
@@ -51,6 +55,7 @@ interface DataTime {
 interface LockedMove extends Move {
   /** This signal aborts when the lock of any cluster is lost. */
   readonly held: AbortSignal
+  readonly hold: Hold
 }
 
 /**
@@ -58,7 +63,11 @@ interface LockedMove extends Move {
  * records name it as the active one. Every step can be repeated. Throws `ROLLOUT_FAILOVER_STOPPED` if one does not succeed.
  */
 export function moveData(move: Move): Promise<Roles> {
-  return withLocks(move.sites, [], (held) => moveLocked({ ...move, held }))
+  return holdSites(
+    move.sites.map(({ context }) => ({ ...context, hold: move.hold })),
+    headingOf('failover', '--to', move.next.site.name),
+    (hold) => moveLocked({ ...move, hold, held: hold.lost }),
+  )
 }
 
 /** Says why a move may make a key sign twice. Throws instead if the user has not accepted that, also when a move is continued. */
@@ -85,6 +94,7 @@ async function moveLocked(move: LockedMove): Promise<Roles> {
     await refuseOpenRestores(last.site.context.target, last.rendered, move.held)
     await runStep(move, last.site, 'prove', (facts) => planProof(last, activeOnly(last.site, facts)))
   }
+  await move.hold.open()
   await recordRoles(move, roles)
   // If data moves, the destination cluster is stopped too: it may still run replicas from when it was last active.
   for (const site of sites.filter((other) => isMoved || other !== next.site)) {
@@ -102,15 +112,6 @@ async function moveLocked(move: LockedMove): Promise<Roles> {
   const lostMs = ({ atMs }: DataTime) => Math.max(0, moving.startedAtMs - atMs - 1_000)
   const restored = [...replicated, ...copied].map((data) => ({ ...data, lostMs: lostMs(data) }))
   return recordRoles(move, laterRoles(roles, { active: next.site.name, restored }, clock.nowMs()))
-}
-
-function withLocks<Result>(
-  [first, ...rest]: readonly Site[],
-  held: readonly AbortSignal[],
-  task: (held: AbortSignal) => Promise<Result>,
-): Promise<Result> {
-  if (first === undefined) return task(AbortSignal.any([...held]))
-  return withLock({ ...first.context, task: (lost) => withLocks(rest, [...held, lost], task) })
 }
 
 async function refuseOtherFailover({ sites, held }: LockedMove): Promise<void> {
@@ -131,7 +132,7 @@ async function recordRoles({ sites, held }: LockedMove, roles: Roles): Promise<R
   return roles
 }
 
-function activeOnly({ isActiveOnly }: Site, { observation }: ActionFacts): readonly ObservedResource[] {
+function activeOnly({ isActiveOnly }: ClusterSite, { observation }: ActionFacts): readonly ObservedResource[] {
   return observation.resources.filter(isActiveOnly)
 }
 
@@ -162,17 +163,16 @@ async function restoreCopies(move: LockedMove, startedAtMs: number): Promise<rea
 }
 
 async function runStep(
-  { next, roles, held, acceptDoubleSigning }: LockedMove,
-  site: Site,
+  { next, roles, hold, acceptDoubleSigning }: LockedMove,
+  site: ClusterSite,
   step: 'prove' | 'stop' | 'mark' | 'restore',
   plan: WantedAction['plan'],
 ): Promise<void> {
   const to = next.site.name
-  const result = await runLockedAction(
-    site.context,
-    { what: `failover to ${to}: ${step}`, plan, consents: consentsOf({ acceptDoubleSigning, acceptQuorumLoss: true }) },
-    held,
-  )
+  const intent = actionIntent({ what: `failover to ${to}: ${step}`, plan })
+  const result = await change({ ...site.context, hold }, intent, {
+    consents: consentsOf({ acceptDoubleSigning, acceptQuorumLoss: true }),
+  })
   site.context.signal.throwIfAborted()
   if (result.state !== 'failed') return
   const { failure, operations } = result.action

@@ -5,11 +5,12 @@ import { goodBody, simulatedResource } from '../../testing/simulated-body.ts'
 import { chainRelease, quorumRelease, workload } from '../../testing/simulated-release.ts'
 import { SimulatedTarget } from '../../testing/simulated-target.ts'
 import { type Simulation, simulate } from '../../testing/simulation.ts'
+import { change } from '../change/change.ts'
 import { type ConsentFlags, consentsOf } from '../plan/consent.ts'
 import { readAction, readActions } from '../releases/action-history.ts'
 import { appliedRendered } from './applied-rendered.ts'
 import { planRestart, type RestartOptions } from './plan-restart.ts'
-import { type ActionResult, runAction } from './run-action.ts'
+import { type ActionResult, actionIntent } from './run-action.ts'
 
 const { signal } = new AbortController()
 
@@ -17,14 +18,13 @@ function restart(
   { clock, target }: Pick<Simulation, 'clock' | 'target'>,
   options: Partial<RestartOptions> & ConsentFlags & { readonly isDryRun?: boolean } = {},
 ) {
-  return runAction(
+  return change(
     { target, clock, signal, emit() {}, holder: 'a test' },
-    {
+    actionIntent({
       what: 'restart',
-      isDryRun: options.isDryRun,
-      consents: consentsOf(options),
       plan: (facts) => planRestart({ rendered: appliedRendered(facts), observation: facts.observation, ...options }),
-    },
+    }),
+    { isDryRun: options.isDryRun, consents: consentsOf(options) },
   )
 }
 

@@ -1,12 +1,13 @@
 import { expect, test } from 'vitest'
 import { chainRelease, quorumRelease } from '../../testing/simulated-release.ts'
 import { type Simulation, simulate } from '../../testing/simulation.ts'
+import { change } from '../change/change.ts'
 import { healthOf } from '../findings/health.ts'
 import { type ConsentFlags, consentsOf } from '../plan/consent.ts'
 import { appliedRendered } from './applied-rendered.ts'
 import { planRestart, type RestartOptions } from './plan-restart.ts'
 import { planStart, planStop } from './plan-stop.ts'
-import { runAction } from './run-action.ts'
+import { actionIntent } from './run-action.ts'
 
 const { signal } = new AbortController()
 
@@ -16,11 +17,14 @@ async function act(
   options: Partial<RestartOptions> & ConsentFlags,
 ) {
   const context = { target, clock, signal, emit() {}, holder: 'a test' }
-  const { state } = await runAction(context, {
-    what: 'an action',
-    consents: consentsOf(options),
-    plan: (facts) => planner({ rendered: appliedRendered(facts), observation: facts.observation, ...options }),
-  })
+  const { state } = await change(
+    context,
+    actionIntent({
+      what: 'an action',
+      plan: (facts) => planner({ rendered: appliedRendered(facts), observation: facts.observation, ...options }),
+    }),
+    { consents: consentsOf(options) },
+  )
   return state
 }
 

@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest'
 import { watchServing } from '../../testing/serving-watch.ts'
 import { claim, type RegionCommand, regionRelease, SimulatedRegions } from '../../testing/simulated-regions.ts'
+import { change } from '../change/change.ts'
 import { withLock } from '../releases/with-lock.ts'
 import { planDrills } from './plan-drill.ts'
-import { runAction } from './run-action.ts'
+import { actionIntent } from './run-action.ts'
 
 /** Row 1 is backed up; row 2 was written later. */
 async function backedUp() {
@@ -202,7 +203,7 @@ test('a drill runs while the release is locked, records its result, and leaves n
     const objectives = { allowedTookMs: 60_000, allowedLostMs: 60_000, isIdle: false }
     const drills = volumes.backedUp(rendered).map((backedUp) => ({ backedUp, ...objectives }))
     const wanted = { what: 'drill', lock: volumes.drillLock, plan: () => planDrills(rendered, drills) }
-    return withLock({ ...context, task: () => runAction(context, wanted) })
+    return withLock({ ...context, task: () => change(context, actionIntent(wanted)) })
   })
   const { records } = regions.worlds.eu
   expect(records.get('drilled-db')).toMatchObject({ isProven: true, from: 'copy', detail: '1 rows' })
@@ -218,7 +219,7 @@ test('an action that completes with a finding is recorded as failed', async () =
     const objectives = { allowedTookMs: 60_000, allowedLostMs: 60_000, isIdle: false }
     const drills = context.target.volumes.backedUp(rendered).map((backedUp) => ({ backedUp, ...objectives }))
     const finding = async () => 'n is not proven'
-    return runAction(context, { what: 'drill', plan: () => planDrills(rendered, drills), finding })
+    return change(context, actionIntent({ what: 'drill', plan: () => planDrills(rendered, drills), finding }))
   })
   const failed = expect.objectContaining({ what: 'drill', status: 'failed', paragraph: 'n is not proven' })
   expect([...regions.worlds.eu.records.values()]).toContainEqual(failed)

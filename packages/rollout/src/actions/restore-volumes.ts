@@ -2,9 +2,19 @@ import { CodedError } from '@windlass/errors/coded-error'
 import type { Rendered } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import type { BackedUpComponent } from '@windlass/target/volumes'
+import { type ChangeOptions, change } from '../change/change.ts'
+import { headingOf } from '../change/hold-sites.ts'
+import type { Site } from '../change/site.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import { consentsOf } from '../plan/consent.ts'
-import { openRestore, readRestore } from '../plan/restore-record.ts'
+import {
+  readOpenChange,
+  restoreIdOf,
+  type StoredRecords,
+  unfinishedChange,
+  writeOpenChange,
+} from '../plan/open-change.ts'
+import { changeOf, hasRestores, openRestore, readRestore } from '../plan/restore-record.ts'
 import { isRolledBackSince, releaseAt } from '../releases/data-release.ts'
 import { readHistory } from '../releases/history.ts'
 import { upgradedSince } from '../releases/missed-halts.ts'
@@ -20,7 +30,7 @@ import {
 import { deletedVolumes, noRestore, requireReplaced, volumesOf } from '../run/volume-operations.ts'
 import { type FilesOf, keptFilesOf } from './kept-files.ts'
 import { type ComponentRestore, planRestore, planUndo, replicasOf, withPreparation } from './plan-restore.ts'
-import { type ActionContext, type ActionFacts, type ActionResult, runAction, type WantedAction } from './run-action.ts'
+import { type ActionFacts, type ActionResult, actionIntent } from './run-action.ts'
 
 /** The release whose volumes a command works on. */
 export interface BackedUpRelease {
@@ -33,13 +43,13 @@ export interface BackedUpRelease {
   readonly number?: number | undefined
 }
 
-export interface RestoreRequest extends BackupChoice, Pick<WantedAction, 'isDryRun'> {
+export interface RestoreRequest extends BackupChoice, Pick<ChangeOptions, 'isDryRun'> {
   readonly release: BackedUpRelease
   /** A component or a replica; all components if omitted. */
   readonly name?: string | undefined
   readonly mode: 'restore' | 'beside' | 'undo'
-  /** Whether the caller goes on with a rollback to the release that wrote the backup. */
-  readonly isPartOfRollback?: boolean | undefined
+  /** If the restore is a part of a rollback to the release that wrote the backup, this is its ID. */
+  readonly rollbackId?: string | undefined
   readonly acceptQuorumLoss?: boolean | undefined
   /**
    * Finds the files that nodes keep. If it is omitted, no last vote is carried over, so the safety rules refuse to
@@ -59,47 +69,80 @@ export interface RestoreRequest extends BackupChoice, Pick<WantedAction, 'isDryR
  * `CLUSTER_NO_RESTORE`, `ROLLOUT_RESTORE_OPEN`, and the errors of reading the list of backups.
  */
 export async function restoreVolumes(
-  context: ActionContext,
+  context: Site,
   request: RestoreRequest,
 ): Promise<{ readonly result: ActionResult; readonly restores: readonly ComponentRestore[] }> {
   const { target, signal } = context
-  const { release, name, mode, isDryRun, agrees } = request
-  const { rendered, isApplied } = release
-  const volumes = volumesOf(target)
-  const chosen = chooseBackedUp(volumes.backedUp(rendered), name)
-  const restores: ComponentRestore[] = []
-  const plan = async (facts: ActionFacts): Promise<RunnablePlan> => {
-    const warnings: string[] = []
-    for (const backedUp of chosen) {
-      const step = { ...request, target, backedUp, warnings, signal: facts.signal }
-      const [found] = await (mode === 'undo' ? restoreToUndo(step) : restoreToMake(step))
-      if (found === undefined && mode === 'undo') continue
-      const keeps = await keptBySigners(context, step, facts)
-      if (found) restores.push({ ...found, keeps })
-      warnings.push(...(await nodeWarnings(step, found, keeps !== undefined)))
-      if (found) warnings.push(...(await releaseWarnings(step, found)))
-    }
-    if (mode === 'undo' && restores.length === 0) throw noRestore(name ?? 'the release')
-    const options = { ...request, rendered, observation: facts.observation, restores, isBeside: mode === 'beside' }
-    const planned = mode === 'undo' ? planUndo(options) : planRestore(options)
-    return { ...withPreparation(planned, volumes.preparation(rendered, isApplied)), warnings }
-  }
-  const what = ['restore', name, mode !== 'restore' && `--${mode}`].filter(Boolean).join(' ')
-  const wanted = {
+  const { release, name, mode, agrees } = request
+  const parts = chooseBackedUp(volumesOf(target).backedUp(release.rendered), name).map((backedUp) => ({ backedUp }))
+  let restores: readonly ComponentRestore[] = []
+  const { what, command } = headingOf('restore', name, mode !== 'restore' && `--${mode}`)
+  const intent = actionIntent({
     what,
-    plan,
-    isDryRun,
+    command: { ...command, arguments: [...command.arguments, ...choiceArguments(request)] },
     release: release.number,
-    consents: consentsOf({ acceptQuorumLoss: request.acceptQuorumLoss }),
-    agrees: agrees && (({ warnings }: RunnablePlan) => agrees(restores, warnings)),
-  }
-  const result = await runAction(context, { ...wanted, description: release.description })
+    description: release.description,
+    agrees: agrees && (({ warnings }) => agrees(restores, warnings)),
+    async plan(facts) {
+      const planned = await planRestores(context, { ...request, parts }, facts)
+      restores = planned.restores
+      return planned.plan
+    },
+  })
+  const result = await change(context, intent, { isDryRun: request.isDryRun, consents: consentsOf(request) })
+  if (result.state === 'done' && mode === 'undo') await closeIfUndone({ records: target.records, signal })
   if (result.state !== 'done' || mode === 'undo') return { result, restores }
   const recorded = restores.map(async ({ backedUp, restore }) => {
     const record = { records: target.records, purpose: mode, component: backedUp.component, signal }
     return { backedUp, restore: (await readRestore(record)) ?? restore }
   })
   return { result, restores: await Promise.all(recorded) }
+}
+
+function choiceArguments({ atMs, from, formerName }: BackupChoice): readonly string[] {
+  return [
+    ...(atMs === undefined ? [] : ['--at', new Date(atMs).toISOString()]),
+    ...(from === undefined ? [] : ['--from', from]),
+    ...(formerName === undefined ? [] : ['--former-name', formerName]),
+  ]
+}
+
+/** A rollback with data is given up once all its restores are undone. */
+async function closeIfUndone(stored: StoredRecords): Promise<void> {
+  const open = await readOpenChange(stored)
+  if (open?.isIndivisible && !(await hasRestores(open, stored))) await writeOpenChange(stored, undefined)
+}
+
+/** Makes one plan for several components, each of which may have its own choice of a backup. */
+export async function planRestores(
+  context: Site,
+  request: RestoreRequest & { readonly parts: readonly (BackupChoice & { readonly backedUp: BackedUpComponent })[] },
+  facts: ActionFacts,
+): Promise<{ readonly plan: RunnablePlan; readonly restores: readonly ComponentRestore[] }> {
+  const { target } = context
+  const {
+    name,
+    mode,
+    release: { rendered, isApplied },
+  } = request
+  const restores: ComponentRestore[] = []
+  const warnings: string[] = []
+  for (const part of request.parts) {
+    const step = { ...request, ...part, target, warnings, signal: facts.signal, isDryRun: facts.isDryRun }
+    const [found] = await (mode === 'undo' ? restoreToUndo(step) : restoreToMake(step))
+    if (found === undefined && mode === 'undo') continue
+    const keeps = await keptBySigners(context, step, facts)
+    if (found) restores.push({ ...found, keeps })
+    warnings.push(...(await nodeWarnings(step, found, keeps !== undefined)))
+    if (found) warnings.push(...(await releaseWarnings(step, found)))
+  }
+  if (mode === 'undo' && restores.length === 0) throw noRestore(name ?? 'the release')
+  const options = { ...request, rendered, observation: facts.observation, restores, isBeside: mode === 'beside' }
+  const planned = mode === 'undo' ? planUndo(options) : planRestore(options)
+  return {
+    plan: { ...withPreparation(planned, volumesOf(target).preparation(rendered, isApplied)), warnings },
+    restores,
+  }
 }
 
 interface ComponentStep extends RestoreRequest {
@@ -111,7 +154,7 @@ interface ComponentStep extends RestoreRequest {
 }
 
 /** A signer keeps its keys and its last vote. Any other replica gets all files of its backup. */
-async function keptBySigners(context: ActionContext, step: ComponentStep, facts: ActionFacts) {
+async function keptBySigners(context: Site, step: ComponentStep, facts: ActionFacts) {
   const { release, backedUp, mode } = step
   const files = step.filesOf?.(backedUp.component)
   if (!files?.votes.length || mode === 'beside' || !release.isApplied) return undefined
@@ -156,7 +199,7 @@ async function nodeWarnings(
 async function releaseWarnings(step: ComponentStep, planned: ComponentRestore): Promise<readonly string[]> {
   const { target, release, mode, signal } = step
   const isExchanged = mode === 'restore' || (mode === 'undo' && planned.restore.state !== 'filling')
-  if (!isExchanged || !release.isApplied || step.isPartOfRollback) return []
+  if (!isExchanged || !release.isApplied || step.rollbackId) return []
   const { component, resource: id } = planned.backedUp
   const { releases } = await readHistory({ records: target.records, signal })
   const dataMs = dataTimeMs(step, planned)
@@ -203,7 +246,11 @@ async function restoreToMake(step: ComponentStep): Promise<readonly ComponentRes
   const purpose = mode === 'beside' ? mode : 'restore'
   const last = await readRestore({ records: target.records, purpose, component, signal })
   if (last?.state === 'undoing' || (last?.node && last.state !== 'restored')) throw openRestore(component, last)
+  const whose = last && last.id !== step.rollbackId && (await changeOf(last, { records: target.records, signal }))
+  if (whose) throw unfinishedChange(whose)
   if (last !== undefined && last.state !== 'restored') {
+    // An unfinished restore of another command may be of another backup.
+    if (step.rollbackId && last.id !== step.rollbackId) throw openRestore(component, last)
     report(`${component}: continuing the restore of ${new Date(last.startedAtMs).toISOString()}`)
     return [{ backedUp: whole(step), restore: { ...last, toolImage: step.toolImage ?? last.toolImage } }]
   }
@@ -226,7 +273,7 @@ async function restoreToMake(step: ComponentStep): Promise<readonly ComponentRes
   const startedAtMs = volumes.nowMs()
   const restore = {
     version: 2 as const,
-    id: startedAtMs.toString(36),
+    id: step.rollbackId ?? restoreIdOf({ startedAtMs }),
     startedAtMs,
     state: 'filling' as const,
     isDeployed: release.isApplied,

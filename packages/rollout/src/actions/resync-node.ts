@@ -1,28 +1,23 @@
 import type { Rendered } from '@windlass/target/resource'
 import type { DataSource } from '@windlass/target/volumes'
+import { type ChangeOptions, change } from '../change/change.ts'
+import { headingOf, holdSites } from '../change/hold-sites.ts'
+import type { Hold, Site } from '../change/site.ts'
 import type { KeptFiles, RunnablePlan } from '../plan/action-operation.ts'
 import { consentsOf } from '../plan/consent.ts'
 import { openRestore, type Restore, readRestore } from '../plan/restore-record.ts'
 import { latestRelease } from '../releases/history.ts'
 import { forgetMissedHalts, missedHeightOf, refuseOlderData, upgradedSince } from '../releases/missed-halts.ts'
-import { withLock } from '../releases/with-lock.ts'
 import { deletedVolumes, discardFilled, noRestore, requireReplaced, volumesOf } from '../run/volume-operations.ts'
 import { appliedRendered } from './applied-rendered.ts'
 import { type FilesOf, keptFilesOf } from './kept-files.ts'
 import { planUndo, withPreparation } from './plan-restore.ts'
 import { cannotResync, type DataNode, planResync, stateOf } from './plan-resync.ts'
-import {
-  type ActionContext,
-  type ActionFacts,
-  type ActionResult,
-  runAction,
-  runLockedAction,
-  type WantedAction,
-} from './run-action.ts'
+import { type ActionFacts, type ActionResult, actionIntent, type WantedAction } from './run-action.ts'
 
 type ArchiveSource = Extract<DataSource, { kind: 'archive' }>
 
-export interface ResyncRequest extends Pick<WantedAction, 'isDryRun' | 'agrees'> {
+export interface ResyncRequest extends Pick<WantedAction, 'agrees'>, Pick<ChangeOptions, 'isDryRun'> {
   readonly node: string
   /** The name of a sibling, or an archive. If omitted, the last resync is undone. */
   readonly from?: string | ArchiveSource | undefined
@@ -46,28 +41,24 @@ export interface ResyncOutcome {
  * nothing changed: `ROLLOUT_CANNOT_RESYNC`, `ROLLOUT_LOCKED`, `ROLLOUT_QUORUM`, `ROLLOUT_RESTORE_OPEN`, `CLUSTER_NO_RESTORE`
  * and the refusals of the safety rules.
  */
-export async function resyncNode(context: ActionContext, request: ResyncRequest): Promise<ResyncOutcome> {
+export async function resyncNode(context: Site, request: ResyncRequest): Promise<ResyncOutcome> {
   const { target } = context
   const { node, from, isDryRun, agrees } = request
-  const undo = (acceptQuorumLoss: boolean | undefined, keeps?: KeptFiles): WantedAction => ({
-    what: `resync ${node} --undo`,
+  const consents = consentsOf(request)
+  const undo = (keeps?: KeptFiles): WantedAction => ({
+    ...headingOf('resync', node, '--undo'),
     plan: (facts) => planReturn(planningOf(context, request, facts), keeps),
-    consents: consentsOf({ acceptQuorumLoss }),
   })
   if (from === undefined)
-    return { result: await runAction(context, { ...undo(request.acceptQuorumLoss), isDryRun, agrees }) }
+    return { result: await change(context, actionIntent({ ...undo(), agrees }), { consents, isDryRun }) }
   const plan = (facts: ActionFacts) => planRebuild(planningOf(context, request, facts), from)
-  const wanted = {
-    what: `resync ${node}`,
-    plan,
-    isDryRun,
-    agrees,
-    consents: consentsOf({ acceptQuorumLoss: request.acceptQuorumLoss }),
-  }
-  if (isDryRun) return { result: await runAction(context, wanted) }
+  // The address of an archive may be secret, so no command is recorded.
+  const wanted = actionIntent({ what: `resync ${node}`, plan, agrees })
+  if (isDryRun) return { result: await change(context, wanted, { consents, isDryRun }) }
 
-  async function task(lost: AbortSignal): Promise<ResyncOutcome> {
-    const result = await runLockedAction(context, wanted, lost)
+  async function task(hold: Hold): Promise<ResyncOutcome> {
+    const { lost } = hold
+    const result = await change({ ...context, hold }, wanted, { consents })
     const exchange = result.plan.operations.find((operation) => operation.kind === 'exchange-volumes')
     if (!('action' in result) || exchange === undefined) return { result }
     // Another command cannot resume the transfer, so unused volumes are discarded. They would otherwise block deploys.
@@ -82,19 +73,25 @@ export async function resyncNode(context: ActionContext, request: ResyncRequest)
     const returns = result.state === 'failed' && hadData && result.action.failure?.code !== 'ROLLOUT_VOTE_MISSING'
     // With the wrong data, the node may report no voting power. The undo therefore reuses `keeps` from the first
     // exchange.
-    return { result, restore, undone: returns ? await runLockedAction(context, undo(true, keeps), lost) : undefined }
+    return {
+      result,
+      restore,
+      undone: returns
+        ? await change({ ...context, hold }, actionIntent(undo(keeps)), { consents: new Set(['quorum-loss']) })
+        : undefined,
+    }
   }
-  return withLock({ ...context, task })
+  return holdSites([context], wanted, task)
 }
 
-interface Planning extends ResyncRequest, ActionFacts {
-  readonly context: ActionContext
+interface Planning extends Omit<ResyncRequest, 'isDryRun'>, ActionFacts {
+  readonly context: Site
   readonly rendered: Rendered
   readonly description: unknown
   readonly filesOf: FilesOf
 }
 
-function planningOf(context: ActionContext, request: ResyncRequest, facts: ActionFacts): Planning {
+function planningOf(context: Site, request: ResyncRequest, facts: ActionFacts): Planning {
   const description = latestRelease(facts.releases)?.description
   const filesOf = request.filesIn(description)
   return { ...request, ...facts, context, rendered: appliedRendered(facts), description, filesOf }

@@ -1,12 +1,9 @@
-import { CodedError } from '@windlass/errors/coded-error'
 import type { Observation } from '@windlass/target/observation'
-import type { LeaseLock } from '@windlass/target/target'
-import type { ProcedureOptions } from '../deploy/release-context.ts'
-import { collectEvidence } from '../findings/collect-evidence.ts'
-import { runVerified } from '../outcome/run-verified.ts'
+import type { Changed } from '../change/change.ts'
+import type { ChangeHeading } from '../change/hold-sites.ts'
+import type { Begun, Intent } from '../change/intent.ts'
+import type { HeldSite, Site } from '../change/site.ts'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
-import type { Consents } from '../plan/consent.ts'
-import { refuseObstacles } from '../plan/plan.ts'
 import { withUnverified } from '../plan/unverified.ts'
 import {
   type Action,
@@ -18,14 +15,10 @@ import {
 import { expectedRelease, latestRelease, readUsableReleases } from '../releases/history.ts'
 import { Journal } from '../releases/journal.ts'
 import type { Release } from '../releases/release.ts'
-import { withLock } from '../releases/with-lock.ts'
-import type { Failure, RolloutEvent } from '../run/rollout-event.ts'
+import { verified } from '../releases/verdict-schema.ts'
+import { busyError } from '../releases/with-lock.ts'
 import { discardFilled } from '../run/volume-operations.ts'
-import { checkPlan } from '../safety/check-plan.ts'
-import { afterOrdinaryStarts } from '../safety/migration-rule.ts'
 import { readSituation } from '../safety/read-situation.ts'
-
-export type ActionContext = Omit<ProcedureOptions, 'environment'>
 
 /** An action is planned from these facts. */
 export interface ActionFacts {
@@ -33,11 +26,10 @@ export interface ActionFacts {
   readonly releases: readonly Release[]
   readonly observation: Observation
   readonly signal: AbortSignal
+  readonly isDryRun: boolean
 }
 
-export interface WantedAction {
-  /** The command in words: `restart node-1`. */
-  readonly what: string
+export interface WantedAction extends Pick<ChangeHeading, 'what' | 'command' | 'lock'> {
   /** Makes the plan, and throws if the action must not start. Changes nothing. */
   readonly plan: (facts: ActionFacts) => RunnablePlan | Promise<RunnablePlan>
   /** Asks the user whether the plan may run. */
@@ -46,40 +38,57 @@ export interface WantedAction {
   readonly finding?: (() => Promise<string | undefined>) | undefined
   /** Number of the release that the caller has read before the lock was taken. It must still be the one that runs. */
   readonly release?: number | undefined
-  /** A lock to hold instead of that of the release, for an action that leaves what runs alone. */
-  readonly lock?: LeaseLock | undefined
   /** The stack of the plan, if that is not the one of the last release. */
   readonly description?: unknown
-  readonly consents?: Consents | undefined
-  /** The action is only planned, without the lock. */
-  readonly isDryRun?: boolean | undefined
 }
 
-export type ActionResult =
-  | { readonly state: 'planned' | 'declined' | 'unchanged'; readonly plan: RunnablePlan }
-  | { readonly state: 'done' | 'failed' | 'interrupted'; readonly plan: RunnablePlan; readonly action: Action }
+type ActionEnd =
+  | { readonly state: 'declined' }
+  | { readonly state: 'unchanged' }
+  | { readonly state: 'done' | 'failed' | 'interrupted'; readonly action: Action }
 
-/**
- * Changes what runs without making a release: takes the lock, plans, records the plan, runs it, and keeps the evidence of
- * a failure. Throws `ROLLOUT_LOCKED` and the errors of the planner, with nothing changed.
- */
-export async function runAction(context: ActionContext, wanted: WantedAction): Promise<ActionResult> {
-  if (wanted.isDryRun) return { state: 'planned', plan: await checkedPlan(context, wanted, await readFacts(context)) }
-  return withLock({ ...context, lock: wanted.lock, task: (lost) => runLockedAction(context, wanted, lost) })
+export type ActionResult = Changed<RunnablePlan, ActionEnd>
+export type ActionIntent = Intent<RunnablePlan, ActionEnd>
+
+/** Makes the intent of an action, which changes what runs without making a release. */
+export function actionIntent(wanted: WantedAction): ActionIntent {
+  const { what, command, lock, agrees } = wanted
+  return {
+    what,
+    command,
+    lock,
+    async draft(site, { isDryRun }) {
+      const facts = { ...(await readFacts(site)), isDryRun }
+      const release = expectedRelease(facts.releases)
+      if (wanted.release !== undefined && wanted.release !== release?.number)
+        throw busyError(
+          `Another command has replaced release ${wanted.release} meanwhile.`,
+          'Nothing was changed. Run the command again.',
+        )
+      const plan = await wanted.plan(facts)
+      const isEmpty = plan.operations.length === 0
+      const { description = latestRelease(facts.releases)?.description } = wanted
+      return {
+        plan,
+        situation: await readSituation(
+          site,
+          isEmpty ? facts : { ...facts, wanted: { rendered: plan.rendered, description } },
+        ),
+        ask: async (checked) => (isEmpty || !agrees || (await agrees(checked)) ? undefined : { state: 'declined' }),
+        begin: async (held, checked) =>
+          isEmpty
+            ? { result: { state: 'unchanged' }, verdict: verified }
+            : beginAction(held, wanted, { plan: checked, release }),
+      }
+    },
+  }
 }
 
-/** Works like {@link runAction}, for a caller that holds the lock. `lost` aborts when the lock is taken over. */
-export async function runLockedAction(
-  context: ActionContext,
+async function beginAction(
+  { target, clock, holder: by, lost }: HeldSite,
   wanted: WantedAction,
-  lost: AbortSignal,
-): Promise<ActionResult> {
-  const { target, clock, holder: by } = context
-  const planning = { ...context, signal: AbortSignal.any([context.signal, lost]) }
-  const { facts, release, plan } = await afterOrdinaryStarts(planning, () => planLocked(planning, wanted))
-  if (plan.operations.length === 0) return { state: 'unchanged', plan }
-  if (wanted.agrees && !(await wanted.agrees(plan))) return { state: 'declined', plan }
-
+  { plan, release }: { readonly plan: RunnablePlan; readonly release: Release | undefined },
+): Promise<Begun<ActionEnd>> {
   const stored = { records: target.records, signal: lost }
   const hasOwnLock = wanted.lock && true
   // This command holds the lock, so any other action that is still `running` under the same lock was killed.
@@ -91,7 +100,7 @@ export async function runLockedAction(
     number: await nextActionNumber(stored),
     status: 'running',
     what: wanted.what,
-    release,
+    release: release?.number,
     hasOwnLock,
     by,
     createdAtMs: clock.nowMs(),
@@ -100,29 +109,26 @@ export async function runLockedAction(
   }
   await writeAction(stored, started)
 
-  const events: RolloutEvent[] = []
-  const emit = (event: RolloutEvent) => {
-    events.push(event)
-    context.emit(event)
-  }
   const journal = new Journal({ ...stored, clock, record: actionRecordName('journal', started.number) })
-  const known = { release: expectedRelease(facts.releases), before: facts.observation }
-  const { ran, unverified } = await runVerified({ ...context, ...known, plan, stage: 'action', lost, emit, journal })
-  lost.throwIfAborted()
-  const state = ran.state === 'completed' ? 'done' : ran.state
-  const explained =
-    ran.state === 'failed' ? await explain({ ...context, signal: lost }, started, { ...ran, plan, events }) : started
-  if (failedFills.has(explained.failure?.code)) await discardFilled(plan, target, lost)
-  const paragraph = state === 'done' ? await wanted.finding?.() : undefined
-  const outcome = paragraph === undefined ? ({ status: state } as const) : ({ status: 'failed', paragraph } as const)
-  const action: Action = {
-    ...explained,
-    paragraph: withUnverified(explained.paragraph, unverified),
-    ...outcome,
-    finishedAtMs: clock.nowMs(),
+  const evidence = { name: actionRecordName('evidence', started.number), subject: `\`${wanted.what}\`` }
+  return {
+    settings: { stage: 'action', release, journal, evidence },
+    async end({ ran, unverified, explained }) {
+      const state = ran.state === 'completed' ? 'done' : ran.state
+      const failure = explained?.evidence.failure
+      if (failedFills.has(failure?.code)) await discardFilled(plan, target, lost)
+      const fault = state === 'done' ? await wanted.finding?.() : undefined
+      const action: Action = {
+        ...started,
+        status: fault === undefined ? state : 'failed',
+        failure,
+        paragraph: fault ?? withUnverified(explained?.evidence.paragraph, unverified),
+        finishedAtMs: clock.nowMs(),
+      }
+      await writeAction(stored, action)
+      return { result: { state, action }, entry: action, fault }
+    },
   }
-  await writeAction(stored, action)
-  return { state, plan, action }
 }
 
 /** Failures of a restore after which nothing is left to continue, so that it must not stay open. */
@@ -140,43 +146,8 @@ function withoutVersion(operation: AnyOperation): AnyOperation {
   return rest
 }
 
-async function planLocked(context: ActionContext, wanted: WantedAction) {
-  const facts = await readFacts(context)
-  const release = expectedRelease(facts.releases)?.number
-  if (wanted.release !== undefined && wanted.release !== release)
-    throw new CodedError('ROLLOUT_LOCKED', `Another command has replaced release ${wanted.release} meanwhile.`, {
-      hint: 'Nothing was changed. Run the command again.',
-    })
-  return { facts, release, plan: await checkedPlan(context, wanted, facts) }
-}
-
-/** Makes the plan of an action, and throws what the safety rules refuse. */
-async function checkedPlan(context: ActionContext, action: WantedAction, facts: ActionFacts): Promise<RunnablePlan> {
-  const plan = await action.plan(facts)
-  if (plan.operations.length === 0) return plan
-  const { description = latestRelease(facts.releases)?.description } = action
-  const wanted = { rendered: plan.rendered, description }
-  const situation = await readSituation({ ...context, signal: facts.signal }, { ...facts, wanted })
-  const checked = checkPlan(plan, situation, action.consents)
-  refuseObstacles(checked)
-  return checked
-}
-
-async function readFacts({ target, signal }: ActionContext): Promise<ActionFacts> {
+async function readFacts({ target, signal }: Site): Promise<Omit<ActionFacts, 'isDryRun'>> {
   // A damaged record must not stand in the way of a recovery.
   const { releases } = await readUsableReleases({ records: target.records, signal })
   return { releases, observation: await target.observe({ signal }), signal }
-}
-
-/** Stores the evidence of a failure, and adds its explanation to the action. */
-async function explain(
-  context: ActionContext,
-  action: Action,
-  run: { readonly plan: RunnablePlan; readonly failure: Failure; readonly events: readonly RolloutEvent[] },
-): Promise<Action> {
-  const { target, signal } = context
-  const { release = 0, what, number } = action
-  const { evidence } = await collectEvidence({ ...context, ...run, release, subject: `\`${what}\``, file: undefined })
-  await target.records.write({ name: actionRecordName('evidence', number), value: evidence, signal })
-  return { ...action, failure: run.failure, paragraph: evidence.paragraph }
 }

@@ -3,7 +3,7 @@ import { goodBody, simulatedResource } from '../../testing/simulated-body.ts'
 import { chainRelease, workload } from '../../testing/simulated-release.ts'
 import { simulate } from '../../testing/simulation.ts'
 import type { RolloutEvent } from '../run/rollout-event.ts'
-import type { PreconditionFacts } from './release-context.ts'
+import type { ReleaseFacts } from './release-context.ts'
 
 const crashes = chainRelease({ app: { version: 2, behaviour: 'crash' } })
 
@@ -95,13 +95,13 @@ describe('a release deployed without waiting', () => {
     expect(served()).not.toContain('sim/app')
   })
 
-  it('is the basis for the preconditions of the next one', async () => {
+  it('is the basis for the rules of the next one', async () => {
     const { deploy, pause } = simulate()
     await deploy(chainRelease({}), { until: 'applied' })
     await pause()
     const seen: (number | undefined)[] = []
-    const precondition = ({ current }: PreconditionFacts) => void seen.push(current?.number)
-    await deploy(chainRelease({ app: { version: 2 } }), { preconditions: [precondition] })
+    const riskOf = ({ current }: ReleaseFacts) => void seen.push(current?.number)
+    await deploy(chainRelease({ app: { version: 2 } }), { rulesOf: () => [{ riskOf }] })
     expect(seen).toEqual([1])
   })
 })

@@ -1,5 +1,6 @@
 import type { Observation, ObservedResource } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
+import type { Site } from '../change/site.ts'
 import type { Operation, Plan } from '../plan/plan.ts'
 import { planRelease } from '../plan/plan-release.ts'
 import { removalPhase } from '../plan/plan-removal.ts'
@@ -14,7 +15,7 @@ import {
 } from '../releases/history.ts'
 import type { Release } from '../releases/release.ts'
 import { observedState, servingRevisions } from './observed-state.ts'
-import type { Fallback, ProcedureOptions } from './release-context.ts'
+import type { Fallback } from './release-context.ts'
 
 interface FallbackOptions {
   /** The recent history, oldest first. */
@@ -114,7 +115,7 @@ export function runsWhole(
  * the plan why the history has no such release.
  */
 export async function recoverRelease(
-  context: ProcedureOptions,
+  context: Site & Pick<Release, 'environment'>,
   /** `rendered` determines how the replicas of resources with the same id are updated. */
   seen: { readonly history: UsableHistory; readonly observation: Observation } & Pick<Plan, 'rendered' | 'intent'>,
 ): Promise<{ readonly release: Release; readonly warning: string } | undefined> {

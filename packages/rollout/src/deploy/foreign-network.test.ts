@@ -30,7 +30,14 @@ describe('a migration', () => {
     target.evidence = async () => ({ 'node-0.log': 'step 1\nstep 2\n' })
     const next = { node: { ...migrating, replicas: 3 } }
     const events: RolloutEvent[] = []
-    const left = ended('failed', /nothing was stopped.*windlass deploy.*windlass rollback.*readySeconds.*step 2$/s)
+    const advice = [
+      { task: 'to go on waiting, run the same command again' },
+      { command: { name: 'rollback', arguments: ['1'], consents: ['abandon-migration'] } },
+    ]
+    const left = {
+      ...ended('failed', /nothing was stopped.*readySeconds.*step 2$/s),
+      verdict: { left: 'migrating', next: advice },
+    }
     expect(await validators.deploy(next, { emit: (event) => events.push(event) })).toMatchObject(left)
     expect(JSON.stringify(events)).toContain('may be migrating its data: step 2')
     const [first] = world.processes()

@@ -3,10 +3,9 @@ import type { Rendered } from '@windlass/target/resource'
 import { listed } from '../findings/finding.ts'
 import type { Verdict } from '../gates/verdict.ts'
 import { haltHeightIn } from '../plan/chain-gate.ts'
-import type { TargetContext } from '../plan/clock.ts'
 import type { Release } from '../releases/release.ts'
 import { type Halt, HaltWatch } from './halt-watch.ts'
-import type { Precondition } from './release-context.ts'
+import type { Preparation, PreparationFacts, ReleaseRule } from './release-context.ts'
 
 /**
  * The first upgrade at a halt height that came after the release `number`. Such a release is recorded only once its
@@ -35,45 +34,42 @@ export function haltsAhead(rendered: Rendered, releases: readonly Pick<Release, 
   return [...byHeight].flatMap(([height, workloads]) => (height === undefined ? [] : { height, workloads }))
 }
 
-interface HaltOptions extends TargetContext {
-  /** A plan only checks, and says what a deploy would wait for. */
-  readonly isPlanned: boolean
-  /** Whether to go on although the chain was not seen to halt at the height. */
-  readonly acceptsRisk: boolean
-  readonly say: (line: string) => void
-}
-
-/**
- * Waits until each chain with a new `upgrade` has halted at its height. Changes nothing, so that an interruption leaves
- * nothing behind. Throws `ROLLOUT_HALT_HEIGHT`, also for a rollback past an upgrade.
- */
-export function awaitHaltHeights(options: HaltOptions): Precondition {
-  const { isPlanned, acceptsRisk, say } = options
-  return async ({ plan, rendered, releases }) => {
+/** No release returns to a program that the chain has left at a halt height. */
+export const haltsAreFinal: ReleaseRule = {
+  consent: 'consensus-risk',
+  riskOf({ plan, releases }) {
     const passed = plan.intent.kind === 'rollback' ? haltAfter(plan.intent.to, releases) : undefined
-    if (passed !== undefined && !acceptsRisk)
-      throw refusal(
+    return (
+      passed &&
+      refusal(
         `Release ${passed.release} upgraded ${passed.component} at height ${passed.height}, and the earlier program cannot follow the chain beyond it`,
         'Deploy a corrected program instead. If the whole network skips the upgrade, pass --accept-consensus-risk.',
       )
-    for (const halt of plan.obstacles.length > 0 ? [] : haltsAhead(rendered, releases)) {
-      const { height, workloads } = halt
-      const names = listed(workloads.map(({ component }) => component))
-      const verb = workloads.length === 1 ? 'is' : 'are'
-      say(`${names} ${verb} upgraded at height ${height}: all nodes are replaced together, and never rolled back.`)
-      const verdict = await watchHalt({ ...options, say: (line) => say(`${names}: ${line}`) }, halt)
-      if (verdict.state === 'unknown' && !acceptsRisk)
-        throw refusal(
-          `No node of ${names} answers, so it is unknown whether the chain has reached height ${height}`,
-          'If it has not, deploy without `upgrade` first. If the nodes have stopped at that height, pass --accept-consensus-risk.',
-        )
-      if (verdict.state === 'fail' && !acceptsRisk)
-        throw refusal(
-          `${names} did not halt at height ${height}: ${verdict.reason}`,
-          'Set `upgrade.height` to the height at which the running program stops, or remove `upgrade`.',
-        )
-      if (verdict.state === 'fail' || !isPlanned) say(`${names}: ${verdict.reason}`)
-    }
+    )
+  },
+}
+
+/** Waits until each chain with a new `upgrade` has halted at its height. Changes nothing. Throws `ROLLOUT_HALT_HEIGHT`. */
+export const awaitHaltHeights: Preparation = async (options) => {
+  const { rendered, releases, isDryRun, say } = options
+  const acceptsRisk = options.consents.has('consensus-risk')
+  for (const halt of haltsAhead(rendered, releases)) {
+    const { height, workloads } = halt
+    const names = listed(workloads.map(({ component }) => component))
+    const verb = workloads.length === 1 ? 'is' : 'are'
+    say(`${names} ${verb} upgraded at height ${height}: all nodes are replaced together, and never rolled back.`)
+    const verdict = await watchHalt({ ...options, say: (line) => say(`${names}: ${line}`) }, halt)
+    if (verdict.state === 'unknown' && !acceptsRisk)
+      throw refusal(
+        `No node of ${names} answers, so it is unknown whether the chain has reached height ${height}`,
+        'If it has not, deploy without `upgrade` first. If the nodes have stopped at that height, pass --accept-consensus-risk.',
+      )
+    if (verdict.state === 'fail' && !acceptsRisk)
+      throw refusal(
+        `${names} did not halt at height ${height}: ${verdict.reason}`,
+        'Set `upgrade.height` to the height at which the running program stops, or remove `upgrade`.',
+      )
+    if (verdict.state === 'fail' || !isDryRun) say(`${names}: ${verdict.reason}`)
   }
 }
 
@@ -84,14 +80,14 @@ function refusal(message: string, hint: string): CodedError {
 const sayEveryMs = 60_000
 
 /** A plan looks only once. */
-async function watchHalt(options: HaltOptions, halt: Halt): Promise<Verdict> {
-  const { target, clock, signal, isPlanned, say } = options
+async function watchHalt({ site, isDryRun, say }: PreparationFacts, halt: Halt): Promise<Verdict> {
+  const { target, clock, signal } = site
   const watch = new HaltWatch(halt)
   let observation = await target.observe({ isQuick: true, signal })
   let saidAtMs = Number.NEGATIVE_INFINITY
   for (;;) {
-    const verdict = await watch.look(options, observation)
-    if (verdict.state !== 'waiting' || isPlanned) return verdict
+    const verdict = await watch.look(site, observation)
+    if (verdict.state !== 'waiting' || isDryRun) return verdict
     if (clock.nowMs() - saidAtMs >= sayEveryMs) {
       say(verdict.reason)
       saidAtMs = clock.nowMs()

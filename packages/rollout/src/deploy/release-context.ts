@@ -1,35 +1,19 @@
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
-import type { Target } from '@windlass/target/target'
+import type { Changed } from '../change/change.ts'
+import type { DraftOptions } from '../change/intent.ts'
+import type { HeldSite, Site } from '../change/site.ts'
 import type { ObservedChain } from '../findings/chain-findings.ts'
 import type { Evidence } from '../findings/collect-evidence.ts'
-import type { ObserveSettings } from '../outcome/run-verified.ts'
-import type { Clock } from '../plan/clock.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { KeptChain, Release } from '../releases/release.ts'
-import type { Deadlines } from '../run/deadlines.ts'
 import type { Migration } from '../run/migrations.ts'
-import type { Emit } from '../run/rollout-event.ts'
+import type { Rule } from '../safety/apply-rules.ts'
 import type { Checked } from '../safety/check-plan.ts'
 
-/** Options of every procedure that changes a release. */
-export interface ProcedureOptions {
-  readonly target: Target
-  readonly clock: Clock
-  /** On abort the procedure stops in order: nothing new starts, and changes in progress finish. */
-  readonly signal: AbortSignal
-  readonly emit: Emit
-  /** Holder of the lock: command, user, host, process id. */
-  readonly holder: string
+/** A site whose lock is held, with the environment that its releases are recorded for. */
+export interface LockedContext extends HeldSite {
   readonly environment: string
-  readonly deadlines?: Partial<Deadlines>
-  readonly observe?: ObserveSettings | undefined
-}
-
-/** {@link ProcedureOptions} while the lock is held. */
-export interface LockedContext extends ProcedureOptions {
-  /** Aborts when another command has taken over the lock: nothing may be changed any more, not even the history. */
-  readonly lost: AbortSignal
 }
 
 /** One release from its first change to its end. */
@@ -50,28 +34,27 @@ export interface ReleaseRun extends LockedContext {
   /** Earlier releases that may have left resources behind. */
   readonly unfinished: readonly Release[]
   readonly rollbackOnFailure: boolean
+  /** Whether the same change has replaced data before this release began. */
+  readonly followsRestore: boolean
   readonly keepRules: KeepRules | undefined
 }
 
-/** Says how a deploy ended. */
-export type DeployResult =
-  | { readonly state: 'planned'; readonly plan: Plan }
-  /** Everything already runs as wanted, and the history says so. */
-  | { readonly state: 'unchanged'; readonly plan: Plan; readonly release: Release }
-  | { readonly state: 'deployed'; readonly plan: Plan; readonly release: Release }
-  /** Everything was applied, but not verified. */
-  | { readonly state: 'applied'; readonly plan: Plan; readonly release: Release }
-  | {
-      /** Equals the `status` of the release; its `paragraph` says why. */
-      readonly state: 'failed' | 'rolled-back' | 'rollback-failed' | 'interrupted'
-      readonly plan: Plan
-      readonly release: Release
-      /** There is no evidence if the user interrupted the deploy before anything had failed. */
-      readonly evidence?: Evidence
-    }
+/** Says how a release has ended. */
+export interface ReleaseEnd {
+  /** `unchanged`: everything ran as wanted already. Any other state is the `status` of the release. */
+  readonly state: 'unchanged' | 'deployed' | 'applied' | 'failed' | 'rolled-back' | 'rollback-failed' | 'interrupted'
+  readonly release: Release
+  /** These texts explain the end. Unlike the paragraph of the release, they repeat no list of the verdict. */
+  readonly remarks?: readonly string[]
+  /** Only a failure has evidence. */
+  readonly evidence?: Evidence | undefined
+}
+
+export type DeployResult = Changed<Plan, ReleaseEnd>
 
 /** Facts that are known before a release changes anything. */
-export interface PreconditionFacts {
+export interface ReleaseFacts {
+  readonly site: Site
   readonly plan: Plan
   readonly rendered: Rendered
   readonly observation: Observation
@@ -85,8 +68,22 @@ export interface PreconditionFacts {
   chains(): Promise<readonly ObservedChain[]>
 }
 
-/** Throws a `CodedError` if the release must not start. Changes nothing. */
-export type Precondition = (facts: PreconditionFacts) => void | Promise<void>
+export type ReleaseRule = Rule<ReleaseFacts>
+
+/** A release does this between its check and its first operation. In a dry run it only says what it would do. */
+export type Preparation = (facts: PreparationFacts) => void | Promise<void>
+
+export interface PreparationFacts extends ReleaseFacts, DraftOptions {
+  say(line: string): void
+}
+
+/** Answers questions about descriptions, whose format only the caller knows. */
+export interface DescriptionReader {
+  /** Returns the name under which `description` has a component of `other`, or else the component with this first name. */
+  nameIn(description: unknown, component: string, other?: unknown): string
+  /** Returns the name that a component had before any rename. */
+  firstNameOf(description: unknown, component: string): string
+}
 
 /**
  * Compares the chain rules of two descriptions, whose format only the caller knows. `reach` names the chains to

@@ -43,11 +43,11 @@ describe('removing a release', () => {
     await expect(remove(simulation)).rejects.toMatchObject({ code: 'ROLLOUT_LOCKED' })
   })
 
-  it('keeps objects of other managers, and changes nothing if a precondition fails', async () => {
+  it('keeps objects of other managers, and changes nothing if a rule fails', async () => {
     const simulation = simulate()
     await simulation.deploy(chainRelease({}))
     const refuse = () => Promise.reject(new Error('forbidden'))
-    await expect(remove(simulation, { preconditions: [refuse] })).rejects.toThrow('forbidden')
+    await expect(remove(simulation, { rules: [{ riskOf: refuse }] })).rejects.toThrow('forbidden')
     expect(await simulation.releases()).toHaveLength(1)
     const findForeign = async () => ({ ids: new Set(['sim/node']), warnings: ['node stays'] })
     expect(await remove(simulation, { findForeign })).toMatchObject({
@@ -77,7 +77,7 @@ describe('removing a release', () => {
     const between = await simulation.health()
     expect(between.state).toBe('unhealthy')
     expect(between.reasons.map(({ reason }) => reason)).toContain(
-      'the removal was cut off: its command (a test) is gone; deploy or roll back',
+      'the removal was cut off: its command (a test) is gone; run `windlass down` to continue',
     )
     expect(await remove(simulation)).toMatchObject({ state: 'removed' })
     expect(simulation.world.observe().resources).toEqual([])

@@ -1,5 +1,9 @@
 import type { Observation } from '@windlass/target/observation'
 import type { Resource } from '@windlass/target/resource'
+import { type Changed, change } from '../change/change.ts'
+import { headingOf } from '../change/hold-sites.ts'
+import type { Begun, Draft } from '../change/intent.ts'
+import type { Site } from '../change/site.ts'
 import { sentence } from '../findings/finding.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import type { Plan } from '../plan/plan.ts'
@@ -17,17 +21,15 @@ import {
 import { Journal } from '../releases/journal.ts'
 import { upgradesWhileDown } from '../releases/missed-halts.ts'
 import type { Release } from '../releases/release.ts'
-import { withLock } from '../releases/with-lock.ts'
+import { verified } from '../releases/verdict-schema.ts'
 import type { Failure } from '../run/rollout-event.ts'
-import { runPlan } from '../run/run-plan.ts'
-import { checkPlan } from '../safety/check-plan.ts'
 import { readSituation } from '../safety/read-situation.ts'
-import { confirm } from './confirm.ts'
 import { finishRelease, startRelease } from './record-release.ts'
-import type { LockedContext, Precondition, ProcedureOptions } from './release-context.ts'
+import type { LockedContext, ReleaseRule } from './release-context.ts'
 import { remarksOn } from './run-release.ts'
 
-export interface RemoveOptions extends ProcedureOptions {
+export interface RemoveOptions extends Site {
+  readonly environment: string
   readonly volumes: 'keep' | 'delete'
   /** Lets go of the resources instead of removing them: they keep running, and belong to no release. */
   readonly leaves?: boolean
@@ -35,7 +37,7 @@ export interface RemoveOptions extends ProcedureOptions {
   readonly findForeign?:
     | ((resources: readonly Pick<Resource, 'id' | 'component'>[], signal: AbortSignal) => Promise<ForeignObjects>)
     | undefined
-  readonly preconditions?: readonly Precondition[]
+  readonly rules?: readonly ReleaseRule[]
 }
 
 interface ForeignObjects {
@@ -43,40 +45,59 @@ interface ForeignObjects {
   readonly warnings: readonly string[]
 }
 
-export type RemoveResult =
+type RemovalEnd =
   /** There was nothing to remove. */
-  | { readonly state: 'unchanged'; readonly plan: Plan }
-  | { readonly state: 'removed'; readonly plan: Plan; readonly release: Release }
-  | { readonly state: 'failed'; readonly plan: Plan; readonly release: Release; readonly failure: Failure }
-  | { readonly state: 'interrupted'; readonly plan: Plan; readonly release: Release }
+  | { readonly state: 'unchanged' }
+  | { readonly state: 'removed' | 'interrupted'; readonly release: Release }
+  | { readonly state: 'failed'; readonly release: Release; readonly failure: Failure }
+
+export type RemoveResult = Changed<Plan, RemovalEnd, false>
 
 /**
  * Removes all resources of the last release, and any that unfinished ones may have created, in reverse order.
  *
- * The removal is a release of its own in the history, which is kept. Throws `ROLLOUT_LOCKED` and the errors of
- * preconditions, with nothing changed.
+ * The removal is a release of its own in the history, which is kept. Throws `ROLLOUT_LOCKED` and the refusals of
+ * its rules, with nothing changed.
  */
 export async function removeRelease(options: RemoveOptions): Promise<RemoveResult> {
   const { target, signal } = options
   const prepared = await prepareRemoval(options, signal)
   const { plan } = prepared
   // Taking the lock would create the place that stores it, such as a namespace.
-  if (isRemoved(prepared) && !(await target.lock.inspect({ signal }))) return { state: 'unchanged', plan }
-  return withLock({ ...options, task: (lost) => removeLocked({ ...options, lost }) })
+  if (isRemoved(prepared) && !(await target.lock.inspect({ signal })))
+    return { state: 'unchanged', plan, verdict: verified }
+  const { what, command } = headingOf('down', options.volumes === 'delete' && '--volumes', options.leaves && '--leave')
+  const draft = (site: Site) => draftRemoval({ ...options, ...site })
+  return change(options, { what, command, draft })
 }
 
-async function removeLocked(context: LockedContext & RemoveOptions): Promise<RemoveResult> {
-  const { target, clock, lost } = context
-  const prepared = await prepareRemoval(context, AbortSignal.any([context.signal, lost]))
-  const { plan, history, observation } = prepared
-  const { releases } = history
-  if (isRemoved(prepared)) return { state: 'unchanged', plan }
-  for (const precondition of context.preconditions ?? [])
-    await precondition({ plan, rendered: plan.rendered, observation, releases, chains: async () => [] })
+async function draftRemoval(options: RemoveOptions): Promise<Draft<Plan, RemovalEnd>> {
+  const prepared = await prepareRemoval(options, options.signal)
+  const {
+    plan,
+    history: { releases },
+    observation,
+  } = prepared
   // A record that cannot be read must not keep a stack from being stopped.
-  const upgrades = await upgradesWhileDown({ target, signal: lost }, releases).catch(() => [])
-  const situation = await readSituation({ target, clock, signal: lost }, { releases, observation })
-  const checked = checkPlan({ ...plan, warnings: [...plan.warnings, ...upgrades] }, situation)
+  const upgrades = await upgradesWhileDown(options, releases).catch(() => [])
+  const facts = { site: options, plan, rendered: plan.rendered, observation, releases, chains: async () => [] }
+  return {
+    plan: { ...plan, warnings: [...plan.warnings, ...upgrades] },
+    situation: await readSituation(options, { releases, observation }),
+    rules: (options.rules ?? []).map((rule) => ({ ...rule, riskOf: () => rule.riskOf(facts) })),
+    begin: async (site) =>
+      isRemoved(prepared)
+        ? { result: { state: 'unchanged' }, verdict: verified }
+        : beginRemoval({ ...options, ...site }, prepared),
+  }
+}
+
+async function beginRemoval(
+  context: LockedContext & RemoveOptions,
+  { plan, history, left }: PreparedRemoval,
+): Promise<Begun<RemovalEnd>> {
+  const { target, clock, lost } = context
+  const { releases } = history
   const release = await startRelease(context, {
     releases,
     number: history.nextNumber,
@@ -90,18 +111,28 @@ async function removeLocked(context: LockedContext & RemoveOptions): Promise<Rem
   const ids = new Set(context.leaves ? lastDeployed(releases)?.rendered.resources.map(({ id }) => id) : [])
   if (ids.size > 0) await target.completeAdoption?.({ ids, signal: lost })
   const journal = new Journal({ records: target.records, clock, signal: lost, release: release.number })
-  const ran = await runPlan({ ...context, plan: checked, stage: 'removal', journal })
-  lost.throwIfAborted()
-  const result = await confirm(context, { ...plan, ran, left: prepared.left })
-  const end = (changes: Partial<Release>) => finishRelease(context, { ...release, ...changes })
-  if (result.state === 'interrupted')
-    return { state: 'interrupted', plan, release: await end({ status: 'interrupted' }) }
-  if (result.state === 'completed')
-    return { state: 'removed', plan, release: await end({ status: 'removed', ...remarksOn(result.left) }) }
-  const { failure } = result
-  const advice = failure.hint ?? 'Run the command again; it continues with the rest.'
-  const paragraph = `The removal stopped: ${sentence(failure.detail)} ${advice}`
-  return { state: 'failed', plan, failure, release: await end({ status: 'failed', failure, paragraph }) }
+  const finish = (changes: Partial<Release>) => finishRelease(context, { ...release, ...changes })
+  return {
+    settings: { stage: 'removal', release, journal, confirms: { ...plan, left } },
+    async end({ ran }) {
+      if (ran.state === 'completed') {
+        const entry = await finish({ status: 'removed', ...remarksOn(ran.left) })
+        return { result: { state: 'removed', release: entry }, entry }
+      }
+      if (ran.state === 'interrupted') {
+        const entry = await finish({ status: 'interrupted' })
+        return { result: { state: 'interrupted', release: entry }, entry }
+      }
+      const { failure } = ran
+      const hint = failure.hint ?? 'Run the command again; it continues with the rest.'
+      const entry = await finish({
+        status: 'failed',
+        failure,
+        paragraph: `The removal stopped: ${sentence(failure.detail)} ${hint}`,
+      })
+      return { result: { state: 'failed', failure, release: entry }, entry }
+    },
+  }
 }
 
 interface PreparedRemoval {

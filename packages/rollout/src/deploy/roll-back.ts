@@ -2,25 +2,27 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
 import type { Observation } from '@windlass/target/observation'
 import type { Resource } from '@windlass/target/resource'
+import { change } from '../change/change.ts'
+import type { Draft } from '../change/intent.ts'
 import { observeChains } from '../findings/chain-findings.ts'
 import type { Aftermath } from '../findings/paragraph.ts'
-import { unknownState } from '../outcome/run-verified.ts'
-import { type OperationOf, type Plan, refuseObstacles } from '../plan/plan.ts'
+import type { Trace } from '../outcome/judge.ts'
+import type { Consents } from '../plan/consent.ts'
+import type { Plan } from '../plan/plan.ts'
 import { objectName } from '../plan/plan-context.ts'
 import { planRelease } from '../plan/plan-release.ts'
 import { planRemoval } from '../plan/plan-removal.ts'
 import { failedBefore, hasJustEnded, notReadyBefore, serves } from '../plan/replica-state.ts'
-import { type Unverified, withoutRepeats, withUnverified } from '../plan/unverified.ts'
+import { withUnverified } from '../plan/unverified.ts'
 import { adoptedIn, writeRelease } from '../releases/history.ts'
 import type { Journal } from '../releases/journal.ts'
 import { keptReason, type Release } from '../releases/release.ts'
+import { migratingJobs } from '../releases/restored-jobs.ts'
 import type { RolloutEvent } from '../run/rollout-event.ts'
-import { runPlan } from '../run/run-plan.ts'
-import { checkPlan, refusalsInWords, withoutObstructed } from '../safety/check-plan.ts'
+import { refusalsInWords } from '../safety/check-plan.ts'
 import { findHandovers } from '../safety/handovers.ts'
 import { readSituation } from '../safety/read-situation.ts'
 import type { Situation } from '../safety/situation.ts'
-import { confirm } from './confirm.ts'
 import type { ReleaseRun } from './release-context.ts'
 import { type RestorableRelease, restorableRelease } from './restorable-release.ts'
 
@@ -45,7 +47,7 @@ const settleMs = 10_000
 const lookMs = 250
 
 /**
- * Rolls a failed release back to its fallback, with a plan of its own that is recorded, gated and confirmed.
+ * Rolls a failed release back to its fallback, with a plan of its own that is recorded, gated, observed and confirmed.
  *
  * Only resources that this release has created are removed, except for data; whatever was there before stays or is
  * restored. One that cannot be restored does not keep the others from it, and the rollback is planned and run again if
@@ -65,75 +67,90 @@ export async function rollBack(run: FailedRun): Promise<FailureEnd> {
 }
 
 /** `isErroneous`: the target reported an error, which may pass. */
-async function tryRollBack(run: FailedRun): Promise<FailureEnd & { readonly isErroneous?: boolean }> {
-  const { target, clock, emit, lost, release } = run
+type Attempt = FailureEnd & { readonly isErroneous?: boolean }
+
+/** The consents of a release do not cover the way back, because its signers may have voted since. */
+const consents: Consents = new Set(['quorum-loss', 'stalled-network'])
+
+async function tryRollBack(run: FailedRun): Promise<Attempt> {
+  const { target, clock, signal, emit, holder, deadlines = {}, observe, hold } = run
+  try {
+    const site = { target, clock, signal, emit, holder, deadlines, observe, hold }
+    const result = await change(site, { what: 'rollback', draft: () => draftRollBack(run) }, { consents })
+    return result.attempt
+  } catch (error) {
+    run.lost.throwIfAborted()
+    const isErroneous = !(error instanceof CodedError && error.code.startsWith('ROLLOUT_'))
+    return failedAttempt(run, describeError(error).message, isErroneous)
+  }
+}
+
+function failedAttempt({ release, fallback }: FailedRun, why: string, isErroneous = false): Attempt {
+  const aftermath = { kind: 'rollback-failed', to: fallback?.release.number, why } as const
+  return { status: 'rollback-failed', release, aftermath, isErroneous }
+}
+
+async function draftRollBack(run: FailedRun): Promise<Draft<Plan, { readonly attempt: Attempt }>> {
+  const { target, clock, emit, lost, journal } = run
+  const context = { target, clock, signal: lost }
+  const restorable = run.fallback && (await restorableNow(run, run.fallback.release))
+  for (const chain of restorable?.kept ?? [])
+    emit({ type: 'chain-kept', component: chain.component, reason: keptReason(chain), atMs: clock.nowMs() })
+
+  const observation = await settledObservation(run, restorable?.release.rendered.resources ?? [])
+  const known = { wanted: restorable?.release, releases: [...run.releases, run.release], observation }
+  // The release has already waited for its migrations. A new check could not tell which unresponsive replicas had
+  // answered before.
+  const situation = await readSituation(context, { ...known, ignoresMigrations: true })
+  return {
+    plan: planRollBack(run, restorable, situation),
+    situation,
+    mayRunInPart: () => true,
+    async begin(_site, plan) {
+      const release = {
+        ...run.release,
+        rollback: { to: run.fallback?.release.number, operations: [...plan.operations] },
+      }
+      // A record that cannot be written, for example because of a quota, must not keep what served from being restored.
+      await writeRelease({ records: target.records, signal: lost, release }).catch(() => lost.throwIfAborted())
+      const confirms =
+        plan.obstacles.length > 0 ? undefined : ({ ...plan, left: existedBefore(run), owned: 'yield' } as const)
+      return {
+        settings: { stage: 'rollback', onFailure: 'go-on', release, journal, confirms },
+        end: async (trace) => ({
+          result: { attempt: await endRollBack({ ...run, release, plan }, restorable, trace) },
+        }),
+      }
+    },
+  }
+}
+
+/** The `plan` of `run` is that of the rollback. */
+async function endRollBack(
+  run: FailedRun,
+  restorable: RestorableRelease | undefined,
+  { ran, unverified }: Trace,
+): Promise<Attempt> {
+  const { target, lost, release, plan } = run
   const fallback = run.fallback?.release
   const to = fallback?.number
-  let planned = release
-  const failed = (why: string, isErroneous: boolean) => ({
-    status: 'rollback-failed' as const,
-    release: planned,
-    aftermath: { kind: 'rollback-failed', to, why } as const,
-    isErroneous,
-  })
-  try {
-    const restorable = fallback && (await restorableNow(run, fallback))
-    for (const chain of restorable?.kept ?? [])
-      emit({ type: 'chain-kept', component: chain.component, reason: keptReason(chain), atMs: clock.nowMs() })
-
-    const observation = await settledObservation(run, restorable?.release.rendered.resources ?? [])
-    const known = { wanted: restorable?.release, releases: [...run.releases, release], observation }
-    // The release has already waited for its migrations. A new check could not tell which unresponsive replicas had
-    // answered before.
-    const situation = await readSituation({ target, clock, signal: lost }, { ...known, ignoresMigrations: true })
-    // The consent for a release does not cover the way back: the successor may have voted since.
-    const plan = checkPlan(planRollBack(run, restorable, situation), situation, new Set(['quorum-loss']))
-    planned = { ...release, rollback: { to, operations: [...plan.operations] } }
-    // A record that cannot be written, for example because of a quota, must not keep what served from being restored.
-    await writeRelease({ records: target.records, signal: lost, release: planned }).catch(() => lost.throwIfAborted())
-    const found: Unverified[] = []
-    const onUnverified = (one: Unverified, { resource, gate }: OperationOf<'gate'>) => {
-      // A service that the rollback leaves alone may still be reconnecting to what it has replaced.
-      const isChanged = plan.operations.some((other) => other.resource === resource && other.kind !== 'gate')
-      if (isChanged || gate.kind === 'chain') found.push(one)
-    }
-    const ran = await runPlan({
-      ...run,
-      onUnverified,
-      plan: withoutObstructed(plan),
-      stage: 'rollback',
-      onFailure: 'go-on',
+  if (plan.obstacles.length > 0) return failedAttempt(run, refusalsInWords({ ...plan, refusals: plan.obstacles }))
+  if (ran.state === 'interrupted')
+    return { status: 'interrupted', release, aftermath: { kind: 'rollback-interrupted', to } }
+  if (ran.state === 'failed') return failedAttempt(run, ran.failure.detail, ran.failure.cause === 'target-error')
+  const kept = restorable?.kept ?? []
+  if (restorable && (kept.length > 0 || run.fallback?.isMixed)) await writeMixed(run, restorable.release, plan)
+  // The fallback had only been applied; now it has passed its gates.
+  else if (fallback?.status === 'applied')
+    await writeRelease({
+      records: target.records,
+      signal: lost,
+      release: { ...fallback, status: 'deployed', paragraph: withUnverified(fallback.paragraph, unverified) },
     })
-    lost.throwIfAborted()
-    if (plan.refusals.length > 0) return failed(refusalsInWords(plan), false)
-    refuseObstacles(plan)
-    const result = await confirm(run, { ...plan, ran, left: existedBefore(run), owned: 'yield' })
-    if (result.state === 'interrupted')
-      return { status: 'interrupted', release: planned, aftermath: { kind: 'rollback-interrupted', to } }
-    if (result.state === 'failed') return failed(result.failure.detail, result.failure.cause === 'target-error')
-    const kept = restorable?.kept ?? []
-    const ofFiles = await target.unverifiedFiles?.({ rollbackSinceMs: release.createdAtMs }).catch(unknownState)
-    const unverified = withoutRepeats([...found, ...(ofFiles ?? [])])
-    if (restorable && (kept.length > 0 || run.fallback?.isMixed)) await writeMixed(run, restorable.release, plan)
-    // The fallback had only been applied; now it has passed its gates.
-    else if (fallback?.status === 'applied')
-      await writeRelease({
-        records: target.records,
-        signal: lost,
-        release: { ...fallback, status: 'deployed', paragraph: withUnverified(fallback.paragraph, unverified) },
-      })
-    const givenBack = plan.operations
-      .filter((operation) => operation.kind === 'remove' && operation.givesBack)
-      .map(({ resource }) => objectName(resource))
-    return {
-      status: 'rolled-back',
-      release: planned,
-      aftermath: { kind: 'rolled-back', to, kept, givenBack, unverified },
-    }
-  } catch (error) {
-    lost.throwIfAborted()
-    return failed(describeError(error).message, !(error instanceof CodedError && error.code.startsWith('ROLLOUT_')))
-  }
+  const givenBack = plan.operations
+    .filter((operation) => operation.kind === 'remove' && operation.givesBack)
+    .map(({ resource }) => objectName(resource))
+  return { status: 'rolled-back', release, aftermath: { kind: 'rolled-back', to, kept, givenBack, unverified } }
 }
 
 /** A replica that has just ended may have been stopped by a user. A plan that did not know that would wait for it in vain. */
@@ -218,11 +235,13 @@ function planRollBack(run: FailedRun, restorable: RestorableRelease | undefined,
       leftovers: known,
       adopted,
       keptIds,
+      unproven: new Set([...startedApplies(run), release.failure?.resource ?? []].flat()),
+      sparedJobs: new Set(migratingJobs(restorable.release).map(({ resource }) => resource.id)),
       failedBefore: new Map([
         ...notReadyBefore(restorable.release.rendered, run.before),
         ...failedBefore(restorable.release.rendered, observation),
       ]),
     },
-    policy: { gates: 'all', consents: new Set(['quorum-loss', 'stalled-network']), owned: 'yield' },
+    policy: { gates: 'all', consents, owned: 'yield' },
   })
 }

@@ -45,7 +45,7 @@ describe('deploying', () => {
       holder: 'windlass deploy by sam on ci (process 7)',
     })
     const warningsOf = async (description: unknown) =>
-      (await deploy(chainRelease({}), { description, until: 'planned' })).plan.warnings
+      (await deploy(chainRelease({}), { description, isDryRun: true })).plan.warnings
     expect(await warningsOf(web('web:1', 'blue'))).toEqual([
       'This takes back what release 2 changed (deploy, by windlass deploy by sam on ci): components.web.image.',
     ])
@@ -55,7 +55,7 @@ describe('deploying', () => {
   it('says in its first line what restarts', async () => {
     const { deploy } = simulate()
     await deploy(chainRelease({}))
-    const { plan } = await deploy(chainRelease({ node: { version: 2 } }), { until: 'planned' })
+    const { plan } = await deploy(chainRelease({ node: { version: 2 } }), { isDryRun: true })
     expect(describePlan(plan).headline).toMatch(/^1 component changes: .* gates\. Replicas restart: node\.$/)
   })
 
@@ -91,7 +91,7 @@ describe('deploying', () => {
 
   it('only plans in a dry run', async () => {
     const { deploy, world, releases } = simulate()
-    expect(await deploy(chainRelease({}), { until: 'planned' })).toMatchObject({ state: 'planned' })
+    expect(await deploy(chainRelease({}), { isDryRun: true })).toMatchObject({ state: 'planned' })
     expect(world.observe().resources).toEqual([])
     expect(await releases()).toEqual([])
   })
@@ -124,21 +124,17 @@ describe('deploying', () => {
     expect((await releases()).at(-1)).toMatchObject({ status: 'running' })
   })
 
-  it('checks the preconditions before it changes anything', async () => {
+  it('checks the rules before it changes anything', async () => {
     const { deploy, world } = simulate()
     await deploy(chainRelease({}))
     const refusal = new CodedError('TEST_REFUSED', 'not today', { hint: 'wait' })
     const seen: number[] = []
-    const precondition = async ({
-      chains,
-    }: {
-      chains(): Promise<readonly { facts: { nodes: readonly unknown[] } }[]>
-    }) => {
+    const riskOf = async ({ chains }: { chains(): Promise<readonly { facts: { nodes: readonly unknown[] } }[]> }) => {
       seen.push((await chains())[0]?.facts.nodes.length ?? 0)
-      throw refusal
+      return refusal
     }
     const before = JSON.stringify(world.observe().resources)
-    await expect(deploy(chainRelease({ node: { version: 2 } }), { preconditions: [precondition] })).rejects.toBe(
+    await expect(deploy(chainRelease({ node: { version: 2 } }), { rulesOf: () => [{ riskOf }] })).rejects.toThrow(
       refusal,
     )
     expect(seen).toEqual([3])
@@ -415,7 +411,7 @@ describe('an interrupted release', () => {
     expect(between.state).toBe('degraded')
     expect(between.reasons.map(({ reason }) => reason)).toEqual(
       expect.arrayContaining([
-        'release 2 was cut off: its command (a test) is gone; deploy or roll back',
+        'release 2 was cut off: its command (a test) is gone; run the same command to continue',
         'node-0 runs another revision',
       ]),
     )

@@ -1,23 +1,19 @@
-import { hiddenValues } from '@windlass/contract/container-settings'
 import { canonicalJson } from '@windlass/target/canonical-json'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
-import type { RecordStore } from '@windlass/target/target'
+import type { Begun, Draft, DraftOptions, Settled } from '../change/intent.ts'
+import type { Site } from '../change/site.ts'
 import { recordBaseline } from '../findings/baseline.ts'
 import { observeChains } from '../findings/chain-findings.ts'
-import { type Consents, noConsents } from '../plan/consent.ts'
-import { fieldDifference } from '../plan/field-difference.ts'
-import { type Intent, type Operation, type Plan, refuseObstacles } from '../plan/plan.ts'
+import type { Operation, Plan, ReleasePurpose } from '../plan/plan.ts'
 import { planRelease } from '../plan/plan-release.ts'
 import { removalPhase } from '../plan/plan-removal.ts'
 import { failedBefore } from '../plan/replica-state.ts'
-import { masked } from '../plan/secrets.ts'
 import {
   adoptedIn,
   adoptedResources,
   currentRelease,
   expectedRelease,
-  intentText,
   lastDeployed,
   pruneReleases,
   readHistory,
@@ -25,22 +21,25 @@ import {
   type UsableHistory,
   unfinishedReleases,
 } from '../releases/history.ts'
-import type { Release } from '../releases/release.ts'
-import { forgetRestoredJobs } from '../releases/restored-jobs.ts'
-import { withLock } from '../releases/with-lock.ts'
-import { type Checked, checkPlan, withoutObstructed } from '../safety/check-plan.ts'
+import { changedBy, type Release } from '../releases/release.ts'
+import { forgetRestoredJobs, sparedJobsOf } from '../releases/restored-jobs.ts'
+import { verified, withDoubts } from '../releases/verdict-schema.ts'
+import { readVerdicts } from '../releases/verdicts.ts'
+import type { Checked } from '../safety/check-plan.ts'
 import { findHandovers } from '../safety/handovers.ts'
-import { afterOrdinaryStarts } from '../safety/migration-rule.ts'
-import { readSituation, rememberSigners } from '../safety/read-situation.ts'
+import { readSituation } from '../safety/read-situation.ts'
+import type { Situation } from '../safety/situation.ts'
 import { returnWarnings } from './abandoned-trial.ts'
 import { completeAdoption } from './complete-adoption.ts'
 import { fallbackRelease, recoverRelease, runsWhole, stoppedFallback } from './fallback-release.ts'
-import { haltAfter } from './halt-height.ts'
+import { awaitHaltHeights, haltAfter, haltsAreFinal } from './halt-height.ts'
 import { impatientProbes } from './impatient-probes.ts'
 import { startRelease } from './record-release.ts'
-import type { DeployResult, KeepRules, LockedContext, Precondition, ProcedureOptions } from './release-context.ts'
+import type { KeepRules, LockedContext, Preparation, ReleaseEnd, ReleaseRule } from './release-context.ts'
+import { dataFitsPrograms, gatesCanLogIn, restoresAreFinished } from './release-rules.ts'
 import { restorableRelease } from './restorable-release.ts'
-import { runRelease } from './run-release.ts'
+import { begunRelease } from './run-release.ts'
+import { takenBackWarnings } from './taken-back.ts'
 import { upgradeGuard } from './upgrade-guard.ts'
 
 /** Describes what is to run, and why. */
@@ -52,25 +51,33 @@ export interface WantedRelease {
   readonly description: unknown
   /** Absolute path of the stack file that it was read from. */
   readonly file?: string | undefined
-  readonly intent: Intent
+  readonly environment: string
+  readonly intent: ReleasePurpose
   /** Warnings found before planning; they become part of the plan. */
   readonly warnings?: readonly string[]
 }
 
 export interface RollOutOptions {
   /**
-   * `planned` changes nothing and takes no lock. `applied` returns once everything is applied: a failure is not rolled
-   * back, and what the release no longer contains stays until it is verified. `verified` is the default.
+   * `applied` returns once everything is applied: a failure is not rolled back, and what the release no longer contains stays
+   * until it is verified. `verified` is the default.
    */
-  readonly until?: 'planned' | 'applied' | 'verified'
+  readonly until?: 'applied' | 'verified' | undefined
   /** Roll back to the last good release if this one fails; the default. */
   readonly rollbackOnFailure?: boolean
-  readonly consents?: Consents | undefined
-  readonly preconditions?: readonly Precondition[]
+  /** Returns the rules that need to know the format of a description, or the kind of target. */
+  readonly rulesOf?: ((wanted: WantedRelease) => readonly ReleaseRule[]) | undefined
+  readonly preparations?: readonly Preparation[]
+  /** Shows what the release waits for before it begins. */
+  readonly say?: ((line: string) => void) | undefined
+  /** Whether the caller has seen the chains halt, so that the release need not wait for that. */
+  readonly hasHalted?: boolean
+  /** Ids of the resources that the same change has given other data. Such a release is not rolled back. */
+  readonly restored?: readonly string[] | undefined
   /**
    * Keeps a rollback from reverting rules that a chain has already passed; if omitted, a rollback reverts everything.
    */
-  readonly keepRules?: KeepRules
+  readonly keepRules?: KeepRules | undefined
   /** Time limit for all operations together. */
   readonly timeoutMs?: number | undefined
   /**
@@ -87,52 +94,77 @@ export interface RollOutOptions {
   readonly keepReleases?: number
 }
 
-/**
- * Brings a release to run, or keeps the previous one: the procedure behind `up`, `deploy`, `set` and `rollback`.
- *
- * Takes the lock, takes over from a release whose command was killed, plans, checks preconditions, records the release,
- * runs the plan, and checks the result. On failure it saves evidence first and then rolls back. Throws, with nothing
- * changed: `ROLLOUT_LOCKED`, `ROLLOUT_ORDER`, `ROLLOUT_QUORUM`, `ROLLOUT_UPGRADE_TOO_SOON`, `ROLLOUT_FIELD_OWNED`,
- * `ROLLOUT_IMMUTABLE`, `ROLLOUT_NAME_TAKEN` and the errors of preconditions. If the lock is lost meanwhile, it stops at
- * once and throws the reason.
- */
-export async function rollOut(
-  context: ProcedureOptions,
+/** Plans a release from the current state. A release whose command was killed is taken over. */
+export async function draftRelease(
+  site: Site,
   wanted: WantedRelease,
-  options: RollOutOptions = {},
-): Promise<DeployResult> {
-  if (options.until === 'planned') {
-    const { plan } = await afterOrdinaryStarts(context, () => prepare(context, wanted, options))
-    return { state: 'planned', plan }
+  options: RollOutOptions & DraftOptions,
+): Promise<Draft<Plan, ReleaseEnd>> {
+  const { target, clock, signal } = site
+  const { rendered } = wanted
+  const prepared = await planFromState(site, wanted, options)
+  const {
+    situation,
+    history: { releases },
+  } = prepared
+  const { observation, migrations } = situation
+  const chains = once(() => observeChains({ target, clock, signal, rendered, observation }))
+  const running = expectedRelease(releases)
+  // Chains may already follow the rules of a later, unfinished release instead of those of the current one.
+  const restorable =
+    running &&
+    (await restorableRelease({ current: running, releases, observation, chains, keepRules: options.keepRules }))
+  const facts = { site, rendered, observation, releases, chains, current: restorable?.release, migrations }
+  const rules = [
+    upgradeGuard,
+
+    ...(options.rulesOf?.(wanted) ?? []),
+    gatesCanLogIn,
+    restoresAreFinished,
+    haltsAreFinal,
+    dataFitsPrograms(wanted),
+  ]
+  return {
+    plan: prepared.plan,
+    situation,
+    rules: rules.map((rule) => ({ ...rule, riskOf: (plan) => rule.riskOf({ ...facts, plan }) })),
+    mayRunInPart: restoresOthers,
+    async prepare(at, plan) {
+      const notes: string[] = []
+      const { consents, isDryRun, hasHalted, preparations = [] } = options
+      const say = (line: string) => (isDryRun ? void notes.push(line) : options.say?.(line))
+      if (plan.obstacles.length > 0) return notes
+      for (const preparation of hasHalted ? preparations : [awaitHaltHeights, ...preparations])
+        await preparation({ ...facts, site: at, plan, consents, isDryRun, say })
+      return notes
+    },
+    begin: (held, plan) =>
+      beginRelease({ ...held, environment: wanted.environment }, { ...prepared, plan, wanted }, options),
   }
-  return withLock({ ...context, task: (lost) => rollOutLocked({ ...context, lost }, wanted, options) })
 }
 
-async function rollOutLocked(
+async function beginRelease(
   context: LockedContext,
-  wanted: WantedRelease,
+  prepared: Prepared & { readonly plan: Plan & Checked; readonly wanted: WantedRelease },
   options: RollOutOptions,
-): Promise<DeployResult> {
-  const { signal, lost } = context
-  const { description, file, intent } = wanted
+): Promise<Begun<ReleaseEnd> | Settled<ReleaseEnd>> {
+  const { target, lost } = context
+  const {
+    plan,
+    history: { releases, nextNumber },
+    situation: { observation },
+    recovered,
+  } = prepared
+  const { description, file, intent } = prepared.wanted
   const { keepRules, timeoutMs, keepReleases: keep = 20 } = options
   const rollbackTarget = intent.kind === 'rollback' ? intent.to : undefined
-  await pruneReleases({ records: context.target.records, signal: lost, keep, rollbackTarget })
-  const planning = { ...context, signal: AbortSignal.any([signal, lost]) }
-  const prepared = await afterOrdinaryStarts(planning, () => prepare(planning, wanted, options))
-  const { plan, history, observation, recovered } = prepared
-  const { releases, nextNumber } = history
-  refuseObstacles({ obstacles: plan.obstacles.filter((obstacle) => !plan.refusals.includes(obstacle)) })
+  await pruneReleases({ records: target.records, signal: lost, keep, rollbackTarget })
   const running = recovered ? undefined : expectedRelease(releases)
   const unfinished = unfinishedReleases(releases)
   const same = running && canonicalJson(running.description) === canonicalJson(description)
-  if (same && plan.operations.length === 0 && unfinished.length === 0) {
-    const warnings = [...plan.warnings, (await completeAdoption(context.target, running, lost)) ?? []].flat()
-    await recordBaseline({ ...context, signal: lost }, running, 'unchanged').catch(() => undefined)
-    return { state: 'unchanged', plan: { ...plan, warnings }, release: running }
-  }
+  if (same && plan.operations.length === 0 && unfinished.length === 0) return unchanged(context, running, plan)
 
-  await forgetRestoredJobs(planning, plan.rendered, releases)
+  await forgetRestoredJobs({ target, signal: lost }, plan.rendered, releases)
   const number = recovered ? recovered.number + 1 : nextNumber
   const operations = [...plan.operations]
   const started = { number, intent, description, rendered: plan.rendered, operations, releases, recovered }
@@ -140,28 +172,24 @@ async function rollOutLocked(
   const known = { releases, observation, plan, recovered }
   const fallback = stoppedFallback(known, options.continues) ?? fallbackRelease(known)
   const isPastHalt = fallback !== undefined && haltAfter(fallback.release.number, [...releases, release]) !== undefined
-  const rollbackOnFailure = (options.rollbackOnFailure ?? true) && !isPastHalt
-  const result = await runRelease(
-    {
-      ...context,
-      file,
-      release,
-      releases,
-      plan,
-      fallback,
-      before: observation,
-      unfinished,
-      rollbackOnFailure,
-      keepRules,
-    },
-    timeoutMs,
-  )
-  // The next command learns the same from the nodes, so a failure here does not fail the release.
-  if (result.state === 'deployed') {
-    await rememberSigners({ ...context, signal: lost }, result.release, plan.clearance).catch(() => undefined)
-    await recordBaseline({ ...context, signal: lost }, release, running ? 'changed' : 'first').catch(() => undefined)
-  }
-  return result
+  const followsRestore = options.restored !== undefined
+  const rollbackOnFailure = (options.rollbackOnFailure ?? true) && !isPastHalt && !followsRestore
+  const run = { ...context, file, release, releases, plan, fallback, before: observation, unfinished }
+  return begunRelease({ ...run, rollbackOnFailure, followsRestore, keepRules }, { timeoutMs, isFirst: !running })
+}
+
+async function unchanged(
+  context: LockedContext,
+  release: Release,
+  plan: Plan,
+): Promise<Settled<ReleaseEnd & { plan: Plan }>> {
+  const { target, lost: signal } = context
+  const warnings = [...plan.warnings, (await completeAdoption(target, release, signal)) ?? []].flat()
+  await recordBaseline({ ...context, signal }, release, 'unchanged').catch(() => undefined)
+  const verdictOf = await readVerdicts({ records: target.records, signal })
+  // A file that no release holds may have changed, although the plan is empty.
+  const doubts = [...(verdictOf(release)?.unverified ?? []), ...((await target.unverifiedFiles?.({})) ?? [])]
+  return { result: { state: 'unchanged', plan: { ...plan, warnings }, release }, verdict: withDoubts(verified, doubts) }
 }
 
 /**
@@ -169,7 +197,7 @@ async function rollOutLocked(
  * Windlass at that time, so the rollback leaves them to their owners.
  */
 async function adoptedSince(
-  { target, signal }: ProcedureOptions,
+  { target, signal }: Site,
   known: readonly Release[],
   { intent, rendered }: WantedRelease,
 ): Promise<readonly string[]> {
@@ -180,30 +208,39 @@ async function adoptedSince(
 }
 
 interface Prepared {
-  readonly plan: Plan & Checked
+  readonly plan: Plan
   readonly history: UsableHistory
-  readonly observation: Observation
+  readonly situation: Situation
   /** The running state as a release, if the history does not describe it. */
   readonly recovered: Release | undefined
 }
 
-/** Reads the current state and plans. Throws if the release must not start. */
-async function prepare(context: ProcedureOptions, wanted: WantedRelease, options: RollOutOptions): Promise<Prepared> {
-  const { target, clock, signal } = context
+async function planFromState(
+  context: Site,
+  wanted: WantedRelease,
+  options: RollOutOptions & DraftOptions,
+): Promise<Prepared> {
+  const { target, signal } = context
   const { rendered, description, intent, warnings = [] } = wanted
-  const { consents = noConsents, keepRules } = options
+  const { consents, restored = [] } = options
   const { records } = target
   const history = await readUsableReleases({ records, signal })
   const { releases } = history
   const observation = await target.observe({ wanted: rendered.resources, signal })
-  const found = await recoverRelease(context, { history, observation, rendered, intent })
+  const found = await recoverRelease(
+    { ...context, environment: wanted.environment },
+    { history, observation, rendered, intent },
+  )
   const recovered = found?.release
   const current = expectedRelease(releases)
   const unfinished = unfinishedReleases(releases)
   // Under `up --watch`, a program that does not answer is a mistake in the last edit.
   const ignoresMigrations = context.observe?.cutShort !== undefined
   const situation = await readSituation(context, { wanted, releases, observation, ignoresMigrations })
-  const isBegun = intent.kind === 'rollback' && current !== undefined && runsAhead(rendered, current, observation)
+  const isBegun =
+    intent.kind === 'rollback' &&
+    current !== undefined &&
+    (runsAhead(rendered, current, observation) || (restored.length > 0 && current.number !== intent.to))
   const planned = planRelease({
     rendered,
     collisions: findHandovers(situation),
@@ -217,6 +254,8 @@ async function prepare(context: ProcedureOptions, wanted: WantedRelease, options
         ...(await adoptedSince(context, releases, wanted)),
       ]),
       failedBefore: failedBefore((recovered ?? currentRelease(releases))?.rendered, observation),
+      unproven: new Set([...restored, ...changedBy(unfinished)]),
+      sparedJobs: intent.kind === 'rollback' ? await sparedJobsOf(context, wanted, releases) : new Set(),
     },
     policy: {
       gates: options.until === 'applied' ? 'none' : unfinished.length > 0 || isBegun ? 'all' : 'changed',
@@ -225,8 +264,7 @@ async function prepare(context: ProcedureOptions, wanted: WantedRelease, options
       owned: consents.has('conflicts') ? 'take' : 'refuse',
     },
   })
-  const checked = checkPlan(keepUnverified(planned, recovered ?? current, observation), situation, consents)
-  const kept = withoutRefused(checked)
+  const kept = keepUnverified(planned, recovered ?? current, observation)
   const isReplaced = current !== undefined && intent.kind === 'deploy'
   const takenBack = isReplaced
     ? await takenBackWarnings({ records, signal, running: current, description, intent })
@@ -243,34 +281,16 @@ async function prepare(context: ProcedureOptions, wanted: WantedRelease, options
       ...impatientProbes(wanted, lastDeployed(releases)),
     ],
   }
-  const chains = once(() => observeChains({ target, clock, signal, rendered, observation }))
-  // Chains may already follow the rules of a later, unfinished release instead of those of the current one.
-  const restorable = current && (await restorableRelease({ current, releases, observation, chains, keepRules }))
-  const guards = [...(consents.has('consensus-risk') ? [] : [upgradeGuard])]
-  for (const precondition of [...guards, ...(options.preconditions ?? [])])
-    await precondition({
-      plan,
-      rendered,
-      observation,
-      releases,
-      chains,
-      current: restorable?.release,
-      migrations: situation.migrations,
-    })
-  return { plan, history, observation, recovered }
+  return { plan, history, situation, recovered }
 }
 
-/** Throws the refusals of the safety rules, unless the plan is a rollback that can still restore other workloads. */
-function withoutRefused(plan: Plan & Checked): Plan & Checked {
-  if (plan.refusals.length === 0) return plan
-  const rest = withoutObstructed(plan)
-  const refused = new Set(plan.refusals.map(({ resource }) => resource))
-  const components = plan.rendered.resources.filter(({ id }) => refused.has(id)).map(({ component }) => component)
+/** Whether the plan is a rollback that can still restore other workloads than those that the safety rules refuse. */
+function restoresOthers({ intent, rendered, operations, obstacles, refusals }: Plan & Checked): boolean {
+  const refused = new Set(refusals.map(({ resource }) => resource))
+  const components = rendered.resources.filter(({ id }) => refused.has(id)).map(({ component }) => component)
   const restoresOther = ({ kind, component, resource }: Operation) =>
     kind === 'apply' && (!components.includes(component) || resource.startsWith('apps/'))
-  if (plan.intent.kind !== 'rollback' || !rest.operations.some(restoresOther))
-    refuseObstacles({ obstacles: plan.refusals })
-  return rest
+  return intent.kind === 'rollback' && obstacles.length === refusals.length && operations.some(restoresOther)
 }
 
 function once<T>(task: () => Promise<T>): () => Promise<T> {
@@ -298,55 +318,6 @@ function keepUnverified(plan: Plan, running: Pick<Release, 'rendered'> | undefin
     operations: plan.operations.filter((operation) => !kept.includes(operation)),
     warnings: [...plan.warnings, warning],
   }
-}
-
-/** The releases that the same deploy has made so far. */
-function earlierParts(intent: Intent, releases: readonly Release[]): readonly Release[] {
-  const part = releases.find(({ number }) => intent.kind === 'deploy' && number === intent.completes)
-  return part ? [part, ...earlierParts(part.intent, releases)] : []
-}
-
-/** Number of earlier good releases that a description is compared with. */
-const comparedReleases = 4
-const shownFields = 3
-
-/**
- * Warns of each release whose changes a new description takes back, as an older copy of the stack file does, or one that
- * does not know of `windlass scale`.
- */
-export async function takenBackWarnings(options: {
-  readonly records: RecordStore
-  readonly signal: AbortSignal
-  readonly running: Release
-  readonly description: unknown
-  readonly intent: Intent
-}): Promise<readonly string[]> {
-  const { running, description } = options
-  const changes = new Map(fieldDifference({ from: running.description, to: description }).map((one) => [one.path, one]))
-  if (running.description === null || changes.size === 0) return []
-  const { releases } = await readUsableReleases({ ...options, good: comparedReleases })
-  const good = releases.filter(({ status, number }) => status === 'deployed' && number <= running.number)
-  const own = earlierParts(options.intent, releases)
-  return good.toReversed().flatMap((release, index, newestFirst) => {
-    const before = newestFirst[index + 1]
-    if (before === undefined || before.description === null || own.includes(release)) return []
-    const fields = fieldDifference({ from: before.description, to: release.description })
-      .filter(({ path, from }) => changes.has(path) && changes.get(path)?.to === from)
-      .filter(({ from, to }) => !isHidden(from) && !isHidden(to))
-      .map(({ path }) => path)
-      // An upgrade is meant to be removed once it is done.
-      .filter((path) => !/^components\.[^.]+\.upgrade\b/.test(path))
-    for (const path of fields) changes.delete(path)
-    if (fields.length === 0) return []
-    const more = fields.length > shownFields ? ` and ${fields.length - shownFields} more` : ''
-    const by = release.by.replace(/ \(process \d+\)$/, '')
-    return `This takes back what release ${release.number} changed (${intentText(release)}, by ${by}): ${fields.slice(0, shownFields).join(', ')}${more}.`
-  })
-}
-
-/** A secret or a value from a file of variables says nothing about the age of the stack file. */
-function isHidden(value = ''): boolean {
-  return value === masked || value.search(hiddenValues) >= 0
 }
 
 /** Whether a restore has already started a workload with its wanted revision. The plan does not change it, but must verify it. */

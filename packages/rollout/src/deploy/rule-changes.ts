@@ -2,7 +2,7 @@ import type { Workload } from '@windlass/target/resource'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import { latestRelease, unfinishedReleases } from '../releases/history.ts'
 import type { Release } from '../releases/release.ts'
-import type { PreconditionFacts } from './release-context.ts'
+import type { ReleaseFacts } from './release-context.ts'
 import { rolloutBlocks } from './upgrade-guard.ts'
 
 /* A rollout that replaces node by node splits a chain if the old and the new nodes judge one block by different rules. */
@@ -13,7 +13,7 @@ interface RuleChange {
   readonly fromHeight: number
 }
 
-type Chain = Awaited<ReturnType<PreconditionFacts['chains']>>[number]
+type Chain = Awaited<ReturnType<ReleaseFacts['chains']>>[number]
 
 /**
  * Finds a change of rules that applies to existing blocks. `head` is undefined if that is possible, but no node answers.
@@ -23,7 +23,7 @@ type Chain = Awaited<ReturnType<PreconditionFacts['chains']>>[number]
  * unknown which rules its blocks followed, so releases that were started and interrupted count too.
  */
 export async function retroactiveChange<Change extends RuleChange>(
-  { releases, chains, current }: PreconditionFacts,
+  { releases, chains, current }: ReleaseFacts,
   changesFrom: (release: Release) => readonly Change[],
 ): Promise<{ readonly change: Change; readonly head: number | undefined } | undefined> {
   const previous = current ?? latestRelease(releases)
@@ -50,7 +50,7 @@ export async function retroactiveChange<Change extends RuleChange>(
  * Estimates where a chain will be once all its nodes are replaced. A fork must lie beyond that. Returns undefined for a chain
  * that is stopped or has no blocks, because it must be able to get a corrected genesis.
  */
-export async function rolloutEndOf(workload: Workload, chains: PreconditionFacts['chains'], nowMs: number) {
+export async function rolloutEndOf(workload: Workload, chains: ReleaseFacts['chains'], nowMs: number) {
   const spec = chainGateOf(workload)
   const head = headOf((await chains()).find(({ resource }) => resource === workload.resource))
   if (spec === undefined || head === undefined || head === 0) return undefined

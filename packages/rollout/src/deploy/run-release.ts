@@ -1,91 +1,111 @@
-import { describeError } from '@windlass/errors/describe-error'
-import { collectEvidence, type Evidence } from '../findings/collect-evidence.ts'
+import type { Begun, Ending } from '../change/intent.ts'
+import { recordBaseline } from '../findings/baseline.ts'
 import { sentence } from '../findings/finding.ts'
-import { failureParagraph } from '../findings/paragraph.ts'
-import { runVerified } from '../outcome/run-verified.ts'
+import { type Aftermath, failureParagraph } from '../findings/paragraph.ts'
+import { isTouched, type Trace } from '../outcome/judge.ts'
 import { isRemovedFirst } from '../plan/make-room.ts'
-import type { Operation } from '../plan/plan.ts'
 import { removalPhase } from '../plan/plan-removal.ts'
 import { withUnverified } from '../plan/unverified.ts'
 import { lastDeployed, writeRelease } from '../releases/history.ts'
 import { Journal } from '../releases/journal.ts'
 import { recordMissedHalts } from '../releases/missed-halts.ts'
 import { type Release, recordName } from '../releases/release.ts'
+import type { Verdict } from '../releases/verdict-schema.ts'
 import { Migrations } from '../run/migrations.ts'
-import type { Failure, RolloutEvent } from '../run/rollout-event.ts'
 import { type RunPlanOptions, runPlan } from '../run/run-plan.ts'
 import { refusalsInWords } from '../safety/check-plan.ts'
+import { rememberSigners } from '../safety/read-situation.ts'
 import { completeAdoption } from './complete-adoption.ts'
-import { confirm } from './confirm.ts'
+import { lastingEffects } from './lasting-effects.ts'
 import { outlastMigrations } from './outlast-migrations.ts'
 import { finishRelease } from './record-release.ts'
-import type { DeployResult, ReleaseRun } from './release-context.ts'
+import type { ReleaseEnd, ReleaseRun } from './release-context.ts'
 import { type FailedRun, type FailureEnd, rollBack } from './roll-back.ts'
 
 /**
- * Runs the plan of a recorded release; on failure saves evidence, then rolls back.
+ * Says how the plan of a recorded release runs, and how it ends. A failure is rolled back.
  *
  * Resources that are no longer wanted are removed last, once the result is confirmed and recorded: nothing can fail the
  * release any more, so no rollback depends on recreating them. If that is cut off, the next release removes the rest.
  * `timeoutMs` limits the plan and its confirmation, not a rollback.
  */
-export async function runRelease(run: ReleaseRun, timeoutMs: number | undefined): Promise<DeployResult> {
-  const { target, clock, lost, plan, before } = run
-  const events: RolloutEvent[] = []
-  const emit = (event: RolloutEvent) => {
-    events.push(event)
-    run.emit(event)
-  }
-  const journal = new Journal({ records: target.records, clock, signal: lost, release: run.release.number })
-  const timed = { ...run, emit, timeoutMs, timedFromMs: clock.nowMs() }
-  const part = { ...timed, stage: 'release', journal } as const
+export async function begunRelease(
+  run: ReleaseRun,
+  { timeoutMs, isFirst }: { readonly timeoutMs: number | undefined; readonly isFirst: boolean },
+): Promise<Begun<ReleaseEnd>> {
+  const { target, clock, lost, plan, before, release, fallback } = run
+  const journal = new Journal({ records: target.records, clock, signal: lost, release: release.number })
   const observed = new Map(before.resources.map((resource) => [resource.id, resource]))
-  const isLast = ({ phase, resource }: Operation) =>
-    phase === removalPhase && !isRemovedFirst(plan.intent, observed.get(resource))
-  const removals = plan.operations.filter(isLast)
+  const removals = plan.operations.filter(
+    ({ phase, resource }) => phase === removalPhase && !isRemovedFirst(plan.intent, observed.get(resource)),
+  )
   // Under `up --watch`, a program that does not answer is a mistake in the last edit.
-  const good = run.observe?.cutShort ? undefined : (lastDeployed(run.releases) ?? run.fallback?.release)
-  const migrations = new Migrations(run.release, good, before)
+  const good = run.observe?.cutShort ? undefined : (lastDeployed(run.releases) ?? fallback?.release)
+  const migrations = new Migrations(release, good, before)
   await recordMissedHalts({ target, signal: lost }, plan, before)
-  const { ran, unverified } = await runVerified({
-    ...part,
-    migrations,
-    // When a stopped release is started again, one failure must not keep the other components from starting.
-    onFailure: run.fallback?.isContinued ? 'go-on' : 'stop',
-    numbers: { next: run.release.number, old: run.fallback?.release.number ?? run.release.number - 1 },
-    plan: { ...plan, operations: plan.operations.filter((operation) => !isLast(operation)) },
-  })
-  lost.throwIfAborted()
-  if (ran.state === 'completed' && plan.refusals.length > 0) return partlyRefused(run)
-  const left = new Set(removals.map(({ resource }) => resource))
-  const result = plan.ends === 'verified' ? await confirm(timed, { ...plan, ran, left }) : ran
-  if (result.state === 'interrupted') return interrupted(run)
-  if (result.state === 'failed') return recover({ ...run, emit, events, journal }, result.failure, migrations)
+  const isConfirmed = plan.ends === 'verified' && plan.refusals.length === 0
+  return {
+    settings: {
+      stage: 'release',
+      release,
+      journal,
+      migrations,
+      timeoutMs,
+      // When a stopped release is started again, one failure must not keep the other components from starting.
+      onFailure: fallback?.isContinued ? 'go-on' : 'stop',
+      numbers: { next: release.number, old: fallback?.release.number ?? release.number - 1 },
+      postponed: removals,
+      confirms: isConfirmed ? { ...plan, left: new Set(removals.map(({ resource }) => resource)) } : undefined,
+      evidence: { name: recordName('evidence', release.number), file: run.file },
+    },
+    async end({ ran, unverified, events, explained }) {
+      if (explained) return recover({ ...run, events, journal }, explained, migrations)
+      if (ran.state !== 'completed') return interrupted(run)
+      if (plan.refusals.length > 0) return partlyRefused(run)
+      const last = {
+        ...run,
+        stage: 'release',
+        journal,
+        timeoutMs,
+        plan: { ...plan, warnings: [], operations: removals },
+      } as const
+      const ending = await succeeded(run, { ...remarksOn(ran.left), unverified }, last)
+      if (plan.ends === 'applied') return ending
+      // The next command learns the same from the nodes, so a failure here does not fail the release.
+      await rememberSigners({ ...run, signal: lost }, ending.result.release, plan.clearance).catch(() => undefined)
+      await recordBaseline({ ...run, signal: lost }, release, isFirst ? 'first' : 'changed').catch(() => undefined)
+      return ending
+    },
+  }
+}
 
+async function succeeded(
+  run: ReleaseRun,
+  seen: Remarks & Pick<Trace, 'unverified'>,
+  removals: RunPlanOptions,
+): Promise<Ending<ReleaseEnd>> {
+  const { target, clock, lost, plan } = run
   const status = plan.ends === 'applied' ? 'applied' : 'deployed'
-  const ended: Release = {
+  const ended = (remark: string | undefined): Release => ({
     ...run.release,
     status,
-    paragraph: withUnverified(remarksOn(result.left).paragraph, unverified),
-  }
-  const stored = { records: target.records, signal: lost }
-  if (removals.length > 0) await writeRelease({ ...stored, release: { ...ended, finishedAtMs: clock.nowMs() } })
-  const remarks = await removeLast({
-    ...part,
-    timedFromMs: clock.nowMs(),
-    plan: { ...plan, warnings: [], operations: removals },
+    paragraph: withUnverified(remark, seen.unverified),
   })
+  if (removals.plan.operations.length > 0)
+    await writeRelease({
+      records: target.records,
+      signal: lost,
+      release: { ...ended(seen.paragraph), finishedAtMs: clock.nowMs() },
+    })
+  const remark = (await removeLast(removals)).paragraph ?? seen.paragraph
   lost.throwIfAborted()
-  const release = await finishRelease(run, {
-    ...ended,
-    paragraph: withUnverified(remarks.paragraph ?? ended.paragraph, unverified),
-  })
+  const entry = await finishRelease(run, ended(remark))
   // The adoption is completed last, because the release must be able to restore adopted objects until its success is
   // recorded.
-  const incomplete = status === 'deployed' ? await completeAdoption(target, release, lost) : undefined
-  if (incomplete === undefined) return { state: status, plan, release }
-  const paragraph = [release.paragraph ?? [], incomplete].flat().join('\n')
-  return { state: status, plan, release: { ...release, paragraph } }
+  const incomplete = status === 'deployed' ? await completeAdoption(target, entry, lost) : undefined
+  const remarks = [remark ?? [], incomplete ?? []].flat()
+  const stays = plan.intent.kind === 'rollback' ? await lastingEffects(run, plan.intent.to) : []
+  return { result: { state: status, release: entry, remarks }, entry, stays }
 }
 
 /** Removes what is no longer wanted. What remains is only a remark, because the next release tries again. */
@@ -111,32 +131,47 @@ export function remarksOn(left: ReadonlyMap<string, readonly string[]> | undefin
 }
 
 /** Ends a rollback that has restored everything except the workloads that the safety rules have refused. */
-async function partlyRefused(run: ReleaseRun): Promise<DeployResult> {
+async function partlyRefused(run: ReleaseRun): Promise<Ending<ReleaseEnd>> {
   const { plan } = run
   const paragraph = `The other components were rolled back, but ${refusalsInWords(plan)}`
   const release = await finishRelease(run, { ...run.release, status: 'failed', paragraph })
-  return { state: 'failed', plan, release }
+  return { result: { state: 'failed', release, remarks: [paragraph] }, entry: release, fault: paragraph }
 }
 
-async function interrupted(run: ReleaseRun): Promise<DeployResult> {
-  const { plan } = run
+async function interrupted(run: ReleaseRun): Promise<Ending<ReleaseEnd>> {
   const paragraph = `Release ${run.release.number} was interrupted by the user. Deploy again to continue, or roll back.`
   const release = await finishRelease(run, { ...run.release, status: 'interrupted', paragraph })
-  return { state: 'interrupted', plan, release }
+  return { result: { state: 'interrupted', release }, entry: release, left: 'partial' }
 }
 
-/** Saves evidence before anything changes, then rolls back. */
-async function recover(run: FailedRun, failure: Failure, migrations: Migrations): Promise<DeployResult> {
-  const { clock, lost, emit, plan, release } = run
-  const { evidence, input } = await collectEvidence({ ...run, signal: lost, release: release.number, failure })
-  const { diagnosis, paragraph } = evidence
-  const name = recordName('evidence', release.number)
-  const kept = await keepEvidence(run, name, evidence)
-  if (kept) emit({ type: 'evidence-written', evidence: name, cause: diagnosis.cause, paragraph, atMs: clock.nowMs() })
+const leftBy: Readonly<Record<Aftermath['kind'], Verdict['left']>> = {
+  'nothing-changed': 'unchanged',
+  'rolled-back': 'rolled-back',
+  migrating: 'migrating',
+  left: 'partial',
+  continued: 'partial',
+  'rollback-failed': 'partial',
+  'rollback-interrupted': 'partial',
+}
 
-  const failed = { ...release, failure, runbook: diagnosis.runbook, evidence: kept ? name : undefined }
+async function recover(
+  run: FailedRun,
+  { evidence, input, record }: NonNullable<Trace['explained']>,
+  migrations: Migrations,
+): Promise<Ending<ReleaseEnd>> {
+  const { clock, emit, plan, release } = run
+  const { diagnosis, failure, paragraph } = evidence
+  if (record)
+    emit({ type: 'evidence-written', evidence: record, cause: diagnosis.cause, paragraph, atMs: clock.nowMs() })
+
+  const failed = { ...release, failure, runbook: diagnosis.runbook, evidence: record }
   const end = await endFailure({ ...run, release: failed }, migrations)
-  const { status, aftermath } = end
+  const stays =
+    end.aftermath.kind === 'nothing-changed' || end.aftermath.kind === 'migrating' || !run.fallback
+      ? []
+      : await lastingEffects(run, run.fallback.release.number, run.events)
+  const aftermath = { ...end.aftermath, keepsData: stays.length > 0 }
+  const unverified = (aftermath.kind === 'rolled-back' && aftermath.unverified) || []
   const summary = failureParagraph({
     release: release.number,
     operations: plan.operations,
@@ -144,15 +179,16 @@ async function recover(run: FailedRun, failure: Failure, migrations: Migrations)
     input,
     aftermath,
   })
-  const finished = await finishRelease(run, { ...end.release, status, paragraph: summary })
-  return { state: status, plan, release: finished, evidence }
+  const stored = withUnverified([summary, ...stays.map(({ what }) => what)].join('\n'), unverified)
+  const entry = await finishRelease(run, { ...end.release, status: end.status, paragraph: stored })
+  const result = { state: end.status, release: entry, remarks: [summary], evidence }
+  return { result, entry, left: leftBy[aftermath.kind], stays, unverified }
 }
 
 /** Rolls back, unless nothing was changed, a replica may be migrating its data, or that is disabled. */
 async function endFailure(run: FailedRun, migrations: Migrations): Promise<FailureEnd> {
-  const { release, events } = run
-  const isTouched = events.some((event) => event.type === 'operation-started' && event.kind !== 'gate')
-  if (!isTouched && run.unfinished.length === 0)
+  const { release } = run
+  if (!isTouched(run) && run.unfinished.length === 0 && !run.followsRestore)
     return { status: 'rolled-back', release, aftermath: { kind: 'nothing-changed' } }
   if (run.fallback?.isContinued) return { status: 'failed', release, aftermath: { kind: 'continued' } }
   const isLeft = !run.rollbackOnFailure || run.plan.ends === 'applied'
@@ -160,17 +196,4 @@ async function endFailure(run: FailedRun, migrations: Migrations): Promise<Failu
     isLeft && release.failure?.cause !== 'deadline' ? undefined : await outlastMigrations(run, migrations)
   if (isLeft || migrating) return { status: 'failed', release, aftermath: migrating ?? { kind: 'left' } }
   return rollBack(run)
-}
-
-/** Evidence that cannot be written must not keep a broken release from being rolled back. */
-async function keepEvidence(run: ReleaseRun, name: string, evidence: Evidence): Promise<boolean> {
-  const { target, lost, emit, clock } = run
-  try {
-    await target.records.write({ name, value: evidence, signal: lost })
-    return true
-  } catch (error) {
-    lost.throwIfAborted()
-    emit({ type: 'evidence-lost', evidence: name, detail: describeError(error).message, atMs: clock.nowMs() })
-    return false
-  }
 }

@@ -3,35 +3,39 @@ import type { ChainGateSpec } from '@windlass/target/gate-spec'
 import type { Rendered, Workload } from '@windlass/target/resource'
 import { answeringNodes } from '../gates/chain-facts.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
-import type { Precondition } from './release-context.ts'
+import type { ReleaseRule } from './release-context.ts'
 
 /**
  * Refuses a release that adds or removes a change of rules so close to the head that the chain may reach it before the
- * rollout has reached every node: the remaining nodes would fork. Throws `ROLLOUT_UPGRADE_TOO_SOON`.
+ * rollout has reached every node: the remaining nodes would fork.
  */
-export const upgradeGuard: Precondition = async (facts) => {
-  const changed = facts.rendered.workloads.flatMap((workload) => {
-    const heights = changedHeights(workload, facts.current?.rendered)
-    return heights.length > 0 ? [{ workload, heights }] : []
-  })
-  if (changed.length === 0) return
-  const chains = await facts.chains()
-  for (const { workload, heights } of changed) {
-    const spec = chainGateOf(workload)
-    const chain = chains.find((candidate) => candidate.resource === workload.resource)
-    const heads = chain ? answeringNodes(chain.facts).map((node) => node.status.height) : []
-    if (!spec || heads.length === 0) continue
-    const height = Math.max(...heads)
-    const earliest = height + rolloutBlocks(workload, spec)
-    const tooSoon = heights.filter((candidate) => candidate < earliest)
-    if (tooSoon.length === 0) continue
-    const { component } = workload
-    const message = `The rules of ${component} would change at height ${tooSoon.join(', ')}, but the chain is already at ${height}: a node that gets the change too late forks.`
-    throw new CodedError('ROLLOUT_UPGRADE_TOO_SOON', message, {
-      hint: `Schedule the change at height ${earliest} or later, so that the rollout reaches every node in time.`,
-      details: { component, height, earliest, heights: tooSoon },
+export const upgradeGuard: ReleaseRule = {
+  consent: 'consensus-risk',
+  async riskOf(facts) {
+    const changed = facts.rendered.workloads.flatMap((workload) => {
+      const heights = changedHeights(workload, facts.current?.rendered)
+      return heights.length > 0 ? [{ workload, heights }] : []
     })
-  }
+    if (changed.length === 0) return undefined
+    const chains = await facts.chains()
+    for (const { workload, heights } of changed) {
+      const spec = chainGateOf(workload)
+      const chain = chains.find((candidate) => candidate.resource === workload.resource)
+      const heads = chain ? answeringNodes(chain.facts).map((node) => node.status.height) : []
+      if (!spec || heads.length === 0) continue
+      const height = Math.max(...heads)
+      const earliest = height + rolloutBlocks(workload, spec)
+      const tooSoon = heights.filter((candidate) => candidate < earliest)
+      if (tooSoon.length === 0) continue
+      const { component } = workload
+      const message = `The rules of ${component} would change at height ${tooSoon.join(', ')}, but the chain is already at ${height}: a node that gets the change too late forks.`
+      return new CodedError('ROLLOUT_UPGRADE_TOO_SOON', message, {
+        hint: `Schedule the change at height ${earliest} or later, so that the rollout reaches every node in time.`,
+        details: { component, height, earliest, heights: tooSoon },
+      })
+    }
+    return undefined
+  },
 }
 
 /** Upgrade heights that only one of the two releases has. */

@@ -1,12 +1,14 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
-import { type ObserveSettings, runVerified } from '../outcome/run-verified.ts'
-import type { TargetContext } from '../plan/clock.ts'
+import type { Site } from '../change/site.ts'
+import { judge } from '../outcome/judge.ts'
+import { runVerified } from '../outcome/run-verified.ts'
+import { onlyGates } from '../plan/clearance.ts'
 import type { Plan } from '../plan/plan.ts'
 import { planRelease } from '../plan/plan-release.ts'
 import { removalPhase } from '../plan/plan-removal.ts'
-import { type Unverified, withUnverified } from '../plan/unverified.ts'
+import { withUnverified } from '../plan/unverified.ts'
 import {
   adoptedResources,
   brokenOffRelease,
@@ -16,9 +18,11 @@ import {
   writeRelease,
 } from '../releases/history.ts'
 import type { Release } from '../releases/release.ts'
+import { readAbandonedChange } from '../releases/standing-change.ts'
+import { type Verdict, withDoubts } from '../releases/verdict-schema.ts'
+import { readVerdicts, writeVerdict } from '../releases/verdicts.ts'
 import { withLock } from '../releases/with-lock.ts'
-import type { Deadlines } from '../run/deadlines.ts'
-import type { Emit, Failure } from '../run/rollout-event.ts'
+import type { Failure } from '../run/rollout-event.ts'
 import type { RunResult } from '../run/run-plan.ts'
 import { checkPlan } from '../safety/check-plan.ts'
 import { readSituation } from '../safety/read-situation.ts'
@@ -34,7 +38,7 @@ import { removeLast } from './run-release.ts'
  */
 export async function verifyRelease(
   options: VerifyOptions,
-): Promise<{ readonly release: Release; readonly result: RunResult; readonly unverified: readonly Unverified[] }> {
+): Promise<{ readonly release: Release; readonly result: RunResult; readonly verdict: Verdict }> {
   const { target, signal } = options
   const releases = await readRecentReleases({ records: target.records, signal })
   const release = expectedRelease(releases)
@@ -42,24 +46,28 @@ export async function verifyRelease(
     throw new CodedError('ROLLOUT_NO_RELEASE', 'No release runs here.', { hint: 'Start one with `windlass up`.' })
   const before = await target.observe({ signal })
   const failure = standingFailure(releases, release, before)
-  if (failure) return { release, result: { state: 'failed', failure }, unverified: [] }
-  const plan = planVerification(release.rendered, before)
-  const migrations = await restoredMigrations(options, release, before)
-  const { ran: result, unverified } = await runVerified({
-    ...options,
-    plan,
-    release,
-    before,
-    migrations,
-    stage: 'verification',
-  })
-  if (result.state !== 'completed') return { release, result, unverified }
-  const judged = { ...release, paragraph: withUnverified(release.paragraph, unverified) }
-  if (release.status === 'applied') return { release: await settle(options, judged), result, unverified }
+  const seen = failure
+    ? { ran: { state: 'failed', failure } as const, unverified: [] }
+    : await runGates(options, release, before)
+  const { ran: result } = seen
+  const verdict = judge({ ...seen, events: [] }, {}, before)
+  if (result.state !== 'completed') return { release, result, verdict }
+  const judged = { ...release, paragraph: withUnverified(release.paragraph, verdict.unverified) }
+  if (release.status === 'applied') return { release: await settle(options, judged, verdict), result, verdict }
   // The verdict holds even if the user may only read, or another command has the lock.
   if (release.status === 'deployed' && judged.paragraph !== release.paragraph)
-    await recordOutcome(options, judged).catch(() => undefined)
-  return { release, result, unverified }
+    await recordOutcome(options, judged, verdict).catch(() => undefined)
+  const open = await readAbandonedChange(target, signal)
+  const doubts = open?.isIndivisible
+    ? [{ what: `\`${open.what}\` is not finished`, command: `windlass ${open.what}` }]
+    : []
+  return { release, result, verdict: withDoubts(verdict, doubts) }
+}
+
+async function runGates(options: VerifyOptions, release: Release, before: Observation) {
+  const plan = onlyGates(planVerification(release.rendered, before))
+  const migrations = await restoredMigrations(options, release, before)
+  return runVerified({ ...options, plan, release, before, migrations, stage: 'verification' })
 }
 
 /** Returns the failure of a later release that is still applied. No gate of the expected release can pass meanwhile. */
@@ -80,21 +88,19 @@ function standingFailure(
 }
 
 /** Stores what is still not verified, unless another release runs by now. */
-function recordOutcome(options: VerifyOptions, release: Release): Promise<void> {
+function recordOutcome(options: VerifyOptions, release: Release, verdict: Verdict): Promise<void> {
   const task = async (signal: AbortSignal) => {
     const stored = { records: options.target.records, signal }
     const running = expectedRelease(await readRecentReleases(stored))
-    if (running?.createdAtMs === release.createdAtMs) await writeRelease({ ...stored, release })
+    if (running?.createdAtMs !== release.createdAtMs) return
+    const stays = (await readVerdicts(stored))(running)?.stays ?? []
+    await writeRelease({ ...stored, release })
+    await writeVerdict(stored, release, { ...verdict, stays })
   }
-  return withLock({ ...options, task })
+  return options.hold ? task(options.hold.lost) : withLock({ ...options, task })
 }
 
-interface VerifyOptions extends TargetContext {
-  readonly emit: Emit
-  /** Holder of the lock while the history is changed. */
-  readonly holder: string
-  readonly deadlines?: Partial<Deadlines>
-  readonly observe?: ObserveSettings | undefined
+interface VerifyOptions extends Site {
   /** Time limit for all gates together. */
   readonly timeoutMs?: number | undefined
 }
@@ -103,7 +109,7 @@ interface VerifyOptions extends TargetContext {
  * Records that an applied release was verified, and removes what it no longer contains, unless a later release has
  * started meanwhile.
  */
-function settle(options: VerifyOptions, release: Release): Promise<Release> {
+function settle(options: VerifyOptions, release: Release, verdict: Verdict): Promise<Release> {
   const { target } = options
   const { records } = target
   const task = async (lost: AbortSignal) => {
@@ -112,6 +118,7 @@ function settle(options: VerifyOptions, release: Release): Promise<Release> {
     if (releases.at(-1)?.number !== release.number) return release
     const verified: Release = { ...release, status: 'deployed' }
     await writeRelease({ ...stored, release: verified })
+    await writeVerdict(stored, verified, verdict).catch(() => lost.throwIfAborted())
     const observation = await target.observe({ signal: lost })
     const plan = planRelease({
       rendered: release.rendered,
@@ -130,7 +137,7 @@ function settle(options: VerifyOptions, release: Release): Promise<Release> {
     await writeRelease({ ...stored, release: remarked })
     return remarked
   }
-  return withLock({ ...options, task })
+  return options.hold ? task(options.hold.lost) : withLock({ ...options, task })
 }
 
 /** A plan that only runs gates: every component of `rendered` must be as a release leaves it. It changes nothing. */

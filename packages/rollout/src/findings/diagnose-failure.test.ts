@@ -231,7 +231,7 @@ describe('the paragraph', () => {
     expect(write({ kind: 'rollback-failed', to: 6, why: 'the disk is full' })).toBe(
       `${before} Rolling back to release 6 failed too: the disk is full.${lines}`,
     )
-    expect(write({ kind: 'left' })).toBe(`${before} It was not rolled back; deploy again, or roll back.${lines}`)
+    expect(write({ kind: 'left' })).toBe(`${before} It was not rolled back.${lines}`)
   })
   it.each([
     [

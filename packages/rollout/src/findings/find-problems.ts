@@ -1,3 +1,4 @@
+import { continuation } from '../plan/open-change.ts'
 import { serves } from '../plan/replica-state.ts'
 import { brokenOffRelease, expectedRelease } from '../releases/history.ts'
 import { statusInWords } from '../releases/release.ts'
@@ -69,7 +70,7 @@ export function unseenParts({ survey, observation }: ReleaseSnapshot): readonly 
 }
 
 /** Problems in the history: a release is in progress, was interrupted or has failed, or there is none. */
-function releaseFindings({ releases, holder, observation }: ReleaseSnapshot): readonly Finding[] {
+function releaseFindings({ releases, holder, observation, openChange }: ReleaseSnapshot): readonly Finding[] {
   if (releases === undefined) return []
   const findings: Finding[] = []
   const add = (cause: Finding['cause'], facts: string, state: Finding['state'] = 'degraded') =>
@@ -79,6 +80,9 @@ function releaseFindings({ releases, holder, observation }: ReleaseSnapshot): re
   else if (!expectedRelease(releases))
     add('no-release', 'no release runs here', observation === undefined ? 'unknown' : 'unhealthy')
   const newest = brokenOffRelease(releases)
+  const isCutOff = newest?.status === 'running' && holder === 'free'
+  const next = openChange ? continuation(openChange) : 'deploy or roll back'
+  if (openChange && !isCutOff) add('cut-off', `\`${openChange.what}\` is not finished; ${next}`)
   if (newest === undefined) return findings
   const { number, status, by, paragraph } = newest
   const what = newest.intent.kind === 'remove' ? 'the removal' : `release ${number}`
@@ -86,7 +90,7 @@ function releaseFindings({ releases, holder, observation }: ReleaseSnapshot): re
     add('release-failed', `${what} ${statusInWords[status]}${paragraph ? `: ${briefly(paragraph)}` : ''}`)
   else if (holder === undefined)
     add('not-seen', `${what} is under way or was cut off: unknown while the lock cannot be read`, 'unknown')
-  else if (holder === 'free') add('cut-off', `${what} was cut off: its command (${by}) is gone; deploy or roll back`)
+  else if (holder === 'free') add('cut-off', `${what} was cut off: its command (${by}) is gone; ${next}`)
   else add('under-way', `${what} is under way, by ${holder.holder}`)
   return findings
 }

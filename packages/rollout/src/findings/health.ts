@@ -1,5 +1,6 @@
 import { omitEmpty } from '@windlass/contract/omit-empty'
 import type { Survey } from '@windlass/target/survey'
+import type { OpenChange } from '../plan/open-change.ts'
 import { stoppedNotes } from '../plan/replica-state.ts'
 import { expectedRelease, readUsableReleases } from '../releases/history.ts'
 import type { Release, ReleaseStatus } from '../releases/release.ts'
@@ -37,6 +38,7 @@ export interface ReleaseHealth {
     | { readonly number: number; readonly status: ReleaseStatus; readonly environment: string }
     | 'unseen'
     | undefined
+  readonly openChange?: OpenChange | undefined
   /** A healthy release has no reasons. */
   readonly reasons: readonly HealthReason[]
   /**
@@ -85,6 +87,7 @@ export function judgeHealth(snapshot: ReleaseSnapshot, history: readonly Release
       releases === undefined
         ? 'unseen'
         : expected && { number: expected.number, status: expected.status, environment: expected.environment },
+    openChange: snapshot.openChange,
     reasons: findings.flatMap((finding) => {
       const { state, component, facts } = finding
       if (state === 'healthy') return []

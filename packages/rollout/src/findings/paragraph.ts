@@ -3,7 +3,7 @@ import { lackOfPower } from '../gates/voting-power.ts'
 import { haltHeightIn } from '../plan/chain-gate.ts'
 import type { Operation } from '../plan/plan.ts'
 import { serves } from '../plan/replica-state.ts'
-import { type Unverified, unverifiedLine } from '../plan/unverified.ts'
+import type { Unverified } from '../plan/unverified.ts'
 import { type KeptChain, keptReason } from '../releases/release.ts'
 import type { ObservedChain } from './chain-findings.ts'
 import type { Diagnosis, DiagnosisInput } from './diagnose-failure.ts'
@@ -28,6 +28,8 @@ export type Aftermath =
       readonly givenBack: readonly string[]
       /** Lists what the gates of the rollback have not covered. */
       readonly unverified?: readonly Unverified[]
+      /** Whether data stays as the failed release has left it. */
+      readonly keepsData?: boolean
     }
   | { readonly kind: 'rollback-failed'; readonly to: number | undefined; readonly why: string }
   | { readonly kind: 'rollback-interrupted'; readonly to: number | undefined }
@@ -52,11 +54,9 @@ export function failureParagraph(options: {
   const step = operations.find(({ id }) => id === operation)
   const where = step ? ` at the step "${step.reason}"` : ''
   const late = cause === 'deadline' && !diagnosis.finding.includes(detail) ? `, ${detail.split(':')[0]}` : ''
-  const [found = '', ...lines] = diagnosis.finding.trim().split(/\s*\n/)
-  const reason = found.replace(/(\.? Its last lines)?[.:]$/, '').replaceAll(restartPolicy, '')
-  const decisive = errorLine(lines.map((line) => line.trim()))
+  const { what, lines } = partsOfFinding(diagnosis)
   const paragraph = [
-    sentence(decisive === undefined ? reason : `${reason}: ${decisive}`),
+    what,
     `${subject} stopped${where}${late}.`,
     servingSentence(
       diagnosis,
@@ -70,13 +70,23 @@ export function failureParagraph(options: {
     .join(' ')
   return [
     paragraph,
-    ...quoted('Its last lines', withoutCommonIndent(lines)),
+    ...quoted('Its last lines', lines),
     ...quoted(`The last errors of ${diagnosis.errors?.replica}`, diagnosis.errors?.lines ?? []),
     ...(aftermath?.kind === 'migrating'
       ? quoted(`The last line of ${aftermath.replicas[0]}`, [aftermath.lastLine])
       : []),
-    ...(aftermath?.kind === 'rolled-back' ? (aftermath.unverified ?? []).map(unverifiedLine) : []),
   ].join('\n')
+}
+
+/** Divides a finding into one sentence, which ends with the decisive line of the log, and the lines that it quotes. */
+export function partsOfFinding(diagnosis: Diagnosis): { readonly what: string; readonly lines: readonly string[] } {
+  const [found = '', ...lines] = diagnosis.finding.trim().split(/\s*\n/)
+  const reason = found.replace(/(\.? Its last lines)?[.:]$/, '').replaceAll(restartPolicy, '')
+  const decisive = errorLine(lines.map((line) => line.trim()))
+  return {
+    what: sentence(decisive === undefined ? reason : `${reason}: ${decisive}`),
+    lines: withoutCommonIndent(lines),
+  }
 }
 
 /** Matches what a supervisor says about restarting a program, which no longer holds when the report is read. */
@@ -153,19 +163,12 @@ function aftermathSentence(aftermath: Aftermath, input: DiagnosisInput): string 
   const back = (to: number | undefined) => (to === undefined ? 'to no release' : `to release ${to}`)
   switch (aftermath.kind) {
     case 'left':
-      if (hasHalt(input))
-        return 'It was not rolled back, because no release goes back past a halt height; correct it and deploy again.'
-      return 'It was not rolled back; deploy again, or roll back.'
+      if (hasHalt(input)) return 'It was not rolled back, because no release goes back past a halt height.'
+      return 'It was not rolled back.'
     case 'migrating':
-      return [
-        `It was not rolled back, and nothing was stopped: the new program of ${listed(aftermath.replicas)} runs, and may be migrating its data.`,
-        'To go on waiting, run `windlass deploy` again, for longer with --timeout.',
-        ...(hasHalt(input)
-          ? []
-          : ['If it hangs, run `windlass rollback --abandon-migration`, which can ruin data that is half migrated.']),
-      ].join(' ')
+      return `It was not rolled back, and nothing was stopped: the new program of ${listed(aftermath.replicas)} runs, and may be migrating its data.`
     case 'continued':
-      return 'It is the release that ran before, so there is nothing to roll back. What has started keeps running; correct the cause, then run `windlass up` again.'
+      return 'It is the release that ran before, so there is nothing to roll back. What has started keeps running.'
     case 'nothing-changed':
       return 'Nothing had been changed.'
     case 'rolled-back':
@@ -173,7 +176,7 @@ function aftermathSentence(aftermath: Aftermath, input: DiagnosisInput): string 
     case 'rollback-failed':
       return `Rolling back ${back(aftermath.to)} failed too: ${sentence(aftermath.why.replaceAll(/\s*\n\s*/g, ' ').trim())}`
     case 'rollback-interrupted':
-      return `Rolling back ${back(aftermath.to)} was interrupted; run the rollback again.`
+      return `Rolling back ${back(aftermath.to)} was interrupted.`
   }
 }
 
@@ -182,6 +185,7 @@ function rolledBack({
   kept,
   givenBack,
   unverified = [],
+  keepsData,
 }: Extract<Aftermath, { readonly kind: 'rolled-back' }>): string {
   const but = kept.length === 0 ? '' : ` but ${listed(kept.map(({ component }) => component))}`
   // An adoption may have started nothing.
@@ -189,7 +193,7 @@ function rolledBack({
   return [
     to === undefined
       ? `There was no earlier release, so ${undone}; data is kept.`
-      : `Everything${but} was rolled back to release ${to}${unverified.length === 0 ? ' and verified' : ', but not verified'}.`,
+      : `Every${keepsData ? ' program' : 'thing'}${but} was rolled back to release ${to}${unverified.length === 0 ? ' and verified' : ', but not verified'}.`,
     ...kept.map((chain) => `${chain.component} ${keptReason(chain)}.`),
     ...(givenBack.length === 0 ? [] : [`Restored to the previous owner: ${listed(givenBack)}.`]),
   ].join(' ')

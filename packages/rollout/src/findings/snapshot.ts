@@ -5,8 +5,12 @@ import type { LeaseHolder } from '@windlass/target/target'
 import { type Baseline, readBaseline } from '../gates/baseline-record.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import { type TargetContext, withDeadline } from '../plan/clock.ts'
+import type { OpenChange } from '../plan/open-change.ts'
 import { expectedRelease, readRecentReleases } from '../releases/history.ts'
 import type { Release } from '../releases/release.ts'
+import { readAbandonedChange } from '../releases/standing-change.ts'
+import type { Verdict } from '../releases/verdict-schema.ts'
+import { readVerdicts } from '../releases/verdicts.ts'
 import type { ObservedChain } from './chain-findings.ts'
 import { askDetectors } from './detector-findings.ts'
 import { askDuties } from './duty-findings.ts'
@@ -38,6 +42,10 @@ export interface ReleaseSnapshot {
   readonly baseline?: Baseline | undefined
   /** Holder of the lock; `'free'` if it has none. */
   readonly holder: LeaseHolder | 'free' | undefined
+  /** A change that has no verdict, and whose command is gone. */
+  readonly openChange?: OpenChange | undefined
+  /** The verdict of the newest release that has ended. */
+  readonly verdict?: Verdict | undefined
   /** Parts that could not be read, and why. */
   readonly gaps: readonly Finding[]
 }
@@ -97,6 +105,14 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
   // The other parts depend on the history.
   const history = attempt('the history', readHistory, withinMs / 2)
   const rendered = history.then((releases) => releases && expectedRelease(releases)?.rendered)
+  const open = history.then(
+    (releases) => releases && attempt('the open change', (limited) => readAbandonedChange(target, limited)),
+  )
+  const verdict = history.then((releases) => {
+    const ended = releases?.findLast(({ status }) => status !== 'running')
+    const read = (limited: AbortSignal) => readVerdicts({ records: target.records, signal: limited })
+    return ended && attempt('the verdict', async (limited) => (await read(limited))(ended))
+  })
   const observed = attempt('the target', async (limited) =>
     target.observe({ wanted: (await rendered)?.resources ?? [], compare: 'present', signal: limited }),
   )
@@ -149,6 +165,8 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
     survey,
     baseline,
     holder,
+    openChange: await open,
+    verdict: await verdict,
     gaps,
   }
 }

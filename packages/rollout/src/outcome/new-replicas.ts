@@ -20,7 +20,7 @@ export interface NewReplica {
 
 /** Time in which a replica must be ready again after the plan has replaced one of its peers, or a service that it calls. */
 const recoveryMs = 30_000
-const finishedReasons = /^(Completed|Succeeded)$/
+export const finishedReasons = /^(Completed|Succeeded)$/
 const crashReasons = /^(BackOff|CrashLoop|OOMKilled|Restarting)$/
 
 /** Whether a replica has been running without interruption since an earlier observation. */

@@ -16,7 +16,7 @@ interface ObservedRunOptions extends RunPlanOptions {
   readonly observeMs: number
   /** Ends the waiting without a failure. */
   readonly cutShort: AbortSignal | undefined
-  readonly onUnverified: (unverified: Unverified) => void
+  readonly onUnverified: (unverified: Unverified, operation?: AnyOperation) => void
 }
 
 const lookMs = 500
@@ -36,6 +36,8 @@ export class ObservedRun {
   /** Observations are judged one after the other. */
   #looked: Promise<void> = Promise.resolve()
   #failure: Failure | undefined
+  /** Whether all operations have run. Until then, one failure must not keep a rollback from restoring the rest. */
+  #isFinishing = false
 
   constructor(options: ObservedRunOptions) {
     const { plan, before, observeMs, signal, lost = signal } = options
@@ -55,7 +57,7 @@ export class ObservedRun {
         timeoutMs: timeoutMs && timeoutMs + chains * observeMs,
         signal: this.#signal,
         emit: (event) => this.#follow(event),
-        hold: (operation, signal) => this.#hold(operation, signal),
+        delay: (operation, signal) => this.#delay(operation, signal),
       })
       if (ran.state === 'failed') return ran
       if (ran.state === 'completed') await this.#finish()
@@ -74,17 +76,20 @@ export class ObservedRun {
     if (event.type !== 'operation-finished' && event.type !== 'operation-failed') return
     const operation = plan.operations.find(({ id }) => id === event.operation)
     if (operation) this.#running.delete(operation)
+    if (operation && plan.bystanders?.has(operation.resource)) return
     if (event.type === 'operation-finished' && operation?.kind === 'gate' && operation.gate.kind === 'replicas-ready')
       void this.#look(operation)
   }
 
-  async #hold(operation: AnyOperation, signal: AbortSignal): Promise<void> {
+  async #delay(operation: AnyOperation, signal: AbortSignal): Promise<void> {
     const { kind, resource } = operation
     if (kind !== 'gate') await this.#looked
     this.#replicas.forget(operation)
     const workload = this.#options.plan.rendered.workloads.find((one) => one.resource === resource)
     const first = this.#replicas.all.find(({ gate }) => gate.resource === resource)
-    if (first && chainGateOf(workload) && (kind === 'replace-replica' || kind === 'restart-replica'))
+    // A rollback brings everything back first, and observes it afterwards.
+    const isUrgent = this.#options.stage === 'rollback'
+    if (first && !isUrgent && chainGateOf(workload) && (kind === 'replace-replica' || kind === 'restart-replica'))
       await this.#waitFor([first], operation, signal)
     signal.throwIfAborted()
     this.#running.add(operation)
@@ -115,11 +120,11 @@ export class ObservedRun {
   }
 
   #fail(failure: Failure): void {
-    if (this.#signal.aborted) return
+    if (this.#signal.aborted || this.#failure) return
     this.#failure = failure
     const gate = this.#options.plan.operations.find(({ id }) => id === failure.operation)
     if (gate) this.#options.emit({ type: 'operation-failed', ...this.#event(gate), tookMs: 0, failure })
-    this.#ended.abort()
+    if (this.#isFinishing || this.#options.stage !== 'rollback') this.#ended.abort()
   }
 
   /** Waits until the replicas have had their time, and reports that as the progress of `operation`. */
@@ -136,7 +141,9 @@ export class ObservedRun {
   }
 
   async #finish(): Promise<void> {
+    this.#isFinishing = true
     await this.#looked
+    if (this.#failure) return
     const byResource = Map.groupBy(this.#replicas.all, ({ gate }) => gate.resource)
     await Promise.all([...byResource.values()].map((replicas) => this.#finishResource(replicas)))
     await this.#look()

@@ -8,9 +8,10 @@ import {
 import { z } from 'zod'
 import { externalProblems } from '../external/answers.ts'
 import { sharedKeyCondition } from '../gates/shared-keys.ts'
+import type { AnyOperation } from '../plan/action-operation.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import type { Plan } from '../plan/plan.ts'
-import { type Unverified, withoutRepeats } from '../plan/unverified.ts'
+import type { Unverified } from '../plan/unverified.ts'
 import type { Release } from '../releases/release.ts'
 import { type RunPlanOptions, type RunResult, runPlan } from '../run/run-plan.ts'
 import { KilledReplicas } from './killed-replicas.ts'
@@ -54,7 +55,9 @@ export async function runVerified(
   options: VerifiedRunOptions,
 ): Promise<{ readonly ran: RunResult; readonly unverified: readonly Unverified[] }> {
   const found: Unverified[] = []
-  const onUnverified = (one: Unverified) => void found.push(one)
+  const onUnverified = (one: Unverified, operation?: AnyOperation) => {
+    if (!operation || !isReconnecting(operation, options)) found.push(one)
+  }
   using killed = new KilledReplicas(options)
   const observed = { observeMs: observeMsOf(options), cutShort: options.observe?.cutShort }
   const ran = isObserved(options)
@@ -62,7 +65,16 @@ export async function runVerified(
     : await runPlan({ ...options, onUnverified })
   if (ran.state !== 'completed') return { ran: await withoutSecondSigners(ran, options), unverified: [] }
   for (const one of await lastLook(options, killed).catch(unknownState)) onUnverified(one)
-  return { ran, unverified: withoutRepeats(found) }
+  return { ran, unverified: found }
+}
+
+/** A service that an automatic rollback leaves alone may still be reconnecting to what it has replaced. */
+function isReconnecting(operation: AnyOperation, { stage, plan }: VerifiedRunOptions): boolean {
+  if (stage !== 'rollback' || operation.kind !== 'gate' || operation.gate.kind === 'chain') return false
+  const { resource } = operation
+  return (
+    !plan.bystanders?.has(resource) && plan.operations.every((one) => one.resource !== resource || one.kind === 'gate')
+  )
 }
 
 /** Stops the signers of a run that has failed for a shared key. A verification changes nothing. */
@@ -75,6 +87,7 @@ async function withoutSecondSigners(ran: RunResult, options: VerifiedRunOptions)
 /** Lists what is still not verified after a plan has completed. For an action, only its own effects are checked. */
 async function lastLook(options: VerifiedRunOptions, killed: KilledReplicas): Promise<readonly Unverified[]> {
   const { target, signal, stage, plan, before } = options
+  if (stage === 'removal') return []
   if (plan.ends === 'applied') return [{ what: 'no gate was awaited', command: 'windlass verify' }]
   const after = await target.observe({ signal })
   const ofPlan = [
@@ -83,6 +96,8 @@ async function lastLook(options: VerifiedRunOptions, killed: KilledReplicas): Pr
     ...(await lastProbes(options, probedIn(options, after))),
   ]
   if (stage === 'action') return ofPlan
+  if (stage === 'rollback')
+    return [...ofPlan, ...((await target.unverifiedFiles?.({ rollbackSinceMs: options.release?.createdAtMs })) ?? [])]
   const isRollback = stage === 'release' && plan.intent?.kind === 'rollback'
   return [
     ...ofPlan,
@@ -95,7 +110,7 @@ async function lastLook(options: VerifiedRunOptions, killed: KilledReplicas): Pr
   ]
 }
 
-export function unknownState(error: unknown): readonly Unverified[] {
+function unknownState(error: unknown): readonly Unverified[] {
   return [{ what: `the final state is unknown: ${describeError(error).message}`, command: 'windlass verify' }]
 }
 

@@ -1,5 +1,4 @@
 import { z } from 'zod'
-import type { Clearance } from './clearance.ts'
 import { type Operation, operationFields, operationSchema, type Plan } from './plan.ts'
 import { nodeFilesSchema, purposeSchema, restoreSchema } from './restore-record.ts'
 
@@ -72,11 +71,13 @@ type ActionOperation = z.infer<typeof actionOperationSchema>
 export type AnyOperation = Operation | ActionOperation
 export type AnyOperationOf<Kind extends AnyOperation['kind']> = Extract<AnyOperation, { kind: Kind }>
 
-/** `runPlan` accepts the plan of a release or of an action. */
-export interface RunnablePlan extends Pick<Plan, 'rendered' | 'warnings' | 'halted'>, Partial<Pick<Plan, 'intent'>> {
+/** The plan of a release or of an action. */
+export interface RunnablePlan
+  extends Pick<Plan, 'rendered' | 'warnings' | 'halted' | 'bystanders'>,
+    Partial<Pick<Plan, 'intent'>> {
   readonly operations: readonly AnyOperation[]
-  /** The permission from `checkPlan`. A plan without a clearance may contain only gates. */
-  readonly clearance?: Clearance
+  /** Set if the backups of the plan precede a release, which waits for them. */
+  readonly beforeRelease?: { readonly isHalted: boolean } | undefined
   /** The whole URL of the archive of a resync. It may be secret, so it is no part of the operations, which are stored. */
   readonly archiveUrl?: string | undefined
 }

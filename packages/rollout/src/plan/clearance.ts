@@ -1,3 +1,5 @@
+import type { RunnablePlan } from './action-operation.ts'
+import { withoutOperations } from './operation-graph.ts'
 import type { PastSigner } from './signer-record.ts'
 
 /** The checker's permission to run the changes of a plan. Only `checkPlan` gives it, and `runPlan` changes nothing without it. */
@@ -20,4 +22,15 @@ export interface ClearedOperation {
   readonly drainMs: number
   /** The signers that the operation stops or starts, in this order. They are recorded before the operation runs. */
   readonly signers: readonly PastSigner[]
+}
+
+/** Only such a plan can run. */
+export interface CheckedPlan extends RunnablePlan {
+  readonly clearance: Clearance
+}
+
+/** Keeps the gates of a plan, which need no check because they change nothing. */
+export function onlyGates<Plan extends RunnablePlan>(plan: Plan): Plan & CheckedPlan {
+  const operations = withoutOperations(plan.operations, ({ kind }) => kind !== 'gate')
+  return { ...plan, operations, clearance: { operations: new Map(), signers: [], mayLoseQuorum: false } }
 }

@@ -20,6 +20,7 @@ export function isFinishedJob({ context, resource, workload }: ResourceStep): bo
     // The name of a hook changes whenever the hook is to run again.
     return previous !== undefined && (observed === undefined || isComplete)
   }
+  if (context.sparedJobs.has(resource.id)) return true
   if (!workload?.gates.some(({ kind }) => kind === 'job-outputs')) return false
   return isRollback || (previous?.digest === resource.digest && observed === undefined)
 }
@@ -29,6 +30,7 @@ export function isFinishedJob({ context, resource, workload }: ResourceStep): bo
  * after its values. A job with outputs does not run for this reason.
  */
 export function runsForNewSecrets({ context, resource, workload }: ResourceStep): boolean {
+  if (context.sparedJobs.has(resource.id)) return false
   if (!isJobObject(resource) || context.observed.get(resource.id)?.digest !== resource.digest) return false
   if (workload === undefined || workload.gates.some(({ kind }) => kind === 'job-outputs')) return false
   const runsFor = jobVariableOf(resource, runsForVariable)?.split(' ') ?? []

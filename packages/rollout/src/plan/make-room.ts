@@ -1,6 +1,6 @@
 import type { ObservedResource } from '@windlass/target/observation'
 import type { Rendered, Workload } from '@windlass/target/resource'
-import type { Intent, Operation } from './plan.ts'
+import type { Operation, ReleasePurpose } from './plan.ts'
 import { type PlanContext, type ResourceStep, subjectOf } from './plan-context.ts'
 import { planRemovals } from './plan-removal.ts'
 import { planResource } from './plan-resource.ts'
@@ -98,7 +98,7 @@ export function shrinks(
 }
 
 /** Whether the removal of a resource starts the plan: in a rollback, a failed one only takes capacity from others. */
-export function isRemovedFirst(intent: Intent, observed: ObservedResource | undefined): boolean {
+export function isRemovedFirst(intent: ReleasePurpose, observed: ObservedResource | undefined): boolean {
   return intent.kind === 'rollback' && observed?.readiness.state === 'failed'
 }
 

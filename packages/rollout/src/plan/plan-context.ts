@@ -3,7 +3,7 @@ import type { Observation, ObservedResource } from '@windlass/target/observation
 import type { Rendered, Resource, Workload } from '@windlass/target/resource'
 import { type Consents, noConsents } from './consent.ts'
 import { fieldDifference } from './field-difference.ts'
-import type { FieldChange, Intent, Obstacle, Operation } from './plan.ts'
+import type { FieldChange, Obstacle, Operation, ReleasePurpose } from './plan.ts'
 import type { FailedBefore } from './replica-state.ts'
 
 /** Two resources of which only one can run at a time. */
@@ -19,7 +19,7 @@ export interface Collision {
 export interface PlanReleaseOptions {
   readonly rendered: Rendered
   readonly observation: Observation
-  readonly intent: Intent
+  readonly intent: ReleasePurpose
   readonly collisions?: readonly Collision[]
   readonly earlier?: EarlierReleases
   readonly policy?: PlanPolicy
@@ -40,6 +40,10 @@ interface EarlierReleases {
    * it and neither repairs nor gates it. A rollback that restores one does not gate it either.
    */
   readonly failedBefore?: FailedBefore
+  /** Ids of resources that count as changed although their revision is the same, because they have not passed their gates since. */
+  readonly unproven?: ReadonlySet<string>
+  /** Ids of the jobs that are put back without running again. */
+  readonly sparedJobs?: ReadonlySet<string>
 }
 
 interface PlanPolicy {
@@ -80,6 +84,8 @@ export function planContext({ earlier = {}, policy, ...options }: PlanReleaseOpt
     leftovers: [],
     adopted: new Set(),
     keptIds: new Set(),
+    unproven: new Set(),
+    sparedJobs: new Set(),
     gates: 'changed',
     consents: noConsents,
     recreate: false,

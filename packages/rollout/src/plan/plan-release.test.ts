@@ -5,7 +5,7 @@ import { describe, expect, it, test } from 'vitest'
 import { randomRelease, renderRandom } from '../../testing/random-release.ts'
 import { goodBody, type SimulatedBody, simulatedResource } from '../../testing/simulated-body.ts'
 import { chainGate, workload } from '../../testing/simulated-release.ts'
-import type { Intent, Operation } from './plan.ts'
+import type { Operation, ReleasePurpose } from './plan.ts'
 import { planRelease } from './plan-release.ts'
 
 const intent = { kind: 'deploy' } as const
@@ -432,7 +432,7 @@ test('a rollback says which secrets it puts back', () => {
   }
   const [rendered, previous] = [releaseWith('5c6d0a1b'), releaseWith('f7e1a2b3')]
   const observation = { atMs: 0, resources: [], warnings: [] }
-  const warningsOf = (intent: Intent, before = previous) =>
+  const warningsOf = (intent: ReleasePurpose, before = previous) =>
     planRelease({ rendered, observation, intent, earlier: { previous: before } }).warnings
   expect(warningsOf({ kind: 'rollback', to: 1 })).toEqual([
     'web gets the secrets of release 1 again: api-key. Values that were revoked since do not work.',

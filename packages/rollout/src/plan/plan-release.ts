@@ -1,4 +1,5 @@
 import { restartedPods } from './adoption.ts'
+import { bystandersOf } from './bystanders.ts'
 import { changedExternalChains } from './chain-gate.ts'
 import { withChainsInTurn } from './chains-in-turn.ts'
 import { reviewExchange, reviewNewJobs } from './guest-losses.ts'
@@ -12,6 +13,7 @@ import { abandonedTrials, planTrial, trialsIn, unused } from './plan-trial.ts'
 import { givenUpWarnings } from './replica-state.ts'
 import { phaseIndex } from './resource-order.ts'
 import { returningSecretWarnings } from './secrets.ts'
+import { withServingFirst } from './serving-first.ts'
 
 /**
  * Plans the operations that lead from the observed to the desired state. Pure: the same input gives the same plan.
@@ -113,11 +115,14 @@ export function planRelease(options: PlanReleaseOptions): Plan {
   if (adopts) reviewNewJobs(context)
   const external = changedExternalChains(previous?.workloads ?? [], rendered.workloads)
   const halted = haltedRevisions(context)
+  const planned = withHaltAsOneStep([...withQuotaLast(context, operations, last), ...removals], halted)
+  const bystanders = bystandersOf(context, planned)
   return {
     intent: context.intent,
     ends: context.gates === 'none' ? 'applied' : 'verified',
     rendered,
-    operations: withHaltAsOneStep([...withQuotaLast(context, operations, last), ...removals], halted),
+    operations: withServingFirst(context, planned, bystanders),
+    bystanders,
     halted: halted.size === 0 || context.consents.has('consensus-risk') ? undefined : halted,
     warnings: context.warnings,
     obstacles: context.obstacles,

@@ -139,7 +139,7 @@ export const operationSchema = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('grow-volumes'), ...operationFields }),
 ])
 
-export type Intent = z.infer<typeof intentSchema>
+export type ReleasePurpose = z.infer<typeof intentSchema>
 export type FieldChange = z.infer<typeof fieldChangeSchema>
 export type TrialGate = z.infer<typeof trialGateSchema>
 export type Safety = z.infer<typeof safetySchema>
@@ -153,7 +153,7 @@ export type OperationOf<K extends Operation['kind']> = Extract<Operation, { kind
  * Operations are listed in an order that respects `after`; independent ones run in parallel.
  */
 export interface Plan {
-  readonly intent: Intent
+  readonly intent: ReleasePurpose
   /**
    * `verified`: after the run everything is known to run as wanted. `applied`: only that the target has accepted the
    * changes.
@@ -170,6 +170,8 @@ export interface Plan {
   readonly obstacles: readonly Obstacle[]
   /** Resources that had failed before. They do not fail the release unless the plan changes them. */
   readonly failedBefore: FailedBefore
+  /** The ids of the resources whose trouble does not fail the release. It is named, and is not verified. */
+  readonly bystanders?: ReadonlySet<string> | undefined
   /** The warnings about data that stays behind. The result repeats them. */
   readonly leftBehind?: readonly string[]
   /** The number of pods that the plan restarts. It is set only if the plan adopts objects. */

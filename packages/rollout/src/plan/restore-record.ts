@@ -3,6 +3,7 @@ import type { Rendered } from '@windlass/target/resource'
 import type { RecordStore, Target } from '@windlass/target/target'
 import { dataSourceSchema } from '@windlass/target/volumes'
 import { z } from 'zod'
+import { type OpenChange, readOpenChange, restoreIdOf, type StoredRecords, unfinishedChange } from './open-change.ts'
 
 const volumeSchema = z.object({
   claim: z.string(),
@@ -57,6 +58,8 @@ export interface RestoreRecord {
   readonly signal: AbortSignal
 }
 
+const prefix = 'restore-of-'
+
 function nameOf({ purpose, component }: RestoreRecord): string {
   return `${purpose}-of-${component}`
 }
@@ -110,11 +113,12 @@ export async function openRestores(
   signal: AbortSignal,
   isWanted: (component: string) => boolean = () => true,
 ): Promise<readonly CodedError[]> {
-  const prefix = 'restore-of-'
   const components = (await records.list({ prefix, signal })).map((name) => name.slice(prefix.length))
   const open = components.filter(isWanted).map(async (component) => {
     const restore = await readRestore({ records, purpose: 'restore', component, signal })
-    return restore === undefined || restore.state === 'restored' ? [] : openRestore(component, restore)
+    if (restore === undefined || restore.state === 'restored') return []
+    const whole = restore.state === 'undoing' ? undefined : await changeOf(restore, { records, signal })
+    return whole ? unfinishedChange(whole) : openRestore(component, restore)
   })
   return (await Promise.all(open)).flat()
 }
@@ -127,4 +131,22 @@ export async function refuseOpenRestores(target: Target, rendered: Rendered, sig
   const runs = (component: string) => rendered.workloads.some((workload) => workload.component === component)
   const [open] = await openRestores(target, signal, runs)
   if (open !== undefined) throw open
+}
+
+/** Returns the unfinished change of which a restore is a part, if there is one. */
+export async function changeOf(restore: Restore, stored: StoredRecords): Promise<OpenChange | undefined> {
+  const open = await readOpenChange(stored)
+  return open?.isIndivisible && restoreIdOf(open) === restore.id ? open : undefined
+}
+
+/** Whether any restore of a change has begun, and was not given up since. */
+export async function hasRestores(
+  change: Pick<OpenChange, 'startedAtMs'>,
+  { records, signal }: StoredRecords,
+): Promise<boolean> {
+  const names = await records.list({ prefix, signal })
+  const restores = names.map((name) =>
+    readRestore({ records, purpose: 'restore', component: name.slice(prefix.length), signal }),
+  )
+  return (await Promise.all(restores)).some((restore) => restore?.id === restoreIdOf(change))
 }

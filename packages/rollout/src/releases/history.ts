@@ -4,7 +4,7 @@ import type { Observation } from '@windlass/target/observation'
 import type { RecordStore } from '@windlass/target/target'
 import { z } from 'zod'
 import { isDamage } from '../plan/record-damage.ts'
-import { type Unverified, unverifiedIn } from '../plan/unverified.ts'
+import type { Unverified } from '../plan/unverified.ts'
 import {
   type JournalEntry,
   journalEntrySchema,
@@ -16,6 +16,7 @@ import {
   releaseSchema,
 } from './release.ts'
 import { releaseChanges } from './release-changes.ts'
+import { migratedVerdict } from './verdicts.ts'
 
 /** A release with one of these statuses leaves nothing unfinished, and its record no longer changes. */
 const settledStatuses: readonly ReleaseStatus[] = ['deployed', 'removed', 'rolled-back']
@@ -312,7 +313,11 @@ export interface ReleaseSummary {
 }
 
 /** `releases` is the whole history. */
-export function releaseSummary(release: Release, releases: readonly Release[]): ReleaseSummary {
+export function releaseSummary(
+  release: Release,
+  releases: readonly Release[],
+  verdict = migratedVerdict(release),
+): ReleaseSummary {
   const { number, by, createdAtMs, finishedAtMs } = release
   const changes = releaseChanges(release, releases)
   const summary = {
@@ -324,7 +329,7 @@ export function releaseSummary(release: Release, releases: readonly Release[]): 
     createdAtMs,
   }
   const tookMs = finishedAtMs === undefined ? undefined : finishedAtMs - createdAtMs
-  const unverified = unverifiedIn(release.paragraph)
+  const unverified = verdict?.unverified ?? []
   return omitEmpty<ReleaseSummary>({ ...summary, tookMs, unverified: unverified.length > 0 ? unverified : undefined })
 }
 

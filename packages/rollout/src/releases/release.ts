@@ -95,3 +95,10 @@ export const statusInWords: Readonly<Record<Release['status'], string>> = {
   interrupted: 'was interrupted',
   removed: 'was removed',
 }
+
+/** Returns the ids of the resources that these releases were to apply. */
+export function changedBy(releases: readonly Release[]): readonly string[] {
+  return releases.flatMap(({ operations }) =>
+    operations.flatMap(({ kind, resource }) => (kind === 'apply' ? resource : [])),
+  )
+}

@@ -1,5 +1,7 @@
-import { isJobWorkload, type Rendered } from '@windlass/target/resource'
+import type { DescribedRelease } from '@windlass/target/holders-of'
+import { isJobWorkload, type Rendered, type Resource } from '@windlass/target/resource'
 import type { TargetContext } from '../plan/clock.ts'
+import { type Migrator, migratorsOf } from '../plan/may-migrate.ts'
 import { readRestore } from '../plan/restore-record.ts'
 import { lastDeployed, readHistory } from './history.ts'
 import type { Release } from './release.ts'
@@ -55,4 +57,53 @@ function jobRunsSince(sinceMs: number, releases: readonly Release[]) {
         .filter((one) => one.kind === 'apply' && !one.hasRun && isJobWorkload(rendered, one.resource))
         .map(({ resource }) => ({ job: resource, release: number })),
     )
+}
+
+type JobContext = Pick<TargetContext, 'target' | 'signal'>
+
+/** Returns the ids of the jobs that a rollback to `release` must not run, because they may migrate data that they have run on. */
+export async function sparedJobsOf(
+  context: JobContext,
+  release: DescribedRelease,
+  recent: readonly Release[],
+): Promise<ReadonlySet<string>> {
+  const undone = await undoneJobs(context, release, recent)
+  return new Set(
+    migratingJobs(release)
+      .map(({ resource }) => resource.id)
+      .filter((id) => !undone.includes(id)),
+  )
+}
+
+/** Returns the ids of the jobs of `release` that may migrate, and whose work a restore has taken away. */
+export async function undoneJobs(
+  { target: { records, volumes }, signal }: JobContext,
+  release: DescribedRelease,
+  recent: readonly Release[],
+): Promise<readonly string[]> {
+  const jobs = migratingJobs(release)
+  if (jobs.length === 0 || !volumes?.backedUp(release.rendered).length) return []
+  const { releases } = await readHistory({ records, signal, known: recent })
+  const backedUp = releases.flatMap(({ rendered }) => volumes.backedUp(rendered))
+  const undone = new Set<string>()
+  for (const [component, store] of new Map(backedUp.map((one) => [one.component, one.resource]))) {
+    const restore = await readRestore({ records, purpose: 'restore', component, signal })
+    if (restore?.state !== 'restored' || restore.node !== undefined) continue
+    const dataMs = Math.min(...restore.volumes.map(({ atMs }) => atMs))
+    const name = release.rendered.resources.find(({ id }) => id === store)?.component ?? component
+    for (const { resource } of jobs.filter(({ others }) => others.length === 0 || others.includes(name))) {
+      const ranAtMs = releases.findLast((one) => runsRevision(one, resource))?.createdAtMs
+      if (ranAtMs !== undefined && ranAtMs >= dataMs && ranAtMs <= restore.startedAtMs) undone.add(resource.id)
+    }
+  }
+  return [...undone]
+}
+
+export function migratingJobs(release: DescribedRelease): readonly Migrator[] {
+  return [...migratorsOf(release).values()].filter(({ kind }) => kind === 'job')
+}
+
+function runsRevision(release: Release, { id, digest }: Resource): boolean {
+  const hasRevision = release.rendered.resources.some((one) => one.id === id && one.digest === digest)
+  return hasRevision && release.operations.some((one) => one.kind === 'apply' && !one.hasRun && one.resource === id)
 }

@@ -42,7 +42,7 @@ export async function withLock<T>(
   }
 }
 
-export function isWatcher({ holder }: LeaseHolder): boolean {
+export function isWatcher({ holder }: Pick<LeaseHolder, 'holder'>): boolean {
   return holder.startsWith('the watcher ')
 }
 

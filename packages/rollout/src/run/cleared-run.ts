@@ -1,24 +1,24 @@
 import type { RecordStore } from '@windlass/target/target'
-import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
-import type { ClearedOperation } from '../plan/clearance.ts'
+import type { AnyOperation } from '../plan/action-operation.ts'
+import type { CheckedPlan, ClearedOperation } from '../plan/clearance.ts'
 import { readSigners, withLatest, writeSigners } from '../plan/signer-record.ts'
 
 /** Holds a run to the conditions under which the checker has passed its plan. */
 export class ClearedRun {
-  readonly #plan: RunnablePlan
+  readonly #plan: CheckedPlan
   /** Ids of the removals whose replicas were seen to end. */
   readonly #ended = new Set<string>()
   #written: Promise<unknown> = Promise.resolve()
 
   /** Throws if the plan has a change that the checker has not passed, which is a fault of the caller. */
-  constructor(plan: RunnablePlan) {
-    const unchecked = plan.operations.find(({ id, kind }) => kind !== 'gate' && !plan.clearance?.operations.has(id))
+  constructor(plan: CheckedPlan) {
+    const unchecked = plan.operations.find(({ id, kind }) => kind !== 'gate' && !plan.clearance.operations.has(id))
     if (unchecked) throw new Error(`The operation ${unchecked.id} has not passed checkPlan.`)
     this.#plan = plan
   }
 
   conditionsOf({ id }: AnyOperation): ClearedOperation {
-    return this.#plan.clearance?.operations.get(id) ?? { requires: [], drainMs: 0, signers: [] }
+    return this.#plan.clearance.operations.get(id) ?? { requires: [], drainMs: 0, signers: [] }
   }
 
   /** The operations of this run that must be over before `operation` is tried. */
@@ -49,7 +49,7 @@ export class ClearedRun {
     if (signers.length === 0) return
     const write = this.#written.then(async () => {
       const stored = await readSigners({ records, signal })
-      const known = stored?.length ? stored : (this.#plan.clearance?.signers ?? [])
+      const known = stored?.length ? stored : this.#plan.clearance.signers
       await writeSigners({ records, signal }, withLatest(known, signers))
     })
     this.#written = write.catch(() => undefined)

@@ -3,6 +3,7 @@ import type { Observation, ObservedReplica } from '@windlass/target/observation'
 import { askMembers, type Need, needInWords, whyNeeded } from '../gates/quorum.ts'
 import type { AnyOperation, AnyOperationOf, RunnablePlan } from '../plan/action-operation.ts'
 import { chainGateOf, countsPower } from '../plan/chain-gate.ts'
+import type { CheckedPlan } from '../plan/clearance.ts'
 import type { TargetContext } from '../plan/clock.ts'
 import { type Member, mayServe, membersOf, quorumOf, takesTurns } from '../plan/members.ts'
 import { stopsOf } from '../plan/stops.ts'
@@ -10,7 +11,7 @@ import { untilReplicaHalts } from './halted-replica.ts'
 
 /** This context is needed to find out what an operation waits for. */
 export interface WaitContext extends TargetContext {
-  readonly plan: Pick<RunnablePlan, 'rendered' | 'operations' | 'halted' | 'clearance'>
+  readonly plan: Pick<RunnablePlan, 'rendered' | 'operations' | 'halted'> & Partial<Pick<CheckedPlan, 'clearance'>>
 }
 
 type Replacement = AnyOperationOf<'replace-replica' | 'restart-replica'>

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import type { GateFacts, Verdict } from '../gates/verdict.ts'
 import type { AnyOperation } from '../plan/action-operation.ts'
-import type { Intent } from '../plan/plan.ts'
+import type { ReleasePurpose } from '../plan/plan.ts'
 
 /** The plan that is being run. */
 export type Stage = 'release' | 'rollback' | 'removal' | 'verification' | 'action'
@@ -24,7 +24,7 @@ export type RolloutEvent =
   | (Timed & {
       readonly type: 'release-started'
       readonly release: number
-      readonly intent: Intent
+      readonly intent: ReleasePurpose
       /** The changes of the release, in the words of the history. */
       readonly changes?: readonly string[]
     })

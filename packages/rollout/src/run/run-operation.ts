@@ -13,7 +13,7 @@ import { awaitEarlierMigrations, awaitingMigrations } from './migration-waits.ts
 import type { Migrations } from './migrations.ts'
 import { type ChangeOperation, changeWaits } from './operation-waits.ts'
 import { awaitQuorum, replacementDecisions } from './replacement-decision.ts'
-import { discardVolumes, exchangeVolumes, fillVolumes, volumesOf } from './volume-operations.ts'
+import { discardVolumes, exchangeVolumes, fillVolumes, takeBackup, volumesOf } from './volume-operations.ts'
 
 export interface OperationContext {
   readonly plan: RunnablePlan
@@ -82,7 +82,7 @@ async function runOnVolumes(operation: VolumeOperation, context: OperationContex
   const work = { target, rendered: plan.rendered, component: operation.component, report, signal: stopSignal }
   switch (operation.kind) {
     case 'back-up':
-      return volumesOf(target).takeBackup(work)
+      return takeBackup(work, plan.beforeRelease)
     case 'fill-volumes':
       if (operation.restore.source?.kind === 'sibling') await untilSpared(operation, context)
       return fillVolumes(operation, work, plan.archiveUrl)

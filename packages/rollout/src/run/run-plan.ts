@@ -1,17 +1,20 @@
 import { describeError } from '@windlass/errors/describe-error'
 import type { Target } from '@windlass/target/target'
 import type { EarlierNodes } from '../gates/earlier-nodes.ts'
-import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
+import { sharedKeyCondition } from '../gates/shared-keys.ts'
+import type { AnyOperation } from '../plan/action-operation.ts'
+import { bystanderTrouble } from '../plan/bystanders.ts'
+import type { CheckedPlan } from '../plan/clearance.ts'
 import { type Clock, withDeadline } from '../plan/clock.ts'
-import type { OperationOf } from '../plan/plan.ts'
 import type { Unverified } from '../plan/unverified.ts'
 import type { ReleaseNumbers } from '../traffic/trial-gates.ts'
 import { ClearedRun } from './cleared-run.ts'
 import { type Deadlines, deadlineMs, defaultDeadlines, limitHint, stopDeadlineMs } from './deadlines.ts'
 import type { Migrations } from './migrations.ts'
+import { blamedIn, endOf, type OperationFault, type OperationOutcome, readyNow } from './operation-outcome.ts'
 import { PhaseTracker } from './phase-tracker.ts'
 import type { Emit, Failure, Stage } from './rollout-event.ts'
-import { type OperationProgress, type OperationResult, runOperation } from './run-operation.ts'
+import { type OperationProgress, runOperation } from './run-operation.ts'
 
 /** Records the start and the end of every change. */
 export interface OperationJournal {
@@ -23,7 +26,7 @@ export interface OperationJournal {
 }
 
 export interface RunPlanOptions {
-  readonly plan: RunnablePlan
+  readonly plan: CheckedPlan
   /** The numbers of the new and the old release. A plan needs them to run a trial of a new version. */
   readonly numbers?: ReleaseNumbers
   readonly stage: Stage
@@ -45,8 +48,8 @@ export interface RunPlanOptions {
   readonly migrations?: Migrations | undefined
   readonly journal?: OperationJournal
   /** Delays an operation. Its time limit starts afterwards. */
-  readonly hold?: (operation: AnyOperation, signal: AbortSignal) => Promise<void>
-  readonly onUnverified?: (unverified: Unverified, gate: OperationOf<'gate'>) => void
+  readonly delay?: (operation: AnyOperation, signal: AbortSignal) => Promise<void>
+  readonly onUnverified?: (unverified: Unverified, operation: AnyOperation) => void
 }
 
 export type RunResult =
@@ -70,9 +73,6 @@ export async function runPlan(options: RunPlanOptions): Promise<RunResult> {
   emit({ type: 'plan-started', stage, operations: operations.length, warnings, atMs: clock.nowMs() })
   return new PlanRun(options).run()
 }
-
-type Found = Pick<Failure, 'cause' | 'detail' | 'hint' | 'code' | 'excuse' | 'condition'>
-type Outcome = Exclude<OperationResult, { state: 'failed' }> | (Found & { readonly state: 'failed' })
 
 /** State of a run in progress. */
 class PlanRun {
@@ -167,7 +167,7 @@ class PlanRun {
         return this.#fail(operation, tookMs(), found)
       }
       this.#finished.add(operation.id)
-      emit({ type: 'operation-finished', ...this.#event(operation), tookMs: tookMs(), ...finding(outcome) })
+      emit({ type: 'operation-finished', ...this.#event(operation), tookMs: tookMs(), ...endOf(outcome) })
       this.#phases.finished(operation)
     } catch (error) {
       const { message: detail, hint, code, details } = describeError(error)
@@ -181,12 +181,18 @@ class PlanRun {
   }
 
   /** The first failure counts; others are only reported. */
-  #fail(operation: AnyOperation, tookMs: number, found: Found): void {
-    const failure = { ...subjectOf(operation), ...found, atMs: this.#options.clock.nowMs() }
-    this.#failure ??= failure
-    if (this.#options.onFailure === 'go-on') this.#giveUp(operation)
+  #fail(operation: AnyOperation, tookMs: number, found: OperationFault): void {
+    const failure = { ...blamedIn(operation), ...found, atMs: this.#options.clock.nowMs() }
+    const isExcused = this.#isOfBystander(operation) && found.condition !== sharedKeyCondition
+    if (isExcused) this.#options.onUnverified?.(bystanderTrouble(operation.component, found.detail), operation)
+    else this.#failure ??= failure
+    if (isExcused || this.#options.onFailure === 'go-on') this.#giveUp(operation)
     else this.#stop.abort()
     this.#options.emit({ type: 'operation-failed', ...this.#event(operation), tookMs, failure })
+  }
+
+  #isOfBystander({ resource }: AnyOperation): boolean {
+    return this.#options.plan.bystanders?.has(resource) ?? false
   }
 
   /** Drops what is left to do for the resource of a failed operation; other resources do not wait for it any more. */
@@ -198,9 +204,9 @@ class PlanRun {
     }
   }
 
-  async #doWithinTime(operation: AnyOperation, halted: AbortSignal): Promise<Outcome> {
+  async #doWithinTime(operation: AnyOperation, halted: AbortSignal): Promise<OperationOutcome> {
     const { plan, clock, emit, deadlines, lost = this.#never } = this.#options
-    if (this.#options.hold) await this.#options.hold(operation, halted)
+    if (this.#options.delay) await this.#options.delay(operation, halted)
     const covered = this.#coveredLater(operation)
     if (covered) return { state: 'skipped', reason: covered }
 
@@ -330,47 +336,28 @@ class PlanRun {
     )
   }
 
-  /** Blames the operation that is waiting; of several, the one that has waited longest. */
   #expire(timeoutMs: number): void {
-    const isRunning = ({ id }: AnyOperation) => this.#running.has(id)
+    const open = this.#options.plan.operations.filter(({ id }) => !this.#finished.has(id))
+    if (open.every((one) => this.#isOfBystander(one))) {
+      const detail = `it was not ready within ${timeoutMs / 1000} s`
+      for (const one of open) this.#fail(one, timeoutMs, { cause: 'deadline', detail })
+    } else this.#failure ??= this.#lateFailure(timeoutMs)
+    this.#stop.abort()
+    this.#expired.abort()
+  }
+
+  /** Blames the operation that is waiting; of several, the one that has waited longest. */
+  #lateFailure(timeoutMs: number): Failure {
+    const isRunning = (one: AnyOperation) => this.#running.has(one.id) && !this.#isOfBystander(one)
     const [waiting] = [...this.#waits].filter(([operation]) => isRunning(operation))
     const operation = waiting?.[0] ?? this.#options.plan.operations.find(isRunning)
-    const blamed = operation ? subjectOf(operation) : { ordinals: [] }
-    this.#failure ??= {
+    const blamed = operation ? blamedIn(operation) : { ordinals: [] }
+    return {
       ...blamed,
       cause: 'deadline',
       detail: `not done within ${timeoutMs / 1000} s${waiting ? `: ${waiting[1]}` : ''}`,
       hint: 'If it is only slow, raise --timeout.',
       atMs: this.#options.clock.nowMs(),
     }
-    this.#stop.abort()
-    this.#expired.abort()
-  }
-}
-
-function finding(outcome: Exclude<Outcome, { state: 'failed' }>) {
-  if (outcome.state === 'skipped') return { skipped: outcome.reason }
-  if (outcome.left) return { left: outcome.left }
-  if (!outcome.report) return {}
-  const { state, reason, facts } = outcome.report
-  return { verdict: { state, reason }, facts }
-}
-
-/** Number of ready replicas of the wanted revision. */
-function readyNow(facts: OperationProgress['facts']): number {
-  if (facts?.kind === 'endpoint') return facts.ready
-  if (facts?.kind !== 'replicas') return 0
-  return facts.replicas.filter(({ current, state }) => current && state === 'ready').length
-}
-
-/** Returns what an operation changes or judges, as a failure names it. */
-function subjectOf(operation: AnyOperation): Pick<Failure, 'operation' | 'component' | 'resource' | 'ordinals'> {
-  const { id, component, resource } = operation
-  const moved = operation.kind === 'gate' && operation.scope.kind === 'replicas' ? [...operation.scope.moved] : []
-  return {
-    operation: id,
-    component,
-    resource,
-    ordinals: 'ordinal' in operation ? [operation.ordinal] : moved,
   }
 }

@@ -161,3 +161,8 @@ export async function discardFilled(plan: RunnablePlan, target: Target, signal: 
     await discardVolumes(purpose, { target, rendered: plan.rendered, component, report() {}, signal })
   }
 }
+
+/** A release waits for its backup, which therefore leaves out what can be done later. */
+export function takeBackup(work: VolumeWork, beforeRelease: RunnablePlan['beforeRelease']): Promise<void> {
+  return volumesOf(work.target).takeBackup(beforeRelease ? { ...work, ...beforeRelease, isQuick: true } : work)
+}

@@ -3,6 +3,7 @@ import { claimsExcept, type Holder, secretIdsOf } from '@windlass/target/claim'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import type { Clearance, ClearedOperation } from '../plan/clearance.ts'
 import { type Consents, noConsents } from '../plan/consent.ts'
+import { withoutOperations } from '../plan/operation-graph.ts'
 import type { Obstacle } from '../plan/plan.ts'
 import type { PastSigner } from '../plan/signer-record.ts'
 import { asPastSigner } from './past-signers.ts'
@@ -181,16 +182,8 @@ function startedSigner(holder: Holder, { situation, risks }: Review): PastSigner
 /** The part of a plan that has no obstacle. In a rollback, a resource that cannot be restored must not block the others. */
 export function withoutObstructed<Plan extends RunnablePlan & Checked>(plan: Plan): Plan {
   const obstructed = new Set(plan.obstacles.map(({ resource }) => resource))
-  /** Maps the id of a dropped operation to the operations that its dependents wait for instead. */
-  const instead = new Map<string, readonly string[]>()
-  const operations = plan.operations.flatMap((operation) => {
-    const after = [...new Set(operation.after.flatMap((id) => instead.get(id) ?? [id]))]
-    const mayRun = plan.clearance.operations.has(operation.id) && !obstructed.has(operation.resource)
-    if (mayRun) return [{ ...operation, after }]
-    instead.set(operation.id, after)
-    return []
-  })
-  return { ...plan, operations }
+  const mustNotRun = ({ id, resource }: AnyOperation) => !plan.clearance.operations.has(id) || obstructed.has(resource)
+  return { ...plan, operations: withoutOperations(plan.operations, mustNotRun) }
 }
 
 /** Says why a rollback has left some workloads as they are, and how to go on. */

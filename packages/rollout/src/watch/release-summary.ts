@@ -17,7 +17,7 @@ export interface SharedStores {
 /** The only records that commands take from a watcher. Nothing is ever applied from them. */
 const ofWatcher = /^action-(record|journal)-/
 /** Records that are copied to the summary besides the releases. */
-const copied = /^(action-record-|baseline$|traffic-step$)/
+const copied = /^(action-record-|baseline$|open-change$|traffic-step$)/
 
 /**
  * The records as commands use them. Once a release with a watcher has been read or written, changes also go to the summary.
@@ -72,6 +72,7 @@ export function summarizedRecords(
     async remove(request) {
       await records.remove(request)
       if (ofWatcher.test(request.name)) await Promise.all([summary.remove(request), repairs.remove(request)])
+      else if (isWatched && request.name === 'open-change') await summary.remove(request)
     },
   }
 }

@@ -4,7 +4,8 @@ import { describe, expect, it } from 'vitest'
 import { chainRelease } from '../../testing/simulated-release.ts'
 import { simulate } from '../../testing/simulation.ts'
 import { planRestart } from '../actions/plan-restart.ts'
-import { runAction } from '../actions/run-action.ts'
+import { actionIntent } from '../actions/run-action.ts'
+import { change } from '../change/change.ts'
 import { takeSnapshot } from '../findings/snapshot.ts'
 import { readActions } from '../releases/action-history.ts'
 import { addFigures, type FigureRows, figuresBetween } from './figures.ts'
@@ -234,7 +235,7 @@ describe('messages', () => {
     const { target, clock, world, watchFor, messages } = await watched(rendered)
     const context = { target, clock, signal, holder: 'windlass restart', emit: () => undefined }
     const plan = () => planRestart({ rendered, observation: world.observe(), component: 'app' })
-    const restarted = runAction(context, { what: 'restart app', plan })
+    const restarted = change(context, actionIntent({ what: 'restart app', plan }))
     world.breakReplica('sim/node', 2)
     await watchFor(50_000)
     expect(messages).toMatchObject([{ title: 'node-2 crashes: it exited with code 1.' }])
@@ -314,10 +315,13 @@ describe('repairs', () => {
     expect([repair.what, others]).toEqual(['restart node-1', []])
     const context = { target, clock, signal, holder: 'the watcher', emit: () => undefined }
     const restart = () =>
-      runAction(context, {
-        what: repair.what,
-        plan: ({ observation }) => repair.plan(chainRelease({}), observation),
-      })
+      change(
+        context,
+        actionIntent({
+          what: repair.what,
+          plan: ({ observation }) => repair.plan(chainRelease({}), observation),
+        }),
+      )
     await restart()
     expect(await readActions({ records: target.records, signal })).toMatchObject([
       { status: 'done', what: 'restart node-1' },

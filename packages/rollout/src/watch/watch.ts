@@ -198,13 +198,13 @@ export class Watch {
     for (const release of missed.filter(hasFailed)) this.announce(releaseEvent(release, this.#options.words))
   }
 
-  #noteRelease({ releases = [], atMs }: ReleaseSnapshot): void {
+  #noteRelease({ releases = [], atMs, verdict }: ReleaseSnapshot): void {
     const idOf = ({ number, createdAtMs }: (typeof releases)[number]) => `${number} ${createdAtMs}`
     const newest = releases.findLast(({ status }) => status !== 'running')
     if (newest === undefined || idOf(newest) === this.state.release) return
     this.state.release = idOf(newest)
     if ((newest.finishedAtMs ?? 0) < this.state.sinceMs) return
-    const event = releaseEvent(newest, this.#options.words)
+    const event = releaseEvent(newest, this.#options.words, verdict)
     // The release that continues after a power loss is part of the message about that.
     const isBoot =
       atMs < this.#bootedByMs && this.state.events.findLast(({ type }) => type === 'watcher')?.severity === 'warning'

@@ -5,6 +5,7 @@ import { chooseBackedUp } from '@windlass/rollout/choose-backups'
 import { releaseAt } from '@windlass/rollout/data-release'
 import { readHistory } from '@windlass/rollout/history'
 import type { Unverified } from '@windlass/rollout/unverified'
+import { verified, withDoubts } from '@windlass/rollout/verdict-schema'
 import { backupsOf, copiesIn } from '@windlass/stack/backups'
 import { backupWarnings } from '@windlass/stack/loss-warnings'
 import type { FoundBackup } from '@windlass/target/volumes'
@@ -12,7 +13,6 @@ import { type CommandContext, type CommandResult, done, FailedAction } from '../
 import { errorLines } from '../error-report.ts'
 import { sayWarningLines } from '../release/loss-warnings.ts'
 import { type BackupFlags, type OpenedBackups, openBackups } from '../release/open-backups.ts'
-import { withOutcome } from '../release/outcome.ts'
 import { procedureOf } from '../release/procedure.ts'
 import { durationText } from '../reporters/duration-text.ts'
 import { stepReporter } from '../reporters/step-reporter.ts'
@@ -48,7 +48,8 @@ export async function backup(options: BackupFlags, context: CommandContext): Pro
     signal.throwIfAborted()
   }
   const lines = taken.map(({ component, tookMs }) => `${component} was backed up in ${durationText(tookMs)}`)
-  if (failures.length === 0) return withOutcome(done({ target: target.description, taken }, lines), unverified)
+  if (failures.length === 0)
+    return { ...done({ target: target.description, taken }, lines), verdict: withDoubts(verified, unverified) }
   // The first failure is thrown only now, so that it does not prevent the backups of the other components.
   for (const line of [...lines, ...failures.slice(1).flatMap(errorLines)]) reporter.step(line)
   const [first] = failures

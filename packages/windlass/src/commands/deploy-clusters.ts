@@ -2,7 +2,9 @@ import { currentRelease, readRecentReleases } from '@windlass/rollout/history'
 import type { Stack } from '@windlass/stack/stack'
 import type { CommandContext, CommandResult } from '../command.ts'
 import { openClusters } from '../release/clusters.ts'
+import { commandWords } from '../release/command-words.ts'
 import { onEveryCluster } from '../release/every-cluster.ts'
+import { withVerdictShown } from '../reporters/verdict-report.ts'
 import { type DeployArguments, deploy } from './deploy.ts'
 
 /** Deploys to one cluster after the other, each verified before the next. */
@@ -37,7 +39,8 @@ async function startChains(options: DeployArguments, context: CommandContext): P
       { ...options, env: `${environment}/${name}`, component: [...first], wait: false },
       context,
     )
-    if (result.exitCode !== 0) return { ...result, data: { clusters: { [name]: result.data } } }
+    const shown = withVerdictShown(result, commandWords(options, undefined, context).windlass)
+    if (shown.exitCode !== 0) return { ...shown, data: { clusters: { [name]: shown.data } } }
   }
   return undefined
 }

@@ -1,16 +1,17 @@
+import { change } from '@windlass/rollout/change'
 import { chooseBackedUp } from '@windlass/rollout/choose-backups'
+import { headingOf } from '@windlass/rollout/hold-sites'
 import { planDrills, type WantedDrill } from '@windlass/rollout/plan-drill'
 import { withPreparation } from '@windlass/rollout/plan-restore'
-import { runAction } from '@windlass/rollout/run-action'
+import { actionIntent } from '@windlass/rollout/run-action'
 import { backupsOf } from '@windlass/stack/backups'
 import type { Stack } from '@windlass/stack/stack'
 import { type Drill, isGoodDrill } from '@windlass/target/drill'
 import type { BackedUpComponent } from '@windlass/target/volumes'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
-import { throwFailure, undoneResult } from '../release/action-result.ts'
+import { actionResult, throwFailure, undoneResult } from '../release/action-result.ts'
 import { drillText, readDrills } from '../release/drills.ts'
 import { type BackupFlags, openBackups } from '../release/open-backups.ts'
-import { withOutcome } from '../release/outcome.ts'
 import { procedureOf } from '../release/procedure.ts'
 import { stepReporter } from '../reporters/step-reporter.ts'
 
@@ -34,9 +35,8 @@ export async function drill(options: DrillFlags, context: CommandContext): Promi
     const recorded = await readDrills(target.records, context.interruption.drain)
     return wanted.flatMap(({ backedUp }) => recorded.filter(({ component }) => component === backedUp.component))
   }
-  const result = await runAction(procedureOf('drill', target, context, reporter), {
-    what: `drill ${options.component ?? ''}`.trim(),
-    isDryRun: options.dryRun,
+  const intent = actionIntent({
+    ...headingOf('drill', options.component),
     release: number,
     // Only a drill that must lift the quota of the release changes any of its objects.
     lock: preparation.before.length === 0 ? volumes.drillLock : undefined,
@@ -47,11 +47,12 @@ export async function drill(options: DrillFlags, context: CommandContext): Promi
         .map(resultLine)
         .join('\n') || undefined,
   })
+  const result = await change(procedureOf('drill', target, context, reporter), intent, { isDryRun: options.dryRun })
   throwFailure(result)
   const undone = undoneResult(result, target)
   if (undone !== undefined) return undone
   const drills = await readResults()
-  return withOutcome({
+  return actionResult(result, target, {
     exitCode: drills.every(isGoodDrill) ? exitCode.done : exitCode.failed,
     data: { target: target.description, drills },
     lines: drills.map(resultLine),

@@ -1,6 +1,9 @@
 import type { CheckResult } from '@windlass/cluster/check-result'
+import { headingOf, holdSites } from '@windlass/rollout/hold-sites'
 import { checkKeys } from '@windlass/rollout/move-data'
 import { type Roles, unseenClusters } from '@windlass/rollout/roles'
+import type { Hold } from '@windlass/rollout/site'
+import { verified, withDoubts } from '@windlass/rollout/verdict-schema'
 import { type CommandContext, type CommandResult, done, exitCode, usageError } from '../command.ts'
 import { withImages } from '../images/with-images.ts'
 import { agrees } from '../release/agrees.ts'
@@ -54,13 +57,16 @@ export async function failover(options: FailoverFlags, context: CommandContext):
   }
   const refusal = decided.isNew ? await checkAndAsk(decided, run) : undefined
   if (refusal !== undefined) return refusal
-  const { restored = [] } = await move(decided, context, reporter)
-  reporter.rest()
-  const started = await deployRole(next, next.name, context)
-  const tookMs = Date.now() - startedMs
-  const releases = new Map([[next.name, started], ...(await makeStandbys(decided, run))])
-  const chains = await compareChains(clusters.answering, signal)
-  return resultOf(decided, { releases, restored, chains, tookMs })
+  const sites = moveOf(decided, context, reporter).sites.map((site) => site.context)
+  return await holdSites(sites, headingOf('failover', '--to', next.name), async (hold) => {
+    const { restored = [] } = await move({ ...moveOf(decided, context, reporter), hold })
+    reporter.rest()
+    const started = await deployRole(next, next.name, { context, hold })
+    const tookMs = Date.now() - startedMs
+    const releases = new Map([[next.name, started], ...(await makeStandbys(decided, run, hold))])
+    const chains = await compareChains(clusters.answering, signal)
+    return resultOf(decided, { releases, restored, chains, tookMs })
+  })
 }
 
 /** Warns of what the failover cannot prevent, and refuses a risk to a key before any check or question. */
@@ -98,13 +104,13 @@ async function checkAndAsk({ next, roles }: Failover, run: Run): Promise<Command
   return unchanged('declined', checks, 'nothing was changed')
 }
 
-async function makeStandbys({ clusters, next, lost }: Failover, { context, reporter }: Run) {
+async function makeStandbys({ clusters, next, lost }: Failover, { context, reporter }: Run, hold: Hold) {
   const releases = new Map<string, CommandResult>()
   for (const other of clusters.answering.filter(({ name }) => name !== next.name && !lost.includes(name))) {
     if (context.interruption.drain.aborted) break
     reporter.step(`${other.name}: becoming a standby`)
     reporter.rest()
-    releases.set(other.name, await deployRole(other, next.name, context))
+    releases.set(other.name, await deployRole(other, next.name, { context, hold }))
   }
   return releases
 }
@@ -122,7 +128,10 @@ function resultOf(
   const failed = [...releases.values()].find((release) => release.exitCode !== exitCode.done)
   const lostBlocks = chains.length > 0 ? 'blocks that only it has are lost; ' : ''
   const again = `windlass failover --to ${next.name}`
+  const doubts = [...releases.values()].flatMap(({ verdict }) => verdict?.unverified ?? [])
   return {
+    // The advice of one cluster's release does not fit the whole failover.
+    verdict: { ...withDoubts(failed?.verdict ?? verified, doubts), next: [] },
     exitCode: failed?.exitCode ?? exitCode.done,
     data: { state: failed ? 'failed' : 'active', from: roles.active, to: next.name, tookMs, restored, chains },
     lines: [
@@ -159,13 +168,18 @@ function destinationOf({ answering, silent }: Clusters, { to, lost = [] }: Failo
 }
 
 /** Deploys the release of a cluster again, in its new role. A rollback would give it the former one. */
-async function deployRole(cluster: Omit<Cluster, 'roles'>, active: string, context: CommandContext) {
+async function deployRole(
+  cluster: Omit<Cluster, 'roles'>,
+  active: string,
+  { context, hold }: { readonly context: CommandContext; readonly hold: Hold },
+) {
   const { target } = cluster
   const released = await runningStack(target.records, context.interruption.drain)
   const result = await deployStack({
     stack: withActive(released ?? (await withImages(cluster.stack, target, context, { build: true })).stack, active),
     target,
     command: 'failover',
+    hold,
     intent: { kind: 'set', change: `the active cluster to ${active}` },
     flags: { rollback: false, backup: false, acceptStalledNetwork: true },
     context,

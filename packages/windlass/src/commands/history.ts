@@ -11,7 +11,8 @@ import {
 } from '@windlass/rollout/history'
 import { readJobRuns } from '@windlass/rollout/job-runs'
 import type { Release } from '@windlass/rollout/release'
-import { unverifiedIn } from '@windlass/rollout/unverified'
+import type { Verdict } from '@windlass/rollout/verdict-schema'
+import { readVerdicts } from '@windlass/rollout/verdicts'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { onEveryCluster } from '../release/every-cluster.ts'
 import { jointHistoryLines } from '../release/joint-history.ts'
@@ -20,7 +21,7 @@ import { openRunningTarget, type RunningFlags } from '../release/running-release
 import { durationText } from '../reporters/duration-text.ts'
 import { tableLines, tableWithNotes } from '../reporters/text-layout.ts'
 
-type ActionSummary = Omit<Action, 'operations'>
+type ActionSummary = Omit<Action, 'operations'> & { readonly verdict: Verdict | undefined }
 
 interface ListedHistory {
   readonly releases: readonly ReleaseSummary[]
@@ -52,9 +53,10 @@ async function historyOfTarget(
     const pruned = await pruneReleases({ records, signal, keep: options.prune })
     return done({ pruned }, [`deleted ${pruned.length} releases`])
   }
+  const verdictOf = await readVerdicts({ records, signal })
   if (options.action !== undefined) {
     const found = await readAction({ records, signal }, options.action)
-    return done(found, actionLines(found.action))
+    return done({ ...found, verdict: verdictOf(found.action) }, actionLines(found.action))
   }
   if (options.release !== undefined) {
     const found = await readRelease({ records, signal, number: options.release })
@@ -62,12 +64,18 @@ async function historyOfTarget(
     const listed = releases.find(({ number }) => number === options.release) ?? found.release
     const status = shownStatus(listed, releases)
     const { changes = [] } = releaseSummary(found.release, releases)
-    const data = { ...found, release: { ...found.release, status, changes } }
+    const data = { ...found, release: { ...found.release, status, changes }, verdict: verdictOf(found.release) }
     return done(data, releaseLines(found.release, status, changes))
   }
   const { releases, damaged } = await readHistory({ records, signal })
-  const rows = releases.map((release) => releaseSummary(release, releases))
-  const actions = (await readActions({ records, signal })).map(({ operations: _, ...summary }) => summary)
+  const rows = releases.map((release) => {
+    const verdict = verdictOf(release)
+    return { ...releaseSummary(release, releases, verdict), verdict }
+  })
+  const actions = (await readActions({ records, signal })).map(({ operations: _, ...summary }) => ({
+    ...summary,
+    verdict: verdictOf(summary),
+  }))
   const outputs = await readJobRuns(records, signal)
   return done(
     {
@@ -99,9 +107,9 @@ function releaseTable(releases: readonly ReleaseSummary[]): readonly string[] {
 
 function actionTable(actions: readonly ActionSummary[], heading = 'ACTION'): readonly string[] {
   if (actions.length === 0) return []
-  const rows = actions.map(({ number, status, createdAtMs, finishedAtMs, what, by, paragraph }) => [
+  const rows = actions.map(({ number, status, createdAtMs, finishedAtMs, what, by, verdict }) => [
     String(number),
-    unverifiedIn(paragraph).length > 0 ? `${status}, not verified` : status,
+    verdict?.unverified.length ? `${status}, not verified` : status,
     new Date(createdAtMs).toISOString(),
     finishedAtMs === undefined ? '-' : durationText(finishedAtMs - createdAtMs),
     what,

@@ -1,9 +1,10 @@
 import { randomUUID } from 'node:crypto'
 import { CodedError } from '@windlass/errors/coded-error'
+import { change } from '@windlass/rollout/change'
 import { consentsOf } from '@windlass/rollout/consent'
 import { expectedRelease } from '@windlass/rollout/history'
 import { planNodeTask } from '@windlass/rollout/plan-restart'
-import { type ActionFacts, runAction } from '@windlass/rollout/run-action'
+import { type ActionFacts, actionIntent } from '@windlass/rollout/run-action'
 import { parseStack } from '@windlass/stack/stack'
 import type { ObservedReplica } from '@windlass/target/observation'
 import type { Rendered, Resource } from '@windlass/target/resource'
@@ -35,16 +36,19 @@ export function nodeTask(kind: keyof typeof tasks): Execute<TaskFlags> {
   return async (options, context) => {
     await using target = await openRunningTarget(options, context, kind, options.replica)
     using reporter = stepReporter(context)
-    const result = await runAction(procedureOf(kind, target, context, reporter), {
+    const intent = actionIntent({
       what: `${kind} ${options.replica}`,
-      isDryRun: options.dryRun,
-      consents: consentsOf(options),
+
       plan(facts) {
         const node = chooseNode(kind, options.replica, facts)
         const task = { id: randomUUID(), words: [kind, ...(options.arguments ?? [])] }
         return planNodeTask({ ...node, task, effect })
       },
       agrees: () => agrees(`Stop ${options.replica} and ${effect}?`, options.yes, context),
+    })
+    const result = await change(procedureOf(kind, target, context, reporter), intent, {
+      consents: consentsOf(options),
+      isDryRun: options.dryRun,
     })
     reporter.rest()
     const failure = result.state === 'failed' ? result.action.failure : undefined

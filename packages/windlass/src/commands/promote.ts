@@ -3,8 +3,10 @@ import { systemClock } from '@windlass/rollout/clock'
 import { readRecentReleases } from '@windlass/rollout/history'
 import { readStep, writeDecision } from '@windlass/rollout/traffic-decision'
 import { type Execute, exitCode } from '../command.ts'
+import { commandWords } from '../release/command-words.ts'
 import { currentUser } from '../release/procedure.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
+import { withVerdictShown } from '../reporters/verdict-report.ts'
 import { rollBackTarget } from './rollback.ts'
 
 /** Lets a new version that is being tried go on to its next share of the requests. */
@@ -32,7 +34,8 @@ function decide(answer: 'promote' | 'abort'): Execute<RunningFlags> {
         acceptConsensusRisk: false,
         forceConflicts: false,
       }
-      const result = await rollBackTarget({ ...options, ...flags }, context)
+      const { windlass } = commandWords(options, undefined, context)
+      const result = withVerdictShown(await rollBackTarget({ ...options, ...flags }, context), windlass)
       return { ...result, data: { ...data, rollback: result.data } }
     }
     const openTrial = async () =>

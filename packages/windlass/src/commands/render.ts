@@ -10,7 +10,7 @@ import { type CommandContext, type CommandResult, done, usageError } from '../co
 import { withImageTags } from '../images/with-images.ts'
 import { readSources } from '../release/adopt/read-sources.ts'
 import { readComposeProjects } from '../release/compose-projects.ts'
-import { refusePasswordInAddress } from '../release/copies-preconditions.ts'
+import { refusePasswordInAddress } from '../release/copies-access.ts'
 import { requiredSource } from '../release/stack-source.ts'
 import { stackFiles } from '../release/text-file.ts'
 import { writeRendered } from '../release/write-rendered.ts'

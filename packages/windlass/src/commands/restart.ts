@@ -1,15 +1,15 @@
 import { appliedRendered } from '@windlass/rollout/applied-rendered'
+import { change } from '@windlass/rollout/change'
 import { consentsOf } from '@windlass/rollout/consent'
+import { headingOf } from '@windlass/rollout/hold-sites'
 import { planRestart } from '@windlass/rollout/plan-restart'
-import { runAction } from '@windlass/rollout/run-action'
-import { unverifiedIn } from '@windlass/rollout/unverified'
+import { actionIntent } from '@windlass/rollout/run-action'
 import { forgottenAlerts } from '@windlass/stack/loss-warnings'
 import type { ObservedResource } from '@windlass/target/observation'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
-import { undoneResult } from '../release/action-result.ts'
+import { actionResult } from '../release/action-result.ts'
 import { keepingOutputs } from '../release/kept-outputs.ts'
 import { sayWarningLines } from '../release/loss-warnings.ts'
-import { withOutcome } from '../release/outcome.ts'
 import { procedureOf } from '../release/procedure.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 import { runningStack } from '../release/wanted-stack.ts'
@@ -30,25 +30,22 @@ export async function restart(options: RestartFlags, context: CommandContext): P
   const stack = target.place && (await runningStack(target.records, context.interruption.drain))
   if (stack) sayWarningLines(forgottenAlerts(stack, name ? [name] : Object.keys(stack.components)), context)
   using reporter = await chooseReporter(context)
-  const result = await runAction(procedureOf('restart', keepingOutputs(target), context, reporter), {
-    what: words.join(' '),
-    isDryRun,
-    consents: consentsOf(options),
+  const intent = actionIntent({
+    ...headingOf('restart', name),
     plan(facts) {
       const { observation } = facts
       const chosen = replicaSelection(name, observation.resources)
       return planRestart({ rendered: appliedRendered(facts), observation, ...chosen })
     },
   })
+  const site = procedureOf('restart', keepingOutputs(target), context, reporter)
+  const result = await change(site, intent, { consents: consentsOf(options), isDryRun })
   const restarted = result.plan.operations.flatMap((one) => (one.kind === 'restart-replica' ? one.name : []))
   const summary =
     restarted.length === 0
       ? ['Nothing is running.', ...result.plan.warnings].join(' ')
       : `restarted ${restarted.join(', ')}`
-  const unverified = 'action' in result ? unverifiedIn(result.action.paragraph) : []
-  return (
-    undoneResult(result, target) ?? withOutcome(done({ target: target.description, restarted }, [summary]), unverified)
-  )
+  return actionResult(result, target, done({ target: target.description, restarted }, [summary]))
 }
 
 /** The component or replica that `name` means. In a cluster, `node-1` also names the pod `STACK-node-1`. */

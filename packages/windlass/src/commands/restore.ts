@@ -3,9 +3,8 @@ import { chooseBackedUp } from '@windlass/rollout/choose-backups'
 import { readHistory } from '@windlass/rollout/history'
 import { type ComponentRestore, replicasOf } from '@windlass/rollout/plan-restore'
 import { type Restore, replacedName, restoredName } from '@windlass/rollout/restore-record'
-import { type BackedUpRelease, restoreVolumes } from '@windlass/rollout/restore-volumes'
+import { restoreVolumes } from '@windlass/rollout/restore-volumes'
 import { nodeFilesOf } from '@windlass/stack/node-files'
-import type { Rendered } from '@windlass/target/resource'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
 import { throwFailure, undoneResult } from '../release/action-result.ts'
 import { agrees } from '../release/agrees.ts'
@@ -21,10 +20,6 @@ import { verifyRunning } from './verify.ts'
 interface RestoreFlags extends BackupFlags {
   /** Milliseconds since the epoch. */
   readonly at?: number | undefined
-  /** Refuses backups from before this time. */
-  readonly sinceMs?: number | undefined
-  /** Starts the replicas as this release describes them. The caller deploys the rest of it, and verifies it. */
-  readonly startAs?: Rendered | undefined
   readonly from?: 'snapshot' | 'copy' | undefined
   readonly formerName?: string | undefined
   readonly acceptQuorumLoss?: boolean | undefined
@@ -40,7 +35,7 @@ interface RestoreFlags extends BackupFlags {
  * started with them. An interrupted restore is continued by the same command.
  */
 export async function restore(options: RestoreFlags, context: CommandContext): Promise<CommandResult> {
-  const { component: name, sinceMs, from, formerName, acceptQuorumLoss } = options
+  const { component: name, from, formerName, acceptQuorumLoss } = options
   if (formerName !== undefined && name === undefined)
     throw usageError('--former-name is for one component.', 'Name the component that has had this name.')
   if (options.undo && (options.beside || [options.at, from, formerName].some((value) => value !== undefined)))
@@ -57,12 +52,11 @@ export async function restore(options: RestoreFlags, context: CommandContext): P
   using reporter = stepReporter(context)
   const mode = options.undo ? 'undo' : options.beside ? 'beside' : 'restore'
   const { result, restores } = await restoreVolumes(procedureOf('restore', target, context, reporter), {
-    release: startedAs(opened, options),
+    release: opened.release,
     name,
     mode,
-    isPartOfRollback: options.startAs !== undefined,
+
     atMs: options.at,
-    sinceMs,
     from,
     formerName,
     acceptQuorumLoss,
@@ -88,17 +82,6 @@ export async function restore(options: RestoreFlags, context: CommandContext): P
   const backups = mode === 'undo' ? [] : backupLines(restores, volumes.nowMs())
   const data = { ...(undone.data as object), restores: restores.map(recordOf) }
   return done(data, [...backups, ...undone.lines])
-}
-
-/** The release, with the chosen components as `startAs` describes them. */
-function startedAs({ release, volumes }: OpenedBackups, { startAs, component }: RestoreFlags): BackedUpRelease {
-  const { rendered } = release
-  const chosen = chooseBackedUp(volumes.backedUp(rendered), component).map(({ resource }) => resource)
-  const resources = rendered.resources.map((resource) => {
-    const started = startAs?.resources.find(({ id }) => id === resource.id && chosen.includes(id))
-    return started ? { ...started, component: resource.component } : resource
-  })
-  return { ...release, rendered: { ...rendered, resources } }
 }
 
 /** Scripts have always undone without `--yes`, and an undo deletes nothing, so it asks only on a terminal. */
@@ -142,9 +125,7 @@ async function finished(
     return replaced === undefined ? [] : replacedName(claim, id)
   })
   const { windlass } = commandWords(options, undefined, context)
-  // After a rollback, only the later program can read the replaced data.
-  const forward = options.startAs ? `${windlass(`rollback ${release.number}`)} && ` : ''
-  const undo = forward + windlass(`${`restore ${options.component ?? ''}`.trim()} --undo`)
+  const undo = windlass(`${`restore ${options.component ?? ''}`.trim()} --undo`)
   const keptPaths = volumes.flatMap(({ restored, replaced }) => pathsOf(options.undo ? restored : replaced))
   const keptPlaces = [...Map.groupBy(keptPaths, (path) => dirname(path))].map(
     ([parent, paths]) => `${parent}: ${paths.map((path) => basename(path)).join(', ')}`,
@@ -159,9 +140,7 @@ async function finished(
   ]
   const ended = !release.isApplied
     ? done({ state: 'restored', restores }, ['the data is restored; deploy the stack now'])
-    : options.startAs
-      ? done({ restores }, [])
-      : await verifyRunning(target, context)
+    : await verifyRunning(target, context)
   const exchanged = ended.exitCode === 0 ? [] : ['the data was exchanged; the verification after that reports:']
   return { ...ended, lines: [...exchanged, ...ended.lines, ...(kept.length > 0 ? keptLines : [])] }
 }

@@ -1,15 +1,14 @@
 import type { FilesOf } from '@windlass/rollout/kept-files'
 import { replacedName, restoredName } from '@windlass/rollout/restore-record'
 import { type ResyncOutcome, type ResyncRequest, resyncNode } from '@windlass/rollout/resync-node'
-import { unverifiedIn } from '@windlass/rollout/unverified'
+import { verified, withDoubts } from '@windlass/rollout/verdict-schema'
 import { nodeFilesOf } from '@windlass/stack/node-files'
 import { ownFileSchema } from '@windlass/stack/own-files'
 import { parseStack } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
-import { throwFailure, undoneResult } from '../release/action-result.ts'
+import { actionResult, throwFailure, undoneResult } from '../release/action-result.ts'
 import { agrees } from '../release/agrees.ts'
 import { commandWords } from '../release/command-words.ts'
-import { withOutcome } from '../release/outcome.ts'
 import { procedureOf } from '../release/procedure.ts'
 import { openRunningTarget } from '../release/running-release.ts'
 import { stepReporter } from '../reporters/step-reporter.ts'
@@ -95,12 +94,10 @@ function resultOf(
   const [volume] = restore?.volumes ?? []
   const data = { target: target.description, state: result.state, node }
   if (restore === undefined || volume === undefined)
-    return (
-      unfinished ??
-      withOutcome(done(data, [`${node} has the data from before the resync`]), [
-        { what: 'an undo runs no gates', command: windlass('verify') },
-      ])
-    )
+    return actionResult(result, target, {
+      ...done(data, [`${node} has the data from before the resync`]),
+      doubts: [{ what: 'an undo runs no gates', command: 'windlass verify' }],
+    })
 
   const placeOf = (id = '', claim = '') => target.volumes?.pathsOf?.(id).join(', ') ?? `the claim ${claim}`
   if (unfinished && undone) {
@@ -118,11 +115,16 @@ function resultOf(
 
   const replaced = volume.replaced && placeOf(volume.replaced, replacedName(volume.claim, restore.id))
   const kept = replaced ? [`its old data stays in ${replaced} until you delete it; to return to it: ${undo}`] : []
-  const unverified = [...unverifiedIn('action' in result ? result.action.paragraph : undefined)]
+  const verdict = 'verdict' in result ? result.verdict : verified
+  const unverified = [...verdict.unverified]
   const hasGates = result.plan.operations.some((one) => one.kind === 'gate' && one.gate.kind === 'chain')
-  if (unfinished) unverified.push({ what: 'its gates were interrupted', command: windlass('verify') })
-  else if (!hasGates) unverified.push({ what: 'it is stopped', command: windlass(`start ${node}`) })
+  if (unfinished) unverified.push({ what: 'its gates were interrupted', command: 'windlass verify' })
+  else if (!hasGates) unverified.push({ what: 'it is stopped', command: `windlass start ${node}` })
   const summary = `${node} has the data of ${volume.id}${unverified.length === 0 ? ', and has passed its gates' : ''}`
   const ended = done({ ...data, from: volume.id, replaced }, [summary, ...kept])
-  return withOutcome({ ...ended, exitCode: (unfinished ?? ended).exitCode }, unverified)
+  return {
+    ...ended,
+    exitCode: (unfinished ?? ended).exitCode,
+    verdict: { ...withDoubts(verdict, unverified), next: [] },
+  }
 }

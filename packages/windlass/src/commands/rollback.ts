@@ -1,53 +1,48 @@
-import { consentsOf } from '@windlass/rollout/consent'
-import { currentRelease, lastDeployed, readHistory, rollbackDestination } from '@windlass/rollout/history'
-import { refuseObstacles } from '@windlass/rollout/plan'
-import type { Release } from '@windlass/rollout/release'
-import { nameIn } from '@windlass/stack/former-name'
-import { parseStack } from '@windlass/stack/stack'
-import type { RecordStore } from '@windlass/target/target'
-import { type CommandContext, type CommandResult, usageError } from '../command.ts'
-import { backupsFor, restoreOffer, retryWarnings } from '../migrations/release-backups.ts'
+import { change } from '@windlass/rollout/change'
+import { commandOf } from '@windlass/rollout/command'
+import { type ConsentFlags, consentsOf } from '@windlass/rollout/consent'
+import { lastDeployed, latestRelease, readHistory, rollbackDestination } from '@windlass/rollout/history'
+import { backupsFor, retryWarnings } from '@windlass/rollout/release-backups'
+import type { DeployResult } from '@windlass/rollout/release-context'
+import { returnTo } from '@windlass/rollout/release-intent'
+import { releaseToRepair, rollBackWithData } from '@windlass/rollout/roll-back-data'
+import { type CommandContext, type CommandResult, done, exitCode, usageError } from '../command.ts'
+import { actionResult, throwFailure } from '../release/action-result.ts'
+import { agrees } from '../release/agrees.ts'
+import { interruptUpgrade } from '../release/cancel-upgrade.ts'
 import { commandWords } from '../release/command-words.ts'
-import { consensusPrecondition } from '../release/consensus-rules.ts'
 import { deployResult } from '../release/deploy-result.ts'
-import { deployRendered } from '../release/deploy-stack.ts'
-import { cancelUpgrade, keepsPreparedUpgrade } from '../release/deploy-upgrade.ts'
 import { onEveryCluster } from '../release/every-cluster.ts'
-import { genesisPrecondition } from '../release/genesis-precondition.ts'
 import { rollbackClusters } from '../release/joint-history.ts'
+import { keepingOutputs } from '../release/kept-outputs.ts'
+import { procedureOf } from '../release/procedure.ts'
+import { releaseOn, withTargetNotes } from '../release/release-on.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
-import { runningStack } from '../release/wanted-stack.ts'
 import { chooseReporter } from '../reporters/choose-reporter.ts'
 import { sayTarget } from '../target/open-target.ts'
-import { restore } from './restore.ts'
-import { verifyRunning } from './verify.ts'
+import { stackReader } from '../target/stack-reader.ts'
 
 /** Rolls back to an earlier release, exactly as it was rendered then, in a new release. */
 export const rollback = onEveryCluster(rollBackTarget, { isChanging: true, choose: rollbackClusters })
 
-export async function rollBackTarget(
-  options: RunningFlags & {
-    readonly release: number | undefined
-    readonly dryRun: boolean
-    /** Deletes every workload first but keeps its data, for releases that can no longer be changed step by step. */
-    readonly emergency: boolean
-    /** Whether to return also to the data from before the releases that may have migrated it. */
-    readonly restore?: boolean
-    /** Whether to back up data that the rollback may migrate. */
-    readonly backup?: boolean
-    readonly abandonMigration?: boolean
-    readonly acceptQuorumLoss?: boolean
-    readonly cancelUpgrade?: boolean
-    readonly acceptConsensusRisk: boolean
-    readonly acceptDoubleSigning?: boolean
-    readonly forceConflicts: boolean
-  },
-  context: CommandContext,
-): Promise<CommandResult> {
+interface RollbackFlags extends RunningFlags, ConsentFlags {
+  readonly release: number | undefined
+  readonly dryRun: boolean
+  /** Deletes every workload first but keeps its data, for releases that can no longer be changed step by step. */
+  readonly emergency: boolean
+  /** Whether to return also to the data from before the releases that may have migrated it. */
+  readonly restore?: boolean
+  /** Whether to back up data that the rollback may migrate. */
+  readonly backup?: boolean
+  readonly cancelUpgrade?: boolean
+  readonly yes?: boolean
+}
+
+export async function rollBackTarget(options: RollbackFlags, context: CommandContext): Promise<CommandResult> {
   await using target = await openRunningTarget(options, context)
   const signal = context.interruption.drain
   const { releases, damaged } = await readHistory({ records: target.records, signal })
-  const { emergency, acceptConsensusRisk } = options
+  const { emergency, restore, dryRun: isDryRun } = options
   const number =
     options.release ?? (options.restore ? await releaseToRepair(releases, target.records, signal) : undefined)
   const destination =
@@ -59,66 +54,57 @@ export async function rollBackTarget(
       `No release after ${destination.number} took a backup first.`,
       'Roll back without --restore. If the data was converted, `stop` the component, `restore` a backup, roll back, and `start` it.',
     )
-  const command = commandWords(options, undefined, context).windlass(`rollback ${destination.number} --restore`)
-  const offer = options.restore ? [] : restoreOffer(backups, command)
-  const wanted = {
-    target,
-    command: 'rollback',
-    context,
-    warnings: damaged.map(({ error }) => error.message),
-    description: destination.description,
-    environment: destination.environment,
-    intent: { kind: 'rollback', to: destination.number },
-    recreate: emergency,
-    consents: consentsOf(options),
-    preconditions: [
-      ...(options.cancelUpgrade ? [] : [keepsPreparedUpgrade({ records: target.records, signal }, destination)]),
-      ...(acceptConsensusRisk || destination.description === null
-        ? []
-        : [
-            consensusPrecondition(parseStack(destination.description)),
-            genesisPrecondition(parseStack(destination.description)),
-          ]),
-    ],
-  } as const
-  const { rendered } = destination
-  if (options.cancelUpgrade && !options.dryRun) await cancelUpgrade(wanted)
-  const restored: string[] = []
-  if (options.restore) {
-    // The data is only replaced if the rollback is not going to be refused.
-    refuseObstacles((await deployRendered(rendered, { ...wanted, emit: () => undefined, until: 'planned' })).plan)
-    const running = await runningStack(target.records, signal)
-    for (const { component: firstName, sinceMs, atMs: at } of backups) {
-      const component = (running && nameIn(running, { components: {} }, firstName)) ?? firstName
-      const flags = { ...options, component, sinceMs, at, startAs: rendered, beside: false, undo: false, yes: true }
-      restored.push(...(await restore(flags, context)).lines)
-    }
-    restored.push(...retryWarnings(backups).map((text) => `warning: ${text}`))
-  }
-  using reporter = await chooseReporter(context)
-  // A restore has just set the present data aside, and an emergency cannot wait for replicas that may be lost.
-  const isBackedUp = options.backup !== false && !options.restore && !emergency && destination.description !== null
-  const backup = isBackedUp ? { stack: parseStack(destination.description), say: reporter.say } : undefined
-  const until = options.dryRun ? 'planned' : 'verified'
-  const deployed = await deployRendered(rendered, { ...wanted, emit: reporter.emit, until, backup })
-  const { lines, ...result } = deployResult(deployed, target)
-  const data = { ...(result.data as object), backups }
-  const isOnlyRestore =
-    options.restore && destination === currentRelease(releases) && deployed.plan.operations.length === 0
-  if (!isOnlyRestore) return { ...result, data, lines: [...lines, ...restored, ...offer] }
-  if (options.dryRun) return { ...result, data, lines: restored }
-  const verified = await verifyRunning(target, context)
-  const { outcome, unverified } = Object(verified.data)
-  return { ...verified, data: { ...data, outcome, unverified }, lines: [...verified.lines, ...restored] }
-}
+  if (options.cancelUpgrade && !isDryRun) await interruptUpgrade({ target, context })
 
-/** An automatic rollback returns the programs of a release, but not its data. Returns that release if it has a backup to restore. */
-async function releaseToRepair(
-  releases: readonly Release[],
-  records: RecordStore,
-  signal: AbortSignal,
-): Promise<number | undefined> {
-  const running = releases.at(-1)?.status === 'rolled-back' ? currentRelease(releases) : undefined
-  if (running === undefined) return undefined
-  return (await backupsFor(running.number, records, signal)).length > 0 ? running.number : undefined
+  using reporter = await chooseReporter(context)
+  // A restore sets the present data aside, and an emergency cannot wait for replicas that may be lost.
+  const flags = { ...options, backup: options.backup !== false && !restore && !emergency }
+  const wanted = { ...returnTo(destination), warnings: damaged.map(({ error }) => error.message) }
+  const release = await releaseOn({ target, context, flags, say: reporter.say }, wanted)
+  const command = commandOf('rollback', destination.number, restore && '--restore', emergency && '--emergency')
+  const programs = (restored?: readonly string[]) => release({ command, recreate: emergency, restored })
+  const site = procedureOf('rollback', keepingOutputs(target, wanted.rendered.workloads), context, reporter)
+  const changing = { consents: consentsOf(options), isDryRun }
+  const shown = async (result: DeployResult) => {
+    const { data, ...rest } = deployResult(await withTargetNotes(result, target, context), target)
+    return { ...rest, data: { ...Object(data), backups } }
+  }
+  if (!restore) return await shown(await change(site, programs(), changing))
+
+  const names = backups.map(({ component }) => stackReader.nameIn(latestRelease(releases)?.description, component))
+  // Scripts have always rolled back without `--yes`, so only a terminal is asked.
+  const question = `Replace the data of ${names.join(', ')}? The present data is kept beside it.`
+  if (!isDryRun && !(await agrees(question, options.yes ?? false, context, 'agree')))
+    return { exitCode: exitCode.failed, data: { state: 'declined' }, lines: ['nothing was changed'] }
+  const rollback = {
+    to: destination.number,
+    destination: wanted.rendered,
+    programs,
+    reader: stackReader,
+    report: reporter.say,
+  }
+  const ended = await rollBackWithData(site, rollback, changing)
+  throwFailure(ended.data)
+  const ofData = actionResult(ended.data, target, done({}))
+  if (ended.programs === undefined) return ofData
+  const ofPrograms = await shown(ended.programs)
+  const warnings = retryWarnings(backups).map((text) => `warning: ${text}`)
+  if (ended.programs.state === 'planned')
+    return {
+      ...ofPrograms,
+      lines: [...ofData.lines, ...(ended.programs.plan.operations.length > 0 ? ofPrograms.lines : []), ...warnings],
+    }
+  const { state, verdict } = ended.programs
+  const { windlass } = commandWords(options, undefined, context)
+  // Only the later program can read the replaced data.
+  const forward = state === 'deployed' ? [`rollback ${latestRelease(releases)?.number}`] : []
+  const undo = [...forward, ...names.map((name) => `restore ${name} --undo`)].map(windlass).join(' && ')
+  const lines = [
+    ...(state === 'unchanged'
+      ? [verdict.cause?.what ?? `release ${destination.number} runs on ${target.description}`]
+      : ofPrograms.lines),
+    `the backup of ${names.join(', ')} is restored, and the replaced volumes are kept; to return to them: ${undo}`,
+    ...warnings,
+  ]
+  return { ...ofPrograms, lines }
 }

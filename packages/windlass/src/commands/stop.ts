@@ -1,12 +1,12 @@
 import { appliedRendered } from '@windlass/rollout/applied-rendered'
+import { change } from '@windlass/rollout/change'
 import { consentsOf } from '@windlass/rollout/consent'
+import { headingOf } from '@windlass/rollout/hold-sites'
 import { forgetMissedHalts, refuseMissedHalts } from '@windlass/rollout/missed-halts'
 import { planStart, planStop } from '@windlass/rollout/plan-stop'
-import { runAction } from '@windlass/rollout/run-action'
-import { unverifiedIn } from '@windlass/rollout/unverified'
+import { actionIntent } from '@windlass/rollout/run-action'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
-import { throwFailure, undoneResult } from '../release/action-result.ts'
-import { withOutcome } from '../release/outcome.ts'
+import { actionResult, throwFailure } from '../release/action-result.ts'
 import { procedureOf } from '../release/procedure.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 import { chooseReporter } from '../reporters/choose-reporter.ts'
@@ -41,10 +41,8 @@ async function stopOrStart(command: keyof typeof commands, options: StopFlags, c
   await using target = await openRunningTarget(options, context, command, name)
   using reporter = await chooseReporter(context)
   const procedure = procedureOf(command, target, context, reporter)
-  const result = await runAction(procedure, {
-    what: `${command} ${name}`,
-    isDryRun,
-    consents: consentsOf(options),
+  const intent = actionIntent({
+    ...headingOf(command, name),
     async plan(facts) {
       const { observation, signal } = facts
       const chosen = replicaSelection(name, observation.resources)
@@ -53,13 +51,13 @@ async function stopOrStart(command: keyof typeof commands, options: StopFlags, c
       return planned
     },
   })
+  const result = await change(procedure, intent, { consents: consentsOf(options), isDryRun })
   throwFailure(result)
   const names = result.plan.operations.flatMap((one) =>
     one.kind === 'stop-replicas' || one.kind === 'start-replicas' ? one.replicas.map((replica) => replica.name) : [],
   )
   if (command === 'start' && result.state === 'done') await forgetMissedHalts(procedure, names)
   const summary = names.length === 0 ? `${name} ${unchanged}` : `${outcome} ${names.join(', ')}`
-  const unverified = 'action' in result ? unverifiedIn(result.action.paragraph) : []
   const others = (target.secondInstances?.() ?? [])
     .filter(({ service }) => [name, ...names].some((one) => one === service || one.replace(/-\d+$/, '') === service))
     .map(({ service, container }) => ({
@@ -67,5 +65,5 @@ async function stopOrStart(command: keyof typeof commands, options: StopFlags, c
       command: 'windlass health',
     }))
   const shown = done({ target: target.description, [outcome]: names }, [summary])
-  return undoneResult(result, target) ?? withOutcome(shown, [...unverified, ...others])
+  return actionResult(result, target, { ...shown, doubts: others })
 }

@@ -1,10 +1,10 @@
 import { resolve } from 'node:path'
 import type { CodedError } from '@windlass/errors/coded-error'
-import { unverifiedIn } from '@windlass/rollout/unverified'
 import { openPorts } from '@windlass/stack/open-ports'
 import type { Stack } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
 import { errorLines } from '../error-report.ts'
+import { commandWords } from '../release/command-words.ts'
 import { deployWithOutputs } from '../release/deploy-outputs.ts'
 import { deployResult } from '../release/deploy-result.ts'
 import type { DeployFlags } from '../release/deploy-stack.ts'
@@ -15,6 +15,7 @@ import { serviceAddresses, serviceAddressLines } from '../release/service-addres
 import { showUntil } from '../release/show-until.ts'
 import { stackFileHere } from '../release/stack-file.ts'
 import { loadDescribed, loadWanted, runningStack, sayWarnings } from '../release/wanted-stack.ts'
+import { withVerdictShown } from '../reporters/verdict-report.ts'
 import { sayTarget } from '../target/open-target.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 import type { ServedPage } from './dashboard/serve-page.ts'
@@ -69,16 +70,17 @@ export async function up(flags: UpFlags, context: CommandContext): Promise<Comma
   })
   let outcome = deployResult(result, target)
   if (result.state === 'unchanged') {
-    const { exitCode: code, data, lines } = await verifyRunning(target, context)
-    const { outcome: verdict, unverified } = Object(data)
-    outcome = {
-      exitCode: code,
-      data: code === exitCode.done ? { ...Object(outcome.data), outcome: verdict, unverified } : data,
-      // The verification replaces what the release had left open.
-      lines: [...outcome.lines.filter((line) => unverifiedIn(line).length === 0), ...lines],
-    }
+    // The verification replaces what the release had left open.
+    const verification = await verifyRunning(target, context)
+    const { data } = verification.exitCode === exitCode.done ? outcome : verification
+    outcome = { ...verification, data, lines: [...outcome.lines, ...verification.lines] }
   }
-  if (outcome.exitCode === exitCode.done) {
+  // The addresses follow the verdict, and `--strict` must not end a release that stays in the foreground.
+  const { windlass } = commandWords(options, undefined, context)
+  const { exitCode: finalCode, ...shown } = withVerdictShown(outcome, windlass, context.verification?.isStrict)
+  const { exitCode: code } = outcome
+  outcome = { ...shown, exitCode: finalCode }
+  if (code === exitCode.done) {
     const signal = interruption.drain
     const { resources } = await target.observe({ signal })
     const next = await nextSteps(stack, resources, signal)
@@ -97,11 +99,10 @@ export async function up(flags: UpFlags, context: CommandContext): Promise<Comma
     outcome = { ...outcome, data: { ...Object(outcome.data), next, services, openPorts: open, unit }, lines }
     if (options.detach) return { ...outcome, lines: [...lines, '`windlass status` shows it, `windlass down` stops it'] }
   }
-  if (options.detach || (outcome.exitCode !== exitCode.done && outcome.exitCode !== exitCode.interrupted))
-    return outcome
+  if (options.detach || (code !== exitCode.done && code !== exitCode.interrupted)) return outcome
 
   interruption.force.addEventListener('abort', () => target.kill(), { once: true })
-  if (outcome.exitCode === exitCode.done) {
+  if (code === exitCode.done) {
     if (hasPage) terminal.stdout.write(`${[...outcome.lines, `dashboard: ${(await page()).url}`].join('\n')}\n`)
     while ((await showUntilChanged(target, context, untilChanged)) === 'changed') {
       untilChanged = await watchCode()
@@ -176,7 +177,7 @@ async function deployChanges(
     const { stack } = await loadWanted(options, context)
     const intent = { kind: 'deploy' } as const
     const result = await deployWithOutputs({ stack, target, command: 'up', intent, flags: options, context })
-    return deployResult(result, target).lines
+    return withVerdictShown(deployResult(result, target), commandWords(options, undefined, context).windlass).lines
   } catch (error) {
     return context.interruption.drain.aborted ? [] : errorLines(error)
   }

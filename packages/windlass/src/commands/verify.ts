@@ -1,10 +1,10 @@
 import { externalProblems } from '@windlass/rollout/answers'
 import { systemClock } from '@windlass/rollout/clock'
 import { heldPodsOf } from '@windlass/rollout/unused-changes'
+import { failed } from '@windlass/rollout/verdict-schema'
 import { verifyRelease } from '@windlass/rollout/verify-release'
 import { type CommandContext, type CommandResult, done, exitCode } from '../command.ts'
 import { passedLine } from '../release/held-pods.ts'
-import { withOutcome } from '../release/outcome.ts'
 import { procedureOf } from '../release/procedure.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 import { chooseReporter } from '../reporters/choose-reporter.ts'
@@ -30,7 +30,7 @@ export async function verifyRunning(
 ): Promise<CommandResult> {
   using reporter = await chooseReporter(context)
   const startedMs = systemClock.nowMs()
-  const { release, result, unverified } = await verifyRelease({
+  const { release, result, verdict } = await verifyRelease({
     ...procedureOf('verify', target, context, reporter),
     timeoutMs,
   })
@@ -42,10 +42,10 @@ export async function verifyRunning(
       const signal = context.interruption.drain
       const problems = await externalProblems({ target, clock: systemClock, signal }, release.rendered)
       if (problems.length > 0)
-        return withOutcome({ exitCode: exitCode.failed, data: { ...data, problems }, lines: problems })
+        return { exitCode: exitCode.failed, data: { ...data, problems }, lines: problems, verdict: failed }
       const held = await heldPodsOf(release.rendered, target, signal)
       const line = passedLine(`release ${number} runs on ${target.description}`, took, held)
-      return withOutcome(done({ ...data, heldPods: held.length > 0 ? held : undefined }, [line]), unverified)
+      return { ...done({ ...data, heldPods: held.length > 0 ? held : undefined }, [line]), verdict }
     }
     case 'interrupted':
       return { exitCode: exitCode.interrupted, data, lines: [`the verification of release ${number} was interrupted`] }
@@ -53,7 +53,7 @@ export async function verifyRunning(
       const { component, detail } = result.failure
       const reason = component === undefined ? detail : `${component}: ${detail}`
       const lines = [`release ${number} does not pass its gates: ${reason}`]
-      return withOutcome({ exitCode: exitCode.failed, data, lines })
+      return { exitCode: exitCode.failed, data, lines, verdict }
     }
   }
 }

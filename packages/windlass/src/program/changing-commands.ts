@@ -1,4 +1,4 @@
-import { type Command, Option } from 'commander'
+import type { Command } from 'commander'
 import { onEveryCluster } from '../release/every-cluster.ts'
 import {
   choosing,
@@ -97,8 +97,7 @@ export function addChangingCommands(program: Command, run: Run): void {
     .option('--abandon-migration', 'stop a replica that may be migrating, which can ruin its data', false)
     .option('--accept-quorum-loss', 'replace nodes even if too few others remain for the quorum', false)
     .option('--emergency', 'delete and recreate all workloads; nothing serves meanwhile', false)
-    // A rollback asks nothing, but accepts `--yes` because scripts pass it to every command that changes something.
-    .addOption(new Option('--yes').hideHelp())
+    .option('--yes', 'do not ask before --restore replaces data', false)
     .description('roll back to an earlier release, verified like a deploy')
     .action(run(async () => (await import('../commands/rollback.ts')).rollback))
 

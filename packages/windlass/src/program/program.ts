@@ -7,6 +7,7 @@ import { errorLines, exitCodeOf } from '../error-report.ts'
 import { listenForInterruption } from '../interruption.ts'
 import { commandWords } from '../release/command-words.ts'
 import { fitLines } from '../reporters/text-layout.ts'
+import { withVerdictShown } from '../reporters/verdict-report.ts'
 import { fullDisk } from '../target/full-disk.ts'
 import { findHome, homeBeside, stackFileAt, unwritableHome } from '../target/home.ts'
 import { processTerminal } from '../terminal.ts'
@@ -16,7 +17,6 @@ import { componentNamesIn } from './component-names.ts'
 import { showDailyCommands } from './daily-help.ts'
 import { addDescribingCommands } from './describing-commands.ts'
 import { addDetectorCommands } from './detector-commands.ts'
-import { finalResult } from './final-result.ts'
 import { addJudgingCommands } from './judging-commands.ts'
 import { addNodeCommands } from './node-commands.ts'
 import type { Run } from './shared-options.ts'
@@ -87,9 +87,7 @@ export function createProgram(host: NodeJS.Process): { run(): Promise<ExitCode> 
       interruption.force.addEventListener('abort', () => setImmediate(() => host.exit(exitCode.interrupted)))
       code = await runCommand(context, async () => {
         const result = await (await load())({ ...options, ...(await componentNamesIn(options)) }, context)
-        return finalResult(result, options.strict === true, (words) =>
-          commandWords(options, undefined, context).windlass(words),
-        )
+        return withVerdictShown(result, commandWords(options, undefined, context).windlass, options.strict)
       })
     }
 

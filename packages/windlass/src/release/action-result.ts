@@ -1,8 +1,9 @@
 import type { RunnablePlan } from '@windlass/rollout/action-operation'
 import type { ActionResult } from '@windlass/rollout/run-action'
+import type { Unverified } from '@windlass/rollout/unverified'
+import { withDoubts } from '@windlass/rollout/verdict-schema'
 import { type CommandResult, done, exitCode, FailedAction } from '../command.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
-import { withOutcome } from './outcome.ts'
 
 /** The result of a command whose action was only planned, or did not succeed; `undefined` if it is done. */
 export function undoneResult(
@@ -20,18 +21,35 @@ export function undoneResult(
     case 'declined':
       return { exitCode: exitCode.failed, data, lines: ['nothing was changed'] }
     case 'interrupted': {
-      const lines = [`\`${result.action.what}\` was interrupted; run it again to finish it`]
-      return withOutcome({ exitCode: exitCode.interrupted, data: { ...data, action: result.action.number }, lines })
+      const lines = [`\`${result.action.what}\` was interrupted`]
+      return {
+        exitCode: exitCode.interrupted,
+        data: { ...data, action: result.action.number },
+        lines,
+        verdict: result.verdict,
+      }
     }
     case 'failed': {
       const { number, what, release, failure, paragraph = '' } = result.action
-      return withOutcome({
+      return {
+        verdict: result.verdict,
         exitCode: exitCode.failed,
         data: { ...data, release, action: number, failure, paragraph },
         lines: [`\`${what}\` failed`, '', paragraph, '', `evidence: windlass history --action ${number} --json`],
-      })
+      }
     }
   }
+}
+
+/** The result of a command whose action may have succeeded. Then it is `shown`, with these further `doubts`. */
+export function actionResult(
+  result: ActionResult,
+  target: Pick<OpenedTarget, 'description'>,
+  shown: CommandResult & { readonly doubts?: readonly Unverified[] },
+): CommandResult {
+  const { doubts = [], ...success } = shown
+  const verdict = 'verdict' in result ? withDoubts(result.verdict, doubts) : undefined
+  return undoneResult(result, target) ?? { ...success, verdict }
 }
 
 /** Throws the error that made an action fail, if it has a code. */

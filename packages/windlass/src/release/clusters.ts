@@ -1,10 +1,9 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
-import type { Precondition } from '@windlass/rollout/release-context'
+import type { ReleaseRule } from '@windlass/rollout/release-context'
 import { type Roles, readRoles, writeRoles } from '@windlass/rollout/roles'
 import { withLock } from '@windlass/rollout/with-lock'
 import { parseStack, type Stack, stackSchema } from '@windlass/stack/stack'
-import type { Target } from '@windlass/target/target'
 import { type CommandContext, usageError } from '../command.ts'
 import { openTarget } from '../target/open-target.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
@@ -105,7 +104,7 @@ export async function withRole(
     if (clusters.roles === undefined || name === stack.cluster)
       throw silentCluster(name, reason, 'Its record says which cluster is active. Try again once it answers.')
   const roles = clusters.roles ?? { version: 1, atMs: 0, active: stack.failover.active }
-  refuseOpenFailover(roles)
+  if (roles.moving) throw openFailover(roles.active, roles.moving.to)
   if (!clusters.silent.has(roles.active) && !clusters.answering.some(({ name }) => name === roles.active))
     throw new CodedError('WINDLASS_OTHER_ACTIVE', `The active cluster ${roles.active} is not in the stack file.`, {
       hint: 'List it again under `clusters`. Rename or remove a cluster only while it is a standby.',
@@ -118,29 +117,32 @@ export async function withRole(
 }
 
 /** Refuses a release that was made while another cluster was active, as one that a rollback returns to may be. */
-export function rolePrecondition(description: unknown, target: Target, signal: AbortSignal): Precondition {
-  return async () => {
-    const { cluster, failover } = stackSchema.safeParse(description).data ?? {}
-    // Without `failover`, every cluster runs everything.
-    const active = failover?.active ?? cluster
-    const roles = active === undefined ? undefined : await readRoles(target, signal)
-    if (roles === undefined) return
-    refuseOpenFailover(roles)
-    if (roles.active === active) return
-    throw new CodedError(
-      'WINDLASS_OTHER_ACTIVE',
-      `That release has ${active} as the active cluster, not ${roles.active}.`,
-      {
-        hint: 'Deploy the stack file of that version instead. Only `windlass failover` changes the active cluster.',
-      },
-    )
+export function roleRule(description: unknown): ReleaseRule {
+  return {
+    async riskOf({ site: { target, signal, hold } }) {
+      // A dry run knows the roles from all clusters, but has recorded nothing in this one.
+      if (hold === undefined) return undefined
+      const { cluster, failover } = stackSchema.safeParse(description).data ?? {}
+      // Without `failover`, every cluster runs everything.
+      const active = failover?.active ?? cluster
+      const roles = active === undefined ? undefined : await readRoles(target, signal)
+      if (roles === undefined) return undefined
+      if (roles.moving) return openFailover(roles.active, roles.moving.to)
+      if (roles.active === active) return undefined
+      return new CodedError(
+        'WINDLASS_OTHER_ACTIVE',
+        `That release has ${active} as the active cluster, not ${roles.active}.`,
+        {
+          hint: 'Deploy the stack file of that version instead. Only `windlass failover` changes the active cluster.',
+        },
+      )
+    },
   }
 }
 
-function refuseOpenFailover({ active, moving }: Roles): void {
-  if (moving === undefined) return
-  throw new CodedError('WINDLASS_FAILOVER_OPEN', `The failover from ${active} to ${moving.to} is not finished.`, {
-    hint: `Finish it with \`windlass failover --to ${moving.to}\`, or go back with \`--to ${active}\`.`,
+function openFailover(active: string, to: string): CodedError {
+  return new CodedError('WINDLASS_FAILOVER_OPEN', `The failover from ${active} to ${to} is not finished.`, {
+    hint: `Finish it with \`windlass failover --to ${to}\`, or go back with \`--to ${active}\`.`,
   })
 }
 

@@ -1,8 +1,9 @@
 import type { Release, ReleaseStatus } from '@windlass/rollout/release'
-import type { PreconditionFacts } from '@windlass/rollout/release-context'
+import type { ReleaseFacts } from '@windlass/rollout/release-context'
 import { parseStack, type Stack } from '@windlass/stack/stack'
 import { expect, test } from 'vitest'
-import { consensusPrecondition, keepRules } from './consensus-rules.ts'
+import { applyRule } from '../../testing/apply-rule.ts'
+import { consensusRule, keepRules } from './consensus-rules.ts'
 
 function stackWith(consensus: object, image = './prices.js'): Stack {
   return parseStack({
@@ -30,7 +31,7 @@ function released(stacks: readonly Stack[], statuses: readonly ReleaseStatus[]):
 }
 
 /** Facts about nodes at these heights; without heights the chain is down. */
-function facts(releases: readonly Release[], heights: readonly number[]): PreconditionFacts {
+function facts(releases: readonly Release[], heights: readonly number[]): ReleaseFacts {
   const nodes = heights.map((height, ordinal) => ({
     state: 'answers',
     ordinal,
@@ -38,13 +39,13 @@ function facts(releases: readonly Release[], heights: readonly number[]): Precon
     status: { height },
   }))
   const chains = nodes.length === 0 ? [] : [{ component: 'node', facts: { nodes } }]
-  return { releases, chains: async () => chains } as unknown as PreconditionFacts
+  return { releases, chains: async () => chains } as unknown as ReleaseFacts
 }
 
 const before = stackWith({ upgrades: [{ height: 50, blockRewardWei: '1' }] })
 const changed = stackWith({ upgrades: [{ height: 50, blockRewardWei: '2' }] })
 const judge = (next: Stack, heights: readonly number[], ...statuses: readonly ReleaseStatus[]) =>
-  consensusPrecondition(next)(facts(released([before], statuses), heights))
+  applyRule(consensusRule(next), facts(released([before], statuses), heights))
 
 test('a rule may change above the head of the chain', async () => {
   await expect(judge(changed, [48, 49, 49], 'deployed')).resolves.toBeUndefined()
@@ -75,7 +76,7 @@ test('a removed chain still has its blocks, even if a later release never ran', 
 
 test('rules of an interrupted release may apply to a silent chain, but not to one that answers', async () => {
   const releases = released([before, changed], ['deployed', 'failed'])
-  const goBack = (heights: readonly number[]) => consensusPrecondition(before)(facts(releases, heights))
+  const goBack = (heights: readonly number[]) => applyRule(consensusRule(before), facts(releases, heights))
   await expect(goBack([])).rejects.toMatchObject({ code: 'WINDLASS_HEAD_UNKNOWN' })
   await expect(goBack([50])).resolves.toBeUndefined()
 })

@@ -1,5 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
-import type { KeepRules, Precondition } from '@windlass/rollout/release-context'
+import type { KeepRules, ReleaseRule } from '@windlass/rollout/release-context'
 import { retroactiveChange } from '@windlass/rollout/rule-changes'
 import { type ConsensusDifference, consensusDifference, withReachedRules } from '@windlass/stack/consensus-difference'
 import { parseStack, type Stack } from '@windlass/stack/stack'
@@ -8,13 +8,16 @@ import { parseStack, type Stack } from '@windlass/stack/stack'
  * Refuses a release that would judge existing blocks of a chain by other rules: rolled out node by node, it would split
  * the chain. Rules change through `consensus.upgrades`, at a height that no node has reached.
  */
-export function consensusPrecondition(next: Stack): Precondition {
-  return async (facts) => {
-    const found = await retroactiveChange(facts, ({ description }) =>
-      consensusDifference(parseStack(description), next),
-    )
-    if (found === undefined) return
-    throw found.head === undefined ? headUnknown(found.change) : consensusChange(found.change, found.head)
+export function consensusRule(next: Stack): ReleaseRule {
+  return {
+    consent: 'consensus-risk',
+    async riskOf(facts) {
+      const found = await retroactiveChange(facts, ({ description }) =>
+        consensusDifference(parseStack(description), next),
+      )
+      if (found === undefined) return undefined
+      return found.head === undefined ? headUnknown(found.change) : consensusChange(found.change, found.head)
+    },
   }
 }
 

@@ -1,6 +1,6 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { binaryBehind, whyUpgradeCannotStart } from '@windlass/local/upgrade-program'
-import type { Precondition } from '@windlass/rollout/release-context'
+import type { ReleaseRule } from '@windlass/rollout/release-context'
 import type { Unverified } from '@windlass/rollout/unverified'
 import type { ComponentOf } from '@windlass/stack/component'
 import { parseStack, type Stack } from '@windlass/stack/stack'
@@ -35,20 +35,24 @@ export function uncheckedPrograms({ components }: Stack): readonly Unverified[] 
   })
 }
 
-/** Refuses a description that returns to the program from before an upgrade. Throws `WINDLASS_OLD_PROGRAM`. */
-export function upgradedProgramPrecondition(next: Stack): Precondition {
-  return ({ releases }) => {
-    for (const [name, wanted] of Object.entries(next.components)) {
-      if (wanted.kind !== 'chain' || wanted.facts === undefined) continue
-      for (const { description, number } of releases) {
-        const chain = description === null ? undefined : parseStack(description).components[name]
-        if (chain?.kind !== 'chain' || chain.upgrade === undefined) continue
-        if (!undoesUpgrade(wanted, chain)) continue
-        const message = `${name} would return to the program that release ${number} replaced at height ${chain.upgrade.height}.`
-        throw new CodedError('WINDLASS_OLD_PROGRAM', message, {
-          hint: 'Nothing was changed. Keep `upgrade`, or move its program to the component. If the chain has not passed the height, pass --accept-consensus-risk.',
-        })
+/** Refuses a description that returns to the program from before an upgrade. */
+export function upgradedProgramRule(next: Stack): ReleaseRule {
+  return {
+    consent: 'consensus-risk',
+    riskOf({ releases }) {
+      for (const [name, wanted] of Object.entries(next.components)) {
+        if (wanted.kind !== 'chain' || wanted.facts === undefined) continue
+        for (const { description, number } of releases) {
+          const chain = description === null ? undefined : parseStack(description).components[name]
+          if (chain?.kind !== 'chain' || chain.upgrade === undefined) continue
+          if (!undoesUpgrade(wanted, chain)) continue
+          const message = `${name} would return to the program that release ${number} replaced at height ${chain.upgrade.height}.`
+          return new CodedError('WINDLASS_OLD_PROGRAM', message, {
+            hint: 'Nothing was changed. Keep `upgrade`, or move its program to the component. If the chain has not passed the height, pass --accept-consensus-risk.',
+          })
+        }
       }
-    }
+      return undefined
+    },
   }
 }

@@ -10,11 +10,11 @@ import { nameIn } from '@windlass/stack/former-name'
 import { jobsUsedBy, outputNamesOf, usedOutputs, withOutputs } from '@windlass/stack/job-outputs'
 import { parseStack, type Stack } from '@windlass/stack/stack'
 import { takeComponents } from '@windlass/stack/with-components'
-import { type DeployOptions, deployStack } from './deploy-stack.ts'
+import { type DeployOptions, deployCommand, deployStack } from './deploy-stack.ts'
 import { deployAroundUpgrade, type UpgradingResult } from './deploy-upgrade.ts'
 import { runningStack } from './wanted-stack.ts'
 
-type Deployed = Extract<DeployResult, { state: 'deployed' }>
+type Deployed = Exclude<DeployResult, { state: 'planned' }>
 type Outputs = NonNullable<Stack['outputs']>
 
 /**
@@ -22,7 +22,9 @@ type Outputs = NonNullable<Stack['outputs']>
  * gets a release of its own, in which those that use its outputs stay as they are. The next release gives them the new outputs.
  */
 export function deployWithOutputs(options: DeployOptions): Promise<UpgradingResult> {
-  return deployAroundUpgrade(options, deployInStages)
+  // The arguments of `set` may be secret.
+  const repeatedBy = options.intent.kind === 'deploy' ? deployCommand(options.flags) : undefined
+  return deployAroundUpgrade({ ...options, repeatedBy }, deployInStages)
 }
 
 async function deployInStages(options: DeployOptions): Promise<DeployResult> {
@@ -116,8 +118,7 @@ function withStages(result: DeployResult, stages: readonly Deployed[]): DeployRe
   const changes = stages.flatMap(({ plan }) => plan.operations).filter(({ kind }) => kind !== 'gate')
   const changed = [...new Set(changes.map(({ component }) => component))].join(', ')
   const stays = `Release ${last.release.number} is the first part of this deploy, so its changes to ${changed} stay. \`windlass history\` lists the releases before it.`
-  const paragraph = [result.release.paragraph ?? [], stays].flat().join('\n\n')
-  return { ...result, release: { ...result.release, paragraph } }
+  return { ...result, remarks: [...(result.remarks ?? []), stays], verdict: { ...result.verdict, left: 'partial' } }
 }
 
 function pick(outputs: Outputs, jobs: ReadonlySet<string>): Outputs {

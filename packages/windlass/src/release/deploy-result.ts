@@ -3,13 +3,12 @@ import { adoptionInWords, describePlan, type PlanDescription } from '@windlass/r
 import { shortenedChange } from '@windlass/rollout/field-difference'
 import type { FieldChange } from '@windlass/rollout/plan'
 import type { DeployResult } from '@windlass/rollout/release-context'
-import { unverifiedIn, withUnverified } from '@windlass/rollout/unverified'
+import { withUnverified } from '@windlass/rollout/unverified'
 import { type CommandResult, type ExitCode, exitCode } from '../command.ts'
 import { durationText } from '../reporters/duration-text.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 import type { UpgradingResult } from './deploy-upgrade.ts'
 import { passedLine } from './held-pods.ts'
-import { withOutcome } from './outcome.ts'
 
 const exitCodes: Readonly<Record<DeployResult['state'], ExitCode>> = {
   planned: exitCode.done,
@@ -41,10 +40,7 @@ export function deployResult(
     },
     lines: [...resultLines(result, target.description), ...preparedLines(result)],
   }
-  if (result.state === 'planned') return shown
-  const judged = withOutcome(shown, unverifiedIn(result.release.paragraph))
-  // The lines of an applied release say already that it is not verified.
-  return result.state === 'applied' ? { ...judged, lines: shown.lines } : judged
+  return result.state === 'planned' ? shown : { ...shown, verdict: result.verdict }
 }
 
 function preparedLines({ state, plan, prepared }: UpgradingResult): readonly string[] {
@@ -59,7 +55,12 @@ function preparedLines({ state, plan, prepared }: UpgradingResult): readonly str
 
 function releaseData(result: DeployResult): object {
   if (result.state === 'planned') return {}
-  const { number, status, intent, paragraph, runbook, evidence, failure, createdAtMs, finishedAtMs } = result.release
+  const { number, status, intent, runbook, evidence, failure, createdAtMs, finishedAtMs } = result.release
+  const { remarks, verdict } = result
+  const told = remarks?.length
+    ? [...remarks, ...verdict.stays.map(({ what }) => what)].join('\n')
+    : result.release.paragraph
+  const paragraph = withUnverified(told, verdict.unverified)
   return { release: { number, status, intent, paragraph, runbook, evidence, failure, createdAtMs, finishedAtMs } }
 }
 
@@ -74,7 +75,7 @@ function resultLines(result: DeployResult, target: string): readonly string[] {
       ]
     case 'deployed': {
       const { number, intent, createdAtMs, finishedAtMs = createdAtMs } = result.release
-      const paragraph = withUnverified(result.release.paragraph, [])
+
       const took = durationText(finishedAtMs - createdAtMs)
       const like = intent.kind === 'rollback' ? `, the same as release ${intent.to}` : ''
       const { adoption } = describePlan(result.plan)
@@ -82,30 +83,21 @@ function resultLines(result: DeployResult, target: string): readonly string[] {
         passedLine(`release ${number} runs on ${target}${like}`, took, result.plan.heldPods),
         ...(result.plan.leftBehind ?? []).map((warning) => `warning: ${warning}`),
         ...(adoption === undefined ? [] : [`it ${adoptionInWords(adoption)}`]),
-        ...(paragraph === undefined ? [] : [`warning: ${paragraph}`]),
+        ...(result.remarks ?? []).map((remark) => `warning: ${remark}`),
       ]
     }
     case 'applied':
-      return [
-        `release ${result.release.number} was applied to ${target}, but not verified`,
-        '`windlass health` shows its state; `windlass verify` waits until it is healthy, and then counts it as deployed',
-      ]
-    case 'interrupted': {
-      const wayBack =
-        result.release.number === 1 ? '`windlass down` removes it' : '`windlass rollback` restores the previous release'
-      return [
-        `release ${result.release.number} was interrupted and is incomplete`,
-        `the next deploy continues from the running state; ${wayBack}`,
-      ]
-    }
+      return [`release ${result.release.number} was applied to ${target}, but not verified`]
+    case 'interrupted':
+      return [`release ${result.release.number} was interrupted and is incomplete`]
     case 'failed':
     case 'rolled-back':
     case 'rollback-failed': {
       const { number, runbook, evidence } = result.release
-      const paragraph = withUnverified(result.release.paragraph, [])
+
       return [
         `release ${number} failed${outcome[result.state]}`,
-        ...(paragraph === undefined ? [] : ['', paragraph]),
+        ...(result.remarks ?? []).flatMap((remark) => ['', remark]),
         ...(evidence === undefined ? [] : ['', `evidence: windlass history ${number} --json`]),
         ...(runbook === undefined ? [] : [`what to do: ${runbookCommand(runbook)}`]),
       ]

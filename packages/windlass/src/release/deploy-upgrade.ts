@@ -12,13 +12,12 @@ import {
   withUpgrades,
 } from '@windlass/rollout/prepared-upgrade'
 import type { Release } from '@windlass/rollout/release'
-import type { DeployResult, Precondition } from '@windlass/rollout/release-context'
-import { unverifiedIn, withUnverified } from '@windlass/rollout/unverified'
-import { isWatcher, lockedError } from '@windlass/rollout/with-lock'
-import { parseStack, type Stack } from '@windlass/stack/stack'
-import { mayUpgrade } from '@windlass/stack/upgrades'
+import type { DeployResult } from '@windlass/rollout/release-context'
+import { withDoubts } from '@windlass/rollout/verdict-schema'
+import { lockedError } from '@windlass/rollout/with-lock'
+import type { Stack } from '@windlass/stack/stack'
 import { usageError } from '../command.ts'
-import { sayLines } from './compose-takeover.ts'
+import { interruptUpgrade, lockingWatcher, wouldCancel } from './cancel-upgrade.ts'
 import { checkNewPrograms, uncheckedPrograms } from './custom-chains.ts'
 import type { DeployOptions } from './deploy-stack.ts'
 import { cannotPrepare, preparableHeight, prepareUpgrade, type Upgrades } from './prepare-upgrade.ts'
@@ -43,7 +42,7 @@ export async function deployAroundUpgrade(options: DeployOptions, deploy: Deploy
   const { stack, target, flags, context } = options
   const hasCustomChain = Object.values(stack.components).some((one) => one.kind === 'chain' && one.facts)
   const stored = { records: target.records, signal: context.interruption.drain }
-  if (flags.cancelUpgrade && !flags.dryRun) await cancelUpgrade(options)
+  if (flags.cancelUpgrade && !flags.dryRun) await interruptUpgrade(options)
   const found = hasCustomChain && !flags.cancelUpgrade ? await readPreparedUpgrade(stored) : undefined
   if (found === undefined && !flags.atHalt) return deploy(options)
   const { releases } = await readUsableReleases(stored)
@@ -79,7 +78,7 @@ async function deployAndPrepare(
   if (result.state === 'planned') return { ...result, prepared }
   if (result.state === 'failed' && waiting && (await isDue(options, waiting, upgrades))) {
     const why = `The nodes have reached the upgrade at height ${height}, where their old program stops. The watcher performs it now; \`windlass health\` shows the result.`
-    return { ...result, release: { ...result.release, paragraph: `${why}\n\n${result.release.paragraph}` } }
+    return { ...result, remarks: [why, ...(result.remarks ?? [])], verdict: { ...result.verdict, next: [] } }
   }
   if (!['deployed', 'unchanged', 'applied'].includes(result.state)) return result
   const isUntouched = waiting && Object.keys(described).length === 0 && fitsRelease(waiting, result.release.rendered)
@@ -87,9 +86,11 @@ async function deployAndPrepare(
   const backup = flags.atHalt ? flags.backup !== false : waiting?.backsUp !== false
   try {
     const notes = await prepareUpgrade({ ...options, flags: { ...flags, backup } }, result.release, upgrades)
-    const unverified = [...unverifiedIn(result.release.paragraph), ...uncheckedPrograms(stack)]
-    const release = { ...result.release, paragraph: withUnverified(result.release.paragraph, unverified) }
-    return { ...result, release, prepared: { ...prepared, notes } }
+    return {
+      ...result,
+      verdict: withDoubts(result.verdict, uncheckedPrograms(stack)),
+      prepared: { ...prepared, notes },
+    }
   } catch (cause) {
     if (!isCodedError(cause) || result.state === 'unchanged') throw cause
     const message = `Release ${result.release.number} runs, but without a newly prepared upgrade. ${cause.message}`
@@ -155,47 +156,4 @@ async function refuseEarlyChanges(now: DeployOptions, deploy: Deploy, components
     `${early.component} would restart now, because ${early.reason}`,
     'Nothing was changed. Deploy its other changes first, without `upgrade`. What only the new program needs belongs in `upgrade.args`.',
   )
-}
-
-/** Refuses a rollback after which the watcher could not perform the prepared upgrade. Throws `WINDLASS_UPGRADE_PREPARED`. */
-export function keepsPreparedUpgrade(
-  stored: Parameters<typeof readPreparedUpgrade>[0],
-  destination: Release,
-): Precondition {
-  return async ({ releases }) => {
-    const prepared = await readPreparedUpgrade(stored)
-    if (prepared === undefined || hasBegun(prepared, releases)) return
-    if (
-      fitsRelease(prepared, destination.rendered) &&
-      mayUpgrade(parseStack(destination.description), Object.keys(prepared.settings))
-    )
-      return
-    throw wouldCancel(
-      prepared,
-      `release ${destination.number} differs in these nodes or their watcher`,
-      'Deploy the earlier settings from the stack file',
-    )
-  }
-}
-
-function wouldCancel({ settings, height }: PreparedUpgrade, why: string, remedy: string): CodedError {
-  const message = `An upgrade of ${Object.keys(settings).join(', ')} is prepared for height ${height}, but ${why}.`
-  return new CodedError('WINDLASS_UPGRADE_PREPARED', message, {
-    hint: `Nothing was changed. ${remedy}, or pass --cancel-upgrade.`,
-  })
-}
-
-async function lockingWatcher({ target, context }: Pick<DeployOptions, 'target' | 'context'>) {
-  const lease = await target.lock.inspect({ signal: context.interruption.drain })
-  return lease && isWatcher(lease) ? lease : undefined
-}
-
-/** Removes the prepared upgrade. A watcher that is performing it notices that, and is waited for until it has stopped in order. */
-export async function cancelUpgrade(options: Pick<DeployOptions, 'target' | 'context'>): Promise<void> {
-  const { target, context } = options
-  const signal = context.interruption.drain
-  await removePreparedUpgrade({ records: target.records, signal })
-  sayLines(['no upgrade is prepared any more'], context)
-  if (await lockingWatcher(options)) sayLines(['waiting until the watcher releases the lock'], context)
-  while (await lockingWatcher(options)) await clock.sleep({ ms: 1_000, signal })
 }

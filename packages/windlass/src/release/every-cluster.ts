@@ -1,7 +1,9 @@
 import { describeError } from '@windlass/errors/describe-error'
-import type { CommandContext, CommandResult, Execute, ExitCode } from '../command.ts'
+import { type CommandContext, type CommandResult, type Execute, type ExitCode, exitCode } from '../command.ts'
 import { errorLines, exitCodeOf } from '../error-report.ts'
 import { resultLines } from '../reporters/check-lines.ts'
+import { withVerdictShown } from '../reporters/verdict-report.ts'
+import { commandWords } from './command-words.ts'
 import type { RunningFlags } from './running-release.ts'
 import { clustersOf } from './stack-file.ts'
 
@@ -29,8 +31,12 @@ export function onEveryCluster<Options extends RunningFlags>(
     if (environment === undefined || clusters.length === 0) return await execute(options, context)
     const report = join?.(options)
     const results = new Map<string, CommandResult>()
+    let isDoubted = false
     for (const cluster of (await choose?.(options, context)) ?? clusters) {
-      const result = await resultOf(() => execute({ ...options, env: `${environment}/${cluster}` }, context))
+      const flags = { ...options, env: `${environment}/${cluster}` }
+      const ended = await resultOf(() => execute(flags, context))
+      isDoubted ||= ended.verdict?.outcome === 'not-verified'
+      const result = withVerdictShown(ended, commandWords(flags, undefined, context).windlass)
       results.set(cluster, result)
       if (format === 'text' && (report === undefined || result.exitCode !== 0))
         terminal.stdout.write(`${cluster}: ${result.lines.join('\n')}\n\n`)
@@ -49,7 +55,8 @@ export function onEveryCluster<Options extends RunningFlags>(
       : `${left.length === 0 ? 'all clusters' : [...results.keys()].join(', ')} succeeded`
     const verdict = failed.length === 0 ? succeeded : `${failed.join(', ')} did not succeed`
     const untouched = left.length === 0 ? '' : `; nothing was done in ${left.join(', ')}`
-    const codes = [...results.values()].map(({ exitCode }) => exitCode)
+    const codes = [...results.values()].map((result) => result.exitCode)
+    if (isDoubted && context.verification?.isStrict) codes.push(exitCode.failed)
     return {
       exitCode: Math.max(...codes, (isApart && apart) || 0) as ExitCode,
       data: {

@@ -1,7 +1,7 @@
 import { parseResourceId } from '@windlass/cluster/live-object'
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { isActiveOnly } from '@windlass/render/kubernetes/failover'
-import { type Move, moveData, type Site } from '@windlass/rollout/move-data'
+import { type ClusterSite, type Move, moveData } from '@windlass/rollout/move-data'
 import { isBelievedActive, type Roles, rolesOfFailover } from '@windlass/rollout/roles'
 import { type CommandContext, usageError } from '../command.ts'
 import type { StepReporter } from '../reporters/step-reporter.ts'
@@ -69,13 +69,13 @@ export async function decideFailover(
   }
 }
 
-export function runsOnlyIfActive({ stack }: Cluster): Site['isActiveOnly'] {
+export function runsOnlyIfActive({ stack }: Cluster): ClusterSite['isActiveOnly'] {
   return ({ id, component }) => isActiveOnly(stack, component, parseResourceId(id).kind)
 }
 
 /** Stops all other clusters, and moves the data to the next one. Returns the record that names it as the active one. */
-export async function move(failover: Failover, context: CommandContext, reporter: StepReporter): Promise<Roles> {
-  return moveData(moveOf(failover, context, reporter)).catch((error: unknown) => {
+export async function move(wanted: Move): Promise<Roles> {
+  return moveData(wanted).catch((error: unknown) => {
     throw isCodedError(error, 'ROLLOUT_FAILOVER_STOPPED') ? withCodeOfCause(error) : error
   })
 }
@@ -83,7 +83,7 @@ export async function move(failover: Failover, context: CommandContext, reporter
 export function moveOf(failover: Failover, context: CommandContext, reporter: StepReporter): Move {
   const { clusters, next, last, isNew } = failover
   const sites = clusters.answering.map(
-    (cluster): Site => ({
+    (cluster): ClusterSite => ({
       name: cluster.name,
       roles: cluster.roles,
       context: procedureOf('failover', cluster.target, context, { emit: reporter.emitter(cluster.name) }),
@@ -91,7 +91,7 @@ export function moveOf(failover: Failover, context: CommandContext, reporter: St
       report: (wait) => reporter.step(`${cluster.name}: ${wait}`),
     }),
   )
-  const sited = (form: ActiveForm) => ({ ...form, site: sites.find(({ name }) => name === form.name) as Site })
+  const sited = (form: ActiveForm) => ({ ...form, site: sites.find(({ name }) => name === form.name) as ClusterSite })
   return {
     ...failover,
     sites,

@@ -1,12 +1,12 @@
 import { latestRelease } from '@windlass/rollout/history'
 import { runsJob } from '@windlass/rollout/job-runs'
-import type { Precondition } from '@windlass/rollout/release-context'
+import type { Preparation } from '@windlass/rollout/release-context'
 import { backupWarnings, forgottenAlerts, replacedOutputs } from '@windlass/stack/loss-warnings'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
 import { operatorVolumes, outdatedGuards, replacedSecrets, unguardedVotes } from '@windlass/target/object-warnings'
 import type { CommandContext } from '../command.ts'
 import { sayLines } from './compose-takeover.ts'
-import { changedGenesisFiles } from './genesis-precondition.ts'
+import { changedGenesisFiles } from './genesis-rule.ts'
 
 export function sayWarningLines(warnings: readonly string[], context: CommandContext): void {
   sayLines(
@@ -16,9 +16,8 @@ export function sayWarningLines(warnings: readonly string[], context: CommandCon
 }
 
 /** Warns, in a plan and before a release begins, of what it may lose for good. */
-export function lossWarnings(stack: Stack, warn: (text: string) => void): Precondition {
-  return ({ plan, releases, current, rendered, observation }) => {
-    if (plan.obstacles.length > 0) return
+export function lossWarnings(stack: Stack, warn: (text: string) => void): Preparation {
+  return ({ plan, releases, current, rendered, observation, isDryRun, say }) => {
     const latest = stackSchema.safeParse(latestRelease(releases)?.description).data
     const running = current?.rendered.resources ?? []
     const known = latest ? backupWarnings(latest) : []
@@ -45,6 +44,7 @@ export function lossWarnings(stack: Stack, warn: (text: string) => void): Precon
         restarted.map(({ component }) => component),
       ),
     ]
-    for (const warning of warnings) warn(warning)
+    const tell = isDryRun ? say : warn
+    for (const warning of warnings) tell(warning)
   }
 }

@@ -2,7 +2,7 @@ import { type RemoveResult, removeRelease } from '@windlass/rollout/remove-relea
 import { type CommandContext, type CommandResult, type ExitCode, exitCode } from '../command.ts'
 import { chooseReporter } from '../reporters/choose-reporter.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
-import { permissionPrecondition } from './cluster-preconditions.ts'
+import { permissionRule } from './cluster-rules.ts'
 import { procedureOf } from './procedure.ts'
 
 const exitCodes: Readonly<Record<RemoveResult['state'], ExitCode>> = {
@@ -30,7 +30,7 @@ export async function removeStack(options: {
     environment,
     signal,
     findForeign: target.foreignBounds,
-    preconditions: [permissionPrecondition(target, signal)],
+    rules: [permissionRule(target)],
   })
   const left = exitCodes[result.state] === exitCode.done ? (remains?.(volumes) ?? []) : []
   return {
@@ -38,6 +38,7 @@ export async function removeStack(options: {
     data: {
       target: target.description,
       state: result.state,
+      verdict: result.verdict,
       volumes,
       left: left.length > 0 ? left : undefined,
       warning: result.state === 'removed' ? result.release.paragraph : undefined,

@@ -1,6 +1,9 @@
 import { isDeepStrictEqual } from 'node:util'
 import { describeError } from '@windlass/errors/describe-error'
+import { backupFirst } from '@windlass/rollout/backup-first'
 import { observeChains } from '@windlass/rollout/chain-findings'
+import { change } from '@windlass/rollout/change'
+import { commandOf } from '@windlass/rollout/command'
 import { firstVotes } from '@windlass/rollout/first-votes'
 import { readRecentReleases } from '@windlass/rollout/history'
 import {
@@ -13,13 +16,13 @@ import {
   upgradedRelease,
 } from '@windlass/rollout/prepared-upgrade'
 import type { Release } from '@windlass/rollout/release'
-import type { Precondition } from '@windlass/rollout/release-context'
+import type { Preparation, ReleaseRule } from '@windlass/rollout/release-context'
+import { releaseIntent } from '@windlass/rollout/release-intent'
 import { openRestores } from '@windlass/rollout/restore-record'
-import { rollOut } from '@windlass/rollout/roll-out'
 import { firstLine } from '@windlass/rollout/troubles'
 import { busyError } from '@windlass/rollout/with-lock'
 import { parseStack, type Stack } from '@windlass/stack/stack'
-import { backupFirst } from '../migrations/release-backups.ts'
+import { stackReader } from '../target/stack-reader.ts'
 import type { Watching } from './duty.ts'
 import { actionContext } from './repair-duties.ts'
 
@@ -60,25 +63,33 @@ async function deployUpgrade(
   const { description, rendered } = upgradedRelease(prepared, base)
   const stack = parseStack(description)
   // Only under the lock is it certain that no command has come in between.
-  const confirm: Precondition = async ({ releases }) => {
-    if (baseRelease(releases)?.number !== base.number || !(await isStillPrepared(watching, prepared, signal)))
-      throw busyError('A command has just changed the release.', 'Try again.')
-    if ((await openRestores(target, signal)).length > 0)
-      throw busyError('A restore is unfinished, and must be completed or undone first.', 'Run it again.')
+  const isStillDue: ReleaseRule = {
+    async riskOf({ releases }) {
+      if (baseRelease(releases)?.number !== base.number || !(await isStillPrepared(watching, prepared, signal)))
+        return busyError('A command has just changed the release.', 'Try again.')
+      if ((await openRestores(target, signal)).length === 0) return undefined
+      return busyError('A restore is unfinished, and must be completed or undone first.', 'Run it again.')
+    },
   }
-  const announce: Precondition = ({ plan }) => {
+  const announce: Preparation = () => {
     const title = `The chain has halted at height ${prepared.height}, and the watcher upgrades ${Object.keys(prepared.settings).join(', ')}.`
-    if (plan.obstacles.length === 0)
-      watch.announce({ type: 'release', severity: 'info', title, text: `It was prepared by ${prepared.by}.` })
+
+    watch.announce({ type: 'release', severity: 'info', title, text: `It was prepared by ${prepared.by}.` })
   }
   using handover = untilCancelled(watching, prepared, signal)
   const backups = prepared.backsUp ? [backupIfPossible(watching, stack, handover.signal)] : []
-  const result = await rollOut(
-    { ...actionContext(watching, handover.signal), environment: base.environment, observe: { defaultMs: 20_000 } },
-    { description: stack, rendered, intent: { kind: 'deploy' } },
-    { preconditions: hasBegun(prepared, [base]) ? [confirm] : [confirm, announce, ...backups] },
+  const preparations = hasBegun(prepared, [base]) ? [] : [announce, ...backups]
+  const intent = releaseIntent(
+    { description: stack, rendered, environment: base.environment, intent: { kind: 'deploy' } },
+    {
+      rulesOf: () => [isStillDue],
+      preparations,
+      hasHalted: true,
+      say: (line) => watching.logger.info(line),
+      command: commandOf('deploy'),
+    },
   )
-  return 'release' in result ? result.release : base
+  return (await change(actionContext(watching, handover.signal), intent)).release
 }
 
 /** The release may wait for its network without a limit. A person who needs the lock interrupts it by cancelling the upgrade. */
@@ -95,10 +106,10 @@ function untilCancelled(watching: Watching, prepared: PreparedUpgrade, stop: Abo
 }
 
 /** Nobody is there to correct a backup, and a validator that stays behind is punished. So the upgrade goes on without it. */
-function backupIfPossible({ target, watch, logger }: Watching, stack: Stack, signal: AbortSignal): Precondition {
+function backupIfPossible({ watch }: Watching, stack: Stack, signal: AbortSignal): Preparation {
   return async (facts) => {
     try {
-      await backupFirst({ stack, target, isPlanned: false, say: (line) => logger.info(line), signal })(facts)
+      await backupFirst(stack, stackReader)(facts)
     } catch (error) {
       signal.throwIfAborted()
       const text = firstLine(describeError(Object(error).cause ?? error).message)

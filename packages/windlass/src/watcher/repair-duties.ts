@@ -1,11 +1,14 @@
 import { isCodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
 import { type OpenTrial, openTrials, planReturn, returnText } from '@windlass/rollout/abandoned-trial'
+import { change } from '@windlass/rollout/change'
 import { brokenOffRelease, expectedRelease } from '@windlass/rollout/history'
 import { driftRepairs, type Repair, StuckNodes, volumeRepairs } from '@windlass/rollout/repairs'
-import { type ActionContext, type ActionFacts, runAction } from '@windlass/rollout/run-action'
+import { type ActionFacts, actionIntent } from '@windlass/rollout/run-action'
+import type { Site } from '@windlass/rollout/site'
 import { readStep } from '@windlass/rollout/traffic-decision'
 import { firstLine } from '@windlass/rollout/troubles'
+import type { Verdict } from '@windlass/rollout/verdict-schema'
 import type { Duty, Watching } from './duty.ts'
 
 const minuteMs = 60_000
@@ -16,8 +19,16 @@ const restMs = 10 * minuteMs
 const noChange = { rendered: { resources: [], workloads: [] }, operations: [], warnings: [] }
 
 /** Builds the context for running a plan in the name of the watcher. */
-export function actionContext({ config, target, deadlines, clock }: Watching, signal: AbortSignal): ActionContext {
-  return { target, deadlines, clock, signal, emit: () => undefined, holder: `the watcher ${config.name}` }
+export function actionContext({ config, target, deadlines, clock }: Watching, signal: AbortSignal): Site {
+  return {
+    target,
+    deadlines,
+    clock,
+    signal,
+    observe: { defaultMs: 20_000 },
+    emit: () => undefined,
+    holder: `the watcher ${config.name}`,
+  }
 }
 
 /** Makes the repairs that the description allows, one at a time, and only for a problem that has been reported. */
@@ -43,6 +54,7 @@ export function repairs(watching: Watching): Duty {
       watch.setFound('repairs', [], isUsedUp ? [`no more repairs for now: there were ${perDay} within a day`] : [])
       const { holder, releases = [] } = snapshot
       if (state.incidents.open.length === 0 || isUsedUp || holder !== 'free' || brokenOffRelease(releases)) return
+      if (snapshot.openChange?.isIndivisible) return
       const growths = withVolumeSize ? volumeRepairs(snapshot, grow, withVolumeSize) : []
       for (const repair of [...driftRepairs(snapshot, revert), ...growths, ...restarts]) {
         const incident = state.incidents.open.find(({ members }) =>
@@ -51,8 +63,9 @@ export function repairs(watching: Watching): Duty {
         if (incident === undefined || triedAtMs.has(repair.what)) continue
         const done = await attempt(watching, repair, signal)
         if (done !== 'locked') triedAtMs.set(repair.what, clock.nowMs())
-        if (done === 'repaired')
-          incident.repairs = [...incident.repairs, `Repaired by the watcher: ${repair.what}.`].slice(-3)
+        const doubt = done === 'verified' ? '' : ', but not verified'
+        if (done === 'verified' || done === 'not-verified')
+          incident.repairs = [...incident.repairs, `Repaired by the watcher${doubt}: ${repair.what}.`].slice(-3)
         return
       }
     },
@@ -63,7 +76,7 @@ async function attempt(
   watching: Watching,
   repair: Repair,
   signal: AbortSignal,
-): Promise<'repaired' | 'locked' | 'not'> {
+): Promise<Verdict['outcome'] | 'locked' | 'not'> {
   const { target, watch, clock, words } = watching
   const { what } = repair
   const plan = async ({ releases, signal }: ActionFacts) => {
@@ -79,8 +92,8 @@ async function attempt(
   }
   try {
     const release = expectedRelease(watch.latest?.releases ?? [])?.number
-    const result = await runAction(actionContext(watching, signal), { what, release, plan, agrees })
-    if (result.state !== 'failed') return result.state === 'done' ? 'repaired' : 'not'
+    const result = await change(actionContext(watching, signal), actionIntent({ what, release, plan, agrees }))
+    if (result.state !== 'failed') return result.state === 'done' ? result.verdict.outcome : 'not'
     const { number, paragraph = '' } = result.action
     const text = `${firstLine(paragraph)}\nNext: ${words.windlass(`history --action ${number}`)}`
     watch.announce({ type: 'action', severity: 'warning', title: `A repair has failed: ${what}.`, text })
@@ -139,7 +152,7 @@ async function sendBack(watching: Watching, trial: OpenTrial, signal: AbortSigna
     return planReturn(now)
   }
   try {
-    const result = await runAction(actionContext(watching, signal), { what, plan })
+    const result = await change(actionContext(watching, signal), actionIntent({ what, plan }))
     if (result.state === 'failed') return firstLine(result.action.paragraph ?? '')
     if (result.state !== 'done') return undefined
   } catch (error) {

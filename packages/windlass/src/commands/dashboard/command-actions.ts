@@ -7,6 +7,7 @@ import type { PlanDescription } from '@windlass/rollout/describe-plan'
 import { type CommandContext, type CommandResult, exitCode } from '../../command.ts'
 import { errorLines } from '../../error-report.ts'
 import type { RunningFlags } from '../../release/running-release.ts'
+import { withVerdictShown } from '../../reporters/verdict-report.ts'
 
 /** The page was started with these flags, which decide what its actions apply to. */
 export interface PageFlags {
@@ -73,11 +74,13 @@ export class CommandActions implements AsyncDisposable {
       this.#task = null
       throw error
     }
-    this.#running = this.#execute(action, false).then(
-      ({ exitCode: code, lines }) =>
-        this.#end(task, { isGood: code === exitCode.done || action.kind === 'diagnose', lines }),
-      (error) => this.#end(task, { isGood: false, lines: errorLines(error) }),
-    )
+    this.#running = this.#execute(action, false)
+      .then((result) => withVerdictShown(result, this.#words))
+      .then(
+        ({ exitCode: code, lines }) =>
+          this.#end(task, { isGood: code === exitCode.done || action.kind === 'diagnose', lines }),
+        (error) => this.#end(task, { isGood: false, lines: errorLines(error) }),
+      )
   }
 
   /** Throws `WINDLASS_PAGE_READ_ONLY`. */

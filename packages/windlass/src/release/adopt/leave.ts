@@ -1,6 +1,6 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { lastDeployed, unfinishedReleases } from '@windlass/rollout/history'
-import type { Release } from '@windlass/rollout/release'
+import type { ReleaseFacts } from '@windlass/rollout/release-context'
 import { removeRelease } from '@windlass/rollout/remove-release'
 import { defaultEnvironment } from '@windlass/stack/description'
 import { type CommandContext, type CommandResult, done, exitCode, usageError } from '../../command.ts'
@@ -29,7 +29,7 @@ export async function leave(
     ...procedureOf('down', target, context, reporter),
     volumes: 'keep',
     leaves: true,
-    preconditions: [refuseUnfinished],
+    rules: [{ riskOf: unfinishedRelease }],
     environment: options.env ?? defaultEnvironment,
     signal,
     findForeign: target.foreignBounds,
@@ -54,10 +54,10 @@ export async function leave(
 /**
  * An unfinished release may hold pods at two versions, with an update strategy that kubectl and Helm would never reset.
  */
-function refuseUnfinished({ releases }: { readonly releases: readonly Release[] }): void {
+function unfinishedRelease({ releases }: ReleaseFacts): CodedError | undefined {
   const unfinished = unfinishedReleases(releases).find(({ rendered }) => rendered.workloads.length > 0)
-  if (unfinished === undefined || lastDeployed(releases) === undefined) return
-  throw new CodedError(
+  if (unfinished === undefined || lastDeployed(releases) === undefined) return undefined
+  return new CodedError(
     'WINDLASS_LEAVE_REFUSED',
     `Release ${unfinished.number} is not finished, so its pods may be held at two versions.`,
     {

@@ -1,7 +1,8 @@
-import type { PreconditionFacts } from '@windlass/rollout/release-context'
+import type { ReleaseFacts } from '@windlass/rollout/release-context'
 import { loadStack } from '@windlass/stack/load-stack'
 import { expect, test } from 'vitest'
-import { changedGenesisFiles, genesisPrecondition } from './genesis-precondition.ts'
+import { applyRule } from '../../testing/apply-rule.ts'
+import { changedGenesisFiles, genesisRule } from './genesis-rule.ts'
 
 interface Version {
   readonly settings?: object
@@ -34,11 +35,11 @@ async function deploy(
 ) {
   const { description, rendered } = await releaseOf(to)
   const chains = async () => [{ resource: 'nodes', facts: { nodes } }]
-  return genesisPrecondition(description)({
+  return applyRule(genesisRule(description), {
     current: await releaseOf(from),
     rendered,
     chains,
-  } as unknown as PreconditionFacts)
+  } as unknown as ReleaseFacts)
 }
 
 const year2100 = 4_102_444_800
@@ -76,6 +77,9 @@ test.each<[string, Version, Version]>([
 
 test('a changed genesis file on one machine gets a warning', async () => {
   const nodes = ['config.toml', 'config/genesis.json'].map((path) => ({ path, from: 'a', to: 'b' }))
-  const facts = { ...(await releaseOf({})), observation: { fileChanges: { nodes } } } as unknown as PreconditionFacts
+  const facts = {
+    ...(await releaseOf({})),
+    observation: { fileChanges: { nodes } },
+  } as unknown as ReleaseFacts
   expect(changedGenesisFiles(facts)).toEqual([expect.stringContaining('node gets a changed config/genesis.json')])
 })

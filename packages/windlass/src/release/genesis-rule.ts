@@ -1,6 +1,6 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { chainGateOf, haltUpgradeOf } from '@windlass/rollout/chain-gate'
-import type { Precondition, PreconditionFacts } from '@windlass/rollout/release-context'
+import type { ReleaseFacts, ReleaseRule } from '@windlass/rollout/release-context'
 import { rolloutEndOf } from '@windlass/rollout/rule-changes'
 import {
   describedGenesis,
@@ -18,29 +18,33 @@ const never: RolloutEnd = { height: Number.POSITIVE_INFINITY, timeSeconds: Numbe
 
 /**
  * Refuses to change the genesis or the network of a running chain node by node, whatever its client. Forks that lie far enough
- * ahead pass, and so does an upgrade at a halt height, which replaces all nodes together. Throws `WINDLASS_CONSENSUS_CHANGE`.
+ * ahead pass, and so does an upgrade at a halt height, which replaces all nodes together.
  */
-export function genesisPrecondition(next: Stack): Precondition {
-  return async ({ current, rendered, chains }) => {
-    if (current === undefined) return
-    for (const workload of rendered.workloads) {
-      if (chainGateOf(workload) === undefined || haltUpgradeOf(workload, current.rendered) !== undefined) continue
-      const previous = current.description === null ? undefined : parseStack(current.description)
-      const [before, after] = [genesisOf(workload, previous, current.rendered), genesisOf(workload, next, rendered)]
-      const changesBefore = (end: RolloutEnd) => unscheduledChanges(before, after, end)
-      if (changesBefore(never).length === 0) continue
-      const end = await rolloutEndOf(workload, chains, Date.now())
-      if (end === undefined) continue
-      const [key] = changesBefore(end)
-      if (key === undefined) continue
-      const { component } = workload
-      const remedy = `Schedule a fork well after height ${end.height} or Unix time ${end.timeSeconds}, or pass --accept-consensus-risk.`
-      const message = `The ${key} of ${component} would change, but the chain is already at ${end.head}: nodes with the old and the new rules would fork.`
-      throw new CodedError('WINDLASS_CONSENSUS_CHANGE', message, {
-        hint: `Nothing was changed. ${remedy} To change all nodes together, run \`windlass down\` first.`,
-        details: { component, key, head: end.head },
-      })
-    }
+export function genesisRule(next: Stack): ReleaseRule {
+  return {
+    consent: 'consensus-risk',
+    async riskOf({ current, rendered, chains }) {
+      if (current === undefined) return undefined
+      for (const workload of rendered.workloads) {
+        if (chainGateOf(workload) === undefined || haltUpgradeOf(workload, current.rendered) !== undefined) continue
+        const previous = current.description === null ? undefined : parseStack(current.description)
+        const [before, after] = [genesisOf(workload, previous, current.rendered), genesisOf(workload, next, rendered)]
+        const changesBefore = (end: RolloutEnd) => unscheduledChanges(before, after, end)
+        if (changesBefore(never).length === 0) continue
+        const end = await rolloutEndOf(workload, chains, Date.now())
+        if (end === undefined) continue
+        const [key] = changesBefore(end)
+        if (key === undefined) continue
+        const { component } = workload
+        const remedy = `Schedule a fork well after height ${end.height} or Unix time ${end.timeSeconds}, or pass --accept-consensus-risk.`
+        const message = `The ${key} of ${component} would change, but the chain is already at ${end.head}: nodes with the old and the new rules would fork.`
+        return new CodedError('WINDLASS_CONSENSUS_CHANGE', message, {
+          hint: `Nothing was changed. ${remedy} To change all nodes together, run \`windlass down\` first.`,
+          details: { component, key, head: end.head },
+        })
+      }
+      return undefined
+    },
   }
 }
 
@@ -48,7 +52,7 @@ export function genesisPrecondition(next: Stack): Precondition {
 export function changedGenesisFiles({
   rendered,
   observation,
-}: Pick<PreconditionFacts, 'rendered' | 'observation'>): readonly string[] {
+}: Pick<ReleaseFacts, 'rendered' | 'observation'>): readonly string[] {
   const chains = rendered.workloads.filter((workload) => chainGateOf(workload))
   return chains.flatMap(({ component, resource }) =>
     (observation.fileChanges?.[resource] ?? [])

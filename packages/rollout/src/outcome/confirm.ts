@@ -1,24 +1,28 @@
 import { describeError } from '@windlass/errors/describe-error'
 import type { Observation } from '@windlass/target/observation'
+import { bystanderTrouble } from '../plan/bystanders.ts'
+import { onlyGates } from '../plan/clearance.ts'
 import { fieldDifference } from '../plan/field-difference.ts'
+import { withoutOperations } from '../plan/operation-graph.ts'
 import type { Operation, Plan } from '../plan/plan.ts'
 import { planRelease } from '../plan/plan-release.ts'
 import { drifted } from '../plan/resource-change.ts'
 import type { Failure } from '../run/rollout-event.ts'
 import { type RunPlanOptions, type RunResult, runPlan } from '../run/run-plan.ts'
-import type { LockedContext } from './release-context.ts'
+import type { Trace } from './judge.ts'
 
 /** Number of checks after which a component that keeps losing its readiness has failed. */
 const maxLooks = 4
 
-interface ConfirmOptions extends Pick<Plan, 'rendered' | 'failedBefore'> {
-  /** Says how the plan ended. Only a completed one is checked, and may have left deleted objects that still exist. */
-  readonly ran: RunResult
+export interface Confirmation extends Pick<Plan, 'rendered' | 'failedBefore' | 'bystanders'> {
   /** Ids of resources that may exist though they are not wanted: they are deleted later, or are none of this release. */
   readonly left: ReadonlySet<string>
   /** `yield`: fields that others manage may keep their values. */
   readonly owned?: 'refuse' | 'yield'
 }
+
+type ConfirmContext = Omit<RunPlanOptions, 'plan' | 'stage'> & { readonly lost: AbortSignal }
+type Seen = Pick<Trace, 'ran' | 'unverified'>
 
 /**
  * Checks the result once more after a plan has run: exactly the rendered resources must exist, with the fields that were
@@ -27,11 +31,28 @@ interface ConfirmOptions extends Pick<Plan, 'rendered' | 'failedBefore'> {
  * Gates judge one component at a time; this check finds problems that occurred after a gate had passed. A component
  * that is recovering, such as a restarting process, is waited for until it runs or fails for good.
  */
-export async function confirm(
-  context: LockedContext & Pick<RunPlanOptions, 'timeoutMs' | 'timedFromMs'>,
-  { ran, rendered, failedBefore, left, owned = 'refuse' }: ConfirmOptions,
-): Promise<RunResult> {
-  if (ran.state !== 'completed') return ran
+export async function confirm(context: ConfirmContext, confirmation: Confirmation, seen: Seen): Promise<Seen> {
+  if (seen.ran.state !== 'completed') return seen
+  const left = new Set([...confirmation.left, ...(seen.ran.left?.keys() ?? [])])
+  const ended = await compare(context, { ...confirmation, left })
+  if (ended.state !== 'confirmed') return { ran: ended, unverified: [] }
+  const troubled = ended.observation.resources.filter(
+    ({ id, readiness, stopped }) =>
+      confirmation.bystanders?.has(id) && readiness.state !== 'ready' && !stopped && !hadFailed(id, confirmation),
+  )
+  const troubles = troubled.map(({ component, readiness }) => bystanderTrouble(component, readiness.detail))
+  return { ran: seen.ran, unverified: [...troubles, ...seen.unverified] }
+}
+
+/** The plan has warned of such a resource already. */
+function hadFailed(id: string, { failedBefore, rendered }: Confirmation): boolean {
+  return failedBefore.has(id) && !rendered.workloads.some(({ resource }) => resource === id)
+}
+
+async function compare(
+  context: ConfirmContext,
+  { rendered, failedBefore, bystanders, left, owned = 'refuse' }: Confirmation,
+): Promise<RunResult | { readonly state: 'confirmed'; readonly observation: Observation }> {
   const { target, clock, lost } = context
   try {
     for (let look = 1; ; look++) {
@@ -46,13 +67,13 @@ export async function confirm(
         earlier: { failedBefore },
         policy: { owned, consents: new Set(['quorum-loss', 'stalled-network']) },
       })
-      const isGoing = ({ kind, resource }: Operation) =>
-        kind === 'remove' && (left.has(resource) || ran.left?.has(resource))
-      const plan = { ...planned, operations: planned.operations.filter((operation) => !isGoing(operation)) }
+      const isExcused = ({ kind, resource }: Operation) =>
+        (kind === 'remove' && left.has(resource)) || bystanders?.has(resource) === true
+      const plan = { ...planned, operations: withoutOperations(planned.operations, isExcused) }
       const failure = changedByOthers(plan, observation) ?? unwanted(plan, look)
       if (failure) return { state: 'failed', failure: { ...failure, ordinals: [], atMs: clock.nowMs() } }
-      if (plan.operations.length === 0) return ran
-      const result = await runPlan({ ...context, plan, stage: 'verification' })
+      if (plan.operations.length === 0) return { state: 'confirmed', observation }
+      const result = await runPlan({ ...context, plan: onlyGates(plan), stage: 'verification' })
       lost.throwIfAborted()
       if (result.state !== 'completed') return result
     }

@@ -1,0 +1,79 @@
+import { judge, type Trace } from '../outcome/judge.ts'
+import type { RunnablePlan } from '../plan/action-operation.ts'
+import { type Consents, noConsents } from '../plan/consent.ts'
+import { failed, type Verdict } from '../releases/verdict-schema.ts'
+import { writeVerdict } from '../releases/verdicts.ts'
+import { afterOrdinaryStarts } from '../safety/migration-rule.ts'
+import { checkedAdvice, usualAdvice } from './checked-advice.ts'
+import { holdSites } from './hold-sites.ts'
+import type { Ending, Intent } from './intent.ts'
+import { planAndCheck } from './plan-and-check.ts'
+import type { HeldSite, Site } from './site.ts'
+import { traceRun } from './trace-run.ts'
+
+export interface ChangeOptions<IsDryRun extends boolean = boolean> {
+  readonly consents?: Consents | undefined
+  /** The change is only planned and checked, without the lock. */
+  readonly isDryRun?: IsDryRun | undefined
+}
+
+/** A change that has run, or had nothing to do, has a verdict. */
+export type Changed<Plan, Result, IsDryRun extends boolean = boolean> =
+  | (IsDryRun extends true ? { readonly state: 'planned'; readonly plan: Plan } : never)
+  | (Result & { readonly plan: Plan; readonly verdict: Verdict })
+
+/**
+ * Makes a change: intent → plan → check → run → verdict.
+ *
+ * Throws, with nothing changed, `ROLLOUT_LOCKED` and the refusals of the planner and the checker. If the lock is lost meanwhile,
+ * it stops at once and throws the reason.
+ */
+export function change<Plan extends RunnablePlan, Result, IsDryRun extends boolean = false>(
+  site: Site,
+  intent: Intent<Plan, Result>,
+  options?: ChangeOptions<IsDryRun>,
+): Promise<Changed<Plan, Result, IsDryRun>>
+export async function change<Plan extends RunnablePlan, Result>(
+  site: Site,
+  intent: Intent<Plan, Result>,
+  { consents = noConsents, isDryRun = false }: ChangeOptions = {},
+): Promise<Changed<Plan, Result>> {
+  const propose = (at: Site) => afterOrdinaryStarts(at, () => planAndCheck(at, intent, { consents, isDryRun }))
+  if (isDryRun) {
+    const { draft, plan } = await propose(site)
+    const notes = (await draft.prepare?.(site, plan)) ?? []
+    return { state: 'planned', plan: { ...plan, warnings: [...notes, ...plan.warnings] } }
+  }
+
+  return holdSites([site], intent, async (hold): Promise<Changed<Plan, Result>> => {
+    const held = { ...site, hold, lost: hold.lost }
+    const planning = { ...held, signal: AbortSignal.any([site.signal, hold.lost]) }
+    const { draft, plan } = await propose(planning)
+    const declined = await draft.ask?.(plan)
+    if (declined) return { plan, ...declined, verdict: { ...failed, left: 'unchanged' } }
+    if (plan.operations.length > 0) await hold.open()
+    await draft.prepare?.(planning, plan)
+    const begun = await draft.begin(held, plan)
+    if ('verdict' in begun) return { plan, ...begun.result, verdict: begun.verdict }
+
+    const trace = await traceRun(held, { plan, before: draft.situation.observation, ...begun.settings })
+    const ending = await begun.end(trace)
+    return { plan, ...ending.result, verdict: await conclude(held, intent, { trace, ending }) }
+  })
+}
+
+/** The history has the end already, so a target that fails now takes only details from the verdict. */
+async function conclude<Plan extends RunnablePlan, Result>(
+  site: HeldSite,
+  intent: Intent<Plan, Result>,
+  { trace, ending }: { readonly trace: Trace; readonly ending: Ending<Result> },
+): Promise<Verdict> {
+  const { target, lost: signal } = site
+  const after = await target.observe({ isQuick: true, signal }).catch(() => undefined)
+  const judged = judge(trace, ending, after)
+  const advice = await intent.advise?.({ ...site, signal }, ending).catch(() => undefined)
+  const verdict = { ...judged, next: await checkedAdvice({ ...site, signal }, advice ?? usualAdvice(intent, judged)) }
+  if (ending.entry)
+    await writeVerdict({ records: target.records, signal }, ending.entry, verdict).catch(() => undefined)
+  return verdict
+}

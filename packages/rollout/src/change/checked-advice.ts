@@ -1,0 +1,69 @@
+import type { RunnablePlan } from '../plan/action-operation.ts'
+import { withDeadline } from '../plan/clock.ts'
+import { commandOf } from '../plan/command.ts'
+import { type Consent, type Consents, noConsents } from '../plan/consent.ts'
+import type { NextStep, Verdict } from '../releases/verdict-schema.ts'
+import { consentsLifting } from '../safety/apply-rules.ts'
+import type { ChangeHeading } from './hold-sites.ts'
+import type { Intent, ProposedStep } from './intent.ts'
+import { rehearse } from './plan-and-check.ts'
+import type { Site } from './site.ts'
+
+/** Whoever copies a line at night must not lose stake or fork a chain by it, so only a refusal names these consents. */
+const neverAdvised: readonly Consent[] = ['double-signing', 'consensus-risk']
+const rehearsalMs = 30_000
+const lookCloser: NextStep = { kind: 'command', purpose: 'see what is wrong', command: commandOf('diagnose') }
+
+/** Keeps the commands that the checker would pass now, and gives each the consents that it needs. */
+export async function checkedAdvice(site: Site, advice: readonly ProposedStep[]): Promise<readonly NextStep[]> {
+  const steps: NextStep[] = []
+  for (const one of advice) {
+    if (one.kind === 'person') {
+      steps.push(one)
+      continue
+    }
+    const task = (signal: AbortSignal) => neededConsents((given) => one.rehearse({ ...site, signal }, given))
+    const found = await withDeadline({ clock: site.clock, ms: rehearsalMs, signal: site.signal, task })
+    const consents = found.state === 'done' ? found.value : undefined
+    // Only a rollback has the flag that gives a migration up.
+    if (consents && (one.command.name === 'rollback' || !consents.includes('abandon-migration')))
+      steps.push({ kind: 'command', purpose: one.purpose, command: { ...one.command, consents } })
+  }
+  return steps.length === 0 && advice.length > 0 ? [lookCloser] : steps
+}
+
+/** Returns `undefined` if no consents that may be advised let the rehearsal pass. */
+async function neededConsents(
+  rehearse: (consents: Consents) => Promise<void>,
+  given: Consents = noConsents,
+): Promise<readonly Consent[] | undefined> {
+  try {
+    await rehearse(given)
+    return [...given]
+  } catch (refusal) {
+    const wider = new Set([...given, ...consentsLifting(refusal)])
+    const isHopeless = wider.size === given.size || neverAdvised.some((consent) => wider.has(consent))
+    return isHopeless ? undefined : neededConsents(rehearse, wider)
+  }
+}
+
+/** Proposes to make a change once more. */
+export function repetition<Plan extends RunnablePlan>(intent: Intent<Plan, unknown>, purpose: string): ProposedStep {
+  const { command } = intent
+  if (command === undefined) return { kind: 'person', task: `to ${purpose}, run the same command again` }
+  return { kind: 'command', purpose, command, rehearse: (site, consents) => rehearse(site, intent, consents) }
+}
+
+/** Asks a person to remove the cause of a failure. */
+export function correction({ command }: Pick<ChangeHeading, 'command'>): ProposedStep {
+  const task = command ? 'correct the cause' : 'correct the cause, then run the same command again'
+  return { kind: 'person', task, afterwards: command }
+}
+
+export function usualAdvice<Plan extends RunnablePlan>(
+  intent: Intent<Plan, unknown>,
+  { outcome, left }: Verdict,
+): readonly ProposedStep[] {
+  if (outcome === 'failed') return [correction(intent)]
+  return left === undefined ? [] : [repetition(intent, 'finish it')]
+}

@@ -1,0 +1,99 @@
+import type { LeaseLock } from '@windlass/target/target'
+import { type Command, commandOf, commandText } from '../plan/command.ts'
+import { writeOpenChange } from '../plan/open-change.ts'
+import { recordPrefixes, releaseNumber } from '../releases/release.ts'
+import { readStandingChange } from '../releases/standing-change.ts'
+import { isWatcher, withLock } from '../releases/with-lock.ts'
+import type { Hold, Site } from './site.ts'
+
+/** These fields say how a change appears on record while it is open. */
+export interface ChangeHeading {
+  /** The change in words: `restart node-1`. */
+  readonly what: string
+  /** This command repeats the change. It is omitted if its arguments may be secret. */
+  readonly command?: Command | undefined
+  /** A change that leaves alone what runs holds this lock instead of that of the release, and is not recorded as open. */
+  readonly lock?: LeaseLock | undefined
+  /** Whether the change stays open until it calls `close`. */
+  readonly isIndivisible?: boolean | undefined
+  /** Whether the change takes the place of an unfinished indivisible one. Otherwise that stays on record. */
+  readonly supersedes?: boolean | undefined
+}
+
+/**
+ * Runs `task` as one change, with the locks of all sites and the same record in each. If the command is killed, that record
+ * stays. Throws `ROLLOUT_LOCKED`.
+ */
+export function holdSites<Result>(
+  sites: readonly Site[],
+  heading: ChangeHeading,
+  task: (hold: Hold) => Promise<Result>,
+): Promise<Result> {
+  const lockNext = (held: readonly AbortSignal[]): Promise<Result> => {
+    const site = sites[held.length]
+    if (site === undefined) return whileRecorded({ sites, heading, lost: AbortSignal.any([...held]) }, task)
+    return withLock({ ...site, lock: heading.lock, task: (lost) => lockNext([...held, lost]) })
+  }
+  return sites[0]?.hold ? task(sites[0].hold) : lockNext([])
+}
+
+interface Locked {
+  readonly sites: readonly Site[]
+  readonly heading: ChangeHeading
+  readonly lost: AbortSignal
+}
+
+async function whileRecorded<Result>(locked: Locked, task: (hold: Hold) => Promise<Result>): Promise<Result> {
+  const { sites, heading, lost } = locked
+  const { what, command, isIndivisible = false } = heading
+  const places = await placesOfRecord(locked)
+  const continued = places.find(({ earlier }) => earlier?.what === what)?.earlier
+  const startedAtMs = continued?.startedAtMs ?? Math.max(...sites.map(({ clock }) => clock.nowMs()))
+  let isOpen = false
+
+  async function open(): Promise<void> {
+    if (isOpen) return
+    isOpen = true
+    for (const { stored, by } of places) {
+      const names = await stored.records.list({ prefix: recordPrefixes.release, signal: lost })
+      const afterRelease = Math.max(0, ...names.map(releaseNumber))
+      const record = { version: 1, what, command, by, startedAtMs, afterRelease, isIndivisible } as const
+      const written = writeOpenChange(stored, record)
+      // A single plan is also on record in the history, so a full disk or quota need not prevent it.
+      await (isIndivisible ? written : written.catch(() => lost.throwIfAborted()))
+    }
+  }
+
+  async function close(): Promise<void> {
+    for (const { stored, earlier } of places) if (isOpen || earlier) await writeOpenChange(stored, undefined)
+  }
+
+  let hasEnded = false
+  try {
+    const result = await task({ lost, startedAtMs, open, close })
+    hasEnded = true
+    return result
+  } finally {
+    // A refused change leaves the record of an earlier one. A record that cannot be deleted must not hide the result.
+    if (!isIndivisible && (isOpen || hasEnded) && !lost.aborted) await close().catch(() => undefined)
+  }
+}
+
+/** The watcher continues its changes by itself, and must not take the record of a person's change away. */
+async function placesOfRecord({ sites, heading, lost: signal }: Locked) {
+  const recording = heading.lock ? [] : sites.filter((site) => !isWatcher(site))
+  const places = recording.map(async ({ target: { records }, holder: by }) => {
+    const stored = { records, signal }
+    return { stored, by, earlier: await readStandingChange(stored) }
+  })
+  return (await Promise.all(places)).filter(({ earlier }) => heading.supersedes || !earlier?.isIndivisible)
+}
+
+/** Returns the heading of a change that its command describes completely. */
+export function headingOf(...words: Parameters<typeof commandOf>): {
+  readonly what: string
+  readonly command: Command
+} {
+  const command = commandOf(...words)
+  return { what: commandText(command), command }
+}

@@ -1,0 +1,66 @@
+import type { Aftereffects, Trace } from '../outcome/judge.ts'
+import type { RunnablePlan } from '../plan/action-operation.ts'
+import type { Consents } from '../plan/consent.ts'
+import type { NextStep, Verdict } from '../releases/verdict-schema.ts'
+import type { HistoryEntry } from '../releases/verdicts.ts'
+import type { Rule } from '../safety/apply-rules.ts'
+import type { Checked } from '../safety/check-plan.ts'
+import type { Situation } from '../safety/situation.ts'
+import type { ChangeHeading } from './hold-sites.ts'
+import type { HeldSite, Site } from './site.ts'
+import type { RunSettings } from './trace-run.ts'
+
+/** An intent says what a user or the watcher wants. It makes a plan and writes the history; `change` does all the rest. */
+export interface Intent<Plan extends RunnablePlan, Result> extends ChangeHeading {
+  /** Reads the site and plans. It changes nothing, and throws if there is no plan. */
+  draft(site: Site, options: DraftOptions): Promise<Draft<Plan, Result>>
+  /** Proposes next steps. By default, an interrupted change is repeated, and a failed one after its cause is corrected. */
+  advise?(site: Site, ending: Ending<Result>): Promise<readonly ProposedStep[]>
+}
+
+export interface DraftOptions {
+  readonly consents: Consents
+  readonly isDryRun: boolean
+}
+
+/** A draft is a plan that the checker has not seen yet. */
+export interface Draft<Plan extends RunnablePlan, Result> {
+  readonly plan: Plan
+  readonly situation: Situation
+  /** These rules apply besides those that every plan must pass. */
+  readonly rules?: readonly Rule<Plan>[]
+  /** Says whether the `rest` of a plan is worth running if the checker refuses some of its workloads. By default it is not. */
+  mayRunInPart?(rest: Plan & Checked): boolean
+  /** Asks the user whether the checked plan may run, and returns the result if it may not. */
+  ask?(plan: Plan & Checked): Promise<Result | undefined>
+  /** Waits for the right moment, and takes precautions such as a backup. A dry run only returns what it would do. */
+  prepare?(site: Site, plan: Plan & Checked): Promise<readonly string[]>
+  /** Writes the plan into the history. If there is nothing to do, it returns the result at once. */
+  begin(site: HeldSite, plan: Plan & Checked): Promise<Begun<Result> | Settled<Result>>
+}
+
+export interface Settled<Result> {
+  readonly result: Result
+  readonly verdict: Verdict
+}
+
+/** A change that is in the history, and about to run. */
+export interface Begun<Result> {
+  readonly settings: RunSettings
+  /** Undoes a failure where that is wanted, and writes the end into the history. */
+  end(trace: Trace): Promise<Ending<Result>>
+}
+
+export interface Ending<Result> extends Aftereffects {
+  readonly result: Result
+  /** The verdict is stored for this entry. */
+  readonly entry?: HistoryEntry
+}
+
+/** A next step that an intent proposes. A command is offered only after its rehearsal. */
+export type ProposedStep =
+  | Extract<NextStep, { kind: 'person' }>
+  | (Extract<NextStep, { kind: 'command' }> & {
+      /** Throws what the checker would refuse. */
+      rehearse(site: Site, consents: Consents): Promise<void>
+    })

@@ -1,0 +1,33 @@
+import type { RunnablePlan } from '../plan/action-operation.ts'
+import type { Consents } from '../plan/consent.ts'
+import { refuseObstacles } from '../plan/plan.ts'
+import { applyRules } from '../safety/apply-rules.ts'
+import { type Checked, checkPlan, withoutObstructed } from '../safety/check-plan.ts'
+import type { Draft, DraftOptions, Intent } from './intent.ts'
+import type { Site } from './site.ts'
+
+/** Makes the plan of an intent, and throws what the checker refuses. A dry run lists the obstacles of the planner instead. */
+export async function planAndCheck<Plan extends RunnablePlan, Result>(
+  site: Site,
+  intent: Intent<Plan, Result>,
+  options: DraftOptions,
+): Promise<{ readonly draft: Draft<Plan, Result>; readonly plan: Plan & Checked }> {
+  const draft = await intent.draft(site, options)
+  const checked = checkPlan(draft.plan, draft.situation, options.consents)
+  const rest = checked.obstacles.length > 0 ? withoutObstructed(checked) : undefined
+  const isPartial = rest !== undefined && draft.mayRunInPart?.(rest)
+  const plan = isPartial ? rest : checked
+  if (!isPartial) refuseObstacles({ obstacles: plan.refusals })
+  const warnings = await applyRules(draft.rules ?? [], plan, options)
+  if (!isPartial && !options.isDryRun) refuseObstacles(plan)
+  return { draft, plan: { ...plan, warnings: [...warnings, ...plan.warnings] } }
+}
+
+/** Throws unless the checker would pass the whole plan of an intent now. Changes nothing. */
+export async function rehearse<Plan extends RunnablePlan>(
+  site: Site,
+  intent: Intent<Plan, unknown>,
+  consents: Consents,
+): Promise<void> {
+  refuseObstacles((await planAndCheck(site, intent, { consents, isDryRun: true })).plan)
+}

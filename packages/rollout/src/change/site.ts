@@ -1,0 +1,36 @@
+import type { Target } from '@windlass/target/target'
+import type { ObserveSettings } from '../outcome/run-verified.ts'
+import type { Clock } from '../plan/clock.ts'
+import type { Deadlines } from '../run/deadlines.ts'
+import type { Emit } from '../run/rollout-event.ts'
+
+/** A site is a target, with everything that a command brings along to change it. */
+export interface Site {
+  readonly target: Target
+  readonly clock: Clock
+  /** On abort the change stops in order: nothing new starts, and operations in progress finish. */
+  readonly signal: AbortSignal
+  readonly emit: Emit
+  /** Holder of the lock: command, user, host, process id. */
+  readonly holder: string
+  readonly deadlines?: Partial<Deadlines>
+  readonly observe?: ObserveSettings | undefined
+  /** A change on a site that is held is a part of the change that holds it. */
+  readonly hold?: Hold | undefined
+}
+
+/** The locks and the record of a change. */
+export interface Hold {
+  /** Aborts when another command has taken over a lock: nothing may be changed any more, not even the history. */
+  readonly lost: AbortSignal
+  /** A change that is continued keeps the time of its first command. */
+  readonly startedAtMs: number
+  /** Records the change, unless that is done already. It must precede the first effect. */
+  open(): Promise<void>
+  /** Deletes the record of an indivisible change that has reached its end. */
+  close(): Promise<void>
+}
+
+export interface HeldSite extends Site, Pick<Hold, 'lost'> {
+  readonly hold: Hold
+}

@@ -1,0 +1,67 @@
+import { describeError } from '@windlass/errors/describe-error'
+import type { Observation } from '@windlass/target/observation'
+import { collectEvidence, type Evidence } from '../findings/collect-evidence.ts'
+import { type Confirmation, confirm } from '../outcome/confirm.ts'
+import type { Trace } from '../outcome/judge.ts'
+import { runVerified } from '../outcome/run-verified.ts'
+import type { AnyOperation } from '../plan/action-operation.ts'
+import type { CheckedPlan } from '../plan/clearance.ts'
+import { withoutRepeats } from '../plan/unverified.ts'
+import type { Release } from '../releases/release.ts'
+import type { RolloutEvent } from '../run/rollout-event.ts'
+import type { RunPlanOptions } from '../run/run-plan.ts'
+import type { HeldSite } from './site.ts'
+
+/** These settings differ between the runs of releases, rollbacks, removals and actions. */
+export interface RunSettings
+  extends Pick<RunPlanOptions, 'stage' | 'journal' | 'migrations' | 'numbers' | 'onFailure' | 'timeoutMs'> {
+  /** The release that is being made, or the one that runs. */
+  readonly release: Release | undefined
+  /** These operations wait until the end of the change is recorded. */
+  readonly postponed?: readonly AnyOperation[]
+  /** If this is set, the whole target is compared with the plan at the end. */
+  readonly confirms?: Confirmation | undefined
+  /** If this is set, the evidence of a failure is stored under this name. */
+  readonly evidence?: { readonly name: string; readonly file?: string | undefined; readonly subject?: string }
+}
+
+interface TracedRun extends RunSettings {
+  readonly plan: CheckedPlan
+  readonly before: Observation
+}
+
+/** Runs a checked plan, observes and confirms its result, and saves the evidence of a failure before anything else changes. */
+export async function traceRun(site: HeldSite, run: TracedRun): Promise<Trace> {
+  const { clock, lost } = site
+  const { postponed = [], confirms, timeoutMs } = run
+  const events: RolloutEvent[] = []
+  const emit = (event: RolloutEvent) => {
+    events.push(event)
+    site.emit(event)
+  }
+  const timed = { ...site, emit, timeoutMs, timedFromMs: clock.nowMs() }
+  const plan = { ...run.plan, operations: run.plan.operations.filter((one) => !postponed.includes(one)) }
+  const seen = await runVerified({ ...timed, ...run, plan })
+  lost.throwIfAborted()
+  const { ran, unverified: doubts } = confirms ? await confirm(timed, confirms, seen) : seen
+  const unverified = withoutRepeats(doubts)
+  if (ran.state !== 'failed' || run.evidence === undefined) return { ran, unverified, events }
+
+  const failed = { plan: run.plan, failure: ran.failure, events, release: run.release?.number ?? 0 }
+  const found = await collectEvidence({ ...site, ...failed, file: undefined, ...run.evidence, signal: lost })
+  const record = await keepEvidence(site, run.evidence.name, found.evidence)
+  return { ran, unverified, events, explained: { ...found, record } }
+}
+
+/** Returns the name of the record. Evidence that cannot be written must not keep a broken change from being undone. */
+async function keepEvidence(site: HeldSite, name: string, evidence: Evidence): Promise<string | undefined> {
+  const { target, lost, emit, clock } = site
+  try {
+    await target.records.write({ name, value: evidence, signal: lost })
+    return name
+  } catch (error) {
+    lost.throwIfAborted()
+    emit({ type: 'evidence-lost', evidence: name, detail: describeError(error).message, atMs: clock.nowMs() })
+    return undefined
+  }
+}

@@ -1,0 +1,60 @@
+import { CodedError } from '@windlass/errors/coded-error'
+import type { RecordStore } from '@windlass/target/target'
+import { z } from 'zod'
+import { commandSchema, commandText } from './command.ts'
+import { isDamage } from './record-damage.ts'
+
+const name = 'open-change'
+
+/** A change is on record from before its first effect until its verdict, however many plans it runs. */
+const openChangeSchema = z.object({
+  version: z.literal(1),
+  /** The change in words: `rollback 2 --restore`. */
+  what: z.string(),
+  /** This command continues the change. It is omitted if its arguments may be secret. */
+  command: commandSchema.optional(),
+  by: z.string(),
+  startedAtMs: z.number(),
+  /** The number of the newest release when the change was last begun or continued. */
+  afterRelease: z.int(),
+  /** An indivisible change also stays open after a failure, because its parts work only together. */
+  isIndivisible: z.boolean(),
+})
+
+export type OpenChange = z.infer<typeof openChangeSchema>
+
+export interface StoredRecords {
+  readonly records: RecordStore
+  readonly signal: AbortSignal
+}
+
+/** A damaged record counts as none, because it must not stand in the way of a recovery. */
+export async function readOpenChange({ records, signal }: StoredRecords): Promise<OpenChange | undefined> {
+  try {
+    return openChangeSchema.safeParse(await records.read({ name, signal })).data
+  } catch (error) {
+    if (isDamage(error)) return undefined
+    throw error
+  }
+}
+
+/** Stores the open change, or with `undefined` deletes its record. */
+export function writeOpenChange({ records, signal }: StoredRecords, value: OpenChange | undefined): Promise<void> {
+  return value === undefined ? records.remove({ name, signal }) : records.write({ name, value, signal })
+}
+
+/** The restores that belong to a change have this ID. */
+export function restoreIdOf({ startedAtMs }: Pick<OpenChange, 'startedAtMs'>): string {
+  return startedAtMs.toString(36)
+}
+
+/** Says how to go on with a change, as a clause: "run `windlass restart api` to continue". */
+export function continuation({ command }: OpenChange): string {
+  return `run ${command ? `\`windlass ${commandText(command)}\`` : 'the same command'} to continue`
+}
+
+export function unfinishedChange(open: OpenChange): CodedError {
+  return new CodedError('ROLLOUT_RESTORE_OPEN', `\`${open.what}\` is not finished.`, {
+    hint: `Programs and data must move together, so ${continuation(open)}. To give it up, run \`windlass restore NAME --undo\` for each of its components, and deploy.`,
+  })
+}

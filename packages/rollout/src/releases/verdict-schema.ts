@@ -1,0 +1,73 @@
+import { z } from 'zod'
+import { commandSchema, commandText } from '../plan/command.ts'
+import { type Unverified, unverifiedLine, withoutRepeats } from '../plan/unverified.ts'
+
+const nextStepSchema = z.discriminatedUnion('kind', [
+  /** The checker passed this command, with its consents, when the verdict was made. `purpose` follows the word "to". */
+  z.object({ kind: z.literal('command'), purpose: z.string(), command: commandSchema }),
+  /** Only a person can do this. `afterwards` is the command that is then due. */
+  z.object({ kind: z.literal('person'), task: z.string(), afterwards: commandSchema.optional() }),
+])
+
+/** An effect that no rollback has taken back. */
+const lastingEffectSchema = z.object({
+  kind: z.enum(['migration', 'data']),
+  component: z.string(),
+  /** The effect in one or two sentences. */
+  what: z.string(),
+})
+
+/** The end of a change, as data. */
+export const verdictSchema = z.object({
+  outcome: z.enum(['verified', 'not-verified', 'failed']),
+  unverified: z.array(z.object({ what: z.string(), command: z.string() })).readonly(),
+  /** The reason for a failure. */
+  cause: z
+    .object({ kind: z.string(), component: z.string().optional(), replica: z.string().optional(), what: z.string() })
+    .optional(),
+  /** These lines of a log show why it has failed. */
+  logLines: z.array(z.string()).readonly(),
+  /** The state in which a change that did not complete has left the system. */
+  left: z.enum(['unchanged', 'rolled-back', 'migrating', 'partial']).optional(),
+  /** These replicas served at the end. The field is omitted if that is unknown. */
+  serving: z
+    .array(z.object({ component: z.string(), replicas: z.int() }))
+    .readonly()
+    .optional(),
+  stays: z.array(lastingEffectSchema).readonly(),
+  /** The steps are alternatives, and the first is the usual one. */
+  next: z.array(nextStepSchema).readonly(),
+})
+
+export type Verdict = z.infer<typeof verdictSchema>
+export type NextStep = z.infer<typeof nextStepSchema>
+export type LastingEffect = z.infer<typeof lastingEffectSchema>
+
+export const verified: Verdict = { outcome: 'verified', unverified: [], logLines: [], stays: [], next: [] }
+export const failed: Verdict = { ...verified, outcome: 'failed' }
+
+/** Adds to a verdict what else was not seen. */
+export function withDoubts(verdict: Verdict, doubts: readonly Unverified[]): Verdict {
+  const unverified = withoutRepeats([...verdict.unverified, ...doubts])
+  const isDoubted = verdict.outcome === 'verified' && unverified.length > 0
+  return { ...verdict, outcome: isDoubted ? 'not-verified' : verdict.outcome, unverified }
+}
+
+/** Puts a next step into words. `windlass` adds the options that select the release to a command. */
+export function nextStepLine(step: NextStep, windlass: (command: string) => string): string {
+  if (step.kind === 'command') return `to ${step.purpose}: ${windlass(commandText(step.command))}`
+  return step.afterwards ? `${step.task}, then run: ${windlass(commandText(step.afterwards))}` : step.task
+}
+
+/** Says what stays changed, what is not verified, and what to do next. */
+export function verdictLines(
+  { stays, unverified, next }: Verdict,
+  windlass: (command: string) => string,
+): readonly string[] {
+  const located = (command: string) => command.replace(/^windlass (.*)/, (_, rest: string) => windlass(rest))
+  return [
+    ...stays.map(({ what }) => what),
+    ...unverified.map(({ what, command }) => unverifiedLine({ what, command: located(command) })),
+    ...next.map((step) => nextStepLine(step, windlass)),
+  ]
+}

@@ -1,0 +1,79 @@
+import { digestOf } from '@windlass/target/canonical-json'
+import { z } from 'zod'
+import type { StoredRecords } from '../plan/open-change.ts'
+import { isDamage } from '../plan/record-damage.ts'
+import { unverifiedIn } from '../plan/unverified.ts'
+import type { Action } from './action-history.ts'
+import type { Release } from './release.ts'
+import { failed, type Verdict, verdictSchema, verified, withDoubts } from './verdict-schema.ts'
+
+/* Verdicts have a record of their own, because older commands and watchers refuse a release with unknown fields. */
+
+const name = 'verdicts'
+/** The history keeps as many releases, and as many actions. */
+const keptOfEachKind = 20
+
+const recordSchema = z.object({
+  version: z.literal(1),
+  verdicts: z.array(
+    z.object({ of: z.enum(['release', 'action']), number: z.int(), digest: z.string(), verdict: verdictSchema }),
+  ),
+})
+
+/** A release or an action, as the history has it. Only a release has an `intent`. */
+export type HistoryEntry = Pick<Release | Action, 'number' | 'status' | 'createdAtMs' | 'paragraph'> &
+  Partial<Pick<Release, 'intent'>>
+
+/** Finds the verdict of an entry. One that is still running has none. */
+export type Verdicts = (entry: HistoryEntry) => Verdict | undefined
+
+/** An older command may rewrite an entry, and its verdict no longer holds then. */
+function fingerprintOf({ number, status, createdAtMs, paragraph }: HistoryEntry): string {
+  return digestOf([number, status, createdAtMs, paragraph ?? ''])
+}
+
+async function readRecord({ records, signal }: StoredRecords) {
+  try {
+    return recordSchema.safeParse(await records.read({ name, signal })).data?.verdicts ?? []
+  } catch (error) {
+    if (isDamage(error)) return []
+    throw error
+  }
+}
+
+export async function readVerdicts(stored: StoredRecords): Promise<Verdicts> {
+  const byDigest = new Map((await readRecord(stored)).map(({ digest, verdict }) => [digest, verdict]))
+  return (entry) => byDigest.get(fingerprintOf(entry)) ?? migratedVerdict(entry)
+}
+
+export async function writeVerdict(stored: StoredRecords, entry: HistoryEntry, verdict: Verdict): Promise<void> {
+  const { number } = entry
+  const of = entry.intent ? 'release' : 'action'
+  const kept = (await readRecord(stored)).filter(
+    (other) => other.of !== of || (other.number !== number && Math.abs(number - other.number) <= keptOfEachKind),
+  )
+  const value = { version: 1, verdicts: [...kept, { of, number, digest: fingerprintOf(entry), verdict }] }
+  await stored.records.write({ name, value, signal: stored.signal })
+}
+
+/** Up to format 5, only the status and the paragraph of an entry held its verdict. */
+export function migratedVerdict({ status, paragraph }: HistoryEntry): Verdict | undefined {
+  const doubts = unverifiedIn(paragraph)
+  switch (status) {
+    case 'running':
+      return undefined
+    case 'deployed':
+    case 'removed':
+    case 'done':
+      return withDoubts(verified, doubts)
+    case 'applied':
+      return withDoubts({ ...verified, outcome: 'not-verified' }, doubts)
+    case 'interrupted':
+      return withDoubts({ ...verified, outcome: 'not-verified', left: 'partial' }, doubts)
+    case 'rolled-back':
+      return withDoubts({ ...failed, left: 'rolled-back' }, doubts)
+    case 'failed':
+    case 'rollback-failed':
+      return withDoubts({ ...failed, left: 'partial' }, doubts)
+  }
+}

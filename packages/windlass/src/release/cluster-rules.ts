@@ -1,0 +1,59 @@
+import type { PlannedChange } from '@windlass/cluster/missing-rights'
+import { CodedError } from '@windlass/errors/coded-error'
+import type { ReleaseFacts, ReleaseRule } from '@windlass/rollout/release-context'
+import type { OpenedTarget } from '../target/opened-target.ts'
+
+/**
+ * Refuses a release with objects that the cluster does not support, because it would fail halfway. A kind
+ * without a known provider may still be defined by an operator
+ * in the release itself, once that runs.
+ */
+export function kindRule(target: Pick<OpenedTarget, 'missingKinds'>): ReleaseRule {
+  return {
+    warnsInDryRun: true,
+    async riskOf({ plan, rendered, site: { signal } }) {
+      const applied = new Set(plan.operations.flatMap(({ kind, resource }) => (kind === 'apply' ? [resource] : [])))
+      const planned = rendered.resources.filter(({ id }) => applied.has(id))
+      const missing = ((await target.missingKinds?.(planned, signal)) ?? []).filter(({ provider }) => provider)
+      if (missing.length === 0) return undefined
+      const needed = missing.map(({ apiVersion, kind, component }) => `${apiVersion} ${kind}, needed by ${component}`)
+      const message = `The cluster does not support ${needed.join('; ')}.`
+
+      const software = [...new Set(missing.map(({ provider }) => provider))].join(' and ')
+      return new CodedError('WINDLASS_KINDS_MISSING', message, {
+        hint: `Install ${software}, or remove the components that need it. \`windlass preflight\` checks everything that a release needs.`,
+        details: { missing },
+      })
+    },
+  }
+}
+
+/**
+ * Refuses a release for which the user lacks permissions, because it would fail halfway.
+ */
+export function permissionRule(target: Pick<OpenedTarget, 'missingPermissions'>): ReleaseRule {
+  return {
+    warnsInDryRun: true,
+    async riskOf(facts) {
+      const missing = (await target.missingPermissions?.(changesOf(facts), facts.site.signal)) ?? []
+      if (missing.length === 0) return undefined
+      const message = `You do not have the permissions for this release: ${missing.join('; ')}.`
+
+      return new CodedError('WINDLASS_PERMISSIONS_MISSING', message, {
+        hint: 'Request these permissions; `windlass preflight` lists everything that a release needs.',
+        details: { missing },
+      })
+    },
+  }
+}
+
+function changesOf({ plan, observation }: ReleaseFacts): readonly PlannedChange[] {
+  const removed = new Set(plan.operations.flatMap(({ kind, resource }) => (kind === 'remove' ? [resource] : [])))
+  // A resource that is removed first is created again.
+  const present = new Set(observation.resources.map(({ id }) => id).filter((id) => !removed.has(id)))
+  return plan.operations.flatMap((operation): readonly PlannedChange[] => {
+    const id = operation.resource
+    if (operation.kind === 'apply') return [{ id, change: present.has(id) || operation.joins ? 'update' : 'create' }]
+    return operation.kind === 'remove' && !operation.givesBack ? [{ id, change: 'delete' }] : []
+  })
+}

@@ -1,0 +1,72 @@
+import { backupFirst } from '@windlass/rollout/backup-first'
+import type { Intent } from '@windlass/rollout/intent'
+import type { Plan } from '@windlass/rollout/plan'
+import type { DeployResult, Preparation, ReleaseEnd } from '@windlass/rollout/release-context'
+import { type ReleaseOptions, releaseIntent } from '@windlass/rollout/release-intent'
+import type { WantedRelease } from '@windlass/rollout/roll-out'
+import { heldPodsOf } from '@windlass/rollout/unused-changes'
+import { stackSchema } from '@windlass/stack/stack'
+import type { CommandContext } from '../command.ts'
+import type { OpenedTarget } from '../target/opened-target.ts'
+import { stackReader } from '../target/stack-reader.ts'
+import { cancelUpgrade } from './cancel-upgrade.ts'
+import { keepRules } from './consensus-rules.ts'
+import { tryCopies } from './copies-access.ts'
+import { heldPodsInWords } from './held-pods.ts'
+import { lossWarnings, sayWarningLines } from './loss-warnings.ts'
+import { stackRules } from './stack-rules.ts'
+
+interface ReleasePlace {
+  readonly target: OpenedTarget
+  readonly context: CommandContext
+  readonly flags: { readonly backup?: boolean; readonly cancelUpgrade?: boolean }
+  /** Shows what the release waits for before it begins. */
+  readonly say: (line: string) => void
+}
+
+/**
+ * Returns a function that makes the intent of a release, with the rules and precautions that every release of a stack has. The
+ * namespace, its quota and its limits are left out if others manage them.
+ */
+export async function releaseOn(
+  place: ReleasePlace,
+  wanted: WantedRelease,
+): Promise<(options: ReleaseOptions) => Intent<Plan, ReleaseEnd>> {
+  const { target, context, flags, say } = place
+  const permitted = await target.leaveForeignBounds?.(wanted.rendered, context.interruption.drain)
+  const rendered = permitted?.rendered ?? wanted.rendered
+  const warnings = [...(wanted.warnings ?? []), ...(permitted?.warnings ?? [])]
+  const stack = stackSchema.safeParse(wanted.description).data
+  const cancel: Preparation = ({ isDryRun }) => (isDryRun ? undefined : cancelUpgrade(place))
+  const preparations = [
+    ...(stack ? [lossWarnings(stack, (text) => sayWarningLines([text], context))] : []),
+    ...(stack && flags.backup !== false ? [tryCopies, backupFirst(stack, stackReader)] : []),
+    ...(flags.cancelUpgrade ? [cancel] : []),
+  ]
+  const rulesOf = (release: WantedRelease) => stackRules(release, target)
+  return (options) =>
+    releaseIntent(
+      { ...wanted, rendered, warnings },
+      { ...options, rulesOf, preparations, say, keepRules, reader: stackReader },
+    )
+}
+
+/** Adds to the result of a release what its target has to say. */
+export async function withTargetNotes(
+  result: DeployResult,
+  target: OpenedTarget,
+  context: CommandContext,
+): Promise<DeployResult> {
+  const signal = context.interruption.drain
+  // A deploy with changes starts a supervisor. If nothing changes, a killed supervisor must still be replaced.
+  if (result.state === 'unchanged') await target.supervise({ signal })
+  const givenBack = ['failed', 'rolled-back', 'rollback-failed'].includes(result.state) ? target.giveBack?.() : []
+  const notes = [...(givenBack ?? []), ...(target.notes?.(context.directory) ?? [])]
+  const hasPassed = result.state === 'deployed' || result.state === 'unchanged'
+  const held = hasPassed ? await heldPodsOf(result.plan.rendered, target, signal) : []
+  const plan = held.length > 0 ? { ...result.plan, heldPods: held } : result.plan
+  if (result.state !== 'planned' && result.state !== 'unchanged')
+    return { ...result, plan, remarks: [...(result.remarks ?? []), ...notes] }
+  const remarks = [...(target.remarks?.() ?? []), ...notes, ...(held.length > 0 ? [heldPodsInWords(held)] : [])]
+  return { ...result, plan: { ...plan, warnings: [...plan.warnings, ...remarks] } }
+}

@@ -1,0 +1,21 @@
+import { verdictLines } from '@windlass/rollout/verdict-schema'
+import { type CommandResult, exitCode } from '../command.ts'
+
+/**
+ * Adds the verdict of a result to its text, its data and its exit code. `windlass` gives a command the options that select the same
+ * release. `--strict` turns what is not verified into a failure.
+ */
+export function withVerdictShown(
+  { verdict, ...result }: CommandResult,
+  windlass: (command: string) => string,
+  isStrict = false,
+): CommandResult {
+  if (verdict === undefined) return result
+  const { outcome, unverified } = verdict
+  const isFailure = outcome === 'failed' || (isStrict && outcome === 'not-verified')
+  return {
+    exitCode: isFailure && result.exitCode === exitCode.done ? exitCode.failed : result.exitCode,
+    data: { ...Object(result.data), outcome, unverified, verdict },
+    lines: [...result.lines, ...verdictLines(verdict, windlass)],
+  }
+}

@@ -1,0 +1,8 @@
+import { applyRules } from '@windlass/rollout/apply-rules'
+import { noConsents } from '@windlass/rollout/consent'
+import type { ReleaseFacts, ReleaseRule } from '@windlass/rollout/release-context'
+
+/** Applies one rule as the checker does, without any consent. It rejects with the refusal. */
+export async function applyRule(rule: ReleaseRule, facts: ReleaseFacts): Promise<void> {
+  await applyRules([rule], facts, { consents: noConsents, isDryRun: false })
+}
