@@ -1,5 +1,6 @@
 import { lacksPanic, panicAbove, readDumpLines } from '@windlass/contract/log-text'
 import { CodedError } from '@windlass/errors/coded-error'
+import type { NamedWorkload } from '@windlass/target/workload-names'
 import type { IDeployment } from 'kubernetes-models/apps/v1'
 import type { ICronJob } from 'kubernetes-models/batch/v1'
 import type { IPod } from 'kubernetes-models/v1'
@@ -135,6 +136,20 @@ export function replicaPods(
         cronJob: workloadOf(pod, workloads)?.cronJob,
       })),
     )
+}
+
+/** Selects the pods of one workload, and numbers them among themselves. */
+export function podsOfWorkload(
+  pods: readonly ReplicaPod[],
+  { component, kind, name }: NamedWorkload,
+): readonly ReplicaPod[] {
+  const own = pods.filter(({ pod: { metadata }, cronJob }) => {
+    const [owner] = metadata.ownerReferences ?? []
+    if (kind === 'CronJob') return cronJob === name
+    if (kind === 'Deployment') return owner?.name === `${name}-${metadata.labels?.['pod-template-hash']}`
+    return owner?.kind === kind && owner.name === name
+  })
+  return numbered(own.map(({ pod }) => pod)).map((replica) => ({ component, ...replica }))
 }
 
 function numbered(pods: readonly Live<IPod>[]): readonly Omit<ReplicaPod, 'component'>[] {

@@ -1,6 +1,7 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { Observation, ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import type { Rendered, Resource, Workload } from '@windlass/target/resource'
+import { commandNameOf } from '@windlass/target/workload-names'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { gateOperations } from '../plan/gate-operations.ts'
 import { mayServe, membersOf, quorumOf } from '../plan/members.ts'
@@ -15,6 +16,8 @@ export interface RestartOptions {
   readonly observation: Observation
   /** All components if omitted. */
   readonly component?: string | undefined
+  /** The id of the only workload of the component that is meant. */
+  readonly resource?: string | undefined
   /** Ordinal of the only replica to restart. */
   readonly replica?: number | undefined
   /** The name of the replica to restart, if the component has several workloads. */
@@ -41,7 +44,8 @@ export function planRestart(options: RestartOptions): RunnablePlan {
     const workload = rendered.workloads.find((candidate) => candidate.resource === resource.id)
     if (observed === undefined) continue
     if (workload === undefined && !restartedKinds.test(resource.id)) continue
-    const isNamed = (component ?? resource.component) === resource.component
+    const isNamed =
+      (component ?? resource.component) === resource.component && (options.resource ?? resource.id) === resource.id
     const restarted = new Set(operations.flatMap((one) => (one.kind === 'restart-replica' ? one.name : [])))
     const followers = isNamed ? [] : followersIn(resource, rendered.resources, restarted)
     const chosen = observed.replicas.filter(({ ordinal, name }) =>
@@ -71,7 +75,9 @@ function restartSteps(restarted: Restarted, chosen: readonly ObservedReplica[]):
   const healthy = chosen.filter(({ ordinal }) => serving.has(ordinal))
   const broken = chosen.filter(({ ordinal }) => !serving.has(ordinal))
   if (healthy.length > 0 && members.length === 1 && workload?.rolling.kind !== 'once')
-    context.warnings.push(`${resource.component} has one replica and is unavailable while it restarts.`)
+    context.warnings.push(
+      `${commandNameOf(resource, [...context.observed.values()])} has one replica and is unavailable while it restarts.`,
+    )
   if (chosen.length > 0 && workload?.gates.some(({ kind }) => kind === 'job-outputs'))
     context.warnings.push(
       `${resource.component} runs again, which replaces its outputs. The next deploy passes them on.`,

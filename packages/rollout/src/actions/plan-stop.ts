@@ -71,12 +71,13 @@ export function planStart(options: RestartOptions): RunnablePlan {
 }
 
 /** The resources of the chosen component whose replicas run permanently, in the order of a deploy. */
-function stoppableOf({ rendered, observation, component }: RestartOptions): readonly Stoppable[] {
+function stoppableOf({ rendered, observation, component, resource: only }: RestartOptions): readonly Stoppable[] {
   const found = orderResources(rendered.resources).flatMap((resource) => {
     const observed = observation.resources.find(({ id }) => id === resource.id)
     const workload = rendered.workloads.find((candidate) => candidate.resource === resource.id)
     const isPermanent = workload ? workload.rolling.kind !== 'once' : restartedKinds.test(resource.id)
-    return resource.component === component && observed && isPermanent ? [{ resource, workload, observed }] : []
+    const isNamed = resource.component === component && (only ?? resource.id) === resource.id
+    return isNamed && observed && isPermanent ? [{ resource, workload, observed }] : []
   })
   if (found.length > 0) return found
   throw new CodedError('ROLLOUT_NOT_STOPPABLE', `The release has no replicas of ${component} that run permanently.`, {

@@ -1,6 +1,7 @@
 import { isMadeByWindlass } from '@windlass/target/object-traits'
 import type { Observation, Readiness } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
+import { workloadsAmong } from '@windlass/target/workload-names'
 import { serves } from '../plan/replica-state.ts'
 import type { Finding } from './finding.ts'
 
@@ -23,11 +24,9 @@ export function adoptedWorkloads(
   observation: Observation | undefined,
 ): readonly AdoptedWorkload[] {
   if (rendered === undefined || observation === undefined) return []
-  return rendered.resources.flatMap(({ id, component, body }) => {
-    const [, kind, name] = /^(?:apps|batch)\/v1\/(Deployment|StatefulSet|DaemonSet|CronJob)\/(.+)$/.exec(id) ?? []
-    if (kind === undefined || name === undefined || rendered.workloads.some(({ resource }) => resource === id))
-      return []
-    if (isMadeByWindlass(body)) return []
+  const adopted = rendered.resources.filter(({ body }) => !isMadeByWindlass(body))
+  return workloadsAmong(adopted).flatMap(({ id, component, kind, name }) => {
+    if (rendered.workloads.some(({ resource }) => resource === id)) return []
     const { readiness, replicas = [] } = observation.resources.find((one) => one.id === id) ?? {}
     const pods = replicas.map((replica) => replica.name)
     return { resource: id, component, kind, name, readiness, pods, serving: replicas.filter(serves).length }

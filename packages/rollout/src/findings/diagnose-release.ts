@@ -33,6 +33,8 @@ export interface DiagnoseOptions extends TargetContext {
   readonly withinMs: number
   /** Restricts the symptoms to this component. */
   readonly component?: string | undefined
+  /** Leaves out the symptoms of the component's other workloads. */
+  readonly workload?: string | undefined
   readonly detectors: readonly DetectorPlace[]
   readonly edges: readonly Edge[]
   readonly words: CommandWords
@@ -43,7 +45,7 @@ export interface DiagnoseOptions extends TargetContext {
  * `signal`.
  */
 export async function diagnoseRelease(options: DiagnoseOptions): Promise<ReleaseDiagnosis> {
-  const { target, clock, signal, detectors: places, edges, words, component } = options
+  const { target, clock, signal, detectors: places, edges, words, component, workload } = options
   const snapshot = await takeSnapshot({ ...options, depth: 'everything' })
   const { observation, releases = [] } = snapshot
   const detectors = observation ? await readDetectors({ target, clock, signal, observation, detectors: places }) : []
@@ -59,10 +61,12 @@ export async function diagnoseRelease(options: DiagnoseOptions): Promise<Release
   const findings = essentialFindings([
     ...problems.map((finding) => withCauseOfFailure(finding, releases)),
     ...(observation ? [...edgeFindings(edges, observation), ...detectorProblems] : []),
-  ]).filter(
-    (finding) =>
-      component === undefined || finding.component === component || finding.cause === 'namespace-terminating',
-  )
+  ])
+    .filter(
+      (finding) =>
+        component === undefined || finding.component === component || finding.cause === 'namespace-terminating',
+    )
+    .filter((finding) => workload === undefined || (finding.workload ?? workload) === workload)
   const silent = detectors.filter(({ status }) => status === undefined)
   const explained = await Promise.all(findings.map((finding) => withLastErrors(options, finding)))
   const symptoms = explained.map(({ facts, ...finding }) => ({

@@ -3,6 +3,7 @@ import { lastSuccessMs, type Observation, type ObservedReplica } from '@windlass
 import { readsSettings } from '@windlass/target/pod-traits'
 import { type Rendered, type Resource, storedValuesAnnotation } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
+import { commandNameOf } from '@windlass/target/workload-names'
 import { adoptedWorkloads } from '../findings/adopted-workloads.ts'
 import type { AnyOperation } from '../plan/action-operation.ts'
 import { isAllStopped } from '../plan/replica-state.ts'
@@ -50,7 +51,7 @@ function changedWhileStopped({ operations, observation }: Changes): readonly Unv
   return observation.resources.flatMap(({ id, component, stopped = [] }) =>
     (applied.has(id) ? stopped : []).map(({ name }) => ({
       what: `${name} is stopped, and has not run the change`,
-      command: `windlass start ${component}`,
+      command: `windlass start ${commandNameOf({ id, component }, observation.resources)}`,
     })),
   )
 }
@@ -97,9 +98,9 @@ function changesValues(operation: AnyOperation): boolean {
 function stillFailing({ rendered, observation }: Changes): readonly Unverified[] {
   return adoptedWorkloads(rendered, observation)
     .filter(({ kind, readiness }) => kind !== 'CronJob' && readiness?.state === 'failed')
-    .map(({ kind, name, component, readiness }) => ({
+    .map(({ resource: id, kind, name, component, readiness }) => ({
       what: `${kind} ${name} is still failing (${readiness?.reason})`,
-      command: `windlass restart ${component}`,
+      command: `windlass restart ${commandNameOf({ id, component }, rendered.resources)}`,
     }))
 }
 
@@ -114,7 +115,7 @@ function unreadSettings(operation: AnyOperation, { rendered, observation, isOlde
     const pods = observation.resources.find((resource) => resource.id === id)?.replicas.filter(isOlder) ?? []
     if (pods.length === 0) return []
     const what = `${kind} ${name} has changed since the start of ${pods.map((pod) => pod.name).join(', ')}`
-    return [{ what, command: `windlass restart ${component}` }]
+    return [{ what, command: `windlass restart ${commandNameOf({ id, component }, rendered.resources)}` }]
   })
 }
 

@@ -1,5 +1,6 @@
 import type { Observation, ObservedReplica, ObservedResource, Readiness } from '@windlass/target/observation'
 import type { Rendered, Resource, Workload } from '@windlass/target/resource'
+import { commandNameOf } from '@windlass/target/workload-names'
 
 /** The replicas of one workload, compared with the wanted state. Ordinals are in ascending order. */
 export interface ReplicaComparison {
@@ -67,8 +68,10 @@ export function isAllStopped(observed: ObservedResource | undefined): boolean {
 
 /** One sentence for each resource with stopped replicas. */
 export function stoppedNotes(resources: readonly ObservedResource[]): string[] {
-  return resources.flatMap(({ component, stopped }) =>
-    stopped ? `Stopped until \`windlass start ${component}\`: ${stopped.map(({ name }) => name).join(', ')}.` : [],
+  return resources.flatMap(({ id, component, stopped }) =>
+    stopped
+      ? `Stopped until \`windlass start ${commandNameOf({ id, component }, resources)}\`: ${stopped.map(({ name }) => name).join(', ')}.`
+      : [],
   )
 }
 

@@ -5,12 +5,13 @@ import { type DiagnosedSymptom, diagnoseRelease, type ReleaseDiagnosis } from '@
 import type { Edge } from '@windlass/rollout/network-findings'
 import { unknownComponent } from '@windlass/stack/problem'
 import type { Stack } from '@windlass/stack/stack'
+import { findWorkload, type NamedWorkload } from '@windlass/target/workload-names'
 import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
 import { commandWords } from '../release/command-words.ts'
 import { openRunningTarget, type RunningFlags, stackOfRunning } from '../release/running-release.ts'
 
 interface DiagnoseFlags extends RunningFlags {
-  /** Only the findings about this component are shown. */
+  /** Only the findings about this component or workload are shown. */
   readonly component: string | undefined
   /** Seconds. */
   readonly timeout: number
@@ -21,18 +22,21 @@ export async function diagnose(options: DiagnoseFlags, context: CommandContext):
   const { component, timeout } = options
   await using target = await openRunningTarget(options, context, 'diagnose', ...(component ? [component] : []))
   const stack = await stackOfRunning(options, target, context)
+  let workload: NamedWorkload | undefined
   if (component !== undefined && stack !== undefined && !Object.hasOwn(stack.components, component)) {
     // The services of a compose project are components of the release, but not of the stack file.
     const { resources } = await target.observe({ isQuick: true, signal: context.interruption.drain })
     const known = new Set([...Object.keys(stack.components), ...resources.map((resource) => resource.component)])
-    if (!known.has(component)) throw unknownComponent(component, [...known])
+    workload = findWorkload(component, resources)
+    if (!known.has(component) && workload === undefined) throw unknownComponent(component, [...known])
   }
   const report = await diagnoseRelease({
     target,
     clock: systemClock,
     signal: context.interruption.drain,
     withinMs: timeout * 1_000,
-    component,
+    component: workload?.component ?? component,
+    workload: workload?.name,
     detectors: stack === undefined ? [] : detectorsOf(stack),
     edges: stack === undefined ? [] : await edgesOf(stack),
     words: commandWords(options, stack, context),

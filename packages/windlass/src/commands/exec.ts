@@ -14,9 +14,13 @@ export async function exec(
     return run(await prepareOneOff(target, options, context))
   }
   const { resources } = await target.observe({ isQuick: true, signal: context.interruption.drain })
-  const { component, replica: ordinal } = selection(options.component, resources)
-  const replicas = resources.filter((one) => one.component === component).flatMap((one) => one.replicas)
-  const chosen = replicas.filter((one) => one.ordinal === (ordinal ?? one.ordinal))
+  const { component, resource, replica: ordinal, replicaName } = selection(options.component, resources)
+  const replicas = resources
+    .filter((one) => one.component === component && one.id === (resource ?? one.id))
+    .flatMap((one) => one.replicas)
+  const chosen = replicas.filter(
+    (one) => one.ordinal === (ordinal ?? one.ordinal) && one.name === (replicaName ?? one.name),
+  )
   const replica = chosen.find(({ readiness }) => readiness.state === 'ready') ?? chosen[0]
   if (replica === undefined)
     throw usageError(

@@ -2,6 +2,7 @@ import { timedLogText } from '@windlass/contract/log-text'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import type { LogLine } from '@windlass/target/target'
+import { commandNameOf, findWorkload } from '@windlass/target/workload-names'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 import { inTimeOrder, interleaved } from '../reporters/merge-logs.ts'
@@ -71,7 +72,7 @@ function sourceNamed(
   stopped: readonly NamedReplicas[],
 ) {
   const workload = workloadNamed(name, resources)
-  const { replicaName, ...chosen } = selection(workload?.component ?? name, [...resources, ...stopped])
+  const { replicaName, resource: _, ...chosen } = selection(workload?.component ?? name, [...resources, ...stopped])
   const has = ({ replica, cronJob }: LogLine) => {
     const [pod = ''] = replica.split('/', 1)
     return pod === (replicaName ?? pod) && (workload?.isPod(pod, cronJob) ?? true)
@@ -80,11 +81,13 @@ function sourceNamed(
 }
 
 /** The workload of manifests or a chart with this name, unless a component or a replica has it. */
-function workloadNamed(name: string | undefined, resources: readonly ObservedResource[]) {
+function workloadNamed(word: string | undefined, resources: readonly ObservedResource[]) {
   const has = ({ replicas }: ObservedResource, pod: string | undefined) => replicas.some((one) => one.name === pod)
-  if (resources.some((one) => one.component === name || has(one, name))) return undefined
-  const named = resources.filter(
-    ({ id, area, replicas }) => id.endsWith(`/${name}`) && (replicas.length > 0 || area === 'workloads'),
+  if (resources.some((one) => one.component === word || has(one, word))) return undefined
+  const workload = findWorkload(word, resources)
+  const name = workload?.name ?? word
+  const named = resources.filter(({ id, area, replicas }) =>
+    workload ? id === workload.id : id.endsWith(`/${name}`) && (replicas.length > 0 || area === 'workloads'),
   )
   const [first] = named
   if (first === undefined) return undefined
@@ -97,18 +100,21 @@ function workloadNamed(name: string | undefined, resources: readonly ObservedRes
 }
 
 interface NamedReplicas {
+  readonly id?: string
   readonly component: string
   readonly replicas: readonly Pick<ObservedReplica, 'name' | 'ordinal'>[]
 }
 
 export interface Selection {
   readonly component?: string
+  /** The id of the only workload that is meant. */
+  readonly resource?: string
   readonly replica?: number
   /** The name tells replicas with the same ordinal apart: manifests and charts may have several workloads. */
   readonly replicaName?: string
 }
 
-/** `node` is a component, `node-0` a replica of it. Throws `WINDLASS_USAGE` for a name that is neither. */
+/** `node` is a component, `node-0` a replica of it, and `api` may be a workload. Throws `WINDLASS_USAGE` for any other name. */
 export function selection(name: string | undefined, resources: readonly NamedReplicas[]): Selection {
   if (name === undefined) return {}
   const components = resources.map((resource) => resource.component)
@@ -122,7 +128,11 @@ export function selection(name: string | undefined, resources: readonly NamedRep
     const alike = replicas.filter((one) => one.component === component && one.ordinal === replica && one.name !== name)
     return alike.length === 0 ? { component, replica } : { component, replica, replicaName: name }
   }
-  const names = [...new Set([...components, ...replicas.map((replica) => replica.name)])]
+  const owned = resources.map(({ id = '', component }) => ({ id, component }))
+  const workload = findWorkload(name, owned)
+  if (workload !== undefined) return { component: workload.component, resource: workload.id }
+  const workloads = owned.map((one) => commandNameOf(one, owned))
+  const names = [...new Set([...components, ...workloads, ...replicas.map((replica) => replica.name)])]
   throw new CodedError('WINDLASS_USAGE', `Windlass runs no component or replica \`${name}\`.`, {
     hint: names.length === 0 ? nothingRuns : `Use one of: ${names.join(', ')}.`,
     details: { name, names },

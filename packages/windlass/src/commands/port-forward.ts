@@ -1,4 +1,5 @@
 import type { ForwardEvent, ForwardOptions } from '@windlass/cluster/forward-port'
+import { findWorkload } from '@windlass/target/workload-names'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
@@ -13,12 +14,23 @@ export async function portForward(
   const unwanted = AbortSignal.any([context.interruption.drain, context.terminal.stdout.abandoned])
   if (target.forward === undefined) return await ownAddress(wanted, target, unwanted)
   try {
-    for await (const event of target.forward({ ...wanted, signal: unwanted })) printEvent(event, wanted, context)
+    const chosen = await withWorkload(wanted, target, unwanted)
+    for await (const event of target.forward({ ...chosen, signal: unwanted })) printEvent(event, chosen, context)
   } catch (error) {
     // Ctrl-C is the normal way to stop.
     if (!unwanted.aborted) throw error
   }
   return done(undefined)
+}
+
+/** Resolves `api`, `api/POD` and `deployment/api`, if `api` is a workload. */
+async function withWorkload(wanted: ForwardedPort, target: OpenedTarget, signal: AbortSignal): Promise<ForwardedPort> {
+  // A user who may forward ports need not have the right to read the whole release.
+  const { resources } = await target.observe({ isQuick: true, signal }).catch(() => ({ resources: [] }))
+  const withKind = findWorkload(`${wanted.component}/${wanted.replica}`, resources)
+  const workload = withKind ?? findWorkload(wanted.component, resources)
+  if (workload === undefined) return wanted
+  return { ...wanted, component: workload.component, workload, replica: withKind ? undefined : wanted.replica }
 }
 
 function printEvent(event: ForwardEvent, { component, port }: ForwardedPort, context: CommandContext): void {

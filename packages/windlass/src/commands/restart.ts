@@ -6,7 +6,7 @@ import { planRestart } from '@windlass/rollout/plan-restart'
 import { actionIntent } from '@windlass/rollout/run-action'
 import { forgottenAlerts } from '@windlass/stack/loss-warnings'
 import type { ObservedResource } from '@windlass/target/observation'
-import { type CommandContext, type CommandResult, done } from '../command.ts'
+import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
 import { actionResult } from '../release/action-result.ts'
 import { keepingOutputs } from '../release/kept-outputs.ts'
 import { sayWarningLines } from '../release/loss-warnings.ts'
@@ -48,9 +48,10 @@ export async function restart(options: RestartFlags, context: CommandContext): P
   return actionResult(result, target, done({ target: target.description, restarted }, [summary]))
 }
 
-/** The component or replica that `name` means. In a cluster, `node-1` also names the pod `STACK-node-1`. */
+/** The component, workload or replica that `name` means. In a cluster, `node-1` also names the pod `STACK-node-1`. */
 export function replicaSelection(name: string | undefined, observed: readonly ObservedResource[]): Selection {
-  const resources = observed.map(({ component, replicas, stopped = [] }) => ({
+  const resources = observed.map(({ id, component, replicas, stopped = [] }) => ({
+    id,
     component,
     replicas: [...replicas, ...stopped],
   }))
@@ -63,5 +64,11 @@ export function replicaSelection(name: string | undefined, observed: readonly Ob
     .flatMap(({ replicas }) => replicas)
     .filter((one) => one.name.replace(/-\d+$/, '') === name)
   const only = ofService.length === 1 ? ofService[0] : undefined
-  return selection(isComponent ? name : ((short ?? only)?.name ?? name), resources)
+  const chosen = selection(isComponent ? name : ((short ?? only)?.name ?? name), resources)
+  if (chosen.resource?.startsWith('batch/'))
+    throw usageError(
+      `${name} is a CronJob, so it has no pods that run permanently.`,
+      'To pause it, set `suspend` in its manifest and deploy.',
+    )
+  return chosen
 }

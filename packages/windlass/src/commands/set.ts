@@ -6,6 +6,8 @@ import { changeStack } from '@windlass/stack/change-stack'
 import { componentSchemas } from '@windlass/stack/component'
 import type { Stack } from '@windlass/stack/stack'
 import { writeChange } from '@windlass/stack/write-change'
+import type { Target } from '@windlass/target/target'
+import { findWorkload } from '@windlass/target/workload-names'
 import { parse } from 'yaml'
 import { type CommandContext, type CommandResult, type Execute, exitCode, usageError } from '../command.ts'
 import { deployResult } from '../release/deploy-result.ts'
@@ -48,6 +50,8 @@ export async function set(options: SetOptions, context: CommandContext): Promise
   await using target = await openRunningTarget(options, context)
   const file = options.file ?? stackFileHere(context)
   const last = await releasedStack(target.records, context.interruption.drain, file)
+  for (const { component } of options.changes)
+    if (!Object.hasOwn(last.components, component)) await refuseWorkload(component, target, context)
   const changes = options.changes.map((change) => listed(change, last))
   const stack = changes.reduce<Stack>(
     (description, change) =>
@@ -136,4 +140,19 @@ export async function changedFile(options: {
   }
   const { text, encode } = decodeText(await readFile(path))
   return encode(changes.reduce((changed, change) => writeChange({ text: changed, change, environment }), text))
+}
+
+/** The files or values of an adopted workload decide what it runs, and Windlass cannot tell which of them to change. */
+async function refuseWorkload(name: string, target: Pick<Target, 'observe'>, context: CommandContext): Promise<void> {
+  const { resources } = await target.observe({ isQuick: true, signal: context.interruption.drain })
+  const workload = findWorkload(name, resources)
+  if (workload === undefined) return
+  const { kind, component } = workload
+  throw new CodedError(
+    'STACK_COMPONENT_UNKNOWN',
+    `${name} is a ${kind} of ${component}, and has no settings of its own in the stack file.`,
+    {
+      hint: `Change the values, manifests or settings of ${component}, and run \`windlass deploy\`.`,
+    },
+  )
 }

@@ -48,7 +48,7 @@ export function addWatchingCommands(program: Command, run: Run): void {
     .action(run(async () => (await import('../commands/logs.ts')).logs))
 
   running(program.command('exec'))
-    .argument('<component>', 'a component for any ready replica, or one replica: node, node-0')
+    .argument('<component>', 'a component or workload for any ready replica, or one replica: node, node-0')
     .argument('<command...>', 'the command, after --')
     .option('--new', 'in a one-off container of a compose service, as `docker compose run --rm`', false)
     // Habits from Docker and kubectl. Input and terminal are always passed on.

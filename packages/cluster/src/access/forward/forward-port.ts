@@ -3,13 +3,14 @@ import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { pipeline } from 'node:stream/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import { CodedError } from '@windlass/errors/coded-error'
+import type { NamedWorkload } from '@windlass/target/workload-names'
 import type { IPod } from 'kubernetes-models/v1'
 import { request } from '../../api/connection/exchange.ts'
 import type { Connection } from '../../api/connection.ts'
 import { isGoing, isReady, type Live } from '../../api/live/live-object.ts'
 import type { Place } from '../../api/ownership.ts'
 import { checkListening, openPortForward, type PodPort } from '../../pods/call/port-forward.ts'
-import { knownPort, type ReplicaPod, watchReplicaPods } from '../../pods/component-pods.ts'
+import { knownPort, podsOfWorkload, type ReplicaPod, watchReplicaPods } from '../../pods/component-pods.ts'
 import { podReadiness } from '../../readiness/pod.ts'
 
 /** How the forwarded port was checked. */
@@ -36,6 +37,8 @@ export type ForwardEvent =
 
 export interface ForwardOptions {
   readonly component: string
+  /** Only the pods of this workload of the component are used. */
+  readonly workload?: NamedWorkload | undefined
   /** Ordinal or pod name; if omitted, any ready replica. */
   readonly replica?: string | undefined
   /** Port name or number. */
@@ -133,7 +136,7 @@ function unanswered(port: number, what: string, cause?: unknown): CodedError {
 /** The pod to use, or the reason why there is none. */
 type ReadyPod = { readonly pod: Live<IPod> } | { readonly pod?: undefined; readonly reason: string }
 
-type Wanted = Pick<ForwardOptions, 'component' | 'replica' | 'signal'>
+type Wanted = Pick<ForwardOptions, 'component' | 'workload' | 'replica' | 'signal'>
 
 /**
  * Follows a ready pod of a component: yields the pod, then another one whenever it is no longer ready.
@@ -141,9 +144,10 @@ type Wanted = Pick<ForwardOptions, 'component' | 'replica' | 'signal'>
  * Throws `CLUSTER_REPLICA_UNKNOWN` if there is no such replica at the start, and the reason of `signal`.
  */
 export async function* followReadyPod(place: Place, wanted: Wanted): AsyncGenerator<ReadyPod> {
-  const { component, replica, signal } = wanted
+  const { component, workload, replica, signal } = wanted
   let reported: string | undefined
-  for await (const pods of watchReplicaPods(place, component, signal)) {
+  for await (const all of watchReplicaPods(place, component, signal)) {
+    const pods = workload ? podsOfWorkload(all, workload) : all
     const meant = pods.filter(
       ({ ordinal, pod }) => replica === undefined || replica === String(ordinal) || replica === pod.metadata.name,
     )
@@ -163,17 +167,18 @@ function isUsable(pod: Live<IPod>): boolean {
   return !isGoing(pod) && isReady(pod)
 }
 
-function whyNone({ component, replica }: Wanted, [first]: readonly ReplicaPod[], nowMs: number): string {
-  const name = replica === undefined ? `no replica of ${component}` : `replica ${replica} of ${component}`
+function whyNone({ component, workload, replica }: Wanted, [first]: readonly ReplicaPod[], nowMs: number): string {
+  const owner = workload?.name ?? component
+  const name = replica === undefined ? `no replica of ${owner}` : `replica ${replica} of ${owner}`
   if (first === undefined) return `${name} exists`
   const { detail } = podReadiness({ pod: first.pod, events: [], restartBudget: Number.POSITIVE_INFINITY, nowMs })
   return `${name} is ready: ${first.pod.metadata.name} ${detail}`
 }
 
-function unknownReplica({ component, replica }: Wanted, pods: readonly ReplicaPod[]): CodedError {
+function unknownReplica({ component, workload, replica }: Wanted, pods: readonly ReplicaPod[]): CodedError {
   const name = replica === undefined ? 'replica' : `replica ${replica}`
   const names = pods.map(({ pod }) => pod.metadata.name)
-  return new CodedError('CLUSTER_REPLICA_UNKNOWN', `There is no ${name} of ${component}.`, {
+  return new CodedError('CLUSTER_REPLICA_UNKNOWN', `There is no ${name} of ${workload?.name ?? component}.`, {
     hint: names.length === 0 ? '`windlass status` lists all replicas.' : `Its replicas are ${names.join(', ')}.`,
   })
 }

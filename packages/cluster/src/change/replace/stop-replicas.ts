@@ -139,7 +139,7 @@ function requireAll(name: string, replicas: number, { ordinals }: ChosenReplicas
   if (ordinals.length >= replicas) return
   throw cannotStop(
     `The pods of ${name} stop and start only together, because it is no StatefulSet with \`podManagementPolicy: Parallel\`.`,
-    'Name the whole component, or change its number of replicas.',
+    `Name ${name} instead of its pod, or change its number of replicas.`,
   )
 }
 
