@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { freePort } from '@windlass/contract/testing/free-ports'
@@ -7,7 +7,8 @@ import type { SuiteContext } from '@windlass/target/conformance-context'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { fixtureResource } from '../testing/fixture-resource.ts'
 import { type LocalPlace, makeLocalPlace, untilTrue } from '../testing/local-place.ts'
-import { logPartsOf } from './logs/log-files.ts'
+import { logPartsOf, logPathOf } from './logs/log-files.ts'
+import { readSetStatus } from './state/set-status.ts'
 
 let place: LocalPlace
 let suite: SuiteContext
@@ -201,3 +202,35 @@ function portOf(resource: { body: unknown }): number {
   const body = resource.body as { replicas: { ports: { http: number } }[] }
   return body.replicas[0]?.ports.http ?? 0
 }
+
+test('a stop signal applies without a restart, also under the next supervisor', async () => {
+  await using own = await makeLocalPlace()
+  const wanted = { component: 'db', config: { ignoreSigterm: true } }
+  const before = await fixtureResource(wanted)
+  await own.suite.run(before)
+  const instances = await own.suite.instances(before, [0])
+  const resource = await fixtureResource({ ...wanted, set: { stopSignal: 'SIGINT' } })
+  await own.suite.run(resource)
+  expect(await own.suite.instances(resource, [0])).toEqual(instances)
+  await own.killSupervisor()
+  await own.target.remove({ id: resource.id, volumes: 'keep', signal: own.suite.signal() })
+  expect(readFileSync(logPathOf(own.home, 'db-0'), 'utf8')).toBe('started revision a\ninterrupted\n')
+})
+
+test('a crashed service is tried again with a new budget when what it needs is back', async () => {
+  const needed = await fixtureResource({ component: 'needed' })
+  const worker = { ...(await fixtureResource({ component: 'worker', behaviour: 'crashes' })), needs: [needed.id] }
+  const other = await fixtureResource({ component: 'unrelated', behaviour: 'crashes' })
+  const statusOf = (id: string) => readSetStatus(place.home, id)?.replicas[0]
+  await suite.run(needed)
+  for (const resource of [worker, other]) {
+    await suite.apply(resource)
+    await suite.until(resource, ({ readiness }) => readiness.reason === 'CrashLoop')
+  }
+  process.kill(pidOf((await suite.instances(needed, [0]))[0]), 'SIGKILL')
+  // After a rest that has run out, there is only one attempt, and then a rest of 120 s.
+  await expect
+    .poll(() => statusOf(worker.id))
+    .toMatchObject({ run: 4, readiness: { detail: expect.stringContaining('tried again in 60 s') } })
+  expect(statusOf(other.id)?.run).toBe(2)
+})

@@ -1,4 +1,5 @@
 import { commandProbeSchema, composeContainerSchema, mountSchema } from '@windlass/contract/container-settings'
+import { stopSignalSchema } from '@windlass/contract/stop-signal'
 import { z } from 'zod'
 import { localBackupSchema } from './local-backup.ts'
 import { secretValueSourceSchema } from './secret-source.ts'
@@ -96,7 +97,9 @@ export const processSetSchema = z.strictObject({
   backup: localBackupSchema.optional(),
   /** The file with the last vote of a replica: a path in its data, or an absolute one in its container. */
   lastVote: z.string().optional(),
-  /** Time to drain after SIGTERM before SIGKILL. */
+  /** The signal that stops a program; SIGTERM if omitted. */
+  stopSignal: stopSignalSchema.optional(),
+  /** Time to drain after the stop signal before SIGKILL. */
   stopGraceMs: z.int().min(0).default(10_000),
 })
 

@@ -1,4 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises'
+import type { StopSignal } from '@windlass/contract/stop-signal'
 import {
   groupOf,
   identifyProcess,
@@ -21,18 +22,18 @@ export interface ProcessGroup {
 const lookMs = 50
 
 /**
- * Sends SIGTERM to every process of a group, kills those that still run after `graceMs`, and waits until none is left. With
+ * Sends `stopSignal` to every process of a group, kills those that still run after `graceMs`, and waits until none is left. With
  * `first`, the others get the signal only after the leader has ended, which passes it on. Returns whether any was killed.
  */
 export async function drainGroup(
   group: ProcessGroup,
   graceMs: number,
-  order: 'all' | 'first' = 'all',
+  { stopSignal, order }: { readonly stopSignal: StopSignal; readonly order: 'all' | 'first' },
 ): Promise<boolean> {
   const deadlineMs = Date.now() + graceMs
-  if (order === 'first' && signalProcess(group.leader, 'SIGTERM'))
+  if (order === 'first' && signalProcess(group.leader, stopSignal))
     while (isRunning(group.leader) && Date.now() < deadlineMs) await delay(lookMs)
-  let members = signalAll(group, 'SIGTERM')
+  let members = signalAll(group, stopSignal)
   let hasKilled = false
   while (members.length > 0 || (process.platform !== 'linux' && signalGroup(group.leader.pid, 0))) {
     await delay(lookMs)

@@ -41,6 +41,7 @@ function appliedSet(
     probes: care.probes,
     restart: { policy, budget, windowMs },
     stopGraceMs: care.stopGraceMs,
+    stopSignal: care.stopSignal,
     schedule: care.schedule,
     lastVote: care.lastVote,
     backup,

@@ -56,6 +56,7 @@ const careSchema = z.strictObject({
     mayEnd: z.enum(['at-once', 'later']).optional(),
   }),
   stopGraceMs: z.int().min(0),
+  stopSignal: processSetSchema.shape.stopSignal,
   maxLogBytes: z.int().min(1),
   schedule: processSetSchema.shape.schedule,
   lastVote: processSetSchema.shape.lastVote,

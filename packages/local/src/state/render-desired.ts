@@ -59,6 +59,7 @@ export function renderReplicas(options: {
     probing,
     restart,
     stopGraceMs,
+    stopSignal: set.stopSignal,
     maxLogBytes,
     schedule: set.schedule,
     lastVote: set.lastVote,

@@ -1,4 +1,5 @@
 import { join } from 'node:path'
+import { stopSignalSchema } from '@windlass/contract/stop-signal'
 import type { Readiness } from '@windlass/target/observation'
 import { z } from 'zod'
 import { listDocuments, readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
@@ -44,6 +45,7 @@ const replicaStatusSchema = z.strictObject({
   restarts: z.int().min(0),
   readiness: readinessSchema,
   stopGraceMs: z.int().min(0),
+  stopSignal: stopSignalSchema.optional(),
   /** The latest ends of runs, oldest first. */
   exits: z.array(processExitSchema),
 })

@@ -1,11 +1,8 @@
-import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { createWakeup } from '@windlass/contract/wakeup'
 import { describeError } from '@windlass/errors/describe-error'
 import { maskSecrets } from '../code/mask-secrets.ts'
 import { reserveName } from '../compose/reserved-name.ts'
-import { composeProgram } from '../launch/compose-command.ts'
-import { containerProgram } from '../launch/container-command.ts'
 import { connectContainer } from '../launch/launcher.ts'
 import { beginRun, logPathOf, rotateBySize } from '../logs/log-files.ts'
 import { joinStackNetwork } from '../processes/container-network.ts'
@@ -13,7 +10,6 @@ import { isOfThisBoot } from '../processes/process-identity.ts'
 import { stopContainer } from '../state/container-records.ts'
 import { type DesiredReplica, isOwnProgram, type Launch } from '../state/desired-set.ts'
 import { forgetFinished, hasFinished, recordFinished } from '../state/finished-jobs.ts'
-import { clearOutputs } from '../state/job-outputs.ts'
 import { withSecretVariables } from '../state/secret-files.ts'
 import type { ProcessExit, ReplicaStatus } from '../state/set-status.ts'
 import { isStopped } from '../state/stops.ts'
@@ -23,8 +19,10 @@ import { findLostVote, rememberData } from './data-guard.ts'
 import { recordEngineOutage } from './engine-outage.ts'
 import { completed, judgeEnd, restsForGood } from './judge-end.ts'
 import { withLastLines } from './last-lines.ts'
+import { hasCrashedWithoutNeed } from './needs-return.ts'
 import { recordOutsideStop } from './outside-stops.ts'
-import { type Program, ProgramPlace } from './program-place.ts'
+import { networkNames, prepareProgram } from './prepare-program.ts'
+import { ProgramPlace } from './program-place.ts'
 import {
   adoptProcess,
   drainReplica,
@@ -103,11 +101,6 @@ export class ReplicaRunner {
     return this.#status
   }
 
-  /** The names under which other containers reach this one. */
-  get #names(): readonly string[] {
-    return [this.#set.component, this.#status.name]
-  }
-
   get draining(): boolean {
     return this.#draining
   }
@@ -122,17 +115,31 @@ export class ReplicaRunner {
     if (wanted === undefined) return
     const changed = wanted.revision !== this.#status.revision
     const { state, reason } = this.#status.readiness
-    const { restart, schedule } = wanted.care
+    const { restart, schedule, stopGraceMs, stopSignal } = wanted.care
     // A service that an earlier supervisor has left in a crash loop is tried again.
     const isFound = before === undefined && reason === 'CrashLoop' && restart.policy === 'always' && restart.budget > 0
     const again = (options.retry && state !== 'ready') || isFound || (before && before.care.schedule !== schedule)
     if (this.#run === undefined && (changed || again)) this.#begin(wanted)
-    else if (!changed) this.#update({ digest: wanted.digest, stopGraceMs: wanted.care.stopGraceMs })
+    else if (!changed) this.#update({ digest: wanted.digest, stopGraceMs, stopSignal })
     if (before === undefined) this.#recordFinished()
     // A process of another revision is about to be stopped.
     if (this.#run === undefined || changed || this.#draining) return
     if (this.#run.launch === undefined) this.#continueWith(this.#run, wanted.launch)
     if (JSON.stringify(before?.care) !== JSON.stringify(wanted.care)) this.#watch(this.#run, wanted)
+  }
+
+  /** Ends the rest after a crash if something that the replica needs has come back. */
+  followNeeds(replicasOf: (id: string) => readonly ReplicaStatus[]): void {
+    if (this.#wanted === undefined || this.#restUntilMs <= Date.now()) return
+    if (!hasCrashedWithoutNeed(this.#status, this.#wanted.care.restart, this.#set.needs.flatMap(replicasOf))) return
+    this.#forgetCrashes()
+    this.#wakeup.wake()
+  }
+
+  #forgetCrashes(): void {
+    this.#restUntilMs = 0
+    this.#budgetFromMs = Date.now()
+    this.#loops = 0
   }
 
   /** Resumes the supervision of a process that an earlier supervisor started. */
@@ -141,7 +148,8 @@ export class ReplicaRunner {
     const { pid } = run.handle.identity
     const { container } = launch
     if (container) void connectContainer(container)
-    if (container && !container.compose) void joinStackNetwork(this.#context.home, container, this.#names)
+    if (container && !container.compose)
+      void joinStackNetwork(this.#context.home, container, networkNames(this.#set, this.#status.name))
     if (isOwnProgram(launch)) this.#context.writes.follow(this.#status.name, { pid, launch, isNew: false })
   }
 
@@ -172,9 +180,7 @@ export class ReplicaRunner {
   /** Prepares the first attempt at a revision, or a new one after a failure. */
   #begin(wanted: DesiredReplica): void {
     const { digest, revision } = wanted
-    this.#restUntilMs = 0
-    this.#budgetFromMs = Date.now()
-    this.#loops = 0
+    this.#forgetCrashes()
     this.#failedRun = undefined
     // `restart` runs a scheduled job now.
     this.#isDue = revision !== this.#status.revision && revision.includes('+')
@@ -200,7 +206,7 @@ export class ReplicaRunner {
       if (this.#wanted !== wanted) return
       if (obstacle !== undefined) return this.#holdBack(obstacle)
       const launch = withSecretVariables(home, wanted.launch)
-      const program = await this.#programOf({ ...wanted, launch })
+      const program = await prepareProgram({ ...wanted, launch }, this.#context, { set: this.#set, place: this.#place })
       const lostVote = await findLostVote(home, wanted)
       if (this.#wanted?.revision !== wanted.revision) return this.#place.close()
       if (lostVote !== undefined) {
@@ -237,26 +243,12 @@ export class ReplicaRunner {
     return finding
   }
 
-  async #programOf({ launch, digest, care }: DesiredReplica): Promise<Program> {
-    const { container, content, dataDirectory } = launch
-    mkdirSync(dataDirectory, { recursive: true, mode: 0o700 })
-    clearOutputs(launch)
-    if (container) {
-      const start = { home: this.#context.home, launch, container, inherited: this.#set.inherited }
-      const log = (event: string) => this.#context.log(event, { replica: this.#status.name })
-      return container.compose
-        ? composeProgram(start, container.compose, care)
-        : containerProgram(start, this.#names, log)
-    }
-    return this.#place.open({ component: this.#set.component, content, digest }, launch)
-  }
-
   #started(wanted: DesiredReplica, handle: ProcessHandle, run: number): void {
     const { digest, revision, care, launch } = wanted
-    const { stopGraceMs } = care
-    const started = { process: handle.identity, run, startedAtMs: Date.now(), digest, revision, stopGraceMs }
+    const { stopGraceMs, stopSignal } = care
+    const started = { process: handle.identity, run, startedAtMs: Date.now(), digest, revision }
     // Record the process before anything else: an unrecorded process could not be stopped.
-    this.#find(starting, started)
+    this.#find(starting, { ...started, stopGraceMs, stopSignal })
     this.#context.log('started', { replica: wanted.name, pid: handle.identity.pid, revision })
     if (isOwnProgram(launch))
       this.#context.writes.follow(wanted.name, { pid: handle.identity.pid, launch, isNew: true })
@@ -309,7 +301,7 @@ export class ReplicaRunner {
   async #stop(run: Run, cause: ProcessExit['cause']): Promise<void> {
     run.watch.abort()
     const { home, writes } = this.#context
-    const { name, stopGraceMs } = this.#status
+    const { name, stopGraceMs, stopSignal } = this.#status
     const graceMs = Math.max(stopGraceMs, this.#wanted?.care.stopGraceMs ?? 0)
     this.#draining = true
     const detail =
@@ -318,7 +310,7 @@ export class ReplicaRunner {
         : `is draining; will be killed after ${graceMs} ms`
     this.#find({ state: 'progressing', reason: 'Draining', detail })
     if (cause === 'exited') void recordEngineOutage(this.#context, run.launch, this.#status.startedAtMs ?? Date.now())
-    const end = await drainReplica({ ...run, dataDirectory: join(home.data, name), graceMs })
+    const end = await drainReplica({ ...run, dataDirectory: join(home.data, name), graceMs, stopSignal })
     if (cause === 'exited') await recordOutsideStop(this.#context, this.#status, run.launch)
     if (run.wanted) await rememberData(this.#context, run.wanted)
     stopContainer(home, name)

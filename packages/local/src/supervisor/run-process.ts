@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { closeSync, openSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import { variableOfKey } from '@windlass/contract/process-environment'
+import type { StopSignal } from '@windlass/contract/stop-signal'
 import { dataDirectoryVariable } from '../files/home.ts'
 import { recordTimes } from '../logs/record-times.ts'
 import { drainContainer } from '../processes/containers.ts'
@@ -100,8 +101,10 @@ export async function drainReplica(options: {
   /** Unknown for a process that another supervisor started for an older revision. */
   readonly launch: Launch | undefined
   readonly graceMs: number
+  /** A container gets the signal of its image instead. */
+  readonly stopSignal: StopSignal | undefined
 }): Promise<EndOfProcess> {
-  const { handle, dataDirectory, launch, graceMs } = options
+  const { handle, dataDirectory, launch, graceMs, stopSignal = 'SIGTERM' } = options
   const { identity } = handle
   const container = launch ? launch.container : containerOf(dataDirectory)
   const deadlineMs = Date.now() + graceMs
@@ -116,11 +119,10 @@ export async function drainReplica(options: {
   // The processes that an engine starts for a container inherit the variables of its client, but are the engine's.
   const group = { leader: identity, dataDirectory: container ? undefined : dataDirectory }
   const wasRunning = isRunning(identity)
-  const hasKilled = await drainGroup(
-    group,
-    Math.max(0, deadlineMs - Date.now()),
-    launch && runsEthereumNode(launch) ? 'first' : 'all',
-  )
+  const hasKilled = await drainGroup(group, Math.max(0, deadlineMs - Date.now()), {
+    stopSignal,
+    order: launch && runsEthereumNode(launch) ? 'first' : 'all',
+  })
   const end = await handle.ended
   // A wrapper such as `npm start` ends at once, and leaves the real program to be killed.
   return wasRunning && hasKilled ? { code: null, signal: 'SIGKILL' } : end

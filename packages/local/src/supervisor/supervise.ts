@@ -79,7 +79,9 @@ export async function supervise(options: {
     }
     if ([...sets.values()].every((set) => set.replicas.length === 0)) idle.abort()
   }
+  const replicasOf = (id: string) => sets.get(id)?.replicas.map(({ status }) => status) ?? []
   const onChange = (): void => {
+    for (const set of sets.values()) for (const replica of set.replicas) replica.followNeeds(replicasOf)
     if (waiting?.size || halt?.aborted) setImmediate(reconcile)
   }
   const add = (status: SetStatus): void => {

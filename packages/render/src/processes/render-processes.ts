@@ -102,10 +102,14 @@ function refuseSameNames(parts: ReadonlyMap<string, readonly ComposePart[]>): vo
 function withOwnSettings(set: ProcessSet, component: Component, pod: LocalPods[string] = {}): ProcessSet {
   const { container, program } = set
   const { drainSeconds, user, command } = pod
-  const files = 'files' in component && !container && !isBuiltinProgram(program) ? component.files : undefined
+  const isOwnProgram = !container && !isBuiltinProgram(program)
+  const files = 'files' in component && isOwnProgram ? component.files : undefined
+  // The script around the clients of Ethereum stops them in their order on SIGTERM.
+  const takesSignal = isOwnProgram && !(component.kind === 'chain' && isEthereum(component))
   return {
     ...set,
     files,
+    stopSignal: 'stopSignal' in component && takesSignal ? component.stopSignal : undefined,
     container: container && { ...container, user, command },
     stopGraceMs: drainSeconds === undefined ? set.stopGraceMs : drainSeconds * 1_000,
   }

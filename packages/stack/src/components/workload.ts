@@ -1,3 +1,4 @@
+import { stopSignalSchema } from '@windlass/contract/stop-signal'
 import { z } from 'zod'
 import { buildSchema } from './container.ts'
 import { egressSchema } from './egress.ts'
@@ -126,6 +127,11 @@ export const localFields = {
     .optional()
     .describe(
       'On a local target: the files, directories and patterns that are the code of the program, from its directory; ! excludes',
+    ),
+  stopSignal: stopSignalSchema
+    .optional()
+    .describe(
+      'On a local target: the signal that stops a program; SIGTERM by default. A container gets that of its image',
     ),
   build: buildSchema.optional(),
 }

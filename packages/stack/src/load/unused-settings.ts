@@ -14,7 +14,9 @@ const ofClusters = paths(
   pod.rights pod.sidecars pod.labels pod.annotations pod.pullSecrets beacon.image beacon.command beacon.resources
   volumeUsage withdraw repairs.grow repairs.revert network.configMap form class controller connectionsPerClient`,
 )
-const ofThisMachine = paths('run directory files publish listen healthChecks backup.stop beacon.run network.files')
+const ofThisMachine = paths(
+  'run directory files stopSignal publish listen healthChecks backup.stop beacon.run network.files',
+)
 /** On one machine, schedules and backups need a watcher. */
 const ofWatchers = paths('backup schedule')
 const ofBackupPods = paths('backup.image backup.snapshotClass backup.copies.class backup.copies.image')
@@ -37,6 +39,7 @@ export function unusedSettings(
           ...ofClusters,
           ...(isWatched ? ofBackupPods : ofWatchers),
           ...ofOtherForms(component),
+          ...(isEthereum(component) && 'run' in component ? paths('stopSignal') : []),
           ...(isEthereum(component) || (component.kind === 'chain' && component.facts)
             ? []
             : paths('pod.startupSeconds')),
@@ -57,10 +60,10 @@ function ofOtherForms(component: Component): readonly Path[] {
   const { image, kind } = component
   const calls = kind === 'chain' || kind === 'detector' ? paths('talksTo') : []
   if (has('run')) return [...paths('image build dataPath pod.user pod.command'), ...calls]
-  if (has('build')) return paths('image directory files')
-  if (isBuiltinProgram(image)) return [...paths('directory files dataPath pod.user pod.command'), ...calls]
+  if (has('build')) return paths('image directory files stopSignal')
+  if (isBuiltinProgram(image)) return [...paths('directory files stopSignal dataPath pod.user pod.command'), ...calls]
   if (isProgramFile(image)) return [...paths('dataPath pod.user pod.command'), ...calls]
-  return paths('directory files')
+  return paths('directory files stopSignal')
 }
 
 /** In a cluster, the settings that a component shares with others of another kind or form. */

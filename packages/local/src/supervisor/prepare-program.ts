@@ -1,0 +1,28 @@
+import { mkdirSync } from 'node:fs'
+import { composeProgram } from '../launch/compose-command.ts'
+import { containerProgram } from '../launch/container-command.ts'
+import type { DesiredReplica } from '../state/desired-set.ts'
+import { clearOutputs } from '../state/job-outputs.ts'
+import type { Program, ProgramPlace } from './program-place.ts'
+import type { RunnerContext, SetFacts } from './runner-context.ts'
+
+/** Returns the names under which other containers reach that of a replica. */
+export function networkNames({ component }: SetFacts, replica: string): readonly string[] {
+  return [component, replica]
+}
+
+/** Prepares the data directory of a replica and its code or container, and returns what must be started. */
+export async function prepareProgram(
+  { name, launch, digest, care }: DesiredReplica,
+  { home, log }: RunnerContext,
+  { set, place }: { readonly set: SetFacts; readonly place: ProgramPlace },
+): Promise<Program> {
+  const { container, content, dataDirectory } = launch
+  mkdirSync(dataDirectory, { recursive: true, mode: 0o700 })
+  clearOutputs(launch)
+  if (container === undefined) return place.open({ component: set.component, content, digest }, launch)
+  const start = { home, launch, container, inherited: set.inherited }
+  return container.compose
+    ? composeProgram(start, container.compose, care)
+    : containerProgram(start, networkNames(set, name), (event) => log(event, { replica: name }))
+}
