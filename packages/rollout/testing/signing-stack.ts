@@ -1,23 +1,31 @@
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import type { Resource, Workload } from '@windlass/target/resource'
 import { goodBody, type SimulatedBody, simulatedResource } from './simulated-body.ts'
+import { votersGate } from './simulated-voters.ts'
 
 /** A workload as an operator describes it. */
 export interface Program extends Partial<SimulatedBody> {
   readonly name: string
   /** The key that it really signs with. Windlass sees only the name of the Secret. */
   readonly key?: string | undefined
-  /** By default, the Secret is named after the key. */
+  /** By default, the Secret is named after the key. An empty name means that the program finds its key without one. */
   readonly secret?: string | undefined
   readonly volume?: string | undefined
   readonly dataPath?: string
+  /** Whether all replicas sign with `key`. Otherwise only the first does. */
+  readonly sharesKey?: boolean
+  /** Whether its replicas are the validators of `SimulatedVoters`. */
+  readonly votes?: boolean
+  readonly image?: string
+  /** Whether it converts its data until it is ready. */
+  readonly converts?: boolean
   /** Fields of its component in the description. */
   readonly described?: object
 }
 
 /** Renders programs to StatefulSets and Secrets, from which the product derives their claims. */
 export function signingStack(programs: readonly Program[]): DescribedRelease {
-  const secrets = [...new Set(programs.flatMap(({ key, secret = key }) => secret ?? []))].map((name) => ({
+  const secrets = [...new Set(programs.flatMap(({ key, secret = key }) => secret || []))].map((name) => ({
     ...simulatedResource({ id: `v1/Secret/${name}`, body: { ...goodBody, readyAfterMs: 0 }, phase: 'infrastructure' }),
     component: 'secrets',
   }))
@@ -45,17 +53,18 @@ export function statefulSet(program: Program): Resource {
       })),
     },
   ]
-  const spec = { template: { spec: { terminationGracePeriodSeconds: 120, containers, volumes } } }
+  const replicas = (program.sharesKey && program.replicas) || 1
+  const spec = { replicas, template: { spec: { terminationGracePeriodSeconds: 120, containers, volumes } } }
   const body = { ...goodBody, replicas: 1, hasBackups: true, kind: 'StatefulSet', ...program, metadata: { name }, spec }
   return simulatedResource({ id: `sim/${name}`, body })
 }
 
-function workloadOf({ name, replicas = 1 }: Program): Workload {
+function workloadOf({ name, replicas = 1, votes }: Program): Workload {
   return {
     component: name,
     resource: `sim/${name}`,
     replicas,
     rolling: replicas > 1 ? { kind: 'one-at-a-time', quorum: 1 } : { kind: 'together' },
-    gates: [{ kind: 'replicas-ready' }],
+    gates: [{ kind: 'replicas-ready' }, ...(votes ? [votersGate] : [])],
   }
 }

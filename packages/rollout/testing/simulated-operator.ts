@@ -1,9 +1,10 @@
 import { isCodedError } from '@windlass/errors/coded-error'
 import { appliedRendered } from '../src/actions/applied-rendered.ts'
-import { planRestart } from '../src/actions/plan-restart.ts'
+import { planRestart, type RestartOptions } from '../src/actions/plan-restart.ts'
 import { planStart, planStop } from '../src/actions/plan-stop.ts'
 import { releaseIntent } from '../src/actions/release-intent.ts'
 import { restoreVolumes } from '../src/actions/restore-volumes.ts'
+import { resyncNode } from '../src/actions/resync-node.ts'
 import { actionIntent } from '../src/actions/run-action.ts'
 import { type ChangeOptions, change } from '../src/change/change.ts'
 import type { Site } from '../src/change/site.ts'
@@ -15,6 +16,7 @@ import { brokenOffRelease, expectedRelease } from '../src/releases/history.ts'
 import { planRevert } from '../src/watch/repairs.ts'
 import { type Program, signingStack } from './signing-stack.ts'
 import { failOver } from './simulated-failover.ts'
+import type { Mistake } from './simulated-mistakes.ts'
 import { type Fault, SimulatedTarget } from './simulated-target.ts'
 import { SimulatedWorld } from './simulated-world.ts'
 import { simulate } from './simulation.ts'
@@ -34,6 +36,7 @@ export class SimulatedOperator {
   #file: readonly Program[] = []
   #state: number
   #isLucky = true
+  #acceptsQuorumLoss = true
   /** Whether the last command has succeeded without a fault, so that Windlass has seen the present data. */
   #isSettled = false
 
@@ -54,6 +57,33 @@ export class SimulatedOperator {
     return this.#auditor.violations
   }
 
+  /** Plays one mistake on an empty world, and returns the promises that were broken. */
+  async commit(mistake: Mistake, { hasFaults }: { readonly hasFaults: boolean }): Promise<readonly string[]> {
+    this.#acceptsQuorumLoss = false
+    await mistake({
+      world: this.#simulation.world,
+      auditor: this.#auditor,
+      beginFaults: () => {
+        this.#isLucky = !hasFaults
+      },
+      pick: (items) => this.#pick(items),
+      deploy: (file, options) => this.#deploy(file, options),
+      rollBack: (isEmergency = false) => this.#rollBack(isEmergency, 1),
+      down: () => this.#down(),
+      stop: (component, replica) => this.#act('stop', planStop, { component, replica }),
+      start: (component) => this.#act('start', planStart, { component }),
+      restart: (component, replica) => this.#act('restart', planRestart, { component, replica }),
+      restore: (component, replica) => this.#restore(component, replica),
+      resync: (node, from) => this.#resync(node, from),
+    })
+    return this.#auditor.violations
+  }
+
+  #resync(node: string, from: string): Promise<string> {
+    const filesIn = () => () => ({ own: [], votes: [], isListed: true })
+    return this.#run(`resync ${node}`, async (context) => (await resyncNode(context, { node, from, filesIn })).result)
+  }
+
   readonly #otherSteps = [
     () => this.#rollBack(),
     () => this.#rollBack(),
@@ -62,7 +92,7 @@ export class SimulatedOperator {
     () => this.#act('start', planStart),
     () => this.#run('verify', async (context) => (await verifyRelease(context)).result),
     () => this.#down(),
-    () => this.#restore(),
+    () => this.#restore(this.#pick(this.#auditor.running().filter((one) => one.volume === volumeOf(one.name)))?.name),
     () => this.#loseMachine(),
     () => this.#loseVolume(),
     () => this.#moveWithConsent(),
@@ -127,8 +157,9 @@ export class SimulatedOperator {
     return end
   }
 
-  async #rollBack(recreate = this.#chance(25)): Promise<unknown> {
-    const to = this.#pick((await this.#simulation.releases()).filter(({ status }) => status === 'deployed'))
+  async #rollBack(recreate = this.#chance(25), number?: number): Promise<unknown> {
+    const good = (await this.#simulation.releases()).filter(({ status }) => status === 'deployed')
+    const to = good.find((release) => release.number === number) ?? this.#pick(good)
     return this.#run(`rollback ${to.number}${recreate ? ' --emergency' : ''}`, (context) =>
       change(
         context,
@@ -140,16 +171,16 @@ export class SimulatedOperator {
   #act(
     what: string,
     planner: typeof planRestart | typeof planStop,
-    component = this.#pick(this.#file)?.name,
+    { component = this.#pick(this.#file)?.name, replica }: Pick<RestartOptions, 'component' | 'replica'> = {},
   ): Promise<string> {
     return this.#run(`${what} ${component}`, (context) =>
       change(
         context,
         actionIntent({
           what,
-          plan: (facts) => planner({ ...facts, rendered: appliedRendered(facts), component }),
+          plan: (facts) => planner({ ...facts, rendered: appliedRendered(facts), component, replica }),
         }),
-        { consents: new Set(['quorum-loss']) },
+        { consents: consentsOf({ acceptQuorumLoss: this.#acceptsQuorumLoss }) },
       ),
     )
   }
@@ -158,13 +189,18 @@ export class SimulatedOperator {
     return this.#run('down', (context) => removeRelease({ ...context, environment: 'test', volumes: 'keep' }))
   }
 
-  async #restore(): Promise<void> {
+  async #restore(component: string | undefined, replica?: number): Promise<void> {
     const running = expectedRelease(await this.#simulation.releases())
-    const { name } = this.#pick(this.#auditor.running().filter((one) => one.volume === volumeOf(one.name))) ?? {}
-    if (running === undefined || name === undefined) return
-    const request = { release: { ...running, isApplied: true }, name, acceptQuorumLoss: true, report: () => undefined }
+    if (running === undefined || component === undefined) return
+    const name = replica === undefined ? component : `${component}-${replica}`
+    const request = {
+      release: { ...running, isApplied: true },
+      name,
+      acceptQuorumLoss: this.#acceptsQuorumLoss,
+      report: () => undefined,
+    }
     await this.#run(`restore ${name}`, async (context) => {
-      await context.target.volumes?.takeBackup({ ...request, ...running, component: name, signal: context.signal })
+      await context.target.volumes?.takeBackup({ ...request, ...running, component, signal: context.signal })
       this.#auditor.audit()
       return (await restoreVolumes(context, { ...request, mode: 'restore' })).result
     })
@@ -205,7 +241,8 @@ export class SimulatedOperator {
   /** The key signs on another server for a while. Meanwhile the operator does anything but start it here. */
   async #stopAndSignElsewhere(): Promise<void> {
     const { name, key } = this.#pick(this.#auditor.running().filter(({ volume }) => volume)) ?? {}
-    if (key === undefined || (await this.#act('stop', planStop, name)) !== 'done' || !this.#isSettled) return
+    if (key === undefined || (await this.#act('stop', planStop, { component: name })) !== 'done' || !this.#isSettled)
+      return
     this.log.push(`${key} signs on another server for a while`)
     this.#auditor.elsewhere.add(key)
     if (this.#chance(50)) await this.#down()

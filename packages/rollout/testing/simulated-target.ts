@@ -110,6 +110,10 @@ export class SimulatedTarget implements Target {
   inspectData: Target['inspectData'] = ({ claim }) =>
     this.#call('inspectData', () => (this.#world.storage.claims.has(claim.name) ? 'present' : 'missing'))
 
+  signers = () => this.#call('signers', () => this.#world.strangers)
+
+  runningPods = () => this.#call('runningPods', () => this.#world.pods)
+
   survey(): Promise<Survey> {
     return this.#call('survey', () => ({ ...this.#world.survey, atMs: this.#world.clock.nowMs() }))
   }

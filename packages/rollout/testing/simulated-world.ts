@@ -1,4 +1,6 @@
 import { EventEmitter } from 'node:events'
+import type { RunningPod } from '@windlass/target/claim'
+import type { Signer } from '@windlass/target/ethereum-operations'
 import {
   type Observation,
   type ObservedReplica,
@@ -36,6 +38,11 @@ export class SimulatedWorld {
   readonly finalizers = new Map<string, string>()
   /** Ids of resources that others had created before a release adopted them. */
   readonly adopted = new Set<string>()
+  /** These validators and pods belong to other stacks and deployers. */
+  readonly strangers: Signer[] = []
+  readonly pods: RunningPod[] = []
+  /** The records are a copy of those in this directory. */
+  original: string | undefined
   survey: Omit<Survey, 'atMs'> = { containers: [], volumes: [], machines: [], gaps: [] }
   readonly #sets = new Map<string, SimulatedSet>()
   /** By resource id: the ordinals of the replicas that a user has stopped. */
@@ -73,6 +80,7 @@ export class SimulatedWorld {
       atMs: this.clock.nowMs(),
       resources: [...resources, ...this.#observeDraining()],
       warnings: [...this.warnings],
+      original: this.original,
       lostNodes: this.#cutOff.size > 0 ? ['a machine does not answer'] : undefined,
     }
   }

@@ -1,4 +1,5 @@
 import type { Program } from './signing-stack.ts'
+import type { SimulatedReplica } from './simulated-body.ts'
 import type { SimulatedWorld } from './simulated-world.ts'
 
 /** Lets every process write after each event of a world, and notes each broken promise. It knows nothing of claims. */
@@ -13,6 +14,7 @@ export class VoteAuditor {
   readonly #lastRows = new Map<string, number>()
   /** By key: where its program looks for its last vote. */
   readonly #dataPaths = new Map<string, string | undefined>()
+  #converting: readonly SimulatedReplica[] = []
   #rows = 0
 
   constructor(world: SimulatedWorld) {
@@ -26,12 +28,15 @@ export class VoteAuditor {
     world.changes.on('change', () => this.audit())
   }
 
-  /** The programs that run, once each: the first replica stands for its workload. */
+  /** The programs that run, once each: the first replica stands for its workload, unless all have its key. */
   running(world = this.#world): readonly Program[] {
-    return world.processes().flatMap(({ ordinal, body }) => (ordinal === 0 ? (body as Program) : []))
+    return world
+      .processes()
+      .flatMap(({ ordinal, body }) => (ordinal === 0 || (body as Program).sharesKey ? (body as Program) : []))
   }
 
   audit(): void {
+    this.#auditConversions()
     const volumes = this.#worlds.flatMap(({ storage }) => [...storage.volumes.values()])
     const programs = this.#worlds.flatMap((world) => this.running(world).map((program) => [program, world] as const))
     const signing = new Set(this.elsewhere)
@@ -50,6 +55,16 @@ export class VoteAuditor {
       this.#dataPaths.set(key, dataPath)
       this.#lastVotes.set(key, this.#rows)
     }
+  }
+
+  #auditConversions(): void {
+    const isConverting = ({ body, startedAtMs }: SimulatedReplica) =>
+      (body as Program).converts && this.#world.clock.nowMs() < startedAtMs + body.readyAfterMs
+    const converting = this.#world.processes().filter(isConverting)
+    for (const { name, startedAtMs } of this.#converting.filter(isConverting))
+      if (!converting.some((one) => one.name === name && one.startedAtMs === startedAtMs))
+        this.violations.push(`the data of ${name} is half converted`)
+    this.#converting = converting
   }
 
   /** Does what an operator does before consenting to a move. */

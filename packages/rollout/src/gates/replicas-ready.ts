@@ -1,6 +1,13 @@
 import type { GateSpec } from '@windlass/target/gate-spec'
-import { type ObservedReplica, type ObservedResource, provisioningReasons } from '@windlass/target/observation'
+import {
+  type Observation,
+  type ObservedReplica,
+  type ObservedResource,
+  provisioningReasons,
+} from '@windlass/target/observation'
 import type { Resource, Workload } from '@windlass/target/resource'
+import { storeAwayAt, storesBeside } from '../plan/absent-stores.ts'
+import { objectName } from '../plan/plan-context.ts'
 import { failedExtras, replicaCount } from '../plan/replica-state.ts'
 import { type Gate, type GateContext, workloadOf } from './gate.ts'
 import { type GateReport, type ReplicaFact, type Verdict, worstVerdict } from './verdict.ts'
@@ -18,14 +25,29 @@ export const replicasReady: Gate<Spec> = async function* (context) {
   const workload = workloadOf(context)
   /** A replica that this plan starts may still be reported as stopped at first. */
   const unstopped = new Set<string>()
+  const stores = storesBeside(rendered, resource.id).filter((id) => context.changed?.includes(id))
   for await (const observation of target.watch({ signal })) {
     const observed = observation.resources.find((candidate) => candidate.id === resource.id)
     const ordinals = workload && ordinalsNow(context, workload, observed)
     for (const { name } of observed?.replicas ?? []) unstopped.add(name)
     const stopped = observed?.stopped?.find(({ name, ordinal }) => unstopped.has(name) && ordinals?.includes(ordinal))
+    const excuse = excuseOfCrashes(observed, stores, observation)
     if (stopped) yield { state: 'fail', reason: `${stopped.name} ${stopped.readiness.detail}` }
+    else if (excuse) yield { state: 'waiting', reason: excuse }
     else yield judgeReplicas({ resource, observed, ordinals, wanted: workload?.maxReplicas ?? workload?.replicas })
   }
+}
+
+/** A crash loop counts once a run has failed that began after the plan had brought the `stores` back. */
+function excuseOfCrashes(
+  observed: ObservedResource | undefined,
+  stores: readonly string[],
+  observation: Observation,
+): string | undefined {
+  const failed = observed?.replicas.filter(({ readiness }) => readiness.state === 'failed') ?? []
+  if (failed.length === 0 || failed.some(({ readiness }) => readiness.reason !== 'CrashLoop')) return undefined
+  const store = storeAwayAt(Math.max(...failed.map(({ readiness }) => readiness.sinceMs)), stores, observation)
+  return store && `${failed.map(({ name }) => name).join(', ')} exited while ${objectName(store)} was away`
 }
 
 /**

@@ -1,5 +1,6 @@
 import type { Observation, ObservedReplica } from '@windlass/target/observation'
 import { isJobWorkload, type Rendered } from '@windlass/target/resource'
+import { storeAwayAt, storesBeside } from '../plan/absent-stores.ts'
 import type { AnyOperation } from '../plan/action-operation.ts'
 import type { OperationOf } from '../plan/plan.ts'
 import { hasJustEnded } from '../plan/replica-state.ts'
@@ -9,8 +10,8 @@ import { crashCondition } from './crash-lines.ts'
 /** A replica that has passed its readiness gate, and now has to stay up. */
 export interface NewReplica {
   readonly gate: OperationOf<'gate'>
-  /** The replica had this state when the gate passed. */
-  readonly first: ObservedReplica
+  /** The replica had this state when the gate passed, or after its last crash that did not count. */
+  first: ObservedReplica
   /** Start and end of the time in which it was seen to be ready. */
   fromMs: number
   toMs: number
@@ -37,8 +38,8 @@ export function isJob(rendered: Rendered, id: string): boolean {
 /**
  * Remembers the replicas that a plan has started, and judges them at every observation until the plan has ended.
  *
- * A crash is always a failure. So is lost readiness, unless the plan is at work on something that the replica may depend on.
- * In that case its time starts again.
+ * A crash is a failure, unless the plan has taken a database away. So is lost readiness, unless the plan is at work on something
+ * that the replica may depend on. In both cases its time starts again.
  */
 export class NewReplicas {
   readonly #rendered: Rendered
@@ -88,7 +89,8 @@ export class NewReplicas {
   }
 
   /** Returns the failure of the first replica that has not stayed up. `running` are the operations in progress. */
-  judge({ resources }: Observation, running: readonly AnyOperation[], nowMs: number): Failure | undefined {
+  judge(observation: Observation, running: readonly AnyOperation[], nowMs: number): Failure | undefined {
+    const { resources } = observation
     for (const [name, known] of this.#byName) {
       const { gate, first } = known
       const hasPeers = this.#rollingOf(gate) === 'one-at-a-time' || this.#rollingOf(gate) === 'in-turn'
@@ -104,11 +106,30 @@ export class NewReplicas {
       if (hasJustEnded(replica) && this.leftMs(known) > 0) continue
       const { state } = replica.readiness
       const isDown = state === 'failed' || (state !== 'ready' && nowMs >= known.graceUntilMs)
-      if (isDown || replica.restarts > first.restarts) return failureOf(known, replica, nowMs)
+      if (isDown || replica.restarts > first.restarts) {
+        if (!this.#lostItsStore(gate, replica, observation)) return failureOf(known, replica, nowMs)
+        known.first = replica
+        known.fromMs = nowMs
+      }
       if (state !== 'ready') known.fromMs = nowMs
       known.toMs = nowMs
     }
     return undefined
+  }
+
+  /** Whether a replica has last ended while a store was away that the plan changes. */
+  #lostItsStore(
+    { resource }: AnyOperation,
+    { lastEnd, readiness }: ObservedReplica,
+    observation: Observation,
+  ): boolean {
+    if (lastEnd === undefined || !(readiness.state === 'ready' || crashReasons.test(readiness.reason))) return false
+    const digestIn = ({ resources }: Rendered | Observation, id: string) =>
+      resources.find((one) => one.id === id)?.digest
+    const changed = storesBeside(this.#rendered, resource).filter(
+      (id) => digestIn(this.#rendered, id) !== digestIn(this.#before, id),
+    )
+    return storeAwayAt(lastEnd.atMs, changed, observation) !== undefined
   }
 
   #rollingOf({ resource }: AnyOperation) {

@@ -22,6 +22,9 @@ type ReplacementDecision =
   | { readonly state: 'waiting'; readonly reason: string }
   | { readonly state: 'fail'; readonly reason: string }
 
+/** Every stop passes this check just before it begins. It is an object, so that the simulation can switch it off like a rule. */
+export const quorumRecheck = { needOf: needNow }
+
 const askAgainMs = 1_000
 
 /** Yields what the replacement of a replica waits for, and at last whether it may begin. Changes nothing. */
@@ -38,7 +41,7 @@ export async function* replacementDecisions(
     const updated = updatedReplicas(operation, plan, observation).find(({ ordinal }) => ordinal === operation.ordinal)
     if (operation.kind === 'replace-replica' && updated?.readiness.state === 'ready')
       return yield { state: 'unneeded', reason: `${updated.name} already runs the new revision` }
-    const need = await needNow(operation, context, observation)
+    const need = await quorumRecheck.needOf(operation, context, observation)
     if (need === undefined) return yield { state: 'go' }
     if (!need.mayPass) return yield { state: 'fail', reason: need.reason }
     yield { state: 'waiting', reason: need.reason }
@@ -61,7 +64,7 @@ export async function awaitQuorum(
   if (!plan.rendered.workloads.some(takesTurns) || plan.clearance?.mayLoseQuorum) return
   const untilMs = clock.nowMs() + returnMs
   for (; ; await clock.sleep({ ms: askAgainMs, signal })) {
-    const need = await needNow(operation, context, await target.observe({ isQuick: true, signal }))
+    const need = await quorumRecheck.needOf(operation, context, await target.observe({ isQuick: true, signal }))
     if (need === undefined) return
     if (!need.mayPass || clock.nowMs() >= untilMs)
       throw new CodedError('ROLLOUT_QUORUM', `${operation.component} would lose its quorum now: ${need.reason}.`, {

@@ -280,7 +280,8 @@ async function passGate(
 ): Promise<OperationResult> {
   const { target, clock, plan, numbers, stopSignal: signal } = context
   const earlier = context.earlierNodes?.get(operation.resource)
-  const gate = { target, clock, signal, numbers, earlier, rendered: plan.rendered, operation }
+  const changed = plan.operations.flatMap(({ kind, resource }) => (kind === 'gate' ? [] : resource))
+  const gate = { target, clock, signal, numbers, earlier, changed, rendered: plan.rendered, operation }
   const wait = migrationWaitOf(context)
   const judged = runAnyGate(gate)
   const reports = wait?.migrations.concerns(operation) ? awaitingMigrations(judged, { ...wait, operation }) : judged

@@ -1,8 +1,11 @@
-import { afterEach, expect, test, vi } from 'vitest'
+import { afterEach, describe, expect, test, vi } from 'vitest'
+import { mistakes, type RiskKind } from '../../testing/simulated-mistakes.ts'
 import { SimulatedOperator } from '../../testing/simulated-operator.ts'
 import { ClearedRun } from '../run/cleared-run.ts'
+import { quorumRecheck } from '../run/replacement-decision.ts'
 import { failoverRule } from './failover-rule.ts'
 import { rules } from './rules.ts'
+import { stopRules } from './stop-rules.ts'
 
 const seeds = Number(process.env['SIMULATION_SEEDS'] ?? 200)
 const seedsPerTest = 200
@@ -42,13 +45,34 @@ test.each(firstSeeds)(
   },
 )
 
-test.each(['still-running', 'shared-key', 'stopped-key', 'older-votes'] as const)(
-  'the simulation finds a violation without the rule %s',
-  async (name) => {
-    vi.spyOn(rules, name).mockReturnValue([])
-    expect(await firstViolation(1)).toBeDefined()
-  },
-)
+describe.each(Object.keys(mistakes) as RiskKind[])('the mistake that risks %s', (kind) => {
+  async function commit(seed: number, hasFaults: boolean) {
+    const operator = new SimulatedOperator(seed)
+    const [violation] = await operator.commit(mistakes[kind], { hasFaults })
+    return violation && { seed, violation, log: operator.log }
+  }
+
+  // Without faults, the course of a seed does not depend on the number of calls that a command makes.
+  test('does damage only if that rule is switched off', async () => {
+    expect(await commit(1, false)).toBeUndefined()
+    const table: Record<string, (...values: never[]) => unknown> = kind in rules ? rules : stopRules
+    vi.spyOn(table, kind).mockReturnValue([])
+    // The runner asks for the quorum a second time.
+    if (kind === 'lost-quorum') vi.spyOn(quorumRecheck, 'needOf').mockResolvedValue(undefined)
+    expect(await commit(1, false)).toBeDefined()
+  })
+
+  test('does no damage if commands fail or are killed', async () => {
+    const plays = Math.ceil(seeds / (kind in rules ? 50 : 10))
+    for (let seed = 1; seed <= plays; seed++) expect(await commit(seed, true)).toBeUndefined()
+  })
+})
+
+test('the runner keeps the quorum even if the checker has seen no risk', async () => {
+  vi.spyOn(stopRules, 'lost-quorum').mockReturnValue([])
+  for (let seed = 1; seed <= 5; seed++)
+    expect(await new SimulatedOperator(seed).commit(mistakes['lost-quorum'], { hasFaults: false })).toEqual([])
+})
 
 test('the simulation finds a violation if an expired or failed removal counts as an end', async () => {
   vi.spyOn(ClearedRun.prototype, 'whyHeld').mockReturnValue(undefined)

@@ -1,17 +1,19 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import type { Stack } from '@windlass/stack/stack'
 import type { CommandContext } from '../command.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 import { agrees } from './agrees.ts'
+import { composeMigrationHints } from './migration-hints.ts'
 
 /** Says which containers of compose the prepared release replaces, and asks. Throws `WINDLASS_DECLINED`, or `WINDLASS_USAGE`. */
 export async function confirmTakeover(
-  target: OpenedTarget,
+  { target, stack }: { readonly target: OpenedTarget; readonly stack: Stack },
   flags: { readonly yes?: boolean; readonly dryRun?: boolean },
   context: CommandContext,
 ): Promise<void> {
   const lines = target.takeover?.() ?? []
   if (lines.length === 0) return
-  sayLines(lines, context)
+  sayLines([...lines, ...composeMigrationHints(stack)], context)
   if (flags.dryRun || (await agrees('Take them over?', flags.yes ?? false, context))) return
   throw new CodedError('WINDLASS_DECLINED', 'Nothing was changed.', { hint: 'The containers stay with compose.' })
 }

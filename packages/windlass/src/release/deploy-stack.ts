@@ -101,7 +101,7 @@ export async function deployStack(options: DeployOptions): Promise<DeployResult>
     dropsWrites: flags.forceConflicts,
   }
   const prepared = await target.prepare(rendered, { missing, code, signal })
-  await confirmTakeover(target, flags, context)
+  await confirmTakeover({ target, stack }, flags, context)
   using reporter = await chooseReporter(context)
   const emit = (event: RolloutEvent) => {
     reporter.emit(event)

@@ -7,6 +7,7 @@ import { imageRepository } from '@windlass/stack/references'
 import type { CommandContext } from '../../command.ts'
 import { composeStack, namedComposeSource } from '../compose-flags.ts'
 import { readComposeProjects } from '../compose-projects.ts'
+import { composeMigrationHints } from '../migration-hints.ts'
 import { stackFiles } from '../text-file.ts'
 import { type DescribedSource, yamlOf } from './describe-source.ts'
 
@@ -21,7 +22,8 @@ export async function describeCompose(
   if (first === undefined || !isComposeText(await stackFiles.readFile(first, {}))) return undefined
   const source = await namedComposeSource({ files })
   const named = source && (await composeStack(source, {}, context))
-  const read = named && (await readComposeProjects(named, context)).stack.components['compose']
+  const stack = named && (await readComposeProjects(named, context)).stack
+  const read = stack?.components['compose']
   const containers = (read?.kind === 'compose' && read.containers) || []
   // The image of a node also runs its tools, which listen nowhere and are not restarted.
   const serving = containers.filter(
@@ -53,6 +55,7 @@ export async function describeCompose(
         ([name, { services }]) =>
           `The gates of the chain ${name} check ${services.join(', ')}. Check its \`port\`, and set its \`blockSeconds\`.`,
       ),
+      ...(stack ? composeMigrationHints(stack) : []),
     ],
   }
 }

@@ -10,6 +10,7 @@ import { parseKubernetesYaml } from '@windlass/stack/kubernetes-yaml'
 import { valueAt } from '@windlass/stack/path'
 import { invalidStack } from '@windlass/stack/problem'
 import { Document, visit } from 'yaml'
+import { isDatabaseImage, migrationHints } from '../migration-hints.ts'
 import { readManifestFiles } from './manifest-files.ts'
 
 /** A description for files that exist already. */
@@ -74,6 +75,7 @@ export async function describeSource(choice: SourceChoice): Promise<DescribedSou
         ? [`Check that \`releaseName\` and \`valuesFiles\` are those of \`helm list\` and \`helm get values\`.`]
         : []),
       ...remarks,
+      ...migrationHints(databaseClientsIn(objects)),
       ...(others.length === 0
         ? []
         : [`An environment has one namespace: leave out the files for ${others.join(', ')}.`]),
@@ -168,6 +170,16 @@ function chainsIn(objects: readonly ChartObject[]) {
   if (found.length === 0)
     remarks.push('No image of a known node was found. Name the StatefulSets of nodes under `chains`.')
   return { chains, remarks }
+}
+
+/** Objects do not say what they need, so every Deployment beside a database may be its client. */
+function databaseClientsIn(objects: readonly ChartObject[]): readonly string[] {
+  const isDatabase = (object: ChartObject) =>
+    podTemplateOf(object as KubernetesObject)?.spec?.containers?.some(({ image = '' }) => isDatabaseImage(image))
+  if (!objects.some(isDatabase)) return []
+  return objects
+    .filter((object) => object.kind === 'Deployment' && !isDatabase(object))
+    .map(({ metadata }) => metadata.name)
 }
 
 /** A valid name of a stack or a component. */
