@@ -27,7 +27,7 @@ export function backupFirst(description: unknown, reader: DescriptionReader): Pr
       const component = reader.nameIn(running, wanted, description)
       const backedUp = all.find((found) => found.component === component)
       // The backup could stop that replica, and would hold data that is half migrated.
-      if (migrations.some(({ resource }) => resource === backedUp?.resource)) {
+      if (migrations.some(({ resource, others }) => resource === backedUp?.resource || others.includes(wanted))) {
         say(`${component} is not backed up now, because it may be migrating its data.`)
         continue
       }

@@ -58,10 +58,9 @@ function interrupts(
   return outcome !== 'updated' || wanted !== (isOwn ? migration.digest : observed?.digest)
 }
 
-/** Whether the replica is meant to stay stopped, its data is replaced, the whole stack ends, or it is deleted by force. */
-function givesUp({ outcome, operation }: PlannedStop, { wantsNothing }: Situation): boolean {
-  const isForced = operation.kind === 'remove' && operation.replicas === 'give-up-lost'
-  return outcome === 'stay-stopped' || outcome === 'get-other-data' || wantsNothing || isForced
+/** Whether the replica is meant to stay stopped, its data is replaced, or the whole stack ends. */
+function givesUp({ outcome }: PlannedStop, { wantsNothing }: Situation): boolean {
+  return outcome === 'stay-stopped' || outcome === 'get-other-data' || wantsNothing
 }
 
 function migrationRisk({ resource, replica, lastLine }: LeftMigration, isIntended: boolean): StopRisk {

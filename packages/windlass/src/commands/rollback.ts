@@ -64,7 +64,9 @@ export async function rollBackTarget(options: RollbackFlags, context: CommandCon
   const command = commandOf('rollback', destination.number, restore && '--restore', emergency && '--emergency')
   const programs = (restored?: readonly string[]) => release({ command, recreate: emergency, restored })
   const site = procedureOf('rollback', keepingOutputs(target, wanted.rendered.workloads), context, reporter)
-  const changing = { consents: consentsOf(options), isDryRun }
+  // An emergency cannot wait for a migration.
+  const abandonMigration = options.abandonMigration || options.emergency
+  const changing = { consents: consentsOf({ ...options, abandonMigration }), isDryRun }
   const shown = async (result: DeployResult) => {
     const { data, ...rest } = deployResult(await withTargetNotes(result, target, context), target)
     return { ...rest, data: { ...Object(data), backups } }
