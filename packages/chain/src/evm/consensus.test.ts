@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { env } from 'node:process'
 import type { Block } from '@ethereumjs/block'
 import { bytesToHex } from '@ethereumjs/util'
+import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import { blockBy, cliqueGenesis } from '../../testing/clique-chain.ts'
 import { hasGeth, needsGeth, runGeth } from '../../testing/geth.ts'
@@ -19,9 +20,9 @@ import { TransactionPool } from '../pool/transaction-pool.ts'
 import type { CallFrame } from '../rpc/tracing/call-tracer.ts'
 import { createRandom } from '../traffic/seeded-random.ts'
 
-/** Set EVM_SEED for other contracts, and EVM_BLOCKS for more of them. */
+/** Set EVM_SEED for other contracts, and INPUTS_PERCENT for more of them. */
 const seed = Number(env['EVM_SEED'] ?? 1)
-const blocks = Number(env['EVM_BLOCKS'] ?? 25)
+const blocks = generatedInputs(25)
 
 const start = Number(genesisSeconds)
 const alloc = Object.fromEntries(senders.map(({ address }) => [address, { balance: `${10n ** 24n}` }]))

@@ -1,6 +1,7 @@
 import { RLP } from '@ethereumjs/rlp'
 import { createFeeMarket1559Tx, createTxFromRLP, type FeeMarket1559Tx } from '@ethereumjs/tx'
 import { concatBytes, createAddressFromString, SECP256K1_ORDER_DIV_2 } from '@ethereumjs/util'
+import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { createChainCommon } from '../consensus/chain-common.ts'
@@ -38,7 +39,7 @@ test('reads the same fields, encoding and sender as the library', () => {
       expectSame(read, signed)
       expect(read.getSenderAddress()).toEqual(signed.getSenderAddress())
     }),
-    { numRuns: 50 },
+    { numRuns: generatedInputs(50) },
   )
 })
 
@@ -57,7 +58,7 @@ test('reads a corrupted transaction only if the library accepts it, with the sam
       const read = readOrdinaryTransaction(bytes, common)
       if (read !== undefined) expectSame(read, createTxFromRLP(bytes, { common }) as FeeMarket1559Tx)
     }),
-    { numRuns: 300 },
+    { numRuns: generatedInputs(300) },
   )
 })
 

@@ -2,6 +2,7 @@ import { Caches, MerkleStateManager } from '@ethereumjs/statemanager'
 import { createTx } from '@ethereumjs/tx'
 import { Account, Address, createAddressFromString, hexToBytes, setLengthLeft } from '@ethereumjs/util'
 import { createVM, runTx, type TxReceipt } from '@ethereumjs/vm'
+import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { createChainCommon } from '../consensus/chain-common.ts'
@@ -94,6 +95,6 @@ test('executes transfers with the same receipts, gas and state root as the EVM l
       expect(outcome.execution.stateRoot).toEqual(await state.getStateRoot())
       expect(outcome.execution.gasUsed).toBe(gasUsed)
     }),
-    { numRuns: 25 },
+    { numRuns: generatedInputs(25) },
   )
 })

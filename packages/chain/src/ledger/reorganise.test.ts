@@ -1,5 +1,6 @@
 import type { Block } from '@ethereumjs/block'
 import { bytesToHex, createAddressFromString } from '@ethereumjs/util'
+import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { balanceAt, blockOn, extend, extendBy, openTestLedger, transfer } from '../../testing/test-ledger.ts'
@@ -167,6 +168,6 @@ test('importing a tree of blocks in any order ends at the heaviest one, with its
         (await balanceAt(source, ledger.genesis, receiver)) + ledger.head.header.number,
       )
     }),
-    { numRuns: 15 },
+    { numRuns: generatedInputs(15) },
   )
 })

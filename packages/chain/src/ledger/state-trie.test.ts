@@ -1,4 +1,5 @@
 import { MerklePatriciaTrie } from '@ethereumjs/mpt'
+import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { StateDatabase } from './state-database.ts'
@@ -42,7 +43,7 @@ test('has the same root and values as the trie of the EVM library', async () => 
       for (let key = 0; key <= 60; key++)
         expect(reopened.get(Uint8Array.of(key)) ?? null).toEqual(await reference.get(Uint8Array.of(key)))
     }),
-    { numRuns: 40 },
+    { numRuns: generatedInputs(40) },
   )
 })
 

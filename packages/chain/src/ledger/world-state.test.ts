@@ -1,5 +1,6 @@
 import { MerkleStateManager } from '@ethereumjs/statemanager'
 import { Account, Address, setLengthLeft, unpadBytes } from '@ethereumjs/util'
+import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
 import fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
 import { createChainCommon } from '../consensus/chain-common.ts'
@@ -102,7 +103,7 @@ test('has the root and slots of its content after any sequence of changes and re
       }
       expect(await state.getStateRoot()).toEqual(await rootOf(content))
     }),
-    { numRuns: 100 },
+    { numRuns: generatedInputs(100) },
   )
 })
 

@@ -1,5 +1,6 @@
 import { createLegacyTx, type TypedTransaction } from '@ethereumjs/tx'
 import { createAddressFromString } from '@ethereumjs/util'
+import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
 import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { extend, openTestLedger, type TestLedger, transfer } from '../../testing/test-ledger.ts'
@@ -262,6 +263,6 @@ test('the pool never exceeds its limit, and a block can execute all selected tra
         expect(small.size).toBe(size - transactions.length)
       }
     }),
-    { numRuns: 15 },
+    { numRuns: generatedInputs(15) },
   )
 })

@@ -1,3 +1,4 @@
+import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
 import fc from 'fast-check'
 import { parseTransaction, recoverTransactionAddress } from 'viem'
 import { expect, test } from 'vitest'
@@ -28,6 +29,6 @@ test('another library decodes the same transfer and sender', async () => {
       })
       expect((await recoverTransactionAddress({ serializedTransaction })).toLowerCase()).toBe(address)
     }),
-    { numRuns: 50 },
+    { numRuns: generatedInputs(50) },
   )
 })

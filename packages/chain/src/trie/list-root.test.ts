@@ -1,5 +1,6 @@
 import { MerklePatriciaTrie } from '@ethereumjs/mpt'
 import { RLP } from '@ethereumjs/rlp'
+import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { listRoot } from './list-root.ts'
@@ -16,6 +17,6 @@ test('a list has the same root as a trie of the EVM library with its values', as
     fc.asyncProperty(values, async (list) => {
       expect(listRoot(list)).toEqual(await rootByInsertion(list))
     }),
-    { numRuns: 30 },
+    { numRuns: generatedInputs(30) },
   )
 })

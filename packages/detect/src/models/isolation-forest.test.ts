@@ -1,3 +1,4 @@
+import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { growForest } from '../../testing/grow-forest.ts'
@@ -47,7 +48,7 @@ describe('for any rows', () => {
       fc.property(randomRows(), fc.nat(), (rows, seed) => {
         expect(growForest({ rows, ...small, seed })).toEqual(growForest({ rows, ...small, seed }))
       }),
-      { numRuns: 30 },
+      { numRuns: generatedInputs(30) },
     )
   })
 

@@ -1,3 +1,4 @@
+import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
 import type { Stack } from '@windlass/stack/stack'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
@@ -37,7 +38,7 @@ test('with formerName, a rename changes no volume, secret, backup, job or addres
     const stack = await loadDescription(description)
     expect(lastingObjects(withAllRenamed(stack))).toEqual(lastingObjects(stack))
   })
-  await fc.assert(property, { numRuns: 10, seed: 1, endOnFailure: true })
+  await fc.assert(property, { numRuns: generatedInputs(10), seed: 1, endOnFailure: true })
 })
 
 test('two components cannot continue the same one', async () => {

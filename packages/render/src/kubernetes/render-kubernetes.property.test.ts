@@ -1,3 +1,4 @@
+import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
 import type { Stack } from '@windlass/stack/stack'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
@@ -8,7 +9,7 @@ import { loadDescription, randomDescriptions } from './testing/random-stacks.ts'
 import { brokenReferences } from './testing/references.ts'
 import { schemaError } from './testing/validation.ts'
 
-const numRuns = 20
+const numRuns = generatedInputs(20)
 
 async function everyStack(holds: (stack: Stack) => void | Promise<void>): Promise<void> {
   await fc.assert(

@@ -1,3 +1,4 @@
+import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { parse, parseAllDocuments } from 'yaml'
@@ -47,7 +48,7 @@ for (const version of versions)
       fc.property(data, (value) => {
         expect(parse(toYaml(value), { version })).toStrictEqual(value)
       }),
-      { numRuns: 500 },
+      { numRuns: generatedInputs(500) },
     )
   })
 
@@ -58,7 +59,7 @@ for (const version of versions)
         const value = { [first]: second, list: [first, [second], { [second]: first }], last: { [second]: [second] } }
         expect(parse(toYaml(value), { version })).toStrictEqual(value)
       }),
-      { numRuns: 500 },
+      { numRuns: generatedInputs(500) },
     )
   })
 

@@ -1,3 +1,4 @@
+import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
 import { loadStack } from '@windlass/stack/load-stack'
 import { phases as stackPhases } from '@windlass/stack/placement'
 import { invalidStack } from '@windlass/stack/problem'
@@ -76,7 +77,7 @@ function holds(name: string, property: (stack: Stack) => void): void {
   it(`For any valid stack, ${name}`, async () => {
     await fc.assert(
       fc.asyncProperty(components, async (drawn) => property(await stackOf(drawn))),
-      { numRuns: 20 },
+      { numRuns: generatedInputs(20) },
     )
   })
 }

@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
 import fc from 'fast-check'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
@@ -199,6 +200,6 @@ it('The choices are exactly the environments on Kubernetes', async () => {
       const { workflow } = await renderText(text)
       expect(workflow.on.workflow_dispatch.inputs['environment']).toMatchObject({ options: offered })
     }),
-    { numRuns: 50 },
+    { numRuns: generatedInputs(50) },
   )
 })

@@ -1,3 +1,4 @@
+import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { randomRelease, renderRandom } from '../../testing/random-release.ts'
@@ -171,6 +172,6 @@ it('no failed deploy removes a workload that served, whatever was lost', async (
         expect(before.filter((id) => !after.includes(id) && !isRemoved(id))).toEqual([])
       }
     }),
-    { numRuns: 40, endOnFailure: true },
+    { numRuns: generatedInputs(40), endOnFailure: true },
   )
 })

@@ -1,3 +1,4 @@
+import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
 import type { Rendered } from '@windlass/target/resource'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -82,7 +83,7 @@ describe('any release', () => {
         expect((await deployTo({ ...simulation, rendered, target })).state).toBe('deployed')
         expect(tooEarly).toEqual([])
       }),
-      { numRuns: 15 },
+      { numRuns: generatedInputs(15) },
     )
   })
 
@@ -102,7 +103,7 @@ describe('any release', () => {
           plan: { operations: [] },
         })
       }),
-      { numRuns: 15 },
+      { numRuns: generatedInputs(15) },
     )
   })
 
@@ -133,7 +134,7 @@ describe('any release', () => {
         expect(started.filter((event) => 'operation' in event && stopped.has(event.operation))).toHaveLength(1)
         expect(events.slice(failure).filter((event) => started.includes(event))).toEqual([])
       }),
-      { numRuns: 15 },
+      { numRuns: generatedInputs(15) },
     )
   })
 
@@ -180,7 +181,7 @@ describe('any release', () => {
         expect(await healthOf({ target: look, clock, signal })).toMatchObject({ state: 'healthy', reasons: [] })
         expect(lapses).toEqual([])
       }),
-      { numRuns: 20 },
+      { numRuns: generatedInputs(20) },
     )
   })
 })

@@ -1,3 +1,4 @@
+import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { localStack } from '../../testing/local-stack.ts'
@@ -50,7 +51,7 @@ it('Loading any text reports problems and never crashes', async () => {
       const text = JSON.stringify(value, null, 1)
       for (const problem of (await check(text)).problems) expect(isPlaced(problem, text)).toBe(true)
     }),
-    { numRuns: 150 },
+    { numRuns: generatedInputs(150) },
   )
 })
 

@@ -1,5 +1,6 @@
 import { createBlockHeader } from '@ethereumjs/block'
 import { bytesToHex, hexToBytes } from '@ethereumjs/util'
+import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { keccak256 } from '../../crypto/keccak256.ts'
@@ -38,7 +39,7 @@ test('the search returns a nonce that seals the header', () => {
       expect(proofOfWorkHash(sealed)).toBeLessThanOrEqual(maxHash(difficulty))
       expect(tried).toBeLessThanOrEqual(100_000)
     }),
-    { numRuns: 30 },
+    { numRuns: generatedInputs(30) },
   )
 })
 

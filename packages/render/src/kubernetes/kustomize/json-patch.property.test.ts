@@ -1,3 +1,4 @@
+import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
 import fc from 'fast-check'
 import { applyPatch, type Operation } from 'rfc6902'
 import { expect, it } from 'vitest'
@@ -28,6 +29,6 @@ it('A patch between any two objects turns one into the other, and is empty only 
       expect(patched).toEqual(to)
       expect(patch.length === 0).toBe(JSON.stringify(patched) === JSON.stringify(from))
     }),
-    { numRuns: 500 },
+    { numRuns: generatedInputs(500) },
   )
 })

@@ -3,6 +3,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
+import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
 import { canonicalJson } from '@windlass/target/canonical-json'
 import fc from 'fast-check'
 import { afterAll, beforeAll, expect, it } from 'vitest'
@@ -46,6 +47,6 @@ it('kubectl builds every overlay as its environment renders', async ({ skip }) =
         )
       }
     }),
-    { numRuns: 3 },
+    { numRuns: generatedInputs(3) },
   )
 })

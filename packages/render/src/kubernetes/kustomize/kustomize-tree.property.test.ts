@@ -1,3 +1,4 @@
+import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
 import { canonicalJson } from '@windlass/target/canonical-json'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
@@ -16,6 +17,6 @@ it('Overlays of any environments build what each environment renders', () => {
         )
       }
     }),
-    { numRuns: 50 },
+    { numRuns: generatedInputs(50) },
   )
 })

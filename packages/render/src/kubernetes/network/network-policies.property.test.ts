@@ -1,3 +1,4 @@
+import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
 import type { Component, ComponentOf } from '@windlass/stack/component'
 import type { Stack } from '@windlass/stack/stack'
 import fc from 'fast-check'
@@ -43,7 +44,7 @@ it('Policies allow the declared connections at both ends, and nothing else', asy
       )
       expect(wrong).toEqual([])
     }),
-    { numRuns: 30 },
+    { numRuns: generatedInputs(30) },
   )
 }, 120_000)
 

@@ -1,3 +1,4 @@
+import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
 import fc from 'fast-check'
 import { type INetworkPolicy, NetworkPolicy } from 'kubernetes-models/networking.k8s.io/v1'
 import { describe, expect, it } from 'vitest'
@@ -103,6 +104,6 @@ it('Policies of any stack are valid objects with different names', async () => {
       const names = objects.map(({ metadata }) => metadata?.name)
       expect(new Set(names).size).toBe(names.length)
     }),
-    { numRuns: 20 },
+    { numRuns: generatedInputs(20) },
   )
 })
