@@ -13,6 +13,10 @@ const servicesTests = 'packages/*/src/**/*.services.test.ts'
 const exhaustiveTests = 'packages/*/src/**/*.exhaustive.test.ts'
 /** They need cases that are not part of the repository. */
 const conformanceTests = 'packages/*/src/**/*.conformance.test.ts'
+// `npm test` leaves these three groups out. CI runs each whenever the code that it tests has changed.
+const nodeTests = 'packages/chain/src/**/*.test.ts'
+const detectorTests = 'packages/detect/src/**/*.test.ts'
+const browserTests = ['packages/dashboard/src/page.test.ts', 'test/dashboard.test.ts']
 /** Tests of the whole product run it as installed, which takes half the time. */
 const bundled = 'test/harness/bundled-product.ts'
 const onCluster = {
@@ -30,18 +34,27 @@ const onCluster = {
 const patient = { testTimeout: 600_000, hookTimeout: 600_000, expect: { poll: { timeout: 120_000 } } }
 /** Their waits fail sooner if nothing progresses. Tests of other programs wait for the timers of these. */
 const watchful = { ...patient, setupFiles: ['test/harness/measure-file.ts', 'test/harness/patient-polls.ts'] }
-export const packageTests = {
-  include: ['packages/*/src/**/*.test.ts'],
-  exclude: [...configDefaults.exclude, servicesTests, conformanceTests, exhaustiveTests],
-  // Most files are done sooner than a process for each of them would have loaded what they test.
-  isolate: false,
-  ...watchful,
-}
 /**
  * Tests with processes wait half of their time. Vitest runs projects with different numbers of workers only one after
  * the other.
  */
 const inParallel = { maxWorkers: 2 * availableParallelism() }
+const ofPackages = (tests: string, ofOtherProjects: readonly string[] = []) => ({
+  include: [tests],
+  exclude: [...configDefaults.exclude, servicesTests, conformanceTests, exhaustiveTests, ...ofOtherProjects],
+  // Most files are done sooner than a process for each of them would have loaded what they test.
+  isolate: false,
+  ...inParallel,
+  ...watchful,
+})
+const withCommand = {
+  globalSetup: [bundled],
+  provide: { reusesProcesses: true },
+  // Commands work in other processes, so the files can share what they have loaded.
+  isolate: false,
+  ...inParallel,
+  ...watchful,
+}
 /** The same test for every change and for a long run: it takes a little longer than the load. */
 const underLoad = (name: string, loadSeconds: number) => ({
   test: {
@@ -68,19 +81,18 @@ export default defineConfig({
     sequence: { sequencer: RolloutsFirst },
     tags: [{ name: 'rare', description: 'Takes long for its value: only `test:cluster:all` runs it.' }],
     projects: [
-      { test: { name: 'packages', ...packageTests, ...inParallel } },
       {
         test: {
-          name: 'whole',
-          include: ['test/*.test.ts'],
-          globalSetup: [bundled],
-          provide: { reusesProcesses: true },
-          // They work in processes of their own, so the files can share what they have loaded.
-          isolate: false,
-          ...inParallel,
-          ...watchful,
+          name: 'packages',
+          ...ofPackages('packages/*/src/**/*.test.ts', [nodeTests, detectorTests, ...browserTests]),
+          // Simulations make much short-lived garbage, and the other workers leave no core free for collecting it.
+          execArgv: ['--min-semi-space-size=64', '--single-threaded-gc'],
         },
       },
+      { test: { name: 'node', ...ofPackages(nodeTests) } },
+      { test: { name: 'detector', ...ofPackages(detectorTests) } },
+      { test: { name: 'whole', include: ['test/*.test.ts'], exclude: browserTests, ...withCommand } },
+      { test: { name: 'browser', include: browserTests, ...withCommand } },
       {
         test: {
           name: 'exhaustive',

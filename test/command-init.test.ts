@@ -23,7 +23,7 @@ describe('windlass init and check', () => {
     ['lucid', 'check'],
   ])('write %s, print the next steps, and find it valid', async (name, command) => {
     const file = `${name}.yaml`
-    const { stdout } = await place.done(['init', file, '--from', name])
+    const { stdout } = await place.done(['init', file, '--from', name], { ownProcess: true })
     const next = stdout.trim().split('\n').at(-1) ?? ''
     expect(next).toContain(`windlass ${command} ${file}`)
     expect(place.read(file).split('\n')[0]).toBe(`# ${next}`)
@@ -40,7 +40,7 @@ describe('windlass init and check', () => {
   })
 
   test('use windlass.yaml if no file is named', async () => {
-    await place.done(['init'])
+    await place.done(['init'], { ownProcess: true })
     expect((await place.done(['check'])).stdout).toContain('windlass.yaml is valid for ')
     expect((await place.run(['scale', 'node', '4'])).stderr).toContain('Start the stack file in this directory')
   })

@@ -39,6 +39,15 @@ function writeStack(place: Place, node: object, validators: Readonly<Record<stri
   )
 }
 
+test('up starts a node, and verify judges it by its address alone', async () => {
+  await using place = await Place.make({ ownProcess: true })
+  const verify = ['verify', '--facts', 'evm', '--node', `a=http://127.0.0.1:${place.ports.rpc}`]
+  expect(await place.run(verify)).toMatchObject({ exitCode: 1 })
+  writeStack(place, { replicas: 1 })
+  await place.done(['up', '--detach'])
+  expect((await place.done(verify)).stdout).toContain('Are all nodes well? Yes.')
+})
+
 test('one node is pruned or synced again, unless no other one serves', async () => {
   await using place = await Place.make()
   const logOf = (replica: string) => place.read(`home/data/${replica}/execution/log`)

@@ -11,6 +11,25 @@ export const suites: readonly Suite[] = [
     always: true,
   },
   {
+    name: 'node',
+    minutes: 3,
+    requiredBy: ['chain'],
+    sources: ['docs/openrpc.json'],
+    tests: ['packages/chain/src/**/!(*.conformance|*.exhaustive|*.services)'],
+  },
+  {
+    name: 'detector',
+    minutes: 2,
+    requiredBy: ['detect'],
+    tests: ['packages/detect/src/**/!(*.conformance|*.exhaustive|*.services)'],
+  },
+  {
+    name: 'browser',
+    minutes: 1,
+    requiredBy: ['windlass'],
+    tests: ['packages/dashboard/src/page', 'test/dashboard'],
+  },
+  {
     name: 'conformance',
     minutes: 2,
     sources: ['packages/chain/src/{crypto,evm,ledger,rpc,trie}'],
