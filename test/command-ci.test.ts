@@ -71,26 +71,32 @@ test('the scripts of a workflow deploy, verify and roll back, with the exit code
     const { exitCode, outputs, stderr, stdout: said } = runner.run({ job, step, env: { ...stack, ...env } })
     return { exitCode, outputs, said: said + stderr }
   }
-  const release = () => run('deploy', 'Record the running release').outputs['release']
+  const record = () => expect(run('deploy', 'Record the running release')).toMatchObject({ exitCode: 0 })
+  const follow = (DEPLOY: string) => run('deploy', 'Follow the verdict', { DEPLOY })
 
   expect(run('check', 'Check the stack file')).toMatchObject({ exitCode: 0 })
-  expect(release()).toBe('')
+  record()
   expect(run('plan', 'Plan')).toMatchObject({ exitCode: 0, said: expect.stringContaining('app is created') })
   expect(runner.read('summary')).toContain('    1 component changes')
   expect(run('deploy', 'Deploy')).toMatchObject({ exitCode: 0, outputs: { outcome: 'deployed' } })
-  expect(run('deploy', 'Verify')).toMatchObject({ exitCode: 0, outputs: { outcome: 'healthy' } })
-  expect(release()).toBe('1')
+  expect(follow('deployed')).toMatchObject({ exitCode: 0, outputs: { outcome: 'deployed' } })
+  record()
 
   describeApp('./bad.js')
   expect(run('deploy', 'Deploy')).toMatchObject({ exitCode: 3, outputs: { outcome: 'rolled-back' } })
-  expect(release()).toBe('1')
+  expect(follow('rolled-back')).toEqual({
+    exitCode: 0,
+    outputs: { outcome: 'rolled-back' },
+    said: expect.not.stringContaining('rollback'),
+  })
+  record()
 
   await place.run(['deploy', 'stack.yaml', '--no-rollback'])
-  expect(run('deploy', 'Roll back', { RELEASE: '1' })).toMatchObject({
+  expect(follow('failed')).toMatchObject({
     exitCode: 0,
     outputs: { outcome: 'rolled-back' },
   })
-  expect(run('deploy', 'Verify')).toMatchObject({ outputs: { outcome: 'healthy' } })
+  await place.done(['health'])
 })
 
 /** One service on this host, and a cluster environment, which every pipeline needs. */

@@ -304,7 +304,7 @@ jobs:
       id-token: write
       packages: read
     outputs:
-      outcome: ${{ steps.rollback.outputs.outcome || steps.verify.outputs.outcome || steps.deploy.outputs.outcome }}
+      outcome: ${{ steps.verdict.outputs.outcome || steps.deploy.outputs.outcome }}
     steps:
       - *checkout
       - *node
@@ -322,19 +322,11 @@ jobs:
       - *aks
       - *kubeconfig
       - name: Record the running release
-        id: before
         env:
           KUBECONFIG: ${{ runner.temp }}/kubeconfig
         run: |
           set -euo pipefail
-          npx --no windlass history --json --file "$STACK_FILE" --env "$ENVIRONMENT" > "$RUNNER_TEMP/history.json"
-          # A number, or for several clusters words such as eu=3.
-          release=$(jq --raw-output '
-            def running: [.releases[] | select(.status == "deployed")] | last | .number // "";
-            if .clusters then [.clusters | to_entries[] | "\(.key)=\(.value | running)"] | join(" ") else running end' \
-            "$RUNNER_TEMP/history.json")
-          echo "$release" > "$RUNNER_TEMP/release"
-          echo "release=$release" >> "$GITHUB_OUTPUT"
+          npx --no windlass history --json --file "$STACK_FILE" --env "$ENVIRONMENT" > "$RUNNER_TEMP/before.json"
       - name: Deploy
         id: deploy
         env:
@@ -353,43 +345,43 @@ jobs:
             130) outcome=interrupted ;;
             *) outcome=failed ;;
           esac
-          # The clusters before the one that has failed run the new release.
-          if [ "$outcome" = rolled-back ] && grep -qs = "$RUNNER_TEMP/release"; then outcome=failed; fi
-          # A job with outputs has a release of its own, which stays if the next one fails.
-          if [ "$outcome" = rolled-back ] &&
-            npx --no windlass history --json --file "$STACK_FILE" --env "$ENVIRONMENT" |
-            jq --exit-status --arg before "$(cat "$RUNNER_TEMP/release")" \
-              '[.releases[] | select(.status == "deployed")] | last | .number // "" | tostring != $before' > /dev/null; then
-            outcome=failed
-          fi
           echo "outcome=$outcome" >> "$GITHUB_OUTPUT"
           exit "$code"
-      - name: Verify
-        id: verify
+      # A cancelled deploy may be killed before it reports an outcome. A locked one must leave the release of the other command alone.
+      - name: Follow the verdict
+        id: verdict
+        if: ${{ always() && steps.deploy.outcome != 'skipped' && steps.deploy.outputs.outcome != 'locked' }}
         env:
           KUBECONFIG: ${{ runner.temp }}/kubeconfig
+          DEPLOY: ${{ steps.deploy.outputs.outcome }}
         run: |
           set -euo pipefail
-          for attempt in {1..6}; do
-            if npx --no windlass health --file "$STACK_FILE" --env "$ENVIRONMENT" --ignore-external; then
-              echo 'outcome=healthy' >> "$GITHUB_OUTPUT"
-              exit 0
-            fi
-            if [ "$attempt" -lt 6 ]; then sleep 20; fi
-          done
-          echo '::error::The release is not healthy.'
-          exit 1
-      # Not after outcomes that changed nothing or left nothing behind. A cancelled deploy may be killed before it reports one.
-      - name: Roll back
-        id: rollback
-        if: ${{ (failure() || cancelled()) && (steps.deploy.outcome == 'cancelled' || contains(fromJSON('["deployed","failed","interrupted","rollback-failed"]'), steps.deploy.outputs.outcome)) }}
-        env:
-          KUBECONFIG: ${{ runner.temp }}/kubeconfig
-          RELEASE: ${{ steps.before.outputs.release }}
-        run: |
-          set -euo pipefail
+          npx --no windlass history --json --file "$STACK_FILE" --env "$ENVIRONMENT" > "$RUNNER_TEMP/after.json" ||
+            [ -s "$RUNNER_TEMP/after.json" ]
+          # One entry for each cluster in which this run has made a release, or which no longer answers.
+          changes=$(jq --slurpfile before "$RUNNER_TEMP/before.json" --arg environment "$ENVIRONMENT" '
+            def places: if .clusters then .clusters | with_entries(.key |= "\($environment)/\(.)") else {($environment): .} end;
+            def running: [.releases[]? | select(.status == "deployed")] | last | .number;
+            ($before[0] | places) as $earlier
+            | [places | to_entries[] | select(.value.releases[-1].number != $earlier[.key].releases[-1].number)
+              | {place: .key, verdict: .value.releases[-1].verdict, runs: (.value | running), ran: ($earlier[.key] | running)}]' \
+            "$RUNNER_TEMP/after.json")
+          any_change() { jq --exit-status "any($1)" <<< "$changes" > /dev/null; }
+          finish() {
+            echo "outcome=$1" >> "$GITHUB_OUTPUT"
+            exit "$2"
+          }
+          if [ "$DEPLOY" = deployed ]; then
+            if any_change '.verdict.outcome != "verified"'; then finish not-verified 0; fi
+            finish deployed 0
+          fi
+          if [ "$changes" = '[]' ]; then finish refused 0; fi
+          if any_change '.verdict.left == "migrating"'; then
+            echo '::error::A replica may be migrating its data, so nothing is rolled back. The step Deploy says how to go on.'
+            finish migrating 1
+          fi
           roll_back() {
-            if [ -z "$1" ]; then
+            if [ "$1" = null ]; then
               echo "::error::There is no earlier release to roll back to in $2."
               outcome=failed
               return 1
@@ -407,14 +399,11 @@ jobs:
           }
           code=0
           outcome=rolled-back
-          if [[ "$RELEASE" == *=* ]]; then
-            read -ra clusters <<< "$RELEASE"
-            for cluster in "${clusters[@]}"; do roll_back "${cluster#*=}" "$ENVIRONMENT/${cluster%=*}" || code=$?; done
-          else
-            roll_back "$RELEASE" "$ENVIRONMENT" || code=$?
-          fi
-          echo "outcome=$outcome" >> "$GITHUB_OUTPUT"
-          exit "$code"
+          # These run the new release or a part of it. Windlass refuses a rollback that would need a consent.
+          mapfile -t open < <(jq --raw-output '
+            .[] | select(.runs != .ran or (.verdict.left | IN("rolled-back", "unchanged") | not)) | "\(.ran) \(.place)"' <<< "$changes")
+          for one in "${open[@]}"; do roll_back "${one% *}" "${one#* }" || code=$?; done
+          finish "$outcome" "$code"
       - *cleanup
   notify:
     name: Notify
@@ -443,8 +432,9 @@ jobs:
             exit 0
           fi
           case "$OUTCOME" in
-            healthy) words='was deployed and is healthy' ;;
-            deployed) words='was deployed, but its health was not checked' ;;
+            deployed) words='was deployed' ;;
+            not-verified) words='was deployed, but is not verified' ;;
+            migrating) words='may still be migrating its data, and needs a person' ;;
             rolled-back) words='failed and was rolled back' ;;
             rollback-failed) words='failed, and its rollback failed too' ;;
             locked) words='was not deployed: another command is changing it' ;;

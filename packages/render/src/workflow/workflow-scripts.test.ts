@@ -136,84 +136,6 @@ describe('a deploy', () => {
     runner.program('npx', `exit ${code}`)
     expect(runner.run({ job: 'deploy', step: 'Deploy' })).toMatchObject({ exitCode: code, outputs: { outcome } })
   })
-
-  it.for([
-    { running: 4, outcome: 'rolled-back' },
-    { running: 5, outcome: 'failed' },
-  ])('that began at release 4 and was rolled back to $running: $outcome', ({ running, outcome }, { skip }) => {
-    skip(noJq, withoutJq)
-    runner.write('plan/arguments', 'deploy\nstacks/shop.yaml\n')
-    runner.write('release', '4\n')
-    const releases = [
-      { number: running, status: 'deployed' },
-      { number: running + 1, status: 'rolled-back' },
-    ]
-    runner.program('npx', `[ "$3" = history ] || exit 3; echo '${JSON.stringify({ releases })}'`)
-    expect(runner.run({ job: 'deploy', step: 'Deploy' })).toMatchObject({ exitCode: 3, outputs: { outcome } })
-  })
-
-  it('is rolled back by a step only if it did not roll back itself and may have changed something', () => {
-    const step = workflow.jobs['deploy']?.steps.find(({ name }) => name === 'Roll back')
-    const outcomes: unknown = JSON.parse(/fromJSON\('(.*)'\)/.exec(step?.if ?? '')?.[1] ?? '')
-    // Also after a cancellation, even if the deploy was killed before it could report an outcome.
-    expect(step?.if).toContain("(failure() || cancelled()) && (steps.deploy.outcome == 'cancelled' || contains(")
-    expect(outcomes).toEqual(['deployed', 'failed', 'interrupted', 'rollback-failed'])
-  })
-
-  it.for([
-    { releases: [], release: '' },
-    {
-      releases: [
-        { number: 1, status: 'superseded' },
-        { number: 2, status: 'deployed' },
-      ],
-      release: '2',
-    },
-    {
-      releases: [
-        { number: 4, status: 'deployed' },
-        { number: 5, status: 'rolled-back' },
-      ],
-      release: '4',
-    },
-  ])('records the release that ran before: $release', ({ releases, release }, { skip }) => {
-    skip(noJq, withoutJq)
-    runner.program('npx', `echo '${JSON.stringify({ releases })}'`)
-    expect(runner.run({ job: 'deploy', step: 'Record the running release' })).toMatchObject({
-      exitCode: 0,
-      outputs: { release },
-    })
-  })
-
-  it('succeeds as soon as the release is healthy', () => {
-    runner.program('sleep', '')
-    runner.program('npx', '[ "$(grep --count health "$RUNNER_TEMP/npx.arguments")" -eq 3 ]')
-    const { exitCode, outputs } = runner.run({ job: 'deploy', step: 'Verify' })
-    expect({ exitCode, outputs }).toEqual({ exitCode: 0, outputs: { outcome: 'healthy' } })
-  })
-
-  it('fails if the release stays unhealthy', () => {
-    runner.program('sleep', '')
-    runner.program('npx', 'exit 1')
-    const { exitCode, outputs } = runner.run({ job: 'deploy', step: 'Verify' })
-    expect({ exitCode, outputs }).toEqual({ exitCode: 1, outputs: {} })
-    expect(runner.argumentsOf('npx').filter((word) => word === 'health')).toHaveLength(6)
-  })
-})
-
-describe('an environment with clusters', () => {
-  it('records the release of each, and rolls all of them back if one fails', ({ skip }) => {
-    skip(noJq, withoutJq)
-    const running = (number: number) => ({ releases: [{ number, status: 'deployed' }] })
-    runner.program('npx', `echo '${JSON.stringify({ clusters: { eu: running(3), us: running(5) } })}'`)
-    const env = { RELEASE: runner.run({ job: 'deploy', step: 'Record the running release' }).outputs['release'] ?? '' }
-    runner.write('plan/arguments', 'deploy\n')
-    runner.program('npx', '[ "$3" = rollback ] || exit 3')
-    expect(runner.run({ job: 'deploy', step: 'Deploy' }).outputs).toEqual({ outcome: 'failed' })
-    runner.write('npx.arguments', '')
-    expect(runner.run({ job: 'deploy', step: 'Roll back', env }).outputs).toEqual({ outcome: 'rolled-back' })
-    expect(runner.argumentsOf('npx').join(' ')).toMatch(/rollback 3 .* production\/eu .*rollback 5 .* production\/us$/)
-  })
 })
 
 it('a repository without a lockfile is given the way to install Windlass', () => {
@@ -221,30 +143,71 @@ it('a repository without a lockfile is given the way to install Windlass', () =>
   expect([exitCode, stdout]).toEqual([1, expect.stringContaining('from its archive or its Git address')])
 })
 
-describe('a rollback', () => {
-  it.each([
-    { code: 0, outcome: 'rolled-back' },
-    { code: 1, outcome: 'rollback-failed' },
-    { code: 3, outcome: 'rollback-failed' },
-  ])('that ends with $code: $outcome', ({ code, outcome }) => {
-    runner.program('npx', `exit ${code}`)
-    const result = runner.run({ job: 'deploy', step: 'Roll back', env: { RELEASE: '4' } })
-    expect(result).toMatchObject({ exitCode: code, outputs: { outcome } })
-    expect(runner.argumentsOf('npx').slice(2)).toEqual([
-      ...['rollback', '4', '--file', 'stacks/shop.yaml', '--env', 'production'],
-    ])
-  })
+describe('the verdict', () => {
+  const good = (number: number, outcome = 'verified') => ({ number, status: 'deployed', verdict: { outcome } })
+  const bad = (number: number, left: string) => ({ number, status: 'failed', verdict: { outcome: 'failed', left } })
+  const history = (...releases: readonly object[]) => ({ releases })
+  const killed = history(good(4), { number: 5, status: 'running' })
 
-  it('waits until the lock of a killed deploy has expired', () => {
+  function follow(after: object, { before = history(good(4)) as object, deploy = 'failed', rollback = 'exit 0' } = {}) {
+    runner.program('npx', `echo '${JSON.stringify(before)}'`)
+    runner.run({ job: 'deploy', step: 'Record the running release' })
     runner.program('sleep', '')
-    runner.program('npx', '[ "$(grep --count rollback "$RUNNER_TEMP/npx.arguments")" -eq 3 ] || exit 4')
-    const result = runner.run({ job: 'deploy', step: 'Roll back', env: { RELEASE: '4' } })
-    expect(result).toMatchObject({ exitCode: 0, outputs: { outcome: 'rolled-back' } })
+    runner.program('npx', `if [ "$3" = history ]; then echo '${JSON.stringify(after)}'; else ${rollback}; fi`)
+    const { exitCode, outputs } = runner.run({ job: 'deploy', step: 'Follow the verdict', env: { DEPLOY: deploy } })
+    const calls = runner
+      .argumentsOf('npx')
+      .join(' ')
+      .matchAll(/rollback (\d+) --file stacks\/shop.yaml --env (\S+)/g)
+    return { exitCode, outcome: outputs['outcome'], rollbacks: [...calls].map(([, to, place]) => `${to} ${place}`) }
+  }
+
+  beforeEach(({ skip }) => skip(noJq, withoutJq))
+
+  it.each([
+    ['deployed', history(good(5)), 'deployed'],
+    ['not-verified', history(good(5, 'not-verified')), 'deployed'],
+    ['refused', history(good(4)), 'failed'],
+    ['rolled-back', history(good(4), bad(5, 'rolled-back')), 'rolled-back'],
+    ['migrating', history(good(4), bad(5, 'migrating')), 'failed'],
+  ])('%s leads to no rollback', (outcome, after, deploy) => {
+    expect(follow(after, { deploy })).toEqual({ exitCode: outcome === 'migrating' ? 1 : 0, outcome, rollbacks: [] })
   })
 
-  it('reports that there is no release before the first', () => {
-    const result = runner.run({ job: 'deploy', step: 'Roll back', env: { RELEASE: '' } })
-    expect(result).toMatchObject({ exitCode: 1, outputs: { outcome: 'failed' } })
+  it.each([
+    ['was killed', killed],
+    ['was left in part', history(good(4), bad(5, 'partial'))],
+    ['has kept the release of its jobs', history(good(5), bad(6, 'rolled-back'))],
+  ])('of a deploy that %s leads to a rollback', (_, after) => {
+    expect(follow(after)).toEqual({ exitCode: 0, outcome: 'rolled-back', rollbacks: ['4 production'] })
+  })
+
+  it.each([
+    ['rolled-back', ['3 production/eu']],
+    ['migrating', []],
+  ])('%s in the second of three clusters rolls back %j', (left, rollbacks) => {
+    const before = { clusters: { eu: history(good(3)), us: history(good(5)), asia: history(good(1)) } }
+    const after = { clusters: { ...before.clusters, eu: history(good(4)), us: history(good(5), bad(6, left)) } }
+    expect(follow(after, { before })).toMatchObject({ outcome: left, rollbacks })
+  })
+
+  it('of a cluster that no longer answers does not keep the others from their rollback', () => {
+    const before = { clusters: { eu: history(good(3)), us: history(good(5)) } }
+    const after = { clusters: { eu: history(good(4)), us: { error: {} } } }
+    expect(follow(after, { before }).rollbacks).toEqual(['3 production/eu', '5 production/us'])
+  })
+
+  it.each([1, 3])('is followed by a rollback that fails with %i', (exitCode) => {
+    expect(follow(killed, { rollback: `exit ${exitCode}` })).toMatchObject({ exitCode, outcome: 'rollback-failed' })
+  })
+
+  it('is followed once the lock of a killed deploy has expired', () => {
+    const rollback = '[ "$(grep --count rollback "$RUNNER_TEMP/npx.arguments")" -eq 3 ] || exit 4'
+    expect(follow(killed, { deploy: '', rollback })).toMatchObject({ exitCode: 0, outcome: 'rolled-back' })
+  })
+
+  it('of a first release has nothing to return to', () => {
+    expect(follow(history(bad(1, 'partial')), { before: history() })).toMatchObject({ exitCode: 1, outcome: 'failed' })
   })
 })
 
@@ -285,8 +248,9 @@ describe('a notification', () => {
   }
 
   it.for([
-    { OUTCOME: 'healthy', RESULTS: 'success success', says: 'was deployed and is healthy' },
-    { OUTCOME: 'deployed', RESULTS: 'success cancelled', says: 'its health was not checked' },
+    { OUTCOME: 'not-verified', RESULTS: 'success success', says: 'is not verified' },
+    { OUTCOME: 'migrating', RESULTS: 'success failure', says: 'needs a person' },
+    { OUTCOME: 'deployed', RESULTS: 'success success', says: 'was deployed, started' },
     { OUTCOME: 'rolled-back', RESULTS: 'success failure', says: 'failed and was rolled back' },
     { OUTCOME: 'rollback-failed', RESULTS: 'success failure', says: 'its rollback failed too' },
     { OUTCOME: 'locked', RESULTS: 'success failure', says: 'another command is changing it' },
