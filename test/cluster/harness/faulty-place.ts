@@ -78,7 +78,7 @@ export class FaultyPlace implements AsyncDisposable {
     this.commands.write(change)
     await using watch = watchReady(this.commands.namespace, { least: this.#leastReady })
     const { stdout } = await this.commands.ends(1, 'deploy', '--no-rollback', ...words)
-    expect(stdout).toContain('It was not rolled back; deploy again, or roll back.')
+    expect(stdout).toContain('It was not rolled back.')
     const health = await this.commands.run('health')
     expect(watch.lapses).toEqual([])
     return { report: stdout, health }

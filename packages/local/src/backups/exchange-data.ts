@@ -60,8 +60,7 @@ export async function exchangeData(
   const { id } = resource
   const present = readDesiredSet(home, id)
   const replicas = present?.replicas.filter(({ name }) => restarted.includes(name)) ?? []
-  const why =
-    'is stopped while its data is exchanged; if that was interrupted, run `windlass restore` or `resync` again'
+  const why = 'is stopped while its data is exchanged; if that was interrupted, run the same command again'
   await Promise.all(
     replicas.map((replica) => pauseReplica(context, { ...replica, id }, { why, data: 'unfinished', signal })),
   )

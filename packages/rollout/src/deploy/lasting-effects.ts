@@ -3,7 +3,7 @@ import { changedMigrators, type Migrator } from '../plan/may-migrate.ts'
 import { objectName } from '../plan/plan-context.ts'
 import { readHistory, readRelease } from '../releases/history.ts'
 import type { Release } from '../releases/release.ts'
-import { backupsFor, retryWarnings, type SuitedBackup } from '../releases/release-backups.ts'
+import { backupsFor, newerDataNote, type SuitedBackup } from '../releases/release-backups.ts'
 import type { LastingEffect } from '../releases/verdict-schema.ts'
 import type { RolloutEvent } from '../run/rollout-event.ts'
 import type { ReleaseRun } from './release-context.ts'
@@ -74,7 +74,5 @@ function migrationOf({ resource: { id, component, isGuest }, others, kind }: Mig
 }
 
 function newerData(backup: SuitedBackup): LastingEffect {
-  const { component, atMs } = backup
-  const what = `The data of ${component} is not rolled back. It has a backup of ${new Date(atMs).toISOString()}.`
-  return { kind: 'data', component, what: [what, ...retryWarnings([backup])].join(' ') }
+  return { kind: 'data', component: backup.component, what: newerDataNote(backup) }
 }

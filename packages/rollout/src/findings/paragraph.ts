@@ -79,7 +79,10 @@ export function failureParagraph(options: {
 }
 
 /** Divides a finding into one sentence, which ends with the decisive line of the log, and the lines that it quotes. */
-export function partsOfFinding(diagnosis: Diagnosis): { readonly what: string; readonly lines: readonly string[] } {
+export function partsOfFinding(diagnosis: Pick<Diagnosis, 'finding'>): {
+  readonly what: string
+  readonly lines: readonly string[]
+} {
   const [found = '', ...lines] = diagnosis.finding.trim().split(/\s*\n/)
   const reason = found.replace(/(\.? Its last lines)?[.:]$/, '').replaceAll(restartPolicy, '')
   const decisive = errorLine(lines.map((line) => line.trim()))
@@ -174,7 +177,7 @@ function aftermathSentence(aftermath: Aftermath, input: DiagnosisInput): string 
     case 'rolled-back':
       return rolledBack(aftermath)
     case 'rollback-failed':
-      return `Rolling back ${back(aftermath.to)} failed too: ${sentence(aftermath.why.replaceAll(/\s*\n\s*/g, ' ').trim())}`
+      return `Rolling back ${back(aftermath.to)} failed too: ${partsOfFinding({ finding: aftermath.why }).what}`
     case 'rollback-interrupted':
       return `Rolling back ${back(aftermath.to)} was interrupted.`
   }

@@ -118,3 +118,9 @@ export function retryWarnings(backups: readonly SuitedBackup[]): readonly string
         `This backup of ${component} was taken after an earlier attempt had failed, and holds what that did to the data. For the data from before the first attempt, give \`restore\` that component and \`--at ${new Date(firstAtMs).toISOString()}\`.`,
     )
 }
+
+/** Says that a rollback without its data leaves the data of a component as it is. */
+export function newerDataNote(backup: SuitedBackup): string {
+  const note = `The data of ${backup.component} is not rolled back. --restore returns to its backup of ${new Date(backup.atMs).toISOString()}.`
+  return [note, ...retryWarnings([backup])].join(' ')
+}

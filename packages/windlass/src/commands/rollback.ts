@@ -2,7 +2,7 @@ import { change } from '@windlass/rollout/change'
 import { commandOf } from '@windlass/rollout/command'
 import { type ConsentFlags, consentsOf } from '@windlass/rollout/consent'
 import { lastDeployed, latestRelease, readHistory, rollbackDestination } from '@windlass/rollout/history'
-import { backupsFor, retryWarnings } from '@windlass/rollout/release-backups'
+import { backupsFor, newerDataNote, retryWarnings } from '@windlass/rollout/release-backups'
 import type { DeployResult } from '@windlass/rollout/release-context'
 import { returnTo } from '@windlass/rollout/release-intent'
 import { releaseToRepair, rollBackWithData } from '@windlass/rollout/roll-back-data'
@@ -59,7 +59,13 @@ export async function rollBackTarget(options: RollbackFlags, context: CommandCon
   using reporter = await chooseReporter(context)
   // A restore sets the present data aside, and an emergency cannot wait for replicas that may be lost.
   const flags = { ...options, backup: options.backup !== false && !restore && !emergency }
-  const wanted = { ...returnTo(destination), warnings: damaged.map(({ error }) => error.message) }
+  const wanted = {
+    ...returnTo(destination),
+    warnings: [
+      ...damaged.map(({ error }) => error.message),
+      ...(isDryRun && !restore ? backups.map(newerDataNote) : []),
+    ],
+  }
   const release = await releaseOn({ target, context, flags, say: reporter.say }, wanted)
   const command = commandOf('rollback', destination.number, restore && '--restore', emergency && '--emergency')
   const programs = (restored?: readonly string[]) => release({ command, recreate: emergency, restored })

@@ -24,7 +24,8 @@ test('a release with objects that the cluster does not support is refused before
   }
   await expect(applyRule(kindRule(target), facts)).rejects.toMatchObject({
     code: 'WINDLASS_KINDS_MISSING',
-    message: 'The cluster does not support traefik.io/v1alpha1 Middleware, needed by entry. Nothing was changed.',
+    message:
+      'The cluster does not support traefik.io/v1alpha1 Middleware, needed by entry. This command has changed nothing.',
     hint: expect.stringMatching(/^Install Traefik, or remove/),
   })
   expect(asked).toEqual([resource('traefik.io/v1alpha1/Middleware/entry')])
@@ -62,7 +63,7 @@ test('a release with missing permissions is refused, and only reported if nothin
   }
   await expect(applyRule(permissionRule(target), changes)).rejects.toMatchObject({
     code: 'WINDLASS_PERMISSIONS_MISSING',
-    message: expect.stringMatching(/delete services in shop\. Nothing was changed/),
+    message: expect.stringMatching(/delete services in shop\. This command has changed nothing/),
   })
   expect(asked).toEqual([
     { id: 'v1/Service/web', change: 'update' },

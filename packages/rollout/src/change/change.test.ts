@@ -1,0 +1,189 @@
+import { describe, expect, it } from 'vitest'
+import { goodBody, simulatedResource } from '../../testing/simulated-body.ts'
+import { chainRelease, workload } from '../../testing/simulated-release.ts'
+import { type ShopFile, SimulatedShop } from '../../testing/simulated-shop.ts'
+import { simulate } from '../../testing/simulation.ts'
+import { commandOf } from '../plan/command.ts'
+import type { Release } from '../releases/release.ts'
+import { readVerdicts } from '../releases/verdicts.ts'
+import type { RolloutEvent } from '../run/rollout-event.ts'
+
+const deploy = commandOf('deploy')
+const withData = commandOf('rollback', 1, '--restore')
+
+async function shopAfter(...files: readonly ShopFile[]): Promise<SimulatedShop> {
+  const shop = new SimulatedShop()
+  for (const file of [shop.file, ...files]) {
+    shop.file = file
+    await shop.type(deploy)
+  }
+  return shop
+}
+
+describe('a change that is killed at any call', () => {
+  it.each([
+    { name: 'a deploy', before: [], file: { version: 2 }, command: deploy, api: 2, schema: 2 },
+    {
+      name: 'a deploy that fails',
+      before: [],
+      file: { version: 2, broken: 'api' },
+      command: deploy,
+      api: 1,
+      schema: 2,
+    },
+    { name: 'a restart', before: [], file: { version: 1 }, command: commandOf('restart', 'api'), api: 1, schema: 1 },
+    {
+      name: 'a rollback',
+      before: [{ version: 2 }],
+      file: { version: 2 },
+      command: commandOf('rollback', 1),
+      api: 1,
+      schema: 2,
+    },
+    {
+      name: 'a rollback with data',
+      before: [{ version: 2 }],
+      file: { version: 2 },
+      command: withData,
+      api: 1,
+      schema: 1,
+    },
+  ] as const)('is reported, and the advice completes it: $name', async ({ before, file, command, api, schema }) => {
+    let reports = 0
+    for (let killAt = 0; ; killAt++) {
+      const shop = await shopAfter(...before)
+      const stateOf = () => [shop.apiVersion, ...shop.schemas].join()
+      const untouched = stateOf()
+      shop.file = file
+      if ((await shop.type(command, killAt)) !== 'killed') break
+      const { state, openChange } = await shop.simulation.health()
+      const wanted = [api, schema, schema].join()
+      if (openChange?.command) {
+        reports++
+        expect(state, `call ${killAt}`).not.toBe('healthy')
+        await shop.type(openChange.command)
+      }
+      expect(openChange ? [wanted] : [wanted, untouched], `call ${killAt}`).toContain(stateOf())
+      expect((await shop.simulation.health()).reasons, `call ${killAt}`).toEqual([])
+      expect([...shop.harms], `call ${killAt}`).toEqual([])
+    }
+    expect(reports).toBeGreaterThan(5)
+  })
+})
+
+describe('a failed migration', () => {
+  it.each(['api', 'migrate'] as const)('with a broken %s stays, and the advice restores the data', async (broken) => {
+    const shop = await shopAfter()
+    shop.file = { version: 2, broken }
+    expect(await shop.type(deploy)).toMatchObject({
+      outcome: 'failed',
+      left: 'rolled-back',
+      cause: { component: broken },
+      serving: expect.arrayContaining([{ component: 'api', replicas: 1 }]),
+      stays: [
+        { what: 'migrate has run, and its changes to accounts and orders stay.' },
+        { kind: 'data' },
+        { kind: 'data' },
+      ],
+      next: [
+        { kind: 'person', afterwards: deploy },
+        { kind: 'command', command: withData },
+      ],
+    })
+    expect(await shop.type(withData)).toMatchObject({ outcome: 'verified', stays: [], next: [] })
+    expect([shop.apiVersion, shop.schemas, [...shop.harms]]).toEqual([1, [1, 1], []])
+  })
+})
+
+describe('a rollback with data', () => {
+  it('exchanges nothing if one backup is damaged', async () => {
+    const shop = await shopAfter({ version: 2 })
+    Object.assign(shop.simulation.world.storage.snapshots.at(-1) ?? {}, { rows: undefined })
+    expect(await shop.type(withData)).toMatchObject({ outcome: 'failed' })
+    expect([shop.apiVersion, shop.schemas]).toEqual([2, [2, 2]])
+    expect(await shop.simulation.health()).toMatchObject({ state: 'healthy' })
+  })
+
+  it('that is unfinished is superseded only by a deploy that migrates again', async () => {
+    const ends = new Set<string>()
+    for (let killAt = 0; ; killAt += 3) {
+      const shop = await shopAfter({ version: 2 })
+      if ((await shop.type(withData, killAt)) !== 'killed') break
+      ends.add(
+        await shop.type(deploy).then(
+          () => `schemas ${shop.schemas}`,
+          ({ code }) => code,
+        ),
+      )
+      expect([...shop.harms], `call ${killAt}`).toEqual([])
+    }
+    expect(ends).toEqual(new Set(['schemas 2,2', 'ROLLOUT_RESTORE_OPEN']))
+  })
+
+  it('is followed by the migration when the later release returns', async () => {
+    const shop = await shopAfter({ version: 2 })
+    await shop.type(withData)
+    await shop.type(commandOf('rollback', 2))
+    expect([shop.apiVersion, shop.schemas, [...shop.harms]]).toEqual([2, [2, 2], []])
+  })
+})
+
+describe('an automatic rollback', () => {
+  const crashing = chainRelease({ app: { version: 2, behaviour: 'crash' } })
+
+  it('brings a service back before it asks the unchanged chain', async () => {
+    const { deploy } = simulate()
+    await deploy(chainRelease({}))
+    const started: string[] = []
+    const emit = (event: RolloutEvent) => {
+      if (event.type === 'operation-started' && event.stage === 'rollback')
+        started.push(`${event.kind} ${event.component}`)
+    }
+    await deploy(crashing, { emit })
+    expect([...new Set(started)]).toEqual(['apply app', 'gate app', 'gate node'])
+  })
+
+  it('fails if the old version does not stay up', async () => {
+    const { deploy, world } = simulate()
+    await deploy(chainRelease({}))
+    const emit = (event: RolloutEvent) => {
+      if (event.type === 'operation-started' && event.reason === 'app must stay up') world.crashOnce('sim/app', 0)
+    }
+    expect(await deploy(crashing, { emit, observe: { defaultMs: 20_000 } })).toMatchObject({
+      state: 'rollback-failed',
+      verdict: { left: 'partial' },
+    })
+  })
+})
+
+describe('a component that fails during a release', () => {
+  it.each([
+    { needs: [], state: 'deployed', outcome: 'not-verified' },
+    { needs: ['sim/api'], state: 'rolled-back', outcome: 'failed' },
+  ])('and needs $needs leaves it $state', async ({ needs, state, outcome }) => {
+    const report = simulatedResource({ id: 'sim/report', body: { ...goodBody, replicas: 1 }, needs })
+    const releaseOf = (version: number) => {
+      const resources = [simulatedResource({ id: 'sim/api', body: { ...goodBody, replicas: 1, version } }), report]
+      return { resources, workloads: resources.map((one) => workload(one, 1)) }
+    }
+    const { deploy, world } = simulate()
+    await deploy(releaseOf(1))
+    const emit = ({ type }: RolloutEvent) => {
+      if (type === 'release-started') world.breakReplica(report.id, 0)
+    }
+    expect(await deploy(releaseOf(2), { emit })).toMatchObject({ state, verdict: { outcome } })
+  })
+})
+
+it('the verdict is stored beside its release, and yields to what an older command writes there', async () => {
+  const { deploy, target, releases } = simulate()
+  await deploy(chainRelease({}))
+  const result = await deploy(chainRelease({ app: { version: 2, behaviour: 'crash' } }))
+  const verdictOf = await readVerdicts({ records: target.records, signal: new AbortController().signal })
+  const [first, second] = (await releases()) as [Release, Release]
+  expect(verdictOf(second)).toEqual(Object(result).verdict)
+  expect(verdictOf({ ...first, paragraph: 'not verified: app-0 is stopped; run `windlass start app`' })).toMatchObject({
+    outcome: 'not-verified',
+    unverified: [{ what: 'app-0 is stopped', command: 'windlass start app' }],
+  })
+})

@@ -1,0 +1,152 @@
+import type { Resource, Workload } from '@windlass/target/resource'
+import { appliedRendered } from '../src/actions/applied-rendered.ts'
+import { backupFirst } from '../src/actions/backup-first.ts'
+import { planRestart } from '../src/actions/plan-restart.ts'
+import { releaseIntent, returnTo } from '../src/actions/release-intent.ts'
+import { rollBackWithData } from '../src/actions/roll-back-data.ts'
+import { type ActionFacts, actionIntent } from '../src/actions/run-action.ts'
+import { change } from '../src/change/change.ts'
+import { headingOf } from '../src/change/hold-sites.ts'
+import type { Site } from '../src/change/site.ts'
+import type { WantedRelease } from '../src/deploy/roll-out.ts'
+import type { Clock } from '../src/plan/clock.ts'
+import type { Command } from '../src/plan/command.ts'
+import { rollbackDestination } from '../src/releases/history.ts'
+import type { Verdict } from '../src/releases/verdict-schema.ts'
+import { goodBody, type SimulatedBody, simulatedResource } from './simulated-body.ts'
+import { workload } from './simulated-release.ts'
+import { SimulatedTarget } from './simulated-target.ts'
+import { simulate } from './simulation.ts'
+
+const stores = ['accounts', 'orders']
+const reader = {
+  nameIn: (_: unknown, name: string) => name,
+  firstNameOf: (_: unknown, name: string) => name,
+  filesOf: () => () => undefined,
+}
+
+/** A stack file of the shop. The job `migrate` brings both databases to the schema of its version, which the API needs. */
+export interface ShopFile {
+  readonly version: number
+  readonly broken?: 'api' | 'migrate' | undefined
+}
+
+function releaseOf({ version, broken }: ShopFile): WantedRelease {
+  const bodyOf = (name: string): SimulatedBody => ({
+    ...goodBody,
+    replicas: 1,
+    version,
+    behaviour: broken === name ? 'crash' : 'good',
+  })
+  const databases = stores.map((name) =>
+    simulatedResource({ id: `sim/${name}`, body: { ...goodBody, replicas: 1, hasBackups: true } }),
+  )
+  const needs = databases.map(({ id }) => id)
+  const job = simulatedResource({ id: 'sim/migrate', body: bodyOf('migrate'), needs })
+  const api = simulatedResource({ id: 'sim/api', body: bodyOf('api'), needs: [...needs, job.id] })
+  const workloads: Workload[] = [
+    ...[...databases, api].map((one) => workload(one, 1)),
+    { ...workload(job, 1), rolling: { kind: 'once', withinMs: 60_000 }, gates: [] },
+  ]
+  const components = {
+    ...Object.fromEntries(stores.map((name) => [name, { kind: 'database' }])),
+    migrate: { kind: 'job', needs: stores, before: ['api'] },
+    api: { kind: 'service', needs: stores, version, broken: broken ?? null },
+  }
+  return {
+    rendered: { resources: [...databases, job, api], workloads },
+    description: { components },
+    environment: 'test',
+    intent: { kind: 'deploy' },
+  }
+}
+
+/** Two databases, a migration and an API, with an operator who types commands and an auditor who watches the data. */
+export class SimulatedShop {
+  readonly simulation = simulate()
+  file: ShopFile = { version: 1 }
+  /** The auditor adds a sentence for each harm. */
+  readonly harms = new Set<string>()
+  #commands = 0
+
+  constructor() {
+    this.simulation.world.changes.on('change', () => {
+      if (this.schemas.some((schema) => schema < (this.apiVersion ?? 0)))
+        this.harms.add('A later API ran on earlier data.')
+    })
+  }
+
+  /** The rows of a database are the schemas that it has had. */
+  get schemas(): readonly number[] {
+    const { volumes, claims } = this.simulation.world.storage
+    return stores.map((name) => Math.max(0, ...(volumes.get(claims.get(`data-${name}-0`) ?? '') ?? [])))
+  }
+
+  get apiVersion(): number | undefined {
+    return this.simulation.world.processes().find(({ name }) => name === 'api-0')?.body.version
+  }
+
+  /** Runs a command, which is killed at its call number `killAt`. */
+  async type(command: Command, killAt?: number): Promise<Verdict | 'killed'> {
+    const { world, clock: shared } = this.simulation
+    await this.simulation.pause()
+    const target = new SimulatedTarget(world, (call) => (call === killAt ? 'kill-after' : undefined))
+    const apply = target.apply.bind(target)
+    target.apply = (request) => {
+      if (request.resource.id === 'sim/migrate' && !request.hasRun) this.#migrate(request.resource)
+      return apply(request)
+    }
+    const ended = new AbortController()
+    const clock: Clock = {
+      nowMs: () => shared.nowMs(),
+      sleep: (wait) => shared.sleep({ ...wait, signal: AbortSignal.any([wait.signal, ended.signal]) }),
+    }
+    const site = {
+      target,
+      clock,
+      signal: new AbortController().signal,
+      emit() {},
+      holder: `command ${++this.#commands}`,
+    }
+    try {
+      return await Promise.race([this.#perform(site, command), target.killed.then(() => 'killed' as const)])
+    } finally {
+      target.kill()
+      ended.abort()
+    }
+  }
+
+  #migrate({ body }: Resource): void {
+    const { version } = body as SimulatedBody
+    if (this.schemas.some((schema) => schema > version)) this.harms.add('An earlier migration ran on later data.')
+    const { storage } = this.simulation.world
+    for (const claim of stores.map((name) => `data-${name}-0`))
+      storage.volumes.set(storage.volumeOf(claim), [...storage.rowsOf(claim), version])
+  }
+
+  async #perform(site: Site, command: Command): Promise<Verdict> {
+    const consents = new Set(command.consents)
+    const [subject, flag] = command.arguments
+    if (command.name === 'deploy') {
+      const wanted = releaseOf(this.file)
+      const preparations = [backupFirst(wanted.description, reader)]
+      return (await change(site, releaseIntent(wanted, { command, reader, preparations }), { consents })).verdict
+    }
+    if (command.name === 'restart') {
+      const plan = (facts: ActionFacts) =>
+        planRestart({ ...facts, rendered: appliedRendered(facts), component: subject })
+      return (await change(site, actionIntent({ ...headingOf('restart', subject), plan }), { consents })).verdict
+    }
+    const to = rollbackDestination({ releases: await this.simulation.releases(), number: Number(subject) })
+    const programs = (restored?: readonly string[]) => releaseIntent(returnTo(to), { command, reader, restored })
+    if (flag !== '--restore') return (await change(site, programs(), { consents })).verdict
+    const ended = await rollBackWithData(
+      site,
+      { to: to.number, destination: to.rendered, programs, reader, report() {} },
+      { consents },
+    )
+    const last = ended.programs ?? ended.data
+    if (last.state === 'planned') throw new Error('The operator makes no dry runs.')
+    return last.verdict
+  }
+}
