@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { createPublicClient, http, type PublicClient } from 'viem'
@@ -110,7 +110,8 @@ export class Place implements AsyncDisposable {
     try {
       await this.done(['down', '--yes', '--volumes'])
       await this.expectNothingLeft()
-      expect(existsSync(this.home), 'what Windlass wrote is deleted').toBe(false)
+      const left = existsSync(this.home) ? readdirSync(this.home, { recursive: true }) : undefined
+      expect(left, 'what Windlass wrote is deleted').toBeUndefined()
     } finally {
       for (const pid of processesIn(this.directory)) process.kill(pid, 'SIGKILL')
       rmSync(this.directory, { recursive: true, force: true })

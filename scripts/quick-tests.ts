@@ -1,0 +1,25 @@
+/** quick-tests.ts [COMMIT]: runs the tests that the changes since a commit reach. The default is the last commit. */
+import { execFileSync, spawnSync } from 'node:child_process'
+import { join } from 'node:path'
+import { changedFiles } from './ci/checkout.ts'
+import { reachedTests } from './reached-tests.ts'
+
+const root = join(import.meta.dirname, '..')
+/** The tests of these projects need no server, and none of them is long. */
+const projects = ['packages', 'whole', 'node', 'detector', 'browser']
+
+const [commit = 'HEAD'] = process.argv.slice(2)
+const changed = changedFiles(root, commit)
+if (changed === undefined) {
+  process.stderr.write(`Git does not know the commit "${commit}". Name one of this clone, such as main.\n`)
+  process.exit(2)
+}
+const added = execFileSync('git', ['ls-files', '--others', '--exclude-standard', '-z'], { cwd: root, encoding: 'utf8' })
+const tests = reachedTests([...changed, ...added.split('\0')])
+
+if (tests.length === 0) process.stdout.write(`No change since ${commit} reaches a test.\n`)
+else {
+  const words = ['run', '--passWithNoTests', ...projects.map((name) => `--project=${name}`), ...tests]
+  const vitest = join(root, 'node_modules/vitest/vitest.mjs')
+  process.exitCode = spawnSync(process.execPath, [vitest, ...words], { cwd: root, stdio: 'inherit' }).status ?? 1
+}
