@@ -10,7 +10,7 @@ export function impatientProbes(wanted: DescribedRelease, good: DescribedRelease
     const containers = probeLimitsOf(resource)
     const { component } = resource
     const described = Object(wanted.description).components?.[component]
-    const isRendered = described?.kind === 'chain' || described?.kind === 'database'
+    const isRendered = ['chain', 'database', 'service'].includes(described?.kind)
     const subject = `${component} may migrate its data, but Kubernetes kills`
     if (isRendered) {
       const { live, startup } = described.probes ?? {}

@@ -40,9 +40,8 @@ interface Described {
  * gates, rollbacks, backups and the safety rules share. Pure.
  */
 export function migratorsOf(release: DescribedRelease): ReadonlyMap<string, Migrator> {
-  const { rendered, description } = release
-  const described = { rendered, components: Object(description).components ?? {}, holders: holdersOf(release) }
-  const migrators = rendered.resources.flatMap((resource) => asMigrator(resource, described) ?? [])
+  const described = describedBy(release)
+  const migrators = release.rendered.resources.flatMap((resource) => asMigrator(resource, described) ?? [])
   return new Map(migrators.map((migrator) => [migrator.resource.id, migrator]))
 }
 
@@ -56,6 +55,17 @@ export function changedMigrators(release: DescribedRelease, good: DescribedRelea
     const changes = fieldDifference({ from: before.body, to: resource.body })
     return changes.some(({ path }) => choosesProgram(path, { countsVariables: kind !== 'store' }))
   })
+}
+
+/** Whether a release has `migrates: false` for the resource with this id. */
+export function deniesMigration(release: DescribedRelease, id: string): boolean {
+  const resource = release.rendered.resources.find((one) => one.id === id)
+  return resource !== undefined && declarationOf(resource, describedBy(release)) === false
+}
+
+function describedBy(release: DescribedRelease): Described {
+  const { rendered, description } = release
+  return { rendered, components: Object(description).components ?? {}, holders: holdersOf(release) }
 }
 
 function asMigrator(resource: Resource, described: Described): Migrator | undefined {

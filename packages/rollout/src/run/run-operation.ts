@@ -1,10 +1,12 @@
 import type { Resource } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import { askEarlierNodes, type EarlierNodes } from '../gates/earlier-nodes.ts'
+import { whyNeeded } from '../gates/quorum.ts'
 import type { GateReport, Verdict } from '../gates/verdict.ts'
 import type { AnyOperation, AnyOperationOf, RunnablePlan, VolumeOperation } from '../plan/action-operation.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import type { Clock } from '../plan/clock.ts'
+import { membersOf } from '../plan/members.ts'
 import type { OperationOf } from '../plan/plan.ts'
 import type { Unverified } from '../plan/unverified.ts'
 import { type ReleaseNumbers, runAnyGate } from '../traffic/trial-gates.ts'
@@ -168,10 +170,11 @@ async function quorumTakenByApply(resource: Resource, context: OperationContext)
   if (workload?.rolling.kind !== 'one-at-a-time') return undefined
   const { quorum } = workload.rolling
   const { resources } = await target.observe({ signal: stopSignal })
-  const replicas = resources.find((observed) => observed.id === resource.id)?.replicas ?? []
-  const serving = replicas.filter((replica) => replica.readiness.state === 'ready')
-  const kept = serving.filter((replica) => replica.digest === resource.digest)
-  if (serving.length < quorum || kept.length >= quorum) return undefined
+  const observed = resources.find(({ id }) => id === resource.id)
+  const serving = observed?.replicas.filter(({ readiness }) => readiness.state === 'ready') ?? []
+  const ordinals = serving.filter(({ digest }) => digest !== resource.digest).map(({ ordinal }) => ordinal)
+  const need = whyNeeded({ members: membersOf(workload, observed), quorum }, { ordinals, outcome: 'removed' })
+  if (need === undefined) return undefined
   return `${serving.length} replicas of ${workload.component} are serving again`
 }
 

@@ -1,6 +1,8 @@
 import { isCodedError } from '@windlass/errors/coded-error'
+import type { DescribedRelease } from '@windlass/target/holders-of'
 import type { Observation } from '@windlass/target/observation'
 import type { TargetContext } from '../plan/clock.ts'
+import { deniesMigration } from '../plan/may-migrate.ts'
 import { lastDeployed, unfinishedReleases } from '../releases/history.ts'
 import type { Release } from '../releases/release.ts'
 import { lastLineOf, type Migration, Migrations } from '../run/migrations.ts'
@@ -9,13 +11,18 @@ import { restoredMigrations } from './restored-migrations.ts'
 /** A migration that an earlier command has left running. */
 export interface LeftMigration extends Migration {
   readonly lastLine: string
+  /** Whether the wanted release has `migrates: false` for it. */
+  readonly isDenied: boolean
 }
 
 /** Finds the migrations of restores, and of releases that have not passed their gates, however their commands have ended. */
 export async function findLeftMigrations(
   context: TargetContext,
-  releases: readonly Release[],
-  observation: Observation,
+  {
+    wanted,
+    releases,
+    observation,
+  }: { readonly wanted: DescribedRelease; readonly releases: readonly Release[]; readonly observation: Observation },
 ): Promise<readonly LeftMigration[]> {
   const good = lastDeployed(releases)
   const ofReleases = unfinishedReleases(releases).map((release) => new Migrations(release, good, observation))
@@ -24,7 +31,11 @@ export async function findLeftMigrations(
   for (const migrations of [...ofReleases, ofRestores]) {
     for (const found of (await migrations?.find(context)) ?? [])
       if (!left.some(({ replica }) => replica === found.replica))
-        left.push({ ...found, lastLine: await lastLineOf(context, found) })
+        left.push({
+          ...found,
+          isDenied: deniesMigration(wanted, found.resource),
+          lastLine: await lastLineOf(context, found),
+        })
   }
   return left
 }

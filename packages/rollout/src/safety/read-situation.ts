@@ -84,7 +84,7 @@ export async function readSituation(
     signers: signers.flatMap((signer) => afterRetirement(signer, retired)),
     strangers: (others ?? []).filter(({ component }) => component === undefined),
     data,
-    migrations: ignoresMigrations ? [] : await findLeftMigrations(context, releases, observation),
+    migrations: ignoresMigrations ? [] : await findLeftMigrations(context, known),
     observation,
     warnings: stored
       ? []

@@ -173,3 +173,16 @@ test('a refusal shows every risk that its flag would accept', async () => {
     /both get the secret.*votes at \/dat/,
   )
 })
+
+test('a new `migrates: false` lets a deploy replace a database that hangs, but that of an old release does not', async () => {
+  const db = (image: string, migrates?: boolean) => ({
+    name: 'db',
+    volume: 'rows',
+    image,
+    described: { kind: 'database', migrates },
+  })
+  const { deploy } = await running(db('old', false))
+  expect(await deploy([{ ...db('new'), behaviour: 'stuck' }])).toMatchObject({ state: 'failed' })
+  await expect(deploy([db('old', false)], rollback)).rejects.toMatchObject({ code: 'ROLLOUT_MIGRATING' })
+  expect(await deploy([db('fixed', false)])).toMatchObject({ state: 'deployed' })
+})

@@ -23,6 +23,8 @@ export const stopRules: Record<'abandoned-migration' | 'lost-quorum', StopRule> 
   /** A replica that may be migrating keeps running, and so does the database that it migrates. */
   *'abandoned-migration'(plan, situation) {
     for (const migration of situation.migrations ?? []) {
+      // A stored release was written before the program that migrates, so its `migrates: false` says nothing about that.
+      if (migration.isDenied && !plan.revivesRelease) continue
       const stops = plan.stops.filter((stop) => interrupts(stop, migration, { plan, situation }))
       if (stops.length > 0)
         yield migrationRisk(
@@ -103,12 +105,15 @@ function quorumRisk(
   const need = whyNeeded({ members, chain, returning, quorum }, { ...stop, ordinals })
   // One lost request refuses no release, because the runner asks again.
   if (need === undefined || (need.of === 'unknown-power' && stop.outcome === 'updated')) return undefined
-  return quorumInWords(need, { ...stop, ordinals }, { workload, members })
+  const risk = quorumInWords(need, { ...stop, ordinals }, { workload, members })
+  // Scripts know the refusal of an Ethereum node's task by a code of its own.
+  const isTask = stop.operation.kind === 'restart-replica' && stop.operation.task !== undefined
+  return isTask ? { ...risk, obstacle: { ...risk.obstacle, code: 'WINDLASS_QUORUM' } } : risk
 }
 
 function quorumInWords(
   need: Need,
-  { resource, ordinals, operation }: PlannedStop,
+  { resource, ordinals }: PlannedStop,
   { workload, members }: { readonly workload: Workload; readonly members: readonly Member[] },
 ): StopRisk {
   const { component, replicas } = workload
@@ -120,8 +125,7 @@ function quorumInWords(
     warning: `You have accepted that ${why}.`,
     obstacle: {
       resource,
-      // Scripts know the refusal of an Ethereum node's task by a code of its own.
-      code: operation.kind === 'restart-replica' && operation.task ? 'WINDLASS_QUORUM' : 'ROLLOUT_QUORUM',
+      code: 'ROLLOUT_QUORUM',
       consent: 'quorum-loss',
       why,
       hint: `Bring back the absent nodes or add others first, or pass ${flagOf('quorum-loss')}.`,

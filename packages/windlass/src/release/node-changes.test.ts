@@ -3,7 +3,8 @@ import { changedData } from '@windlass/rollout/changed-data'
 import { planRelease } from '@windlass/rollout/plan-release'
 import { loadStack } from '@windlass/stack/load-stack'
 import { invalidStack } from '@windlass/stack/problem'
-import type { Stack } from '@windlass/stack/stack'
+import { parseStack, type Stack } from '@windlass/stack/stack'
+import { probeLimitsOf } from '@windlass/target/pod-traits'
 import type { Rendered } from '@windlass/target/resource'
 import { describe, expect, test } from 'vitest'
 
@@ -67,6 +68,22 @@ describe.each(Object.entries(targets))('a custom chain on the %s target', (name,
     expect(await changedBetween(await stackAt('1'), await stackAt('2'))).toEqual(changed)
   })
 })
+
+test.each([true, undefined])(
+  'Kubernetes allows a service a week for its start only with `migrates`, here %s',
+  async (migrates) => {
+    const web = { kind: 'service', image: 'shop:1', ports: { http: 8080 }, migrates }
+    const stack = parseStack({
+      name: 'shop',
+      environment: 'test',
+      target: targets.cluster,
+      preflight: {},
+      components: { web },
+    })
+    const [limits] = (await renderStack(stack)).resources.flatMap((resource) => probeLimitsOf(resource))
+    expect((limits?.startupSeconds ?? 0) >= 7 * 86_400).toBe(migrates === true)
+  },
+)
 
 async function changedBetween(before: Stack, after: Stack): Promise<readonly string[]> {
   const running = { description: before, rendered: await renderStack(before) }

@@ -44,9 +44,11 @@ export interface PodOptions {
 /** The pods of a component, with everything that all kinds have in common. Scratch directories become volumes. */
 export function podTemplate(options: PodOptions): IPodTemplateSpec & { readonly spec: IPodSpec } {
   const { context, container, companions = [], storage, volumes, restartPolicy } = options
-  const { kind } = context.stack.components[context.name] ?? {}
-  const startupSeconds =
-    storage && (kind === 'chain' || kind === 'database') ? migrationSeconds : options.pod.startupSeconds
+  const component = context.stack.components[context.name]
+  const kind = component?.kind
+  const declared = component && 'migrates' in component ? component.migrates : undefined
+  const mayMigrate = declared === true || (storage && (kind === 'chain' || kind === 'database'))
+  const startupSeconds = mayMigrate ? migrationSeconds : options.pod.startupSeconds
   const pod = {
     ...options.pod,
     startupSeconds,
