@@ -6,7 +6,7 @@ import type { Simulation } from './simulation.ts'
 import type { VoteAuditor } from './vote-auditor.ts'
 
 /** An operator has these means. No command has a consent, and each returns how it has ended. */
-export interface Means extends Pick<Simulation, 'world'> {
+interface Means extends Pick<Simulation, 'world'> {
   readonly auditor: VoteAuditor
   /** The commands after this call may fail or be killed. */
   beginFaults(): void
