@@ -126,7 +126,7 @@ describe.skipIf(!existsSync(browserPath))('the web page of a running stack', () 
     await go('Overview')
     await shows('Release 3 failed and was rolled back')
     await browser.page.locator('.cause > summary').click()
-    await shows(`windlass --home ${place.home} plan changed.yaml`)
+    await shows(`windlass --home ${place.home} deploy changed.yaml`)
   })
 
   test('says why a transaction failed', async () => {

@@ -1,12 +1,9 @@
 import type { Resource, Workload } from '@windlass/target/resource'
-import { appliedRendered } from '../src/actions/applied-rendered.ts'
 import { backupFirst } from '../src/actions/backup-first.ts'
-import { planRestart } from '../src/actions/plan-restart.ts'
 import { releaseIntent, returnTo } from '../src/actions/release-intent.ts'
+import { restartIntent } from '../src/actions/replica-intents.ts'
 import { rollBackWithData } from '../src/actions/roll-back-data.ts'
-import { type ActionFacts, actionIntent } from '../src/actions/run-action.ts'
 import { change } from '../src/change/change.ts'
-import { headingOf } from '../src/change/hold-sites.ts'
 import type { Site } from '../src/change/site.ts'
 import type { WantedRelease } from '../src/deploy/roll-out.ts'
 import type { Clock } from '../src/plan/clock.ts'
@@ -132,11 +129,14 @@ export class SimulatedShop {
       const preparations = [backupFirst(wanted.description, reader)]
       return (await change(site, releaseIntent(wanted, { command, reader, preparations }), { consents })).verdict
     }
-    if (command.name === 'restart') {
-      const plan = (facts: ActionFacts) =>
-        planRestart({ ...facts, rendered: appliedRendered(facts), component: subject })
-      return (await change(site, actionIntent({ ...headingOf('restart', subject), plan }), { consents })).verdict
-    }
+    if (command.name === 'restart')
+      return (
+        await change(
+          site,
+          restartIntent(subject, (component) => ({ component })),
+          { consents },
+        )
+      ).verdict
     const to = rollbackDestination({ releases: await this.simulation.releases(), number: Number(subject) })
     const programs = (restored?: readonly string[]) => releaseIntent(returnTo(to), { command, reader, restored })
     if (flag !== '--restore') return (await change(site, programs(), { consents })).verdict

@@ -4,6 +4,7 @@ import { fieldDifference, shortenedChange } from '@windlass/rollout/field-differ
 import { isHalfway, readRelease, releaseSummary } from '@windlass/rollout/history'
 import type { Release } from '@windlass/rollout/release'
 import { withoutContentHash } from '@windlass/rollout/secrets'
+import { migratedVerdict, type Verdicts } from '@windlass/rollout/verdicts'
 import type { Target } from '@windlass/target/target'
 import { z } from 'zod'
 import type { Comparison, FieldDifference, ReleaseDetail } from '../answers.ts'
@@ -14,19 +15,22 @@ import { rolloutOf, rolloutState, type Words } from './rollout-of.ts'
 const shownFields = 40
 
 /** Returns the timeline, the latest first. A deploy that made several releases has one row. */
-export function releaseRows(releases: readonly Release[]): readonly ReleaseRow[] {
+export function releaseRows(
+  releases: readonly Release[],
+  verdictOf: Verdicts = migratedVerdict,
+): readonly ReleaseRow[] {
   return releases
     .filter((release) => !isHalfway(release, releases))
-    .map((release) => rowOf(release, releases))
+    .map((release) => rowOf(release, releases, verdictOf))
     .toReversed()
 }
 
-function rowOf(release: Release, releases: readonly Release[]): ReleaseRow {
+function rowOf(release: Release, releases: readonly Release[], verdictOf: Verdicts): ReleaseRow {
   const { intent, paragraph, finishedAtMs } = release
-  const row = { ...releaseSummary(release, releases), paragraph }
+  const row = { ...releaseSummary(release, releases, verdictOf(release)), paragraph }
   const begun = releases.find(({ number }) => intent.kind === 'deploy' && number === intent.completes)
   if (begun === undefined || !isHalfway(begun, releases)) return row
-  const { what, createdAtMs, changes = [], includes = [] } = rowOf(begun, releases)
+  const { what, createdAtMs, changes = [], includes = [] } = rowOf(begun, releases, verdictOf)
   return {
     ...row,
     what,

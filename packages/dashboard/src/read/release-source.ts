@@ -1,5 +1,6 @@
 import { timedLogText } from '@windlass/contract/log-text'
 import { readRelease } from '@windlass/rollout/history'
+import { readVerdicts } from '@windlass/rollout/verdicts'
 import type { Stack } from '@windlass/stack/stack'
 import type { Target } from '@windlass/target/target'
 import type { DashboardSource } from '../answers.ts'
@@ -48,7 +49,8 @@ export function releaseSource(options: {
       rollout: async (signal) => rollouts.read(await log.read(), signal),
       chains: async (signal) => chains.read(await log.running(), signal),
       detectors: async (signal) => detectors.read(await log.running(), signal),
-      releases: async () => releaseRows(await log.read()),
+      releases: async (signal) =>
+        releaseRows(await log.read(), await readVerdicts({ records: target.records, signal })),
       actions: (signal) => actions.read(signal),
       task,
     },

@@ -1,6 +1,8 @@
+import { type Command, commandText } from '@windlass/rollout/command'
 import { intentText } from '@windlass/rollout/history'
 import type { JournalEntry, Release } from '@windlass/rollout/release'
 import type { Verdict } from '@windlass/rollout/verdict'
+import type { NextStep as AdvisedStep } from '@windlass/rollout/verdict-schema'
 import type { NextStep, Rollout } from '../dashboard-state.ts'
 import { type StageRecords, stageProgress } from './stage-progress.ts'
 
@@ -17,6 +19,8 @@ interface Described extends ReleaseRecords {
   readonly words: Words
   /** `false` if there is no good release to go back to. */
   readonly canRollBack?: boolean
+  /** The next steps of its verdict. A release that was killed, or made before format 6, has none. */
+  readonly next?: readonly AdvisedStep[] | undefined
 }
 
 const states: Readonly<Record<Release['status'], Rollout['state']>> = {
@@ -98,24 +102,27 @@ function failureOf({ canRollBack = true, ...options }: Described): NonNullable<R
 export type Words = (command: string, file?: string) => string
 
 /** The steps to take after a release that did not succeed. */
-function nextReleaseSteps({ release, state, file, words }: Described): readonly NextStep[] {
-  const correct = { what: 'Correct the cause, then see what a deploy would change.', command: words('plan', file) }
+function nextReleaseSteps({ release, state, file, words, next = [] }: Described): readonly NextStep[] {
   // The rollback comes next by itself.
   if (state === 'running') return []
-  if (state === 'rolled-back') {
-    const { rollback } = release
-    const runs = rollback?.to === undefined ? 'Nothing was left running.' : `Release ${rollback.to} runs again.`
-    return [{ what: runs }, correct]
-  }
+  const to = release.rollback?.to
+  const runs =
+    state === 'rolled-back'
+      ? [{ what: to === undefined ? 'Nothing was left running.' : `Release ${to} runs again.` }]
+      : []
+  const lineOf = (command: Command) => words(commandText(command), command.name === 'deploy' ? file : undefined)
+  const advised = next.map((step): NextStep => {
+    if (step.kind === 'command') return { what: `Run this to ${step.purpose}.`, command: lineOf(step.command) }
+    const task = step.task.replace(/^./, (letter) => letter.toUpperCase())
+    return step.afterwards
+      ? { what: `${task}, then run this.`, command: lineOf(step.afterwards) }
+      : { what: `${task}.` }
+  })
+  if (advised.length > 0) return [...runs, ...advised]
   if (state === 'abandoned')
     return [
       { what: 'Deploy again: it takes over from what runs.', command: words('deploy', file) },
       { what: 'Or roll back to the last successful release.', command: words('rollback') },
     ]
-  if (release.status === 'rollback-failed')
-    return [
-      { what: 'See what is wrong now.', command: words('diagnose') },
-      { what: 'Recreate the last good release. Nothing serves meanwhile.', command: words('rollback --emergency') },
-    ]
-  return [{ what: 'Go back to the last good release.', command: words('rollback') }, correct]
+  return [...runs, { what: 'Correct the cause, then see what a deploy would change.', command: words('plan', file) }]
 }

@@ -5,6 +5,7 @@ import type { Operation, Plan } from '@windlass/rollout/plan'
 import type { Release } from '@windlass/rollout/release'
 import { readStep } from '@windlass/rollout/traffic-decision'
 import type { Verdict } from '@windlass/rollout/verdict'
+import { readVerdicts } from '@windlass/rollout/verdicts'
 import type { Target } from '@windlass/target/target'
 import { z } from 'zod'
 import type { Rollout } from '../dashboard-state.ts'
@@ -42,8 +43,10 @@ export class RolloutReader {
     const found = { release, journal, file: data?.file, state: rolloutState(release, holder !== undefined) }
     this.#follow(found, releases, signal)
     const canRollBack = releases.some((one) => one.status === 'deployed')
-    const rollout = rolloutOf({ ...found, verdicts: this.#waits.verdicts(), words: this.#words, canRollBack })
-    if (release.status !== 'running') this.#ended = { release, rollout }
+    const next = release.status === 'running' ? [] : (await readVerdicts({ records, signal }))(release)?.next
+    const rollout = rolloutOf({ ...found, next, verdicts: this.#waits.verdicts(), words: this.#words, canRollBack })
+    // A command stores its verdict last, before it releases the lock.
+    if (release.status !== 'running' && holder === undefined) this.#ended = { release, rollout }
     return { ...rollout, step: holder && (await readStep({ records, signal }, release)) }
   }
 

@@ -7,13 +7,7 @@ import { headingOf } from '../change/hold-sites.ts'
 import type { Site } from '../change/site.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import { consentsOf } from '../plan/consent.ts'
-import {
-  readOpenChange,
-  restoreIdOf,
-  type StoredRecords,
-  unfinishedChange,
-  writeOpenChange,
-} from '../plan/open-change.ts'
+import { readOpenChange, restoreIdOf, unfinishedChange, writeOpenChange } from '../plan/open-change.ts'
 import { changeOf, hasRestores, openRestore, readRestore } from '../plan/restore-record.ts'
 import { isRolledBackSince, releaseAt } from '../releases/data-release.ts'
 import { readHistory } from '../releases/history.ts'
@@ -83,6 +77,7 @@ export async function restoreVolumes(
     release: release.number,
     description: release.description,
     agrees: agrees && (({ warnings }) => agrees(restores, warnings)),
+    afterwards: mode === 'undo' ? closeIfUndone : undefined,
     async plan(facts) {
       const planned = await planRestores(context, { ...request, parts }, facts)
       restores = planned.restores
@@ -90,7 +85,7 @@ export async function restoreVolumes(
     },
   })
   const result = await change(context, intent, { isDryRun: request.isDryRun, consents: consentsOf(request) })
-  if (result.state === 'done' && mode === 'undo') await closeIfUndone({ records: target.records, signal })
+
   if (result.state !== 'done' || mode === 'undo') return { result, restores }
   const recorded = restores.map(async ({ backedUp, restore }) => {
     const record = { records: target.records, purpose: mode, component: backedUp.component, signal }
@@ -108,7 +103,8 @@ function choiceArguments({ atMs, from, formerName }: BackupChoice): readonly str
 }
 
 /** A rollback with data is given up once all its restores are undone. */
-async function closeIfUndone(stored: StoredRecords): Promise<void> {
+async function closeIfUndone({ target: { records }, signal }: Pick<Site, 'target' | 'signal'>): Promise<void> {
+  const stored = { records, signal }
   const open = await readOpenChange(stored)
   if (open?.isIndivisible && !(await hasRestores(open, stored))) await writeOpenChange(stored, undefined)
 }

@@ -18,6 +18,7 @@ import type { Release } from '../releases/release.ts'
 import { verified } from '../releases/verdict-schema.ts'
 import { busyError } from '../releases/with-lock.ts'
 import { discardFilled } from '../run/volume-operations.ts'
+import type { Rule } from '../safety/apply-rules.ts'
 import { readSituation } from '../safety/read-situation.ts'
 
 /** An action is planned from these facts. */
@@ -32,6 +33,10 @@ export interface ActionFacts {
 export interface WantedAction extends Pick<ChangeHeading, 'what' | 'command' | 'lock'> {
   /** Makes the plan, and throws if the action must not start. Changes nothing. */
   readonly plan: (facts: ActionFacts) => RunnablePlan | Promise<RunnablePlan>
+  /** These rules apply besides those that every plan must pass. */
+  readonly rules?: readonly Rule<{ readonly site: Site; readonly plan: RunnablePlan }>[]
+  /** Updates other records once the plan has completed, while the lock is still held. */
+  readonly afterwards?: ((site: Pick<Site, 'target' | 'signal'>, plan: RunnablePlan) => Promise<void>) | undefined
   /** Asks the user whether the plan may run. */
   readonly agrees?: ((plan: RunnablePlan) => Promise<boolean>) | undefined
   /** Says what the action has found wrong after its plan has completed. The history then lists it as failed. */
@@ -74,6 +79,7 @@ export function actionIntent(wanted: WantedAction): ActionIntent {
           site,
           isEmpty ? facts : { ...facts, wanted: { rendered: plan.rendered, description } },
         ),
+        rules: (wanted.rules ?? []).map((rule) => ({ ...rule, riskOf: () => rule.riskOf({ site, plan }) })),
         ask: async (checked) => (isEmpty || !agrees || (await agrees(checked)) ? undefined : { state: 'declined' }),
         begin: async (held, checked) =>
           isEmpty
@@ -117,6 +123,7 @@ async function beginAction(
       const state = ran.state === 'completed' ? 'done' : ran.state
       const failure = explained?.evidence.failure
       if (failedFills.has(failure?.code)) await discardFilled(plan, target, lost)
+      if (state === 'done') await wanted.afterwards?.({ target, signal: lost }, plan)
       const fault = state === 'done' ? await wanted.finding?.() : undefined
       const action: Action = {
         ...started,

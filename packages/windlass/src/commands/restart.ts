@@ -1,9 +1,6 @@
-import { appliedRendered } from '@windlass/rollout/applied-rendered'
 import { change } from '@windlass/rollout/change'
 import { consentsOf } from '@windlass/rollout/consent'
-import { headingOf } from '@windlass/rollout/hold-sites'
-import { planRestart } from '@windlass/rollout/plan-restart'
-import { actionIntent } from '@windlass/rollout/run-action'
+import { restartIntent } from '@windlass/rollout/replica-intents'
 import { forgottenAlerts } from '@windlass/stack/loss-warnings'
 import type { ObservedResource } from '@windlass/target/observation'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
@@ -30,14 +27,7 @@ export async function restart(options: RestartFlags, context: CommandContext): P
   const stack = target.place && (await runningStack(target.records, context.interruption.drain))
   if (stack) sayWarningLines(forgottenAlerts(stack, name ? [name] : Object.keys(stack.components)), context)
   using reporter = await chooseReporter(context)
-  const intent = actionIntent({
-    ...headingOf('restart', name),
-    plan(facts) {
-      const { observation } = facts
-      const chosen = replicaSelection(name, observation.resources)
-      return planRestart({ rendered: appliedRendered(facts), observation, ...chosen })
-    },
-  })
+  const intent = restartIntent(name, replicaSelection)
   const site = procedureOf('restart', keepingOutputs(target), context, reporter)
   const result = await change(site, intent, { consents: consentsOf(options), isDryRun })
   const restarted = result.plan.operations.flatMap((one) => (one.kind === 'restart-replica' ? one.name : []))
