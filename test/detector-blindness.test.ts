@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest'
 import {
   blindText,
+  cannotMatchText,
+  type MonitorStatus,
   type SourceStatus,
   type StreamStatus,
   streamStatusPath,
@@ -16,11 +18,19 @@ type Change = Parameters<typeof chainRelease>[0]
 async function blindAfter(...changes: Change[]) {
   const { world, deploy, health } = simulate()
   const source: SourceStatus = { kind: 'node', name: 'provider', phase: 'reading', transactionsScored: 1 }
+  const monitor: MonitorStatus = { name: 'vault', address: '0x1', source: source.name, matches: 0 }
   const call = world.call.bind(world)
   world.call = (options) => {
     if (options.request.path !== streamStatusPath) return call(options)
-    const problems = [blindText(source) ?? []].flat()
-    const status: StreamStatus = { model: null, sources: [source], transactionsScored: 1, anomalies: 0, problems }
+    const problems = [blindText(source) ?? [], cannotMatchText(monitor) ?? []].flat()
+    const status: StreamStatus = {
+      model: null,
+      sources: [source],
+      monitors: [monitor],
+      transactionsScored: 1,
+      anomalies: 0,
+      problems,
+    }
     return { status: 200, body: JSON.stringify(status) }
   }
   const gate = { kind: 'detector-scores', port: 'api', minTransactions: 1 } as const
@@ -31,7 +41,7 @@ async function blindAfter(...changes: Change[]) {
   }
   expect(await health()).toMatchObject({ state: 'healthy', release: { number: changes.length } })
   source.blind = { sinceMs: 0, reason: 'no node answers', fromHeight: 7 }
-  return { world, health, source }
+  return { world, health, source, monitor }
 }
 
 test('health is degraded and names the first missed block until reading resumes', async () => {
@@ -59,4 +69,13 @@ test('--ignore-external hides no other problem', async () => {
   world.breakReplica('sim/node', 2)
   for (const report of [await health(), unseenHealth(0, 'cannot reach the release')])
     expect(healthExitCode(report, { ignoreExternal: true })).toBe(1)
+})
+
+test('late monitors, and those that cannot match, degrade the health but roll no release back', async () => {
+  const { health, source, monitor } = await blindAfter({}, { app: { version: 2 } })
+  source.blind = { sinceMs: 0, reason: 'the last analysed block is old', isLate: true }
+  monitor.problem = 'it has no code'
+  const report = await health()
+  expect(report.reasons).toHaveLength(2)
+  expect([healthExitCode(report, {}), healthExitCode(report, { ignoreExternal: true })]).toEqual([1, 0])
 })

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { expect, test, vi } from 'vitest'
+import { alertKinds } from '../packages/contract/src/alert-choice.ts'
 import { forecastSeriesSchema } from '../packages/contract/src/stream-status.ts'
 import { detectors } from '../packages/detect/src/analyse/detectors/detectors.ts'
 import { Pipeline } from '../packages/detect/src/analyse/pipeline.ts'
@@ -10,6 +11,7 @@ test('each kind of alert has one row in the runbook of the detector', () => {
   const rows = [...page.matchAll(/^\| `([a-z-]+)` \| [A-Z]/gm)].map(([, kind]) => kind)
   const kinds = [...detectors.map(({ name }) => name), ...forecastSeriesSchema.options]
   expect(rows.toSorted()).toEqual([...kinds, 'monitor', 'known-attacker', 'similar-attack'].sort())
+  expect(alertKinds.toSorted(), 'receivers can choose each').toEqual([...rows, 'model'].sort())
 })
 
 test('the manual has the size of the history, by default and with ten times the accounts', () => {

@@ -8,6 +8,7 @@ import { encodeErrorResult, encodeFunctionData, parseAbi, toHex } from 'viem'
 import { describe, expect, test, vi } from 'vitest'
 import { hasGeth, needsGeth, startGeth } from '../packages/chain/testing/geth.ts'
 import { seededRandom } from '../packages/detect/src/models/random.ts'
+import { scan } from '../packages/detect/src/scan/scan.ts'
 import { runDetector, type Settings } from '../packages/detect/testing/running-detector.ts'
 import { temporaryDirectory } from '../packages/detect/testing/temporary-directory.ts'
 import { type Fault, FaultyProvider } from './harness/faulty-provider.ts'
@@ -204,6 +205,15 @@ describe.runIf(hasGeth)(`monitors behind a faulty provider${needsGeth}`, () => {
     for (const [name, { transactionHash: hash }] of drains)
       await expect.poll(() => chain.alertsOf(name), { message: name }).toMatchObject([{ hash, severity: 'critical' }])
     expect(chain.alertsOf('pruned').length).toBeLessThanOrEqual(1)
+
+    const hashes = [...drains.values()].map(({ transactionHash }) => transactionHash)
+    const scanned = scan({
+      input: { kind: 'transactions', hashes },
+      node: { urls: chain.providers.map(({ url }) => url) },
+      settings: { monitors, forest: { trees: 5 }, accounts: 4_096 },
+      signal: new AbortController().signal,
+    })
+    expect(await Array.fromAsync(scanned)).toMatchObject(hashes.map((hash) => ({ hash, severity: 'critical' })))
   })
 
   test('without any balance, the monitors count as blind, and a loss is a high alert', async () => {

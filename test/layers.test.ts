@@ -29,7 +29,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   cluster: ['.', 'backups', 'access', 'observe', 'change', 'checks', 'rights', 'readiness', 'state', 'pods', 'api'],
   contract: ['data-tool', '.'],
   dashboard: ['read', 'decode', 'page', '.'],
-  detect: ['.', 'evaluate', 'publish', 'analyse', 'models', 'store', 'read'],
+  detect: ['.', 'evaluate', 'scan', 'publish', 'analyse', 'models', 'store', 'read'],
   errors: ['.'],
   local: [
     '.',

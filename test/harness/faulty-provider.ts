@@ -22,7 +22,7 @@ export class FaultyProvider implements AsyncDisposable {
   readonly requests: string[][] = []
   readonly #server
 
-  private constructor(geth: RunningGeth) {
+  private constructor(geth: Pick<RunningGeth, 'call'>) {
     const respond = async (call: Call) => {
       const answer = await geth.call(call.method, ...call.params)
       const given = this.fault?.(call, answer.result) ?? answer
@@ -45,7 +45,7 @@ export class FaultyProvider implements AsyncDisposable {
     })
   }
 
-  static async start(geth: RunningGeth): Promise<FaultyProvider> {
+  static async start(geth: Pick<RunningGeth, 'call'>): Promise<FaultyProvider> {
     const provider = new FaultyProvider(geth)
     await once(provider.#server.listen(0, '127.0.0.1'), 'listening')
     return provider

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { alertChoiceSchema } from './alert-choice.ts'
 import { monitorSchema, severitySchema } from './monitor-config.ts'
 import { logLevelSchema } from './node-config.ts'
 import { addressSchema, tcpPortSchema } from './quantities.ts'
@@ -13,6 +14,8 @@ const tlsSchema = z.strictObject({
 
 export const saslMechanismSchema = z.enum(['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512']).default('SCRAM-SHA-512')
 
+export const expectedChainSchema = z.int().min(1).optional().describe('Id of the chain; a node of another is refused')
+
 /** A source of transactions. */
 export const detectorSourceSchema = z.discriminatedUnion('kind', [
   z.strictObject({
@@ -24,6 +27,11 @@ export const detectorSourceSchema = z.discriminatedUnion('kind', [
     kind: z.literal('node'),
     urls: z.array(z.string()).default([]).describe('JSON-RPC addresses; if one fails, the next is tried'),
     urlFile: z.string().optional().describe('File that contains one more address, for an address that includes a key'),
+    moreUrls: z
+      .array(z.strictObject({ urlFile: z.string() }))
+      .optional()
+      .describe('Further addresses that include a key'),
+    chainId: expectedChainSchema,
     pollIntervalMs: z.int().min(50).default(500),
   }),
   z.strictObject({
@@ -159,6 +167,14 @@ export const detectorSettingsSchema = z.strictObject({
     .boolean()
     .optional()
     .describe('Whether nodes are asked for debug_traceBlockByHash, which shows the coins that contracts pay'),
+  traceSuspects: z
+    .boolean()
+    .optional()
+    .describe('Whether nodes are asked for the traces of suspect transactions, at most one in a hundred'),
+  explorer: z
+    .url({ protocol: /^https?$/, error: 'expected an address: https://explorer.example.com' })
+    .optional()
+    .describe('Block explorer that alerts link to; the known chains have one by default'),
   alertsPerDay: z.number().min(0).default(50).describe('Expected number of alerts per day of transactions'),
   anomalyThreshold: z
     .number()
@@ -220,6 +236,7 @@ export const detectorConfigSchema = z
           url: webhookUrlSchema,
           secretFile: z.string().describe('File that contains the secret for signing them'),
           minSeverity: minSeveritySchema,
+          only: alertChoiceSchema,
           withdrawals: withdrawalsSchema,
         }),
       )

@@ -45,7 +45,10 @@ export function resolveMonitor(
 ): { readonly watched?: Watched; readonly problem?: MonitorProblem | undefined } {
   const [kind, second] = kinds.filter((one) => monitor[one] !== undefined)
   if (second !== undefined) return mistake([second], `cannot stand beside \`${kind}\``, 'Write one monitor for each.')
-  const misplaced = kind === undefined ? (['abi', 'when', 'args'] as const) : (['outflowShare', 'tokens'] as const)
+  const misplaced =
+    kind === undefined
+      ? (['abi', 'when', 'args'] as const)
+      : (['outflowShare', 'tokens', 'expectedRecipients'] as const)
   const key = misplaced.find((one) => monitor[one] !== undefined)
   if (key !== undefined && kind === undefined)
     return mistake([key], 'needs an `event`, a `function` or a `view`', `Name one, or remove \`${key}\`.`)

@@ -42,6 +42,10 @@ export const monitorSchema = z.strictObject({
     .optional()
     .describe('Share of a balance whose loss within about an hour raises an alert; 0.2 if left out'),
   tokens: z.array(addressSchema).optional().describe('Tokens whose outflows count, besides the coin; all if left out'),
+  expectedRecipients: z
+    .array(addressSchema)
+    .optional()
+    .describe('Addresses whose payments from the contract are no outflow, such as its own strategy'),
 })
 
 export type Monitor = z.infer<typeof monitorSchema>

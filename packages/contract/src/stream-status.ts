@@ -18,6 +18,9 @@ const forecastSchema = z.object({
 /** Consecutive blocks that were given up before they were read completely, with the latest reason and its time. */
 export const unreadBlocksSchema = z.object({ from: z.int(), to: z.int(), reason: z.string(), atMs: z.number() })
 
+/** Both ends belong to the range. */
+export const blockRangeSchema = z.object({ from: z.int(), to: z.int() })
+
 export const sourceStatusSchema = z.object({
   kind: z.enum(['blocks', 'node', 'kafka']),
   name: z.string(),
@@ -35,11 +38,48 @@ export const sourceStatusSchema = z.object({
   /** Of each series that is known well enough, which takes some hours. */
   forecasts: z.array(forecastSchema).optional(),
   /** Present while the monitors do not see the chain. `fromHeight` is the first block that they have not seen. */
-  blind: z.object({ sinceMs: z.number(), reason: z.string(), fromHeight: z.int().optional() }).optional(),
+  blind: z
+    .object({
+      sinceMs: z.number(),
+      reason: z.string(),
+      fromHeight: z.int().optional(),
+      /** Whether reading works, but the blocks are old. */
+      isLate: z.boolean().optional(),
+    })
+    .optional(),
+  /** The age of the last analysed block. */
+  blockAgeSeconds: z.number().optional(),
+  /** Blocks that were skipped to follow the head, and whose logs are still to be searched. */
+  gaps: z.array(blockRangeSchema).optional(),
   /** The latest hundred ranges, oldest first. They are kept across restarts. */
   unreadBlocks: z.array(unreadBlocksSchema).optional(),
   /** Kept after the source has recovered. */
   lastError: z.object({ code: z.string(), message: z.string(), atMs: z.int() }).optional(),
+})
+
+/** The value of `unchecked` right after a start. */
+export const notAskedYet = 'the node has not answered yet'
+
+/** What one monitor sees on one source. What only a node can tell is absent for other sources. */
+const monitorStatusSchema = z.object({
+  name: z.string(),
+  address: z.string(),
+  source: z.string(),
+  chainId: z.int().optional(),
+  /** The chain in words. */
+  chain: z.string().optional(),
+  hasCode: z.boolean().optional(),
+  /** The coins and tokens of the address in words, at most ten minutes old. */
+  balances: z.array(z.string()).optional(),
+  /** How often its event matched in the latest blocks, also before the detector started. */
+  recent: z.object({ blocks: z.int(), matches: z.int() }).optional(),
+  /** The number of matches since the detector started, and the hash of the latest. */
+  matches: z.int(),
+  lastMatch: z.string().optional(),
+  /** Why the node could not be asked. */
+  unchecked: z.string().optional(),
+  /** Why the monitor cannot match, and the remedy. */
+  problem: z.string().optional(),
 })
 
 /** The body of {@link streamStatusPath}. */
@@ -54,6 +94,7 @@ export const streamStatusSchema = z.object({
     })
     .nullable(),
   sources: z.array(sourceStatusSchema),
+  monitors: z.array(monitorStatusSchema).optional(),
   /** Over all sources since the process started. */
   transactionsScored: z.int().min(0),
   /** Number of anomalies in the buffer; `null` if replicas share a buffer that cannot be reached. */
@@ -64,6 +105,8 @@ export const streamStatusSchema = z.object({
   notes: z.array(z.string()).optional(),
 })
 
+export type BlockRange = z.output<typeof blockRangeSchema>
+export type MonitorStatus = z.output<typeof monitorStatusSchema>
 export type Forecast = z.output<typeof forecastSchema>
 export type SourceStatus = z.output<typeof sourceStatusSchema>
 export type StreamStatus = z.output<typeof streamStatusSchema>
@@ -73,4 +116,9 @@ export type UnreadBlocks = z.output<typeof unreadBlocksSchema>
 export function blindText({ name, blind }: Pick<SourceStatus, 'name' | 'blind'>): string | undefined {
   const from = blind?.fromHeight === undefined ? '' : ` from block ${blind.fromHeight} on`
   return blind && `source ${name}: the monitors are blind${from}: ${blind.reason}`
+}
+
+/** Describes a monitor that cannot match, as `problems` and `health` do. */
+export function cannotMatchText({ name, problem }: MonitorStatus): string | undefined {
+  return problem && `monitor ${name} cannot match: ${problem}`
 }

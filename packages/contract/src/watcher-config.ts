@@ -1,12 +1,13 @@
 import { z } from 'zod'
+import { messageChoiceSchema as only } from './alert-choice.ts'
 import { severitySchema } from './monitor-config.ts'
 import { logLevelSchema } from './node-config.ts'
 import { tcpPortSchema } from './quantities.ts'
 
 const receiverSchema = z.discriminatedUnion('kind', [
-  z.strictObject({ kind: z.enum(['webhook', 'slack', 'discord']), secretFile: z.string() }),
-  z.strictObject({ kind: z.literal('telegram'), secretFile: z.string(), chat: z.string(), api: z.string() }),
-  z.strictObject({ kind: z.literal('pagerduty'), secretFile: z.string(), api: z.string() }),
+  z.strictObject({ kind: z.enum(['webhook', 'slack', 'discord']), secretFile: z.string(), only }),
+  z.strictObject({ kind: z.literal('telegram'), secretFile: z.string(), chat: z.string(), api: z.string(), only }),
+  z.strictObject({ kind: z.literal('pagerduty'), secretFile: z.string(), api: z.string(), only }),
 ])
 
 export type ReceiverConfig = z.infer<typeof receiverSchema>

@@ -1,7 +1,13 @@
 import { z } from 'zod'
+import { severitySchema } from './monitor-config.ts'
 
 /** Routes on the port `api` of a watcher. The report takes `?hours=`. */
-export const watcherPaths = { report: '/api/v1/report', test: '/api/v1/test', upgrades: '/api/v1/upgrades' } as const
+export const watcherPaths = {
+  report: '/api/v1/report',
+  test: '/api/v1/test',
+  testAlert: '/api/v1/test-alert',
+  upgrades: '/api/v1/upgrades',
+} as const
 
 /** How long a watcher keeps figures. */
 export const keptHours = 7 * 24
@@ -17,6 +23,16 @@ export const watchEventSchema = z.object({
   title: z.string(),
   text: z.string(),
   incident: z.string().optional(),
+  /** What the alerts in a message have in common, and how many matches they stand for. */
+  alert: z
+    .object({
+      component: z.string(),
+      detector: z.string().optional(),
+      monitors: z.array(z.string()).readonly().optional(),
+      severity: severitySchema,
+      matches: z.int(),
+    })
+    .optional(),
 })
 
 export type WatchEvent = z.infer<typeof watchEventSchema>
@@ -43,7 +59,9 @@ export const watchReportSchema = z.object({
 
 export type WatchReport = z.infer<typeof watchReportSchema>
 
-/** The outcome of a test for each receiver; `problem` is omitted if it took the message. */
-export const testOutcomesSchema = z.array(z.object({ receiver: z.string(), problem: z.string().optional() }))
+/** The outcome of a test for each receiver; `problem` is omitted if it took the message, or has not chosen it. */
+export const testOutcomesSchema = z.array(
+  z.object({ receiver: z.string(), problem: z.string().optional(), isLeftOut: z.boolean().optional() }),
+)
 
 export type TestOutcomes = z.infer<typeof testOutcomesSchema>

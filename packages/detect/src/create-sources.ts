@@ -1,11 +1,10 @@
 import { basename, join } from 'node:path'
 import type { DetectorSource } from '@windlass/contract/detector-config'
-import { CodedError } from '@windlass/errors/coded-error'
 import { readSecret } from './read/files/read-secret.ts'
 import { BlockFiles } from './read/sources/block-files.ts'
-import type { StateReader } from './read/sources/block-reader.ts'
 import { etherscanTransport } from './read/sources/etherscan.ts'
-import { NodeFollower } from './read/sources/node-follower.ts'
+import { validateAddress } from './read/sources/node-access.ts'
+import { NodeFollower, type NodeFollowerOptions } from './read/sources/node-follower.ts'
 import type { Source, SourceEvents } from './read/sources/source.ts'
 
 export interface CreateSourcesOptions {
@@ -15,7 +14,9 @@ export interface CreateSourcesOptions {
   /** Whether nodes are asked for call traces. */
   readonly callTraces?: boolean | undefined
   /** Creates what reads the state of one node for the monitors; absent without monitors. */
-  readonly createMonitors?: (() => StateReader) | undefined
+  readonly createMonitors?: (() => Pick<NodeFollowerOptions, 'monitors' | 'gapMonitors'>) | undefined
+  /** Creates what chooses the transactions of one node that are traced; absent if none are. */
+  readonly createSuspects?: (() => NodeFollowerOptions['suspectsIn']) | undefined
   /** Directory for the files that store the last scored block of each node. */
   readonly directory: string
   readonly now: () => number
@@ -65,23 +66,24 @@ async function createSource(name: string, source: DetectorSource, options: Creat
     })
   }
   const { pollIntervalMs } = source
-  const monitors = options.createMonitors?.()
+  const { monitors, gapMonitors } = options.createMonitors?.() ?? {}
   const common = { monitors, name, now, events, pollIntervalMs, cursorPath: join(directory, `${name}.json`) }
   if (source.kind === 'etherscan') {
     const { url, chainId, callsPerSecond, apiKeyFile } = source
     const apiKey = await readSecret(apiKeyFile)
-    const connect = () => etherscanTransport({ url, chainId, callsPerSecond, apiKey })
-    return new NodeFollower({ ...common, urls: [url], connect })
+    // All connections share one transport, which keeps to the rate limit.
+    const transport = etherscanTransport({ url, chainId, callsPerSecond, apiKey })
+    return new NodeFollower({ ...common, urls: [url], connect: () => transport })
   }
-  const urls = source.urlFile === undefined ? source.urls : [...source.urls, await readSecret(source.urlFile)]
+  const files = [source, ...(source.moreUrls ?? [])].flatMap(({ urlFile }) => urlFile ?? [])
+  const urls = [...source.urls, ...(await Promise.all(files.map((file) => readSecret(file))))]
   for (const [index, url] of urls.entries()) validateAddress(url, `address ${index + 1} of ${name}`)
-  return new NodeFollower({ ...common, urls, callTraces: options.callTraces })
-}
-
-function validateAddress(url: string, place: string): void {
-  if (/^(https?|wss?):$/.test(URL.parse(url)?.protocol ?? '')) return
-  // Do not show the address: it may contain a key.
-  throw new CodedError('DETECT_NODE_ADDRESS', `${place} is not the address of a JSON-RPC node`, {
-    hint: 'Use addresses that start with http://, https://, ws:// or wss://.',
+  return new NodeFollower({
+    ...common,
+    urls,
+    gapMonitors,
+    chainId: source.chainId,
+    callTraces: options.callTraces,
+    suspectsIn: options.createSuspects?.(),
   })
 }

@@ -21,6 +21,8 @@ export function exportState({ metric, onScrape }: DetectorMetrics, detector: Det
     for (const source of detector.sources.filter(({ kind }) => kind === 'node')) {
       metric.blind.set({ source: source.name }, Number(detector.blindnessOf(source) !== undefined))
       metric.unreadBlocks.inc({ source: source.name }, 0)
+      const { blockAgeSeconds } = source.state
+      if (blockAgeSeconds !== undefined) metric.blockAge.set({ source: source.name }, blockAgeSeconds)
     }
     const size = await sizeOf(detector.scorer.anomalies)
     if (size !== null) metric.anomalyBufferSize.set(size)

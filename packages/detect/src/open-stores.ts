@@ -21,6 +21,8 @@ export interface OpenStoresOptions {
 /** The stores of a detector. */
 interface Stores extends AsyncDisposable {
   readonly anomalies: AnomalyStore
+  /** Lets the alerts of monitors survive a crash. With Redis they do so anyway. */
+  readonly saveMatches?: () => Promise<void>
   /** History snapshots by kind of source. Those of topics are in Redis, if any, for other consumers to continue from. */
   readonly snapshots: { readonly kafka: SnapshotStore; readonly node: SnapshotStore; readonly blocks?: undefined }
   readonly labels: LabelStore
@@ -43,6 +45,7 @@ export async function openStores({ config, logger, now, onEvicted }: OpenStoresO
     const kept = await keepAcrossRestarts(anomalies, join(dataDir, 'history'), logger)
     return {
       anomalies,
+      saveMatches: kept.saveMatches,
       snapshots: { kafka: files, node: files },
       labels,
       redisState: () => undefined,

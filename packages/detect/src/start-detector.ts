@@ -12,7 +12,9 @@ import { ChainAnalysis } from './analyse/chain-analysis.ts'
 import { Detector } from './analyse/detector.ts'
 import { assetsByChain } from './analyse/history/assets.ts'
 import { ChainReadings } from './analyse/monitors/chain-readings.ts'
+import { MonitorSight } from './analyse/monitors/monitor-sight.ts'
 import { loadWatches } from './analyse/monitors/watches.ts'
+import { suspectChooser } from './analyse/suspects.ts'
 import { createSources } from './create-sources.ts'
 import { countLookUps, exportState, reportSources } from './exported-metrics.ts'
 import { ActiveModel } from './models/active-model.ts'
@@ -24,6 +26,7 @@ import { findScoredIn } from './publish/anomaly-routes.ts'
 import { PredictionCache } from './publish/prediction-cache.ts'
 import { readSecret } from './read/files/read-secret.ts'
 import { BlockFiles } from './read/sources/block-files.ts'
+import { NodeFollower } from './read/sources/node-follower.ts'
 import type { Source } from './read/sources/source.ts'
 import { Webhooks } from './store/webhooks.ts'
 
@@ -32,6 +35,9 @@ const bodyLimitBytes = 16 * 1024 * 1024
 
 /** Default score from which a prediction counts as an anomaly. */
 const predictedAnomalyThreshold = 0.6
+
+/** Monitors need little history, because they ask the node for balances. */
+const gapAccounts = 4_096
 
 const ownFolders = ['cursors', 'history', 'models', 'scores', 'webhooks']
 
@@ -77,11 +83,42 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
   )
   const directory = join(config.dataDir, 'webhooks')
   const webhooks = config.webhooks && (await Webhooks.open({ webhooks: targets, directory, logger, now }))
+  const { name: clientName, callTraces } = config
+  const cursors = join(config.dataDir, 'cursors')
+  const readings: ChainReadings[] = []
+  const createMonitors = () => {
+    const reader = new ChainReadings(watches, assetsByChain(config.assets))
+    readings.push(reader)
+    // A view is compared with its last result, which the head has already done across a gap.
+    const withoutViews = watches.filter(({ watched }) => watched?.kind !== 'view')
+    const gapMonitors =
+      withoutViews.length === 0 ? undefined : new ChainReadings(withoutViews, assetsByChain(config.assets))
+    return { monitors: reader, gapMonitors }
+  }
+  const sources = await createSources({
+    createMonitors: watches.length === 0 ? undefined : createMonitors,
+    sources: config.sources,
+    clientName,
+    callTraces,
+    createSuspects: config.traceSuspects ? suspectChooser : undefined,
+    directory: cursors,
+    now,
+    events,
+  })
+  const isRead = ({ kind }: Source) => config.role === 'all' || (config.role === 'consumer' && kind !== 'blocks')
+  // Alone, the sample shows what alerts look like.
+  const isForTraining = (source: Source) => source instanceof BlockFiles && source.isSample && sources.length > 1
+  const alerting = sources.filter((source) => isRead(source) && !isForTraining(source))
+  // A file of the past must not hide that a monitor cannot see the present.
+  const live = alerting.filter(({ kind }) => kind !== 'blocks')
+  const judged = (live.length > 0 ? live : alerting).map(({ name }) => name)
+  const sight = watches.length === 0 ? undefined : new MonitorSight(watches, judged, config.assets)
   const scorer = new BatchScorer({
     anomalyThreshold: config.anomalyThreshold,
     anomalies,
-    // Alone, the sample shows what alerts look like.
-    isForTraining: (source) => source instanceof BlockFiles && source.isSample && config.sources.length > 1,
+    isForTraining,
+    sight,
+    explorer: config.explorer,
     addsFeatures: config.role === 'all',
     async publish({ scored, alerts, isUndone }) {
       await webhooks?.withdraw(isUndone)
@@ -93,30 +130,18 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
     onFailure: (error, { isRepeated }) =>
       logger[isRepeated ? 'debug' : 'warn']({ err: error }, 'cannot queue alerts for delivery; pausing the source'),
   })
-  const { name: clientName, callTraces } = config
-  const cursors = join(config.dataDir, 'cursors')
-  const readings: ChainReadings[] = []
-  const createMonitors = () => {
-    const reader = new ChainReadings(watches, assetsByChain(config.assets))
-    readings.push(reader)
-    return reader
-  }
-  const sources = await createSources({
-    createMonitors: watches.length === 0 ? undefined : createMonitors,
-    sources: config.sources,
-    clientName,
-    callTraces,
-    directory: cursors,
-    now,
-    events,
-  })
-  const isRead = ({ kind }: Source) => config.role === 'all' || (config.role === 'consumer' && kind !== 'blocks')
   const createAnalysis = ({ name, kind }: Source) => {
     const { alertsPerDay, accounts, ownAddresses, assets: tokens } = config
     const pipeline = { alertsPerDay, accounts, ownAddresses, tokens, watches, labels: () => stores.labels.list() }
     return new ChainAnalysis({ source: name, kind, pipeline, logger, snapshots: stores.snapshots[kind] })
   }
+  const createGapAnalysis = ({ name, kind }: Source) => {
+    const pipeline = { alertsPerDay: 0, accounts: gapAccounts, tokens: config.assets, watches, hasOnlyMonitors: true }
+    return new ChainAnalysis({ source: `${name}-gaps`, kind, pipeline, logger, snapshots: stores.snapshots[kind] })
+  }
   const detector = new Detector({
+    sight,
+    createGapAnalysis,
     readings,
     sources,
     isRead,
@@ -124,7 +149,10 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
     trainer,
     scorer,
     createAnalysis,
-    beforeCommit: async () => scoreLog?.flush(),
+    async beforeCommit() {
+      await scoreLog?.flush()
+      if (sight !== undefined) await stores.saveMatches?.()
+    },
     metrics,
     logger,
     now,
@@ -160,6 +188,9 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
   const finished = detector.run({ signal }).catch((error: unknown) => {
     if (!signal.aborted) throw error
   })
+  const checked = live.map(
+    (source) => source instanceof NodeFollower && sight?.keepChecking(source.name, source.access, signal),
+  )
   const delivered = webhooks?.run({ signal })
   const isReplica = config.role === 'api'
   const warmUp = async () => model.current && (await predictions.warmUp(model.current, anomalies))
@@ -174,7 +205,7 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
       await using _ = running
       stop.abort()
       await server.close()
-      await Promise.all([delivered, warmed, exchanged, upToDate, followed])
+      await Promise.all([delivered, warmed, exchanged, upToDate, followed, ...checked])
       await finished
     },
   }

@@ -1,4 +1,9 @@
-import { type DetectorConfig, type DetectorSource, detectorSourceSchema } from '@windlass/contract/detector-config'
+import {
+  type DetectorConfig,
+  type DetectorSource,
+  detectorSourceSchema,
+  type KafkaSource,
+} from '@windlass/contract/detector-config'
 import { omitEmpty } from '@windlass/contract/omit-empty'
 import { streamStatusPath } from '@windlass/contract/stream-status'
 import type { ComponentOf } from '@windlass/stack/component'
@@ -15,11 +20,30 @@ export function outsideSource(
   source: Extract<StackSource, { readonly kind: 'external-node' | 'etherscan' }>,
 ): DetectorSource {
   if (source.kind === 'external-node') {
-    const { urls, urlSecret, pollIntervalMs = externalPollMs } = source
-    return { kind: 'node', urls, urlFile: urlSecret && fileOf(urlSecret), pollIntervalMs }
+    const { urls, urlSecret = [], chainId, pollIntervalMs = externalPollMs } = source
+    const [first, ...more] = [urlSecret].flat().map((secret) => ({ urlFile: fileOf(secret) }))
+    return {
+      kind: 'node',
+      urls,
+      urlFile: first?.urlFile,
+      moreUrls: more.length > 0 ? more : undefined,
+      chainId,
+      pollIntervalMs,
+    }
   }
   const { apiKeySecret, ...rest } = source
   return detectorSourceSchema.parse({ ...rest, apiKeyFile: fileOf(apiKeySecret) })
+}
+
+/** How a detector connects to external brokers. `pathOf` returns the file of one of their secrets. */
+export function brokerLogin(
+  { tls, ca, username, password, mechanism }: ComponentOf<'broker'>,
+  pathOf: (key: 'ca' | 'password') => string,
+): Pick<KafkaSource, 'tls' | 'sasl'> {
+  return {
+    tls: tls ? omitEmpty({ caFile: ca && pathOf('ca') }) : undefined,
+    sasl: username === undefined ? undefined : password && { mechanism, username, passwordFile: pathOf('password') },
+  }
 }
 
 /** Access to the API, the receivers of alerts and errors, and a Redis that is not part of the stack. */
@@ -52,6 +76,6 @@ export function apiAnswers({ apiKeys }: DetectorComponent) {
 }
 
 /** The file of a secret, by the variable in which its path is passed. */
-function fileOf(secret: string): string {
+export function fileOf(secret: string): string {
   return `$${secretFileVariable(secret)}`
 }

@@ -13,6 +13,8 @@ export const exitCode = {
   rolledBack: 3,
   locked: 4,
   rollbackFailed: 5,
+  /** A scan has raised an alert. */
+  found: 6,
   /** Wrong usage, or an invalid description. */
   usage: 64,
   interrupted: 130,

@@ -16,6 +16,7 @@ const exitCodes: Readonly<Record<string, ExitCode>> = {
   RENDER_PATCH_IMPOSSIBLE: exitCode.usage,
   WINDLASS_CHART_UNUSABLE: exitCode.usage,
   WINDLASS_DIRECTORY_TAKEN: exitCode.usage,
+  DETECT_NODE_ADDRESS: exitCode.usage,
   WINDLASS_USAGE: exitCode.usage,
   WINDLASS_INTERRUPTED: exitCode.interrupted,
   ROLLOUT_LOCKED: exitCode.locked,

@@ -25,4 +25,6 @@ export interface Outcome {
   /** The address that the alert takes for new, and the least damage, from 0 to 3, if a node confirms that. */
   readonly assumedNew?: { readonly address: string; readonly harm: number } | undefined
   readonly withheld?: Withheld | undefined
+  /** The alert of monitors that goes into a summary instead, with the chain time at which that is due. */
+  readonly folded?: { readonly alert: Alert; readonly untilSeconds: number } | undefined
 }

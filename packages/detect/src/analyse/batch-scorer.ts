@@ -1,9 +1,6 @@
 import type { detectorMetrics } from '@windlass/contract/detector-metrics'
 import type { Metrics } from '@windlass/service/metrics'
-import { explain } from '../models/explain.ts'
-import type { Model } from '../models/model.ts'
 import { RecentEntries } from '../models/recent-entries.ts'
-import { encodeRows, knownFeatures } from '../read/features/encode-rows.ts'
 import type { Source, SourcedBatch } from '../read/sources/source.ts'
 import { type OnFailure, oneByOne, retryUntilDone } from '../read/waiting/wait.ts'
 import type { AnomalyStore } from '../store/anomaly-store.ts'
@@ -13,21 +10,18 @@ import {
   type ScoredTransaction,
   type ScoredTransactionJson,
 } from '../store/scored-transaction.ts'
-import { severityOf } from '../store/severity.ts'
 import type { Withheld } from './alert.ts'
-import type { ChainAnalysis } from './chain-analysis.ts'
-import { withSentCount } from './new-address.ts'
+import type { MonitorSight } from './monitors/monitor-sight.ts'
+import { type BatchToScore, type ScoreSettings, scoreBatch } from './score-batch.ts'
 
 export type DetectorMetrics = Metrics<typeof detectorMetrics>
 
-export interface BatchScorerOptions {
-  /** Transactions whose model score reaches this value are listed too, not only alerts. */
-  readonly anomalyThreshold?: number | undefined
+export interface BatchScorerOptions extends ScoreSettings {
+  /** It learns what the monitors get to see, and is absent without monitors. */
+  readonly sight?: MonitorSight | undefined
   readonly anomalies: AnomalyStore
   /** Returns whether a source only trains the model. It is scored, but raises no alerts. */
   readonly isForTraining?: (source: Source) => boolean
-  /** Whether all results get their features, so that models can learn from later labels, and not only anomalies. */
-  readonly addsFeatures: boolean
   /**
    * Called with all scored transactions and the alerts among them, before the batch is committed. Retried after a delay
    * if it rejects.
@@ -39,7 +33,6 @@ export interface BatchScorerOptions {
     readonly isUndone: (alert: ScoredTransactionJson) => boolean
   }) => Promise<void>
   readonly metrics: DetectorMetrics
-  readonly now: () => number
   /** Called after each failed attempt to publish results. */
   readonly onFailure: OnFailure
 }
@@ -47,13 +40,8 @@ export interface BatchScorerOptions {
 /** Maximum number of anomalies that wait until they can be stored. */
 const maxUnstored = 10_000
 
-interface ScoreOptions {
-  readonly analysis: ChainAnalysis
-  /** All active models, the isolation forest first. */
-  readonly models: readonly Model[]
+interface ScoreOptions extends BatchToScore {
   readonly source: Source
-  readonly batch: SourcedBatch
-  readonly signal: AbortSignal
 }
 
 /** Scores the batches of sources and stores the anomalies. */
@@ -93,8 +81,16 @@ export class BatchScorer {
     const startedMs = performance.now()
     const dropped = new Set(batch.dropped)
     for (const hash of dropped) this.droppedBlocks.set(hash, true)
-    const results = await this.#score(options)
+    const raisesAlerts = this.#options.isForTraining?.(source) !== true
+    const {
+      scored: results,
+      withheld,
+      folded,
+      summaries,
+    } = await scoreBatch(options, { ...this.#options, raisesAlerts })
+    for (const match of withheld.values()) this.#countWithheld(source, match)
     const found = results.filter(isAnomaly)
+    this.#options.sight?.observe(source.name, batch.subjects, [...found, ...folded])
     metrics.metric.streamProcessingDuration.observe((performance.now() - startedMs) / 1000)
     if (dropped.size + found.length > 0) this.#unstored.push({ dropped, found })
     // An alert is delivered even while the list of anomalies is not available.
@@ -104,7 +100,16 @@ export class BatchScorer {
     const isUndone = ({ source: name, blockHash, blockNumber }: ScoredTransactionJson) =>
       name === source.name && (dropped.has(blockHash ?? '') || (Number(blockNumber) === height && blockHash !== hash))
     await retryUntilDone({ action: () => publish({ scored: results, alerts, isUndone }), onFailure, signal })
+    await this.publishSummaries(summaries, signal)
     this.#count(source, batch, results.length, found)
+  }
+
+  /** Delivers summaries, and lists them at the next {@link storeAnomalies}. The metrics have already counted their matches. */
+  async publishSummaries(alerts: readonly Anomaly[], signal: AbortSignal): Promise<void> {
+    if (alerts.length === 0) return
+    const { onFailure, publish } = this.#options
+    this.#unstored.push({ dropped: new Set(), found: alerts })
+    await retryUntilDone({ action: () => publish({ scored: [], alerts, isUndone: () => false }), onFailure, signal })
   }
 
   /** Whether so many anomalies wait to be stored that scoring has to pause. */
@@ -123,40 +128,6 @@ export class BatchScorer {
     })
   }
 
-  async #score({ analysis, models, source, batch, signal }: ScoreOptions): Promise<ScoredTransaction[]> {
-    const [model] = models
-    if (model === undefined) throw new TypeError('cannot score transactions without a model')
-    const { anomalyThreshold = Number.POSITIVE_INFINITY, addsFeatures, now } = this.#options
-    const { subjects, block } = batch
-    const analyses = analysis.analyze(batch, models)
-    const common = { source: source.name, model: model.id, scoredAtMs: now() }
-    const results: ScoredTransaction[] = []
-    const raisesAlerts = this.#options.isForTraining?.(source) !== true
-    for (const [row, subject] of subjects.entries()) {
-      let analysed = analyses[row]
-      // The transaction was delivered twice.
-      if (analysed === undefined) continue
-      if (analysed.assumedNew !== undefined && source.kind === 'node' && block !== undefined)
-        analysed = withSentCount(analysed, await source.sentBy?.(analysed.assumedNew.address, block.height, signal))
-      const { score: rank, modelScore, beneficiary, withheld } = analysed
-      const alert = raisesAlerts ? analysed.alert : undefined
-      if (raisesAlerts && withheld !== undefined) this.#countWithheld(source, withheld)
-      const score = anomalyThreshold <= 1 ? modelScore : rank
-      const isListed = alert !== undefined || score >= anomalyThreshold
-      const blockHash = subject.blockHash ?? block?.hash ?? null
-      const features = isListed || addsFeatures ? knownFeatures(subjects, row) : undefined
-      const scored = { ...common, blockHash, transaction: subject.transaction, score, features, beneficiary }
-      if (!isListed) results.push(scored)
-      else {
-        const { input: _input, logs: _logs, internalTransfers: _transfers, ...transaction } = subject.transaction
-        const contributions = explain({ model, rows: encodeRows(subjects, model.features), row })
-        const anomaly: Anomaly = { ...scored, transaction, severity: severityOf(score), ...alert, contributions }
-        results.push(anomaly)
-      }
-    }
-    return results
-  }
-
   #countWithheld({ name }: Source, withheld: Withheld): void {
     const counts = this.#withheldBySource.get(name) ?? { budget: 0, repeat: 0, label: 0 }
     counts[withheld.reason]++
@@ -164,11 +135,11 @@ export class BatchScorer {
     this.#options.metrics.metric.withheldMatches.inc(withheld)
   }
 
-  #count(source: Source, { block }: SourcedBatch, scored: number, found: readonly Anomaly[]): void {
+  #count(source: Source, { position }: SourcedBatch, scored: number, found: readonly Anomaly[]): void {
     const { metric } = this.#options.metrics
     this.#scoredBySource.set(source.name, this.transactionsScored(source.name) + scored)
     metric.transactionsProcessed.inc({ source: source.name }, scored)
     for (const { severity } of found) metric.anomaliesDetected.inc({ severity })
-    if (source.kind === 'node' && block !== undefined) metric.sourceHeight.set(block.height)
+    if (source.kind === 'node' && position.height !== undefined) metric.sourceHeight.set(position.height)
   }
 }

@@ -5,6 +5,7 @@ import type { Model } from '../models/model.ts'
 import type { Source, SourcedBatch, SourcePosition } from '../read/sources/source.ts'
 import { invalidSnapshot } from '../store/snapshot.ts'
 import type { SnapshotStore } from '../store/snapshot-store.ts'
+import { Summaries } from './monitors/summaries.ts'
 import { Pipeline, type PipelineOptions } from './pipeline.ts'
 
 /** The interval between snapshots is this many times the duration of one, which limits their cost. */
@@ -23,11 +24,12 @@ export interface ChainAnalysisOptions {
   readonly pipeline: Omit<PipelineOptions, 'models'>
   /** Absent for a source that is read from its beginning at each start. */
   readonly snapshots?: SnapshotStore | undefined
-  readonly logger: Logger
+  readonly logger?: Logger
 }
 
 /** Runs the pipeline of one source and stores snapshots of its history together with the position in the source. */
 export class ChainAnalysis {
+  summaries = new Summaries()
   readonly #options: ChainAnalysisOptions
   #pipeline: Pipeline | undefined
   /** Height of the last block, if the source provides blocks. */
@@ -43,19 +45,21 @@ export class ChainAnalysis {
     const { source, snapshots, logger } = this.#options
     this.#pipeline = undefined
     this.#height = undefined
+    this.summaries = new Summaries()
     const stored = await snapshots?.load(source)
     if (stored === undefined) return undefined
     try {
-      const { position, state } = decode(stored)
+      const { position, summaries, state } = decode(stored)
+      this.summaries = new Summaries(summaries)
       const pipeline = this.#create([])
       pipeline.restore(state)
       this.#pipeline = pipeline
       this.#height = position.height
-      logger.info({ source, position }, 'restored the history of the chain')
+      logger?.info({ source, position }, 'restored the history of the chain')
       return position
     } catch (error) {
       if (!isCodedError(error)) throw error
-      logger.warn({ err: error, source }, 'cannot restore the history of the chain; starting with an empty one')
+      logger?.warn({ err: error, source }, 'cannot restore the history of the chain; starting with an empty one')
       return undefined
     }
   }
@@ -85,7 +89,8 @@ export class ChainAnalysis {
     const { source, kind, snapshots } = this.#options
     if (snapshots === undefined || this.#pipeline === undefined) return
     const startedMs = performance.now()
-    const snapshot = Buffer.concat([Buffer.from(`${JSON.stringify(position)}\n`), this.#pipeline.snapshot()])
+    const header = JSON.stringify({ ...position, summaries: this.summaries.stored })
+    const snapshot = Buffer.concat([Buffer.from(`${header}\n`), this.#pipeline.snapshot()])
     await snapshots.save(source, snapshot)
     const endedMs = performance.now()
     const leastMs = Math.min(maxIntervalMs, intervalFactor * (endedMs - startedMs))
@@ -95,11 +100,12 @@ export class ChainAnalysis {
 
   #revertTo(height: number): void {
     const { source, logger } = this.#options
+    this.summaries.revertTo(height)
     try {
       this.#pipeline?.revertTo(BigInt(height))
     } catch (error) {
       if (!isCodedError(error, 'DETECT_REVERT_TOO_DEEP')) throw error
-      logger.warn({ err: error, source }, 'starting with an empty history of the chain')
+      logger?.warn({ err: error, source }, 'starting with an empty history of the chain')
       this.#pipeline = this.#create([])
     }
   }
@@ -110,11 +116,16 @@ export class ChainAnalysis {
   }
 }
 
-/** A stored snapshot has the position as a line of JSON, then the state. */
-function decode(stored: Uint8Array): { readonly position: SourcePosition; readonly state: Uint8Array } {
+/** A stored snapshot has the position and the open summaries as a line of JSON, then the state. */
+function decode(stored: Uint8Array): {
+  readonly position: SourcePosition
+  readonly summaries: unknown
+  readonly state: Uint8Array
+} {
   const end = stored.indexOf(0x0a)
   try {
-    return { position: JSON.parse(Buffer.from(stored.subarray(0, end)).toString()), state: stored.subarray(end + 1) }
+    const { summaries, ...position } = JSON.parse(Buffer.from(stored.subarray(0, end)).toString())
+    return { position, summaries, state: stored.subarray(end + 1) }
   } catch (cause) {
     throw invalidSnapshot('it has no position in the source', cause)
   }

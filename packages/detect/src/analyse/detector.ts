@@ -5,10 +5,12 @@ import type { ActiveModel } from '../models/active-model.ts'
 import type { Trainer } from '../models/trainer.ts'
 import { batchesOf, type Source, type SourcedBatch } from '../read/sources/source.ts'
 import { publicChains } from '../read/transactions/public-chains.ts'
-import { type OnFailure, retryDelayMs, retryUntilDone } from '../read/waiting/wait.ts'
+import { type OnFailure, retryDelayMs, retryUntilDone, withPauses } from '../read/waiting/wait.ts'
 import type { BatchScorer, DetectorMetrics } from './batch-scorer.ts'
 import type { ChainAnalysis } from './chain-analysis.ts'
 import type { ChainReadings } from './monitors/chain-readings.ts'
+import type { MonitorSight } from './monitors/monitor-sight.ts'
+import { summaryCheckMs } from './monitors/summaries.ts'
 
 export interface DetectorOptions {
   readonly sources: readonly Source[]
@@ -19,6 +21,10 @@ export interface DetectorOptions {
   readonly scorer: BatchScorer
   /** Creates the analysis of a source, with an empty history. */
   readonly createAnalysis: (source: Source) => ChainAnalysis
+  /** Creates the analysis of the blocks that a node source has skipped. */
+  readonly createGapAnalysis: (source: Source) => ChainAnalysis
+  /** It is absent without monitors. */
+  readonly sight?: MonitorSight | undefined
   /** Reads the balances and views of monitors, for each source that is a node. */
   readonly readings?: readonly ChainReadings[]
   /** Called before a commit, to store all scores: committed transactions are not delivered again. */
@@ -39,6 +45,7 @@ export class Detector {
   /** The sources that are read and scored. */
   readonly sources: readonly Source[]
   readonly model: ActiveModel
+  readonly sight: MonitorSight | undefined
   readonly scorer: BatchScorer
   readonly #options: DetectorOptions
   readonly #failures = new Map<string, SourceFailure>()
@@ -50,6 +57,7 @@ export class Detector {
     this.#options = options
     this.sources = options.sources.filter(options.isRead)
     this.model = options.model
+    this.sight = options.sight
     this.scorer = options.scorer
   }
 
@@ -97,9 +105,9 @@ export class Detector {
    * @throws the errors of {@link ActiveModel.loadOrTrain}.
    */
   async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
+    const followed = this.sources.map((source) => (source.kind === 'node' ? source.noteStart?.(signal) : undefined))
     const trainable = this.#options.sources.filter((source) => source.kind !== 'kafka')
     const trainedOn = await this.model.loadOrTrain({ sources: trainable, signal })
-    const followed: Promise<void>[] = []
     for (const source of this.sources) {
       const analysis = this.#options.createAnalysis(source)
       this.#analyses.set(source.name, analysis)
@@ -114,6 +122,10 @@ export class Detector {
       const scored = this.#scoreAll(source, analysis, batches, signal)
       if (source.kind === 'blocks') await scored
       else followed.push(scored)
+      if (source.kind !== 'node' || source.gapFiller === undefined) continue
+      const ofGaps = this.#options.createGapAnalysis(source)
+      await retryUntilDone({ action: () => ofGaps.resume(), onFailure, signal })
+      followed.push(this.#scoreAll(source, ofGaps, source.gapFiller.batches(signal), signal))
     }
     await Promise.all(followed)
   }
@@ -136,7 +148,12 @@ export class Detector {
     let failures = 0
     let retryAtMs = 0
     try {
-      for await (const batch of batches) {
+      for await (const batch of this.sight === undefined ? batches : withPauses(batches, summaryCheckMs)) {
+        if (batch === undefined) {
+          await this.scorer.publishSummaries(analysis.summaries.takeDue(0, now()), signal)
+          await this.scorer.storeAnomalies().catch((error: unknown) => onFailure(error, { isRepeated: true }))
+          continue
+        }
         const { subjects, block, dropped } = batch
         const chainId = subjects.find(({ transaction }) => transaction.chainId !== undefined)?.transaction.chainId
         if (subjects.length > 0) this.#chainIds.set(source.name, chainId ?? this.#chainIds.get(source.name))
@@ -161,6 +178,10 @@ export class Detector {
             onFailure(error, { isRepeated: failures > 0 })
             retryAtMs = performance.now() + retryDelayMs(++failures)
           }
+      }
+      if (source.state.phase === 'done') {
+        await this.scorer.publishSummaries(analysis.summaries.takeDue(Number.POSITIVE_INFINITY, now()), signal)
+        await this.scorer.storeAnomalies()
       }
       const last = uncommitted
       // The consumer has already left the group of a topic, so its last messages are delivered again.

@@ -60,11 +60,15 @@ export interface PipelineOptions {
   readonly watches?: readonly Watch[] | undefined
   /** Whether no block will leave the chain, so that none has to be undone. */
   readonly isFinal?: boolean
+  /** Whether only monitors raise alerts. The other rules would misjudge a history that lacks most blocks. */
+  readonly hasOnlyMonitors?: boolean
 }
 
 const defaultAccounts = 131_072
 
 const maxModels = 4
+
+const noAlert: Outcome & { readonly tail: number } = { alert: undefined, tail: 1 }
 
 /** Suspicion that the score assigns to a first payment that was certainly entered manually, on a log10 scale. */
 const suspicionOfTypedPayment = 4
@@ -125,6 +129,7 @@ export class Pipeline {
   /** Those of the chain of the current transaction. */
   #assets: Assets
   readonly #monitors: Monitors | undefined
+  readonly #hasOnlyMonitors: boolean
   #lessons = Lessons.from([])
   #models: readonly Model[] = []
   /** Timestamp of the current transaction. */
@@ -136,6 +141,7 @@ export class Pipeline {
     this.#state = state
     this.useModels(models)
     this.#labels = labels
+    this.#hasOnlyMonitors = options.hasOnlyMonitors ?? false
     const own = ownAddresses.map(({ address, name }) => ({ ...parseAddress(address), name }))
     this.#ownAddresses = Map.groupBy(own, ({ tail }) => tail)
     this.#assetsOf = assetsByChain(options.tokens)
@@ -198,12 +204,12 @@ export class Pipeline {
       const matches = this.#monitors?.inspect(event, this.#surroundings[0] as Surroundings) ?? []
       this.#history.add(event)
       this.#holdings.add(event)
-      const outcome = this.#decide(finding, event)
-      const { alert, withheld, assumedNew } =
+      const outcome = this.#hasOnlyMonitors ? noAlert : this.#decide(finding, event)
+      const { alert, withheld, assumedNew, folded } =
         matches.length === 0 ? outcome : withMatches(outcome, matches, this.#assets)
       const rank = 1 - this.#scoreRanks.add(Math.max(finding.suspicion, suspicionOfTypedPayment * typed))
       const score = alert === undefined ? rank : Math.max(rank, 1 - outcome.tail)
-      return { score, alert, modelScore, withheld, assumedNew, beneficiary: beneficiaryOf(event) }
+      return { score, alert, modelScore, withheld, assumedNew, folded, beneficiary: beneficiaryOf(event) }
     })
   }
 

@@ -18,7 +18,11 @@ export const predictionSchema = z.object({
   contributions: z.array(contributionSchema),
   /** Features without a value in the request; the model used their medians. */
   unknownFeatures: z.array(z.string()),
+  /** It says what has not judged the transaction. Predictions that an earlier version has cached lack it. */
+  note: z.string().optional(),
 })
+
+const note = 'Only the model judged. `windlass scan` also applies the rules for thefts and your monitors.'
 
 export type Prediction = z.output<typeof predictionSchema>
 
@@ -42,6 +46,7 @@ export function predict(options: {
       model: model.id,
       // Explain only anomalies, because an explanation takes ten times as long as the score.
       contributions: isAnomaly ? explain({ model, rows, row }) : [],
+      note,
       unknownFeatures: model.features.filter((_, column) => Number.isNaN(values[column])),
     }
   })

@@ -17,11 +17,12 @@ import { addPredictRoutes } from './predict-routes.ts'
 import type { PredictionCache } from './prediction-cache.ts'
 import { addErrorStatus, type ServerApp } from './requests.ts'
 import { streamStatus } from './stream-status.ts'
+import { addTestAlertRoute } from './test-alert-route.ts'
 
 export interface AddRoutesOptions {
   readonly app: ServerApp
   readonly detector: Detector
-  readonly config: Pick<DetectorConfig, 'role'>
+  readonly config: Pick<DetectorConfig, 'role' | 'monitors'>
   readonly metrics: DetectorMetrics
   readonly predictions: PredictionCache
   readonly labels: LabelStore
@@ -63,6 +64,7 @@ export function addRoutes(options: AddRoutesOptions): void {
   addAnomalyRoutes(app, { anomalies, labels, find })
   addModelRoutes(app, model, now)
   addLabelRoutes(app, { anomalies, labels, find }, { apiKeys, now })
+  addTestAlertRoute(app, { monitors: config.monitors ?? [], anomalies, webhooks, now })
   addAlertStreamRoute(app, anomalies, options.signal)
 }
 

@@ -81,7 +81,10 @@ function sourceCheck(source: Source, { detector, nowMs }: ReadyChecksOptions): D
   }
   const invalid = invalidMessages(source)
   if (invalid !== undefined) return problem(invalid)
-  if (unread !== undefined) return problem(unread)
+  const { gaps = [], late } = source.state
+  const searches = gaps.map(({ from, to }) => `the logs of blocks ${from} to ${to} are still being searched`)
+  const delays = [late, ...searches, unread].filter((text) => text !== undefined)
+  if (delays.length > 0) return problem(delays.join('; '))
   if (lastGap !== undefined && nowMs - lastGap.atMs < reportedGapMs) return problem(`${phase}${at}; ${lastGap.message}`)
   const blocks = lagBlocks === 0 ? '' : `, ${lagBlocks} blocks behind the head`
   const messages = lagMessages ? `, ${lagMessages} messages behind` : ''

@@ -1,4 +1,4 @@
-import { blindText, type SourceStatus, type StreamStatus } from '@windlass/contract/stream-status'
+import { blindText, cannotMatchText, type SourceStatus, type StreamStatus } from '@windlass/contract/stream-status'
 import { describeError } from '@windlass/errors/describe-error'
 import type { Detector } from '../analyse/detector.ts'
 import type { Source } from '../read/sources/source.ts'
@@ -9,6 +9,7 @@ import type { DegradableCheck } from './health-checks.ts'
 export async function streamStatus(detector: Detector, checks: readonly DegradableCheck[]): Promise<StreamStatus> {
   const { model, scorer, priceNotes } = detector
   const { current } = model
+  const monitors = detector.sight?.statuses
   const sources = detector.sources.map((source) => sourceStatus(detector, source))
   return {
     model:
@@ -16,19 +17,22 @@ export async function streamStatus(detector: Detector, checks: readonly Degradab
         ? null
         : { id: current.id, trainedAtMs: current.trainedAtMs, transactions: current.transactions },
     sources,
+    monitors,
     transactionsScored: sources.reduce((sum, { transactionsScored }) => sum + transactionsScored, 0),
     anomalies: await sizeOf(scorer.anomalies),
     problems: [
       ...checks.filter(({ isDegraded }) => isDegraded).map(({ name, reason }) => `${name}: ${reason}`),
       ...sources.flatMap((source) => blindText(source) ?? []),
       ...detector.monitorProblems,
+      ...new Set(monitors?.flatMap((monitor) => cannotMatchText(monitor) ?? [])),
+      ...(detector.sight?.impairments ?? []),
     ],
     notes: priceNotes.length > 0 ? priceNotes : undefined,
   }
 }
 
 function sourceStatus(detector: Detector, source: Source): SourceStatus {
-  const { height, lagBlocks, lagMessages, lastError, unreadBlocks } = source.state
+  const { height, lagBlocks, lagMessages, lastError, unreadBlocks, blockAgeSeconds, gaps } = source.state
   const failure = detector.failureOf(source)
   const shown = failure ?? lastError
   const forecasts = detector.forecastsOf(source)
@@ -44,6 +48,8 @@ function sourceStatus(detector: Detector, source: Source): SourceStatus {
     lagMessages,
     blind: detector.blindnessOf(source),
     unreadBlocks,
+    blockAgeSeconds,
+    gaps,
     forecasts: forecasts.length > 0 ? [...forecasts] : undefined,
     lastError: shown && described && { code: described.code, message: described.message, atMs: shown.atMs },
   }

@@ -25,3 +25,18 @@ test('alerts outlive a restart in their order, cleared ones do not, and a damage
   writeFileSync(join(directory, 'alerts.json'), '{')
   expect([await listed(), warnings]).toEqual([[], ['cannot read the alerts of the last run']])
 })
+
+test('the committed alerts of monitors outlive one crash after another', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'windlass-alerts-'))
+  onTestFinished(() => rmSync(directory, { recursive: true }))
+  const start = async () => {
+    const buffer = new AnomalyBuffer({ maxSize: 10, ttlMs: 100, now: () => 0, onEvicted: () => {} })
+    return { buffer, kept: await keepAcrossRestarts(buffer, directory, {} as Logger) }
+  }
+  const first = await start()
+  await first.buffer.add([anomaly(1, 0), { ...anomaly(2, 0), isLive: true }])
+  await first.kept.saveMatches()
+  await start()
+  const { buffer } = await start()
+  expect((await buffer.list({ limit: 10, skip: 0 })).anomalies).toMatchObject([anomaly(2, 0)])
+})

@@ -4,10 +4,16 @@ import { deleteOwn } from '@windlass/contract/own-files'
 import type { Logger } from '@windlass/service/logger'
 import { writeAtomically } from '@windlass/service/write-atomically'
 import { readIfPresent } from '../read/files/shared-files.ts'
+import { oneByOne } from '../read/waiting/wait.ts'
 import type { AnomalyStore } from './anomaly-store.ts'
-import { anomalyOf, jsonOf } from './scored-transaction.ts'
+import { type Anomaly, anomalyOf, jsonOf } from './scored-transaction.ts'
 
 const format = 4
+
+interface KeptAnomalies extends AsyncDisposable {
+  /** Saves the alerts of monitors. Their blocks are not read again after a commit, and the watcher may not have them yet. */
+  readonly saveMatches: () => Promise<void>
+}
 
 /**
  * Fills a store in memory with the anomalies that the last run saved, and saves them again when it is disposed. A file that cannot
@@ -17,25 +23,32 @@ export async function keepAcrossRestarts(
   store: AnomalyStore,
   directory: string,
   logger: Logger,
-): Promise<AsyncDisposable> {
+): Promise<KeptAnomalies> {
   const path = join(directory, 'alerts.json')
+  const inOrder = oneByOne()
+  let savedText: string | undefined = ''
   const load = async () => {
     const content = await readIfPresent(path)
     if (content === undefined) return
     const saved = JSON.parse(new TextDecoder().decode(content))
     if (saved.format === format) await store.add(saved.anomalies.map(anomalyOf))
-    // After a crash, it would bring back those that were cleared or whose blocks have left the chain.
-    deleteOwn(path)
+    // After a crash, the others would come back although they were cleared or their blocks have left the chain.
+    savedText = undefined
+    await saveMatches()
   }
-  const save = async () => {
+  const write = async (isKept: (anomaly: Anomaly) => boolean) => {
     const { anomalies } = await store.list({ limit: Number.POSITIVE_INFINITY, skip: 0 })
-    if (anomalies.length === 0) return
+    const kept = anomalies.filter(isKept).reverse()
+    const text = kept.length === 0 ? '' : JSON.stringify({ format, anomalies: kept.map(jsonOf) })
+    if (text === savedText) return
     await mkdir(directory, { recursive: true })
-    const text = JSON.stringify({ format, anomalies: anomalies.toReversed().map(jsonOf) })
-    await writeAtomically({ path, content: Buffer.from(text) })
+    if (text === '') deleteOwn(path)
+    else await writeAtomically({ path, content: Buffer.from(text) })
+    savedText = text
   }
+  const save = (isKept: (anomaly: Anomaly) => boolean) =>
+    inOrder(() => write(isKept)).catch((error) => logger.warn({ err: error, path }, 'cannot save the alerts'))
+  const saveMatches = () => save(({ isLive }) => isLive === true)
   await load().catch((error) => logger.warn({ err: error, path }, 'cannot read the alerts of the last run'))
-  return {
-    [Symbol.asyncDispose]: () => save().catch((error) => logger.warn({ err: error, path }, 'cannot save the alerts')),
-  }
+  return { saveMatches, [Symbol.asyncDispose]: () => save(() => true) }
 }

@@ -61,6 +61,17 @@ export const scoredTransactionSchema = z.object({
   own: z.array(z.string()).readonly().optional(),
   /** Names of the monitors that matched. */
   monitors: z.array(z.string()).readonly().optional(),
+  /** Present if the alert stands for several matches, of which this transaction is the first. It lists up to 100 hashes. */
+  summary: z.object({ matches: z.int(), hashes: z.array(z.string()) }).optional(),
+  chainId: z.int().optional(),
+  /** The chain in words. */
+  chain: z.string().optional(),
+  /** The transaction in a block explorer. */
+  link: z.string().optional(),
+  /** Whether a monitor matched on a node or a topic. Such an alert is news however old its block is. */
+  isLive: z.boolean().optional(),
+  /** Whether a person asked for this alert, to test its delivery. */
+  isTest: z.boolean().optional(),
 })
 
 export type ScoredTransactionJson = z.output<typeof scoredTransactionSchema>
@@ -70,6 +81,7 @@ export type AlertDetails = Readonly<
   Pick<ScoredTransactionJson, 'addresses' | 'amounts' | 'nextStep' | 'own' | 'monitors'>
 >
 
+type AnomalyFields = 'detector' | 'explanation' | 'summary' | 'chainId' | 'chain' | 'link' | 'isLive' | 'isTest'
 type ScoreFields = 'blockHash' | 'source' | 'model' | 'score' | 'scoredAtMs' | 'features' | 'beneficiary'
 
 /** A transaction of a source with its score. */
@@ -79,10 +91,7 @@ export interface ScoredTransaction extends Readonly<Pick<ScoredTransactionJson, 
 }
 
 /** A transaction that raised an alert, or whose score reached the threshold. Only the former has a detector. */
-export interface Anomaly
-  extends ScoredTransaction,
-    AlertDetails,
-    Readonly<Pick<ScoredTransactionJson, 'detector' | 'explanation'>> {
+export interface Anomaly extends ScoredTransaction, AlertDetails, Readonly<Pick<ScoredTransactionJson, AnomalyFields>> {
   readonly severity: Severity
   readonly contributions: readonly Contribution[]
 }

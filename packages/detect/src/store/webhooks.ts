@@ -2,7 +2,9 @@ import { createHash, createHmac } from 'node:crypto'
 import { mkdir, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as waitFor } from 'node:timers/promises'
+import { type Choice, isAtLeast, isChosen } from '@windlass/contract/alert-choice'
 import { deleteOwn } from '@windlass/contract/own-files'
+import type { TestOutcomes } from '@windlass/contract/watcher-report'
 import { CodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
 import type { Logger } from '@windlass/service/logger'
@@ -10,7 +12,7 @@ import { writeAtomically } from '@windlass/service/write-atomically'
 import { z } from 'zod'
 import { type Anomaly, jsonOf, scoredTransactionSchema } from './scored-transaction.ts'
 import { SentAlerts } from './sent-alerts.ts'
-import { type Severity, severities } from './severity.ts'
+import type { Severity } from './severity.ts'
 
 const firstDelayMs = 1_000
 const maxDelayMs = 10 * 60 * 1000
@@ -25,6 +27,7 @@ interface Webhook {
   readonly secret: string
   /** Alerts of a lower severity are not sent. */
   readonly minSeverity?: Severity | undefined
+  readonly only?: Choice | undefined
   /** Whether it is told when a reorganisation undoes an alert. */
   readonly withdrawals?: boolean | undefined
 }
@@ -90,14 +93,27 @@ export class Webhooks {
   async add(alerts: readonly Anomaly[]): Promise<void> {
     const { webhooks, now } = this.#options
     for (const alert of alerts)
-      for (const { url, minSeverity = 'low', withdrawals } of webhooks) {
-        if (severities.indexOf(alert.severity) < severities.indexOf(minSeverity)) continue
+      for (const { url, withdrawals } of webhooks.filter((webhook) => wants(webhook, alert))) {
         const target = digestOf(url)
         const queued = { id: this.#idOf(target, alert), target, host: new URL(url).host, alert: jsonOf(alert) }
         if (withdrawals && alert.blockHash !== null) await this.#sent.set({ ...queued, isWithdrawn: false })
         if (!this.#deliveries.has(queued.id)) await this.#store({ ...queued, attempts: 0, dueAtMs: now() })
       }
     this.#wakeUp.resolve()
+  }
+
+  /** Sends an alert once to each webhook that has chosen it, ahead of those that wait. */
+  test(alert: Anomaly): Promise<TestOutcomes> {
+    const { webhooks, now } = this.#options
+    return Promise.all(
+      webhooks.map(async (webhook, index) => {
+        const receiver = `webhook ${index + 1} at ${new URL(webhook.url).host}`
+        if (!wants(webhook, alert)) return { receiver, isLeftOut: true }
+        const delivery = { id: this.#idOf(digestOf(webhook.url), alert), alert: jsonOf(alert) }
+        const problem = await send(webhook, delivery, Math.floor(now() / 1000)).then(() => undefined, reasonOf)
+        return { receiver, problem }
+      }),
+    )
   }
 
   /** Queues a withdrawal of each alert that a reorganisation has undone, for the webhooks that want them. */
@@ -124,11 +140,14 @@ export class Webhooks {
   }
 
   /** An alert keeps its ID when its transaction is scored again, unless it says something else or was withdrawn. */
-  #idOf(target: string, { transaction: { hash }, severity, detector, monitors, amounts, addresses }: Anomaly): string {
+  #idOf(target: string, alert: Anomaly): string {
+    const { severity, detector, monitors, amounts, addresses, summary } = alert
+    const { hash } = alert.transaction
     const withdrawn = this.#sent.all.findLast(
       (one) => one.isWithdrawn && one.target === target && one.alert.hash === hash,
     )
-    return digestOf(JSON.stringify([target, hash, severity, detector, monitors, amounts, addresses, withdrawn?.id]))
+    const content = [target, hash, severity, detector, monitors, amounts, addresses, withdrawn?.id]
+    return digestOf(JSON.stringify(summary === undefined ? content : [...content, summary.matches]))
   }
 
   /**
@@ -176,8 +195,7 @@ export class Webhooks {
       // It was withdrawn meanwhile.
       if (!this.#deliveries.has(delivery.id)) return
       const attempts = delivery.attempts + 1
-      const { cause, ...described } = describeError(error)
-      const lastError = (cause ?? described).message
+      const lastError = reasonOf(error)
       const dueAtMs = now() + Math.min(firstDelayMs * 2 ** (attempts - 1), maxDelayMs)
       const next = { ...delivery, attempts, dueAtMs, lastError }
       // If the disk is full, it still holds the previous state, from which a restart continues.
@@ -203,7 +221,20 @@ export class Webhooks {
   }
 }
 
-async function send(webhook: Webhook, delivery: Delivery, atSeconds: number): Promise<void> {
+function wants({ minSeverity, only }: Webhook, alert: Anomaly): boolean {
+  return isAtLeast(alert.severity, minSeverity) && (only === undefined || isChosen(only, alert))
+}
+
+function reasonOf(error: unknown): string {
+  const { cause, ...described } = describeError(error)
+  return (cause ?? described).message
+}
+
+async function send(
+  webhook: Webhook,
+  delivery: Pick<Delivery, 'id' | 'alert' | 'withdraws'>,
+  atSeconds: number,
+): Promise<void> {
   const timestamp = new Date(atSeconds * 1000).toISOString()
   const { withdraws, alert: data } = delivery
   const body = JSON.stringify({

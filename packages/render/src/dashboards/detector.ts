@@ -55,6 +55,11 @@ function detectionPanels({ namespace, chains, detectors }: Subjects): Panel[] {
       whenEmpty: noneSoFar,
       queries: [by(['source'], `max by (source) (${select(detectorMetrics.blind, inPods)})`)],
     }),
+    timeseries('Block age', 'The age of the last analysed block of a node, by source.', {
+      unit: 's',
+      whenEmpty: noneSoFar,
+      queries: [by(['source'], `max by (source) (${select(detectorMetrics.blockAge, inPods)})`)],
+    }),
     timeseries('Unread blocks', 'Blocks per minute that were given up before they were read completely, by source.', {
       whenEmpty: noneSoFar,
       queries: [perMinute(['source'], detectorMetrics.unreadBlocks)],

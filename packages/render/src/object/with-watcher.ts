@@ -70,10 +70,11 @@ function serviceOf(stack: Stack, watcher: Watcher): ComponentOf<'service'> {
         : { namespace: target.kubernetes.namespace, volumeUsage, makesReleases: upgrades?.some(runs) || undefined },
     receivers: notify.map((receiver, index): ReceiverConfig => {
       const secretFile = fileOf(`notify-${index}`, secretOfReceiver(receiver).source)
+      const { only } = receiver
       if (receiver.kind === 'telegram')
-        return { kind: receiver.kind, secretFile, chat: String(receiver.chat), api: receiver.api }
-      if (receiver.kind === 'pagerduty') return { kind: receiver.kind, secretFile, api: receiver.api }
-      return { kind: receiver.kind, secretFile }
+        return { kind: receiver.kind, secretFile, chat: String(receiver.chat), api: receiver.api, only }
+      if (receiver.kind === 'pagerduty') return { kind: receiver.kind, secretFile, api: receiver.api, only }
+      return { kind: receiver.kind, secretFile, only }
     }),
     heartbeatFile: heartbeat && fileOf('heartbeat', heartbeat),
     afterSeconds,

@@ -63,6 +63,7 @@ function partsOf(name: string, component: Component, stack: Stack, described: St
       return backup ? { ...part, body: { ...part.body, backup: localBackupOf(described, name, backup) } } : part
     })
   }
+  if (component.kind === 'broker' && component.form === 'external') return []
   if (component.kind === 'ingress') {
     const caddy = caddyProcesses(name, withPublishedPorts(stack.components))
     const workload = { replicas: 1, rolling: { kind: 'together' }, gates: [{ kind: 'replicas-ready' }] } as const

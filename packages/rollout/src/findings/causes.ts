@@ -231,6 +231,12 @@ export const causes = {
     ['Read its log.', 'windlass logs {component}'],
     ['Fix what the finding names; the detector then continues by itself.'],
   ),
+  'monitor-blind': advice(
+    null,
+    'A monitor names the wrong contract, or its source is late or lacks what it needs.',
+    ['See what each monitor sees.', 'windlass status'],
+    ['Correct the monitor, or give the detector a better source.'],
+  ),
   'source-away': advice(
     null,
     'The source is down or gives incomplete answers, or the detector cannot reach it.',

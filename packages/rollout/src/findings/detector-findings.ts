@@ -1,6 +1,13 @@
 import { alertBounds } from '@windlass/contract/alert-bounds'
 import { detectorMetrics } from '@windlass/contract/detector-metrics'
-import { blindText, type StreamStatus, streamStatusPath, streamStatusSchema } from '@windlass/contract/stream-status'
+import {
+  blindText,
+  cannotMatchText,
+  type MonitorStatus,
+  type StreamStatus,
+  streamStatusPath,
+  streamStatusSchema,
+} from '@windlass/contract/stream-status'
 import type { Observation } from '@windlass/target/observation'
 import type { CallReply } from '@windlass/target/target'
 import { callReplica, jsonBody } from '../gates/replica-call.ts'
@@ -183,29 +190,54 @@ export async function readDetectors(
   )
 }
 
-/** Collects the problems that ready detectors report, such as a cache that refuses writes. No other replica could do better. */
-export async function askDetectors(options: AskedRelease): Promise<readonly Finding[]> {
+/** A cluster has no gate of its own for a detector, which is known there by the route that its gate asks. */
+const detectorPaths: readonly string[] = ['/api/v1/anomalies', streamStatusPath]
+
+/** Returns the status of each ready detector that answers. */
+async function askStatuses(options: AskedRelease) {
   const { rendered, observation } = options
   const detectors = rendered.workloads.flatMap(({ component, resource, gates }) => {
-    const gate = gates.find(({ kind }) => kind === 'detector-scores')
+    const isGated = gates.some(({ kind }) => kind === 'detector-scores')
+    const hasApi = gates.some(
+      (gate) => gate.kind === 'endpoint-answers' && gate.port === port && detectorPaths.includes(gate.path),
+    )
     const replicas = observation.resources.find(({ id }) => id === resource)?.replicas ?? []
-    return gate === undefined ? [] : replicas.filter(serves).map((replica) => ({ component, replica }))
+    return isGated || hasApi ? replicas.filter(serves).map((replica) => ({ component, replica, isGated })) : []
   })
   const found = await Promise.all(
-    detectors.map(async ({ component, replica: { name: replica, ordinal } }) => {
+    detectors.map(async ({ component, replica: { name: replica, ordinal }, isGated }) => {
       const request = { method: 'GET', path: streamStatusPath } as const
-      const status = await callReplica({ ...options, component, ordinal, port, request })
-      const { problems = [], sources = [] } = (status.state === 'answered' && statusIn(status.reply)) || {}
-      return problems.map((text): Finding => {
-        const facts = `${replica}: ${text}`
-        const subject = sources.find((source) => blindText(source) === text)?.name
-        if (subject !== undefined)
-          return { cause: 'source-away', state: 'degraded', component, replica, subject, facts }
-        return { cause: 'detector-impaired', state: 'healthy', component, replica, facts }
-      })
+      const answer = await callReplica({ ...options, component, ordinal, port, request })
+      const status = answer.state === 'answered' ? statusIn(answer.reply) : undefined
+      return status === undefined ? [] : [{ component, replica, isGated, status }]
     }),
   )
   return found.flat()
+}
+
+/** What a monitor of one replica sees. */
+export type SeenMonitor = MonitorStatus & { readonly replica: string }
+
+/** Collects the problems that ready detectors report, such as a cache that refuses writes, and what their monitors see. */
+export async function askDetectors(
+  options: AskedRelease,
+): Promise<{ readonly findings: readonly Finding[]; readonly monitors: readonly SeenMonitor[] }> {
+  const statuses = await askStatuses(options)
+  const findings = statuses.flatMap(({ component, replica, isGated, status: { problems = [], sources, monitors } }) =>
+    problems.map((text): Finding => {
+      const facts = `${replica}: ${text}`
+      const source = sources.find((one) => blindText(one) === text)
+      const subject = (source ?? monitors?.find((one) => cannotMatchText(one) === text))?.name
+      if (subject === undefined) return { cause: 'detector-impaired', state: 'healthy', component, replica, facts }
+      // Only a source that the release has verified can be a reason to roll it back.
+      const cause = isGated && source !== undefined && !source.blind?.isLate ? 'source-away' : 'monitor-blind'
+      return { cause, state: 'degraded', component, replica, subject, facts }
+    }),
+  )
+  const monitors = statuses.flatMap(({ replica, status }) =>
+    (status.monitors ?? []).map((one) => ({ ...one, replica })),
+  )
+  return { findings, monitors }
 }
 
 function statusIn(reply: CallReply): StreamStatus | undefined {

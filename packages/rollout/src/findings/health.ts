@@ -22,7 +22,7 @@ export interface HealthReason {
   readonly reason: string
   /** Whether it follows from another one: a replica that hangs fails its probe, and does not answer. */
   readonly isEffect?: true
-  /** Whether a rollback cannot help: monitors are blind, and the release did not change their detector. */
+  /** Whether a rollback cannot help: monitors are late or cannot match, or an unchanged detector has lost its source. */
   readonly isExternal?: true
 }
 
@@ -96,7 +96,10 @@ export function judgeHealth(snapshot: ReleaseSnapshot, history: readonly Release
         component,
         reason: facts,
         isEffect: isEffectOf(findings, finding) || undefined,
-        isExternal: (finding.cause === 'source-away' && isUnchanged(component, history)) || undefined,
+        isExternal:
+          finding.cause === 'monitor-blind' ||
+          (finding.cause === 'source-away' && isUnchanged(component, history)) ||
+          undefined,
       })
     }),
     notes: [

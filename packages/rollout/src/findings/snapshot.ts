@@ -12,7 +12,7 @@ import { readAbandonedChange } from '../releases/standing-change.ts'
 import type { Verdict } from '../releases/verdict-schema.ts'
 import { readVerdicts } from '../releases/verdicts.ts'
 import type { ObservedChain } from './chain-findings.ts'
-import { askDetectors } from './detector-findings.ts'
+import { askDetectors, type SeenMonitor } from './detector-findings.ts'
 import { askDuties } from './duty-findings.ts'
 import type { Finding } from './finding.ts'
 import { type AskedRelease, askEndpoints, type EndpointsSeen } from './network-findings.ts'
@@ -33,6 +33,7 @@ export interface ReleaseSnapshot {
   readonly services?: readonly Finding[] | undefined
   /** Problems that ready detectors report. */
   readonly detectors?: readonly Finding[] | undefined
+  readonly monitors?: readonly SeenMonitor[] | undefined
   readonly secondInstances?: readonly Finding[] | undefined
   /** Attestations that validators have missed. */
   readonly duties?: readonly Finding[] | undefined
@@ -66,6 +67,8 @@ const callShare = 0.2
 const syncShare = 0.5
 
 export interface SnapshotOptions extends TargetContext {
+  /** Whether detectors are asked at any depth. */
+  readonly asksDetectors?: boolean
   /** `replicas` omits endpoints and the survey. */
   readonly depth: 'replicas' | 'everything'
   /**
@@ -146,7 +149,7 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
       running,
       isWhole ? ask('endpoints', askEndpoints) : undefined,
       isWhole ? ask('Services', askServices) : undefined,
-      isWhole ? ask('detectors', askDetectors) : undefined,
+      isWhole || options.asksDetectors ? ask('detectors', askDetectors) : undefined,
       isWhole ? ask('validators', askDuties) : undefined,
       isWhole ? askAhead() : undefined,
     ])
@@ -160,7 +163,8 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
     chains,
     endpoints,
     services,
-    detectors,
+    detectors: detectors?.findings,
+    monitors: detectors?.monitors.length ? detectors.monitors : undefined,
     duties,
     survey,
     baseline,

@@ -34,6 +34,8 @@ export interface ReleaseStatusReport {
   readonly replicas: readonly ReplicaStatus[]
   /** The workloads of manifests and charts; omitted if there are none. */
   readonly workloads?: readonly AdoptedWorkload[] | undefined
+  /** What the monitors of detectors see; omitted if there are none. */
+  readonly monitors?: ReleaseSnapshot['monitors']
 }
 
 export async function statusOf(
@@ -42,7 +44,7 @@ export async function statusOf(
     readonly depth?: SnapshotOptions['depth']
   },
 ): Promise<ReleaseStatusReport> {
-  const seen = await takeSnapshot({ depth: 'replicas', ...options })
+  const seen = await takeSnapshot({ depth: 'replicas', asksDetectors: true, ...options })
   const recent = seen.releases ?? []
   if (replicaRows(seen, recent).every(({ release }) => release !== undefined)) return statusIn(seen)
   // If old releases cannot be read, report the status without their numbers.
@@ -55,7 +57,12 @@ export async function statusOf(
 export function statusIn(seen: ReleaseSnapshot, releases = seen.releases ?? []): ReleaseStatusReport {
   const adopted = adoptedWorkloads(expectedRelease(releases)?.rendered, seen.observation)
   const workloads = adopted.length > 0 ? adopted : undefined
-  return { health: judgeHealth(seen), replicas: [...replicaRows(seen, releases), ...externalRows(seen)], workloads }
+  return {
+    health: judgeHealth(seen),
+    replicas: [...replicaRows(seen, releases), ...externalRows(seen)],
+    workloads,
+    monitors: seen.monitors,
+  }
 }
 
 /** Only the answers of an external node are known, not its process. */

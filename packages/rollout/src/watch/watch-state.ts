@@ -31,6 +31,8 @@ export const watchStateSchema = z.object({
   repairsAtMs: z.array(z.number()).default([]),
   /** Hashes of the latest alerts of detectors that were sent. */
   alerts: z.array(z.string()).default([]),
+  /** The sent alerts that each detector still lists, which may be more than `alerts` holds. */
+  listedAlerts: z.record(z.string(), z.array(z.string())).default({}),
 })
 
 export type WatchState = z.infer<typeof watchStateSchema>

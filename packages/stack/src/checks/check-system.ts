@@ -20,6 +20,7 @@ import { checkLocalForm, checkLocalPorts, checkVariableForms } from './local-for
 import { checkChartValues, checkManifests } from './manifests.ts'
 import { checkObjectNames, checkPodNames, checkServiceNames } from './object-names.ts'
 import { checkCompose, checkOwnPrograms } from './own-programs.ts'
+import { checkReceivers } from './receivers.ts'
 import { checkCycles, checkPortNames, checkReferences } from './references.ts'
 import { checkNamedSecrets, checkPlainSecrets, checkSecrets, checkTestSecrets } from './secrets.ts'
 import { checkClusterForms, checkLocalBackups, checkLocalIngress } from './server.ts'
@@ -41,6 +42,7 @@ const everywhere: readonly Check[] = [
   checkCustomChains,
   checkValidators,
   checkWatcher,
+  checkReceivers,
   checkVariableForms,
   checkOwnPrograms,
   checkOutputs,

@@ -18,6 +18,7 @@ const noLocalForm: Partial<Record<ComponentKind, string>> = {
 
 /** Reports kinds, images and secret sources that only exist on a cluster. */
 export const checkLocalForm = eachComponent(({ draft, system, name }) => {
+  if (isExternalBroker(draft)) return checkSecretSources(draft)
   const reason = noLocalForm[draft.kind]
   if (reason === undefined) return [checkProgram(draft, system), checkBlocks(draft, system), checkSecretSources(draft)]
   const disable = `environments.${system.environment}.overrides.components.${name}.enabled: false`
@@ -27,6 +28,11 @@ export const checkLocalForm = eachComponent(({ draft, system, name }) => {
     hint: `Omit it from this environment with ${disable}.`,
   }
 })
+
+/** Nothing has to run for a Kafka that exists already. */
+function isExternalBroker(draft: Draft): boolean {
+  return draft.kind === 'broker' && draft.form === 'external'
+}
 
 /** Other words after a dollar sign may be part of a password or a pattern. */
 const shellVariable = /^\$(\{[A-Z_][A-Z0-9_]*\}|HOME|PATH|PWD|USER)$/
@@ -104,7 +110,7 @@ export function checkLocalPorts(system: System): Findings {
   const findings: StackFinding[] = []
   const holders = new Map<number, string>()
   for (const [name, draft] of system.drafts) {
-    if (!('ports' in draft) || draft.ports === undefined) continue
+    if (!('ports' in draft) || draft.ports === undefined || isExternalBroker(draft)) continue
     const replicas = ('replicas' in draft && draft.replicas) || 1
     const publish = 'publish' in draft && draft.run === undefined ? draft.publish : undefined
     for (const [port, base] of Object.entries(publishedPorts(ownPorts(draft), publish)))

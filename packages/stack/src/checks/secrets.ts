@@ -56,7 +56,8 @@ export const checkNamedSecrets = eachComponent(({ draft, name: component }) => {
   }
   return [
     sources.map((source, index) => {
-      if (source.kind === 'external-node') return check(['sources', index, 'urlSecret'], source.urlSecret)
+      if (source.kind === 'external-node')
+        return [source.urlSecret].flat().map((name) => check(['sources', index, 'urlSecret'], name))
       return source.kind === 'etherscan' ? check(['sources', index, 'apiKeySecret'], source.apiKeySecret) : []
     }),
     apiKeys.map(({ secret }, index) => check(['apiKeys', index, 'secret'], secret)),

@@ -1,6 +1,8 @@
+import { alertChoiceSchema } from '@windlass/contract/alert-choice'
 import {
   apiRoleSchema,
   detectorSettingsSchema,
+  expectedChainSchema,
   minSeveritySchema,
   redisAddressSchema,
   webhookUrlSchema,
@@ -35,6 +37,7 @@ const sourceSchema = z.discriminatedUnion('kind', [
   z.strictObject({
     kind: z.literal('node'),
     component: z.string().describe('Name of the chain to follow'),
+    chainId: expectedChainSchema,
     pollIntervalMs: z.int().min(50).optional(),
   }),
   z.strictObject({
@@ -43,7 +46,11 @@ const sourceSchema = z.discriminatedUnion('kind', [
       .array(z.url({ protocol: /^(https?|wss?)$/, error: 'expected an address: https://node.example.com' }))
       .default([])
       .describe('JSON-RPC addresses; if one fails, the next is tried'),
-    urlSecret: ownSecretSchema.optional().describe('Secret with one more address, for an address that includes a key'),
+    urlSecret: z
+      .union([ownSecretSchema, z.array(ownSecretSchema).min(1)], { error: 'expected the name of a secret, or a list' })
+      .optional()
+      .describe('Secrets with one more address each, for addresses that include a key'),
+    chainId: expectedChainSchema,
     pollIntervalMs: z.int().min(50).optional(),
   }),
   z.strictObject({
@@ -105,6 +112,7 @@ export const detectorSchema = z
           url: webhookUrlSchema,
           secret: ownSecretSchema.describe('Secret for signing the alerts'),
           minSeverity: minSeveritySchema,
+          only: alertChoiceSchema,
           withdrawals: withdrawalsSchema,
         }),
       )

@@ -1,3 +1,4 @@
+import { messageChoiceSchema as only } from '@windlass/contract/alert-choice'
 import { severitySchema } from '@windlass/contract/monitor-config'
 import { tcpPortSchema } from '@windlass/contract/quantities'
 import { z } from 'zod'
@@ -15,9 +16,14 @@ const receiverSchema = z.discriminatedUnion('kind', [
   z.strictObject({
     kind: z.literal('webhook').describe('Gets each message as JSON'),
     url: secretSourceSchema.describe('Address that is called'),
+    only,
   }),
-  z.strictObject({ kind: z.literal('slack'), url: secretSourceSchema.describe('Address of an incoming webhook') }),
-  z.strictObject({ kind: z.literal('discord'), url: secretSourceSchema.describe('Address of a webhook') }),
+  z.strictObject({
+    kind: z.literal('slack'),
+    url: secretSourceSchema.describe('Address of an incoming webhook'),
+    only,
+  }),
+  z.strictObject({ kind: z.literal('discord'), url: secretSourceSchema.describe('Address of a webhook'), only }),
   z.strictObject({
     kind: z.literal('telegram'),
     token: secretSourceSchema.describe('Token of a bot'),
@@ -25,17 +31,19 @@ const receiverSchema = z.discriminatedUnion('kind', [
       .union([z.int(), z.string().regex(/^(-?\d+|@\w+)$/, 'expected the id of a chat, or @channel')])
       .describe('Id of the chat, or @channel'),
     api: apiSchema('https://api.telegram.org'),
+    only,
   }),
   z.strictObject({
     kind: z.literal('pagerduty'),
     key: secretSourceSchema.describe('Integration key for the Events API v2'),
     api: apiSchema('https://events.pagerduty.com'),
+    only,
   }),
 ])
 
 const alertsSchema = z.strictObject({
   component: z.string().describe('Name of a detector'),
-  minSeverity: severitySchema.default('high').describe('Lowest severity that is sent'),
+  minSeverity: severitySchema.default('high').describe('Lowest severity for the receivers without `only`'),
   apiKey: secretSourceSchema.optional().describe('Key of a reader, if the detector has `apiKeys`'),
 })
 

@@ -67,7 +67,7 @@ function withExternalSources(
         path,
         severity: 'warning',
         message: 'has several secret addresses, and the detector uses only the first',
-        hint: 'Put the most reliable node first.',
+        hint: 'Put the most reliable node first, or list all under `urlSecret` of an `external-node` source.',
       })
     const urlSecret = secret && `${followed}-address`
     if (urlSecret) changed['secrets'] = { ...recordAt(changed, ['secrets']), [urlSecret]: secret }

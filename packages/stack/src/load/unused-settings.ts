@@ -36,7 +36,8 @@ export function unusedSettings(
   const unused =
     target === 'local'
       ? [
-          ...ofClusters,
+          // The form of a broker decides whether it can be used here at all.
+          ...ofClusters.filter(([key]) => key !== 'form' || component.kind !== 'broker'),
           ...(isWatched ? ofBackupPods : ofWatchers),
           ...ofOtherForms(component),
           ...(isEthereum(component) && 'run' in component ? paths('stopSignal') : []),

@@ -1,7 +1,6 @@
 import { labelSchema, labelsSchema, suggestionsSchema } from '@windlass/detect/label-schemas'
-import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
-import { type DetectorFlags, withDetector } from '../release/call-detector.ts'
+import { type DetectorFlags, explainOlder, withDetector } from '../release/call-detector.ts'
 import { tableLines } from '../reporters/text-layout.ts'
 
 const path = '/api/v1/labels'
@@ -80,15 +79,4 @@ export function suggestLabels(
     ])
     return done({ transactions }, lines.length === 0 ? ['nothing to label: no alert without a label is listed'] : lines)
   })
-}
-
-/** A detector of an earlier version refuses the fields and routes that it does not know. */
-function explainOlder(unknown: string): (error: unknown) => never {
-  return (error) => {
-    if (!isCodedError(error) || !/Unrecognized key|There is no route/.test(error.message)) throw error
-    throw new CodedError(error.code, `The running detector is of an earlier version, which does not know ${unknown}.`, {
-      hint: 'Restart it with this version: `windlass down`, then `windlass up`; on a cluster, deploy its new image. Its labels are kept.',
-      cause: error,
-    })
-  }
 }

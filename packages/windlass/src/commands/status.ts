@@ -28,7 +28,13 @@ async function statusOfTarget(
   }
   const report = await statusOf({ target, clock: systemClock, signal: context.interruption.drain })
   const notes = target.notes?.(context.directory) ?? []
-  const data = { target: target.description, health: report.health, rows: report.replicas, workloads: report.workloads }
+  const data = {
+    target: target.description,
+    health: report.health,
+    rows: report.replicas,
+    workloads: report.workloads,
+    monitors: report.monitors,
+  }
   if (notes.length === 0) return done(data, statusLines(report))
   return done({ ...data, notes }, [...statusLines(report), '', ...notes.map((note) => `note: ${note}`)])
 }

@@ -14,7 +14,9 @@ import { removeStack } from '../release/remove-stack.ts'
 import { serviceAddresses, serviceAddressLines } from '../release/service-addresses.ts'
 import { showUntil } from '../release/show-until.ts'
 import { stackFileHere } from '../release/stack-file.ts'
+import { startedMonitors } from '../release/started-monitors.ts'
 import { loadDescribed, loadWanted, runningStack, sayWarnings } from '../release/wanted-stack.ts'
+import { monitorLines } from '../reporters/monitor-lines.ts'
 import { withVerdictShown } from '../reporters/verdict-report.ts'
 import { sayTarget } from '../target/open-target.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
@@ -84,6 +86,7 @@ export async function up(flags: UpFlags, context: CommandContext): Promise<Comma
     const signal = interruption.drain
     const { resources } = await target.observe({ signal })
     const next = await nextSteps(stack, resources, signal)
+    const monitors = await startedMonitors(stack, target, signal)
     const services = serviceAddresses(stack, resources)
     const open = openPorts((await runningStack(target.records, signal)) ?? stack)
     const openLines = open.length === 0 ? [] : ['open to the network:', ...open.map((line) => `  ${line}`)]
@@ -92,11 +95,12 @@ export async function up(flags: UpFlags, context: CommandContext): Promise<Comma
       '',
       ...serviceAddressLines(services),
       ...nextStepLines(next),
+      ...monitorLines(monitors ?? []),
       ...openLines,
       ...(unit ? [`${unit} continues it after a reboot`] : []),
       '',
     ]
-    outcome = { ...outcome, data: { ...Object(outcome.data), next, services, openPorts: open, unit }, lines }
+    outcome = { ...outcome, data: { ...Object(outcome.data), next, monitors, services, openPorts: open, unit }, lines }
     if (options.detach) return { ...outcome, lines: [...lines, '`windlass status` shows it, `windlass down` stops it'] }
   }
   if (options.detach || (code !== exitCode.done && code !== exitCode.interrupted)) return outcome

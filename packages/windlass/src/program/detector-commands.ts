@@ -1,14 +1,42 @@
 import { Argument, type Command, Option } from 'commander'
-import { positiveCount, positiveNumber, type Run, running, seconds } from './shared-options.ts'
+import { collect, positiveCount, positiveNumber, type Run, running, seconds } from './shared-options.ts'
 
-/** Commands for the models of a running detector, and for the labels that it learns from. */
+/** Commands that try a detector, and those for its models and for the labels that it learns from. */
 export function addDetectorCommands(program: Command, run: Run): void {
   program.commandsGroup('Detector:')
+  addTrialCommands(program, run)
   addModelCommands(program.command('models').description('train, compare and choose the models of the detector'), run)
   addLabelCommands(
     program.command('labels').description('label transactions as attack or benign, to train the detector'),
     run,
   )
+}
+
+const severities = ['low', 'medium', 'high', 'critical']
+
+function addTrialCommands(program: Command, run: Run): void {
+  program
+    .command('scan')
+    .argument(
+      '[what...]',
+      'hashes of transactions; a block, FROM..TO or FROM..latest; a file, a folder or nomad-sample',
+    )
+    .option('--node <url>', "JSON-RPC address of a node (default: the source of the stack's detector)")
+    .option('--last <blocks>', 'scan this many of the latest blocks', positiveCount)
+    .option('--follow', 'go on with new blocks until Ctrl-C', false)
+    .option('--address <address>', 'also monitor this contract; may be repeated', collect)
+    .addOption(new Option('--min-severity <severity>', 'leave out the alerts below it').choices(severities))
+    .option('-f, --file <file>', 'stack file with the monitors (default: windlass.yaml, if there is one)')
+    .option('--env <name>', 'environment of that stack file')
+    .option('--component <name>', 'name of the detector, if there are several')
+    .description('print the alerts for transactions, blocks or a file; exit with 6 if there are any')
+    .action(run(async () => (await import('../commands/scan.ts')).scan))
+
+  asking(program.command('test-alert'))
+    .argument('[monitor]', 'name of a monitor (default: the first)')
+    .addOption(new Option('--severity <severity>', 'instead of that of the monitor, or high').choices(severities))
+    .description('send a test alert from the running detector to its webhooks and through the watcher')
+    .action(run(async () => (await import('../commands/test-alert.ts')).testAlert))
 }
 
 function addModelCommands(models: Command, run: Run): void {

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
-import { CodedError } from '@windlass/errors/coded-error'
+import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { systemClock } from '@windlass/rollout/clock'
 import { callReplica, jsonBody } from '@windlass/rollout/replica-call'
 import { unknownComponent } from '@windlass/stack/problem'
@@ -60,6 +60,7 @@ export async function callDetector(options: {
   readonly component: string
   readonly signal: AbortSignal
   readonly request: CallRequest
+  readonly callMs?: number
 }): Promise<unknown> {
   const { component } = options
   const answer = await callReplica({ ...options, clock: systemClock, ordinal: 0, port: 'api' })
@@ -80,7 +81,7 @@ export async function callDetector(options: {
 }
 
 /** The detector that answers requests; named by the user if there are several. */
-function detectorOf(stack: Stack | undefined, wanted: string | undefined): string {
+export function detectorOf(stack: Stack | undefined, wanted: string | undefined): string {
   const names = Object.entries(stack?.components ?? {}).flatMap(([name, component]) =>
     component.kind === 'detector' && component.role !== 'consumer' ? [name] : [],
   )
@@ -107,6 +108,17 @@ export async function authorizationOf(
     throw new CodedError('WINDLASS_USAGE', `The key file ${keyFile} cannot be read.`, {
       hint: 'Pass a file that contains an API key of the detector.',
       cause,
+    })
+  }
+}
+
+/** A detector of an earlier version refuses the fields and routes that it does not know. */
+export function explainOlder(unknown: string): (error: unknown) => never {
+  return (error) => {
+    if (!isCodedError(error) || !/Unrecognized key|There is no route/.test(error.message)) throw error
+    throw new CodedError(error.code, `The running detector is of an earlier version, which does not know ${unknown}.`, {
+      hint: 'Restart it with this version: `windlass down`, then `windlass up`; on a cluster, deploy its new image. Its labels are kept.',
+      cause: error,
     })
   }
 }

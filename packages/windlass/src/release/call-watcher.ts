@@ -36,14 +36,21 @@ export async function watchReport(target: OpenedTarget, hours: number, context: 
   }
 }
 
-/** Lets the watcher send a test to each receiver, so that its secrets and its network are tested too. */
-export async function testReceivers(target: OpenedTarget, signal: AbortSignal): Promise<TestOutcomes> {
+/**
+ * Lets the watcher send a test to each receiver, so that its secrets and its network are tested too. With `alert`, it
+ * fetches that test alert from a detector, and sends it to the receivers that have chosen it.
+ */
+export async function testReceivers(
+  target: OpenedTarget,
+  signal: AbortSignal,
+  alert?: { readonly component: string; readonly hash: string },
+): Promise<TestOutcomes> {
   const component = await watcherOf(target, signal)
   const request = {
     method: 'POST',
-    path: watcherPaths.test,
+    path: alert === undefined ? watcherPaths.test : watcherPaths.testAlert,
     headers: { 'content-type': 'application/json' },
-    body: '{}',
+    body: JSON.stringify(alert ?? {}),
   } as const
   return ask({ target, component, request, schema: testOutcomesSchema, signal })
 }

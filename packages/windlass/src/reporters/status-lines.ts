@@ -2,6 +2,7 @@ import type { HealthReason, ReleaseHealth } from '@windlass/rollout/health'
 import type { ReleaseStatusReport, ReplicaStatus } from '@windlass/rollout/status'
 import { stoppedReason } from '@windlass/target/observation'
 import { durationText } from './duration-text.ts'
+import { monitorLines } from './monitor-lines.ts'
 import { tableLines } from './text-layout.ts'
 
 const bytesPerMiB = 2 ** 20
@@ -9,7 +10,7 @@ const header = ['REPLICA', 'STATE', 'RELEASE', 'FOR', 'RESTARTS', 'MEMORY', 'HEI
 
 /** The replicas as a table, below the health of the release. */
 export function statusLines(report: ReleaseStatusReport): readonly string[] {
-  const { health, replicas, workloads = [] } = report
+  const { health, replicas, workloads = [], monitors = [] } = report
   const workloadRows = workloads.map(({ name, kind, component, readiness, serving, pods }) => [
     name,
     kind,
@@ -21,7 +22,11 @@ export function statusLines(report: ReleaseStatusReport): readonly string[] {
     [header, ...replicas.map(replicaCells)],
     [['WORKLOAD', 'KIND', 'COMPONENT', 'STATE', 'SERVING'], ...workloadRows],
   ]
-  return [...healthLines(health), ...tables.flatMap((rows) => (rows.length > 1 ? ['', ...tableLines(rows)] : []))]
+  return [
+    ...healthLines(health),
+    ...tables.flatMap((rows) => (rows.length > 1 ? ['', ...tableLines(rows)] : [])),
+    ...(monitors.length > 0 ? ['', ...monitorLines(monitors)] : []),
+  ]
 }
 
 /** The health of each cluster, and the replicas of all of them as one table. */

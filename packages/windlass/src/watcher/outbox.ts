@@ -1,6 +1,7 @@
 import type { TestOutcomes, WatchEvent } from '@windlass/contract/watcher-report'
 import type { Clock } from '@windlass/rollout/clock'
 import type { WatchState } from '@windlass/rollout/watch-state'
+import { groupOf, withEarlierMatches } from './alert-messages.ts'
 import { callOutside, type Refusal } from './call-outside.ts'
 import type { Duty } from './duty.ts'
 import type { Receiver } from './receivers.ts'
@@ -9,6 +10,8 @@ interface OutboxOptions {
   readonly receivers: readonly Receiver[]
   readonly undelivered: WatchState['undelivered']
   readonly clock: Clock
+  /** Returns whether a receiver has chosen a message. Without it, each has chosen all. */
+  readonly isChosen?: (receiver: Receiver, message: WatchEvent) => boolean
   /** Stores `undelivered`; never rejects. */
   readonly save: () => Promise<void>
   /** The outbox calls this when a receiver begins to refuse messages, and for each message that it gives up. */
@@ -16,12 +19,17 @@ interface OutboxOptions {
 }
 
 const mostQueued = 200
+/** Beyond this many waiting alerts of one group, the last one counts the further ones. */
+const mostAlertsOfGroup = 20
 const firstRetryMs = 2_000
 const longestRetryMs = 60_000
 /** After this time without any delivery, the heartbeat stops: it is then the only way to reach a person. */
 const stuckMs = 15 * 60_000
 
-/** Delivers messages at least once and in order, to each receiver by itself, so that one that is down delays no other. */
+/**
+ * Delivers messages at least once, to each receiver by itself, so that one that is down delays no other. They keep their order,
+ * except that the alerts of detectors wait for all other messages, and for more severe alerts.
+ */
 export class Outbox {
   readonly #options: OutboxOptions
   readonly #failing = new Map<
@@ -36,12 +44,13 @@ export class Outbox {
   }
 
   add(message: WatchEvent): void {
-    const { receivers, undelivered, onProblem } = this.#options
-    for (const { name } of receivers.filter(({ request }) => request(message))) {
-      const queue = [...(undelivered[name] ?? []), message]
+    const { receivers, undelivered, isChosen, onProblem } = this.#options
+    for (const { name } of receivers.filter((one) => isChosen?.(one, message) !== false && one.request(message))) {
+      const queue = withMessage(undelivered[name] ?? [], message)
       undelivered[name] = queue
-      if (queue.length <= mostQueued) continue
-      const minor = queue.findIndex(({ severity, type }) => severity !== 'critical' && type !== 'over')
+      const others = queue.filter(({ type }) => type !== 'alert')
+      if (others.length <= mostQueued) continue
+      const minor = others.findIndex(({ severity, type }) => severity !== 'critical' && type !== 'over')
       const [dropped] = queue.splice(Math.max(0, minor), 1)
       onProblem(`Too many messages wait for ${name}, so it does not get this one: ${dropped?.title}`)
     }
@@ -72,10 +81,12 @@ export class Outbox {
     return receivers.length > 0 && receivers.every(isDown)
   }
 
-  /** Sends a message to every receiver once, ahead of those that wait. */
+  /** Sends a message once to every receiver that has chosen it, ahead of those that wait. */
   test(message: WatchEvent, signal: AbortSignal): Promise<TestOutcomes> {
     return Promise.all(
-      this.#options.receivers.map(async ({ name, request }) => {
+      this.#options.receivers.map(async (receiver) => {
+        const { name, request } = receiver
+        if (this.#options.isChosen?.(receiver, message) === false) return { receiver: name, isLeftOut: true }
         const made = request(message)
         return { receiver: name, problem: made && (await callOutside(made, signal))?.problem }
       }),
@@ -134,6 +145,16 @@ export class Outbox {
       return clock.sleep({ ms: Math.max(ms, pauseMs), signal })
     }
   }
+}
+
+/** Returns a queue with one more message in its place. No alert is ever dropped from it. */
+function withMessage(queue: readonly WatchEvent[], message: WatchEvent): WatchEvent[] {
+  const keyOf = ({ alert }: WatchEvent) => alert && `${alert.component} ${groupOf(alert)}`
+  const ofGroup = message.alert === undefined ? [] : queue.filter((other) => keyOf(other) === keyOf(message))
+  const replaced = ofGroup[mostAlertsOfGroup - 1]
+  if (replaced !== undefined) return queue.with(queue.indexOf(replaced), withEarlierMatches(message, replaced))
+  const turnOf = ({ type, severity }: WatchEvent) => (type === 'alert' ? 1 + Number(severity !== 'critical') : 0)
+  return [...queue, message].sort((one, other) => turnOf(one) - turnOf(other))
 }
 
 /** A message without anything that a receiver could object to: its length, or a special character. */

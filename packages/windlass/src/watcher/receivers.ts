@@ -15,6 +15,8 @@ export interface Receiver {
   readonly name: string
   /** Tells receivers apart by their addresses. It is too short to reveal one. */
   readonly fingerprint: string
+  /** The rules by which it chooses messages, if it has any. */
+  readonly only?: ReceiverConfig['only']
   /** Least time between two messages. */
   readonly pauseMs: number
   /**
@@ -55,7 +57,7 @@ export function receiverOf(options: {
     }
   }
   const fingerprint = digestOf([config.kind, secret, config.kind === 'telegram' && config.chat]).slice(0, 5)
-  return { name, fingerprint, pauseMs: pausesMs[config.kind], request }
+  return { name, fingerprint, only: config.only, pauseMs: pausesMs[config.kind], request }
 }
 
 function labelOf({ type, severity }: WatchEvent): string {

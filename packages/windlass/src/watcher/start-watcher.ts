@@ -13,7 +13,8 @@ import type { Logger } from '@windlass/service/logger'
 import { z } from 'zod'
 import { scheduledBackups } from './backup-duty.ts'
 import { callOutside } from './call-outside.ts'
-import { detectorAlerts } from './detector-alerts.ts'
+import { isForReceiver } from './chosen-messages.ts'
+import { type AlertSource, detectorAlerts, testMessage } from './detector-alerts.ts'
 import { type Duty, repeat, type Watching } from './duty.ts'
 import { backupAges, certificateAges } from './expiry-duties.ts'
 import { followReceivers } from './follow-receivers.ts'
@@ -46,6 +47,7 @@ export async function startWatcher(options: {
     undelivered: state.undelivered,
     clock,
     save,
+    isChosen: ({ only }, message) => isForReceiver(only, message, { alerts: config.alerts, events: state.events }),
     onProblem(title) {
       logger.warn(title)
       watch.record({ type: 'watcher', severity: 'warning', title, text: '' })
@@ -62,13 +64,17 @@ export async function startWatcher(options: {
     send(message) {
       logger.info({ type: message.type, severity: message.severity }, message.title)
       outbox.add(message)
-      void save()
+      // The duty that reads alerts stores all of an interval at once.
+      if (message.type !== 'alert') void save()
     },
   })
   const watching: Watching = { ...(await openPlace(config)), config, watch, words, clock, logger, save }
   const { target } = watching
   let lookedAtMs = performance.now()
   const isLooking = () => performance.now() - lookedAtMs < hangingMs
+  const sources = await Promise.all(
+    config.alerts.map(async (one) => ({ ...one, key: one.secretFile && (await secretIn(one.secretFile)) })),
+  )
   const duties: readonly Duty[] = [
     {
       name: 'look',
@@ -101,13 +107,9 @@ export async function startWatcher(options: {
     scheduledBackups(watching),
     backupAges(watching),
     certificateAges(watching),
-    ...(await Promise.all(
-      config.alerts.map(async (one) =>
-        detectorAlerts(watching, { ...one, key: one.secretFile && (await secretIn(one.secretFile)) }),
-      ),
-    )),
+    ...sources.map((source) => detectorAlerts(watching, source)),
   ]
-  const server = serverOf(watching, { outbox, isLooking, signal })
+  const server = serverOf(watching, { outbox, sources, isLooking, signal })
   await server.listen({ signal })
   const running = Promise.all(duties.map((duty) => repeat(duty, watching, signal)))
   return {
@@ -153,13 +155,20 @@ async function heartbeat({ config, watch }: Watching, isWell: () => boolean): Pr
   return [{ name: 'heartbeat', everyMs: minuteMs, run }]
 }
 
+const testedAlertSchema = z.object({ component: z.string(), hash: z.string() })
 const spanSchema = z.object({ hours: z.coerce.number().positive().catch(keptHours) })
 
 function serverOf(
-  { config, watch, logger }: Watching,
-  parts: { readonly outbox: Outbox; readonly isLooking: () => boolean; readonly signal: AbortSignal },
+  watching: Watching,
+  parts: {
+    readonly outbox: Outbox
+    readonly sources: readonly AlertSource[]
+    readonly isLooking: () => boolean
+    readonly signal: AbortSignal
+  },
 ): HttpServer {
-  const { outbox, isLooking, signal } = parts
+  const { config, watch, logger } = watching
+  const { outbox, sources, isLooking, signal } = parts
   const server = createHttpServer({ logger, host: config.listenHost, port: config.apiPort, drainTimeoutMs: 2_000 })
   const check = (passes: boolean, reason: string) => [
     { name: 'looks', state: passes ? 'pass' : 'fail', reason } as const,
@@ -187,6 +196,13 @@ function serverOf(
     if (config.heartbeatFile === undefined) return outcomes
     const refusal = await callOutside({ url: await secretIn(config.heartbeatFile) }, signal)
     return [...outcomes, { receiver: 'heartbeat', problem: refusal?.problem }]
+  })
+  server.app.post(watcherPaths.testAlert, async ({ body }) => {
+    const { component, hash } = testedAlertSchema.parse(body)
+    const source = sources.find((one) => one.component === component)
+    if (source === undefined) return []
+    const message = await testMessage(watching, { ...source, hash }, signal)
+    return typeof message === 'string' ? [{ receiver: 'watcher', problem: message }] : outbox.test(message, signal)
   })
   return server
 }

@@ -101,7 +101,7 @@ function isCreatedBySender({ subject: { transaction } }: ChainEvent, sent: numbe
 }
 
 /** Returns the 40 digits of the contract that an address creates with a nonce. */
-function createdDigits(from: string, nonce: number): string {
+export function createdDigits(from: string, nonce: number): string {
   const digits = nonce === 0 ? '' : nonce.toString(16)
   const fields = [from.slice(2), digits.length % 2 === 0 ? digits : `0${digits}`]
   const encoded = Rlp.fromBytes(fields.map((field) => Buffer.from(field, 'hex')))

@@ -1,23 +1,17 @@
 import type { Transaction, TransactionLog } from '../../read/transactions/transaction.ts'
+import { transferTopics } from '../../read/transactions/transfer-topics.ts'
 import { type Address, addressInWord, addressZero, isSameAddress, parseAddress } from './address.ts'
 import { amountInWord, wordDigits } from './amount-in-word.ts'
 import type { Approval, Movement } from './movement.ts'
 import { hashOf } from './record-table.ts'
 
-const transfer = '0xddf252ad1be2c89b69c2b068fc378daa952ba7f163c4a11628f55a4df523b3ef'
-/** ERC-1155: (operator, from, to, id, amount). */
-const transferSingle = '0xc3d58168c5ae7397731d063d5bbf3d657854427343f4c083240f7aacaa2d0f62'
-/** ERC-1155: (operator, from, to, ids, amounts). */
-const transferBatch = '0x4a39dc06d4c0dbc64b70af90fd698a233a518aa5d07e595d983b8c0526c8f7fb'
+const { transfer, transferSingle, transferBatch, deposit, withdrawal } = transferTopics
 const approval = '0x8c5be1e5ebec7d5bd14f71427d1e84f3dd0314c0f7b2291e5b200ac8c7c3b925'
 const approvalForAll = '0x17307eab39ab6107e8899845ad3d59bd9653f200f220920489ca2b5937696c31'
 /** (previousOwner, newOwner) of a contract. */
 const ownershipTransferred = '0x8be0079c531659141344cd1fd0a4f28419497f9722a3daafe3b4186f6b6457e0'
 /** ERC-1967: (implementation) of a proxy. */
 const upgraded = '0xbc7cd75a20ee27fd9adebab32041f755214dbc6bffa90cc0225b39da2e5c2d3b'
-/** (account, amount) of wrapped ether, which logs no transfer for these. */
-const deposit = '0xe1fffcc4923d04b559f4d29a8bfc6cda04eb5b0d3c460751c2402c5c5cc9109c'
-const withdrawal = '0x7fcf532c15f0a6db0bd6d0e038bea71d30d808c7d98cb3bf7268a95bf5081b65'
 
 /** EIP-7708: every payment of coins is logged as a transfer of this address. */
 const coinLogger = '0xfffffffffffffffffffffffffffffffffffffffe'

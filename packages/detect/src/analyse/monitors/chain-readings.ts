@@ -11,10 +11,9 @@ import { chainEventOf } from '../history/chain-event.ts'
 import { netOf, type Party, partyIn } from '../history/ledger.ts'
 import { balanceKey, viewKey } from './monitors.ts'
 import { type Query, StateQueries } from './state-queries.ts'
-import { callOfView, decodeFields, fieldsText, holds, unitOf, type Watch } from './watches.ts'
+import { callOfBalance, callOfView, decodeFields, fieldsText, holds, unitOf, type Watch } from './watches.ts'
 
 const weiPerCoin = 1e18
-const balanceOf = '0x70a08231'
 /** Anyone can log transfers of ever more tokens in the name of a contract. */
 const maxTokensInBlock = 64
 /** Amounts are doubles: a smaller share of a balance is an error of rounding. */
@@ -41,6 +40,7 @@ interface Memory {
 interface Block {
   readonly subjects: readonly FeatureSubject[]
   readonly height: number
+  readonly isHead: boolean
   readonly assets: Assets
   readonly state: StateQueries
   /** Becomes the memory if the attempt is accepted. */
@@ -90,7 +90,7 @@ export class ChainReadings implements StateReader {
     this.#memories = this.#memories.filter((memory) => memory.height < height)
   }
 
-  async read(read: ChainBlock, ask: AskNode, { mayApproximate }: Attempt): Promise<ReadState> {
+  async read(read: ChainBlock, ask: AskNode, { mayApproximate, isHead = false, isPast }: Attempt): Promise<ReadState> {
     const subjects = subjectsOf(read)
     const readings = new Map<FeatureSubject, ReturnType<typeof noReadings>>()
     const readingsOf = (subject: FeatureSubject) => {
@@ -102,7 +102,7 @@ export class ChainReadings implements StateReader {
     const height = Number(read.number)
     const next: Memory = { height, coins: new Map(), results: new Map(this.#memory.results), problems: new Map() }
     const assets = this.#assetsOf(read.transactions[0]?.chainId)
-    const block = { subjects, height, assets, state, next, readingsOf }
+    const block = { subjects, height, isHead, assets, state, next, readingsOf }
     const requests = this.#watches.flatMap((watch) => this.#requestsOf(watch, block))
     const queries = requests.flatMap((request) => request.queries)
     await state.send(queries)
@@ -110,10 +110,17 @@ export class ChainReadings implements StateReader {
     const failed = queries.filter((query) => state.problemOf(...query) !== undefined)
     if (mayApproximate) await state.send(failed.map(([query]) => [query, 'latest']))
     for (const { apply } of requests) apply()
+    const isPruned =
+      mayApproximate && failed.length > 0 && failed.every(([query]) => state.problemOf(query, 'latest') === undefined)
+    // Old state is not missed in a block that leaves the contracts alone: the next reading shows what has changed.
+    const isMissed =
+      !isPruned ||
+      isPast ||
+      subjects.some(({ transaction }) => this.addresses.some((address) => involves(transaction, address)))
     return {
       subjects: subjects.map((one) => (readings.has(one) ? { ...one, readings: readings.get(one) } : one)),
-      problem: failed[0] && state.problemOf(...failed[0]),
-      isPruned: mayApproximate && failed.every(([query]) => state.problemOf(query, 'latest') === undefined),
+      problem: isMissed ? failed[0] && state.problemOf(...failed[0]) : undefined,
+      isPruned,
       accept: () => {
         this.#memories = [...this.#memories, next].slice(-rememberedBlocks)
       },
@@ -152,8 +159,8 @@ export class ChainReadings implements StateReader {
         known.amount > (1 + roundingShare) * (previous ?? 0)
       const before = isEarlier ? known.amount : (previous ?? known?.amount)
       const exact = coinsAt(height)
-      // A loss up to the latest block is only put on a transaction that involves the contract.
-      const after = exact ?? (steps.length > 0 ? coinsAt('latest') : undefined)
+      // A loss up to the latest block is only put on the head, or on a transaction that involves the contract.
+      const after = exact ?? (steps.length > 0 || block.isHead ? coinsAt('latest') : undefined)
       const balance = before ?? (after === undefined ? undefined : after - Math.min(0, seen))
       addBalances({ address, token: undefined, balance, isUnread }, steps, block)
       if (after !== undefined) next.coins.set(watch, { amount: after, height, isExact: exact !== undefined })
@@ -165,7 +172,8 @@ export class ChainReadings implements StateReader {
           `the node does not return the balances of block ${height}; those that the detector observed are used`,
         )
       if (before === undefined || after === undefined) return
-      const coins = before + seen - after
+      // An earlier reading of the latest balance may already contain the deposits of this block.
+      const coins = before + (exact === undefined ? Math.min(0, seen) : seen) - after
       const cause = coins > roundingShare * (after + Math.abs(seen)) ? causeIn(subjects, address) : undefined
       if (cause === undefined) return
       const isExact = exact !== undefined && !isEarlier
@@ -189,14 +197,17 @@ function tokenRequests({ address, tokens }: Watch, steps: readonly Step[], block
   for (const { token, amount } of changes.toSorted((one, other) => (one.usd ?? 0) - (other.usd ?? 0)))
     if (token !== undefined && amount < 0 && tokens?.includes(fullAddress(token)) !== false)
       lost.set(fullAddress(token), token)
-  const data = `${balanceOf}${address.slice(2).padStart(64, '0')}`
+  const data = callOfBalance(address)
   return [...lost].slice(0, maxTokensInBlock).map(([to, token]) => {
     // Anyone can log transfers of a token of their own, so only the logs of a known token count against the node's answer.
     const isKnown = tokens !== undefined || block.assets.named({ token, amount: 1 }).name !== null
     const query = { method: 'eth_call', params: [{ to, data }], needsData: isKnown }
     const apply = () => {
-      const isUnread = state.problemOf(query, height - 1) !== undefined
-      const units = state.numberOf(query, isUnread ? 'latest' : height - 1)
+      const isRefused = state.problemOf(query, height - 1) !== undefined
+      const units = state.numberOf(query, isRefused ? 'latest' : height - 1)
+      // A provider that answers from its latest block has the same balance before and after a loss.
+      const isLatest = Boolean(units) && netIn(steps, token) < 0 && units === state.numberOf(query, height)
+      const isUnread = isRefused || isLatest
       const lostSince = isUnread ? -Math.min(0, netIn(steps, token)) : 0
       const balance = units === undefined ? undefined : Number(units) + lostSince
       const isTooLow = -netIn(steps, token) > maxShareOfBalance * (balance ?? 0)
@@ -207,7 +218,7 @@ function tokenRequests({ address, tokens }: Watch, steps: readonly Step[], block
         block,
       )
     }
-    return { queries: [[query, height - 1]], isDecisive: () => true, apply }
+    return { queries: [height - 1, height].map((at) => [query, at]), isDecisive: () => true, apply }
   })
 }
 
@@ -240,8 +251,9 @@ function viewRequest(watch: Watch, watched: Watched, block: Block): Request {
   const query = { method: 'eth_call', params: [{ to: watch.address, data: callOfView(watch, watched) }] }
   const heights = next.results.has(watch) || watch.when !== undefined ? [height] : [height, height - 1]
   const apply = () => {
-    if (state.problemOf(query, height) !== undefined) return
-    const now = state.dataOf(query, height)
+    const isRefused = state.problemOf(query, height) !== undefined
+    const now = state.dataOf(query, isRefused && block.isHead ? 'latest' : height)
+    if (isRefused && now === undefined) return
     const earlier = heights.length > 1 ? state.dataOf(query, height - 1) : next.results.get(watch)
     const [fields, before] = [now, earlier].map((data) => (data === undefined ? data : decodeFields(watched, data)))
     if (now === undefined || fields === undefined) {

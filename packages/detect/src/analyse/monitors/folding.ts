@@ -1,18 +1,22 @@
 import type { State } from '../../store/state.ts'
 import { firstField, hashOf, RecordTable, seenAtField } from '../history/record-table.ts'
 
-/** Each rule of a monitor raises this many alerts in a period. Further matches are counted for its next alert. */
-const alertsInPeriod = 3
+/** Each rule of a monitor raises this many alerts in a period. Further matches go into a summary. */
+const alertsInPeriod = 20
+/** This many of them may have the same addresses. */
+const repeatsInPeriod = 3
 const periodSeconds = 600
 /** An outflow counts half as much after this time. */
 const outflowHalfLifeSeconds = 3_600
 
 const startedAt = firstField
 const alerts = firstField + 1
-const folded = firstField + 2
+// The next field is unused. It keeps the layout of stored snapshots.
 /** The largest size that raised an alert in the period, or the recent outflow. */
 const amount = firstField + 3
 const fields = firstField + 4
+
+const purposes = { rule: 0, outflow: 1, repeats: 2 } as const
 
 /** Identifies a monitor, and one of its rules or tokens. Both stay the same if other monitors are added. */
 export type RuleKey = readonly [monitor: number, rule: number]
@@ -26,33 +30,43 @@ export class Folding {
   }
 
   /**
-   * Returns the number of matches that were folded since the last alert, or `undefined` if this one is folded too. One
-   * of twice the size of all before it is never folded.
+   * Returns the end of the period if a match goes into its summary, or `undefined` if it raises an alert. One of twice the
+   * size of all before it is never folded.
+   *
+   * @param match `identity` is the same for matches that repeat each other.
    */
-  admit(key: RuleKey, atSeconds: number, size = 0): number | undefined {
+  foldedUntil(
+    key: RuleKey,
+    atSeconds: number,
+    match: { readonly identity: number; readonly size: number },
+  ): number | undefined {
     const { numbers } = this.#table
-    const at = this.#open(key, 0, atSeconds)
-    numbers[at + seenAtField] = atSeconds
-    if (Math.abs(atSeconds - (numbers[at + startedAt] as number)) >= periodSeconds) {
-      numbers[at + startedAt] = atSeconds
+    const ofRule = this.#open(key, purposes.rule, atSeconds)
+    numbers[ofRule + seenAtField] = atSeconds
+    const ofRepeats = this.#open([key[0], match.identity], purposes.repeats, atSeconds)
+    numbers[ofRepeats + seenAtField] = atSeconds
+    const earlierStart = numbers[ofRule + startedAt] as number
+    const start = Math.abs(atSeconds - earlierStart) >= periodSeconds ? atSeconds : earlierStart
+    for (const at of [ofRule, ofRepeats]) {
+      if (numbers[at + startedAt] === start) continue
+      numbers[at + startedAt] = start
       numbers[at + alerts] = 0
       numbers[at + amount] = 0
     }
-    const before = numbers[at + folded] as number
-    if ((numbers[at + alerts] as number) >= alertsInPeriod && size <= 2 * (numbers[at + amount] as number)) {
-      numbers[at + folded] = before + 1
-      return undefined
+    const isFull = (at: number, most: number) =>
+      (numbers[at + alerts] as number) >= most && match.size <= 2 * (numbers[at + amount] as number)
+    if (isFull(ofRule, alertsInPeriod) || isFull(ofRepeats, repeatsInPeriod)) return start + periodSeconds
+    for (const at of [ofRule, ofRepeats]) {
+      numbers[at + alerts] = (numbers[at + alerts] as number) + 1
+      numbers[at + amount] = Math.max(match.size, numbers[at + amount] as number)
     }
-    numbers[at + alerts] = (numbers[at + alerts] as number) + 1
-    numbers[at + amount] = Math.max(size, numbers[at + amount] as number)
-    numbers[at + folded] = 0
-    return before
+    return undefined
   }
 
   /** Adds a loss, or a negative one for a deposit, and returns the recent net outflow. */
   addOutflow(key: RuleKey, atSeconds: number, loss: number): number {
     const { numbers } = this.#table
-    const at = this.#open(key, 1, atSeconds)
+    const at = this.#open(key, purposes.outflow, atSeconds)
     const elapsed = Math.max(0, atSeconds - (numbers[at + seenAtField] as number))
     numbers[at + seenAtField] = atSeconds
     numbers[at + amount] = Math.max(

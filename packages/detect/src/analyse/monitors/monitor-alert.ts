@@ -9,15 +9,15 @@ const nextStep =
   'Ask your team whether this was intended; if not, pause the contract and replace the key of the caller.'
 const maxSentences = 6
 
-/** Joins the matches of monitors with the alert of a detector: a transaction has one alert, of the highest severity. */
+/**
+ * Joins the matches of monitors with the alert of a detector: a transaction has one alert, of the highest severity. It goes into
+ * a summary only if all its matches are folded and it is no known attack.
+ */
 export function withMatches({ alert, withheld }: Outcome, all: readonly Match[], assets: Assets): Outcome {
   const rankOf = ({ severity }: Pick<Match, 'severity'>) => severities.indexOf(severity)
-  const sorted = all.toSorted((one, other) => rankOf(other) - rankOf(one))
-  const folded = sorted.find(({ isFolded }) => isFolded)
-  const repeat = folded ? ({ detector, severity: folded.severity, reason: 'repeat' } as const) : withheld
-  const matches = sorted.filter(({ isFolded }) => !isFolded)
+  const matches = all.toSorted((one, other) => rankOf(other) - rankOf(one))
   const [worst] = matches
-  if (worst === undefined) return { alert, withheld: repeat }
+  if (worst === undefined) return { alert, withheld }
   // A model only says that the transaction is unusual.
   const found = alert !== undefined && rankOf(alert) > 0 ? alert : undefined
   const details = [...matches.map((match) => detailsOf(match, assets)), ...(found ? [found] : [])]
@@ -29,21 +29,25 @@ export function withMatches({ alert, withheld }: Outcome, all: readonly Match[],
     ({ token }) => token,
   )
   const isWorse = found !== undefined && rankOf(found) > rankOf(worst)
+  const joined = {
+    severity: isWorse ? found.severity : worst.severity,
+    detector: isWorse ? found.detector : detector,
+    explanation: [...sentences, ...(found ? [found.explanation] : [])].join(' '),
+    nextStep: isWorse ? found.nextStep : nextStep,
+    own: [...new Set([...monitors, ...(alert?.own ?? [])])],
+    monitors,
+    addresses: distinct(
+      details.flatMap((one) => one.addresses ?? []),
+      ({ address, role }) => `${address} ${role}`,
+    ),
+    amounts: amounts.length > 0 ? amounts : undefined,
+  }
+  const ends = matches.flatMap(({ foldedUntilSeconds }) => foldedUntilSeconds ?? [])
+  if (found !== undefined || ends.length < matches.length) return { alert: joined }
   return {
-    withheld: folded && repeat,
-    alert: {
-      severity: isWorse ? found.severity : worst.severity,
-      detector: isWorse ? found.detector : detector,
-      explanation: [...sentences, ...(found ? [found.explanation] : [])].join(' '),
-      nextStep: isWorse ? found.nextStep : nextStep,
-      own: [...new Set([...monitors, ...(alert?.own ?? [])])],
-      monitors,
-      addresses: distinct(
-        details.flatMap((one) => one.addresses ?? []),
-        ({ address, role }) => `${address} ${role}`,
-      ),
-      amounts: amounts.length > 0 ? amounts : undefined,
-    },
+    alert: undefined,
+    withheld: { detector, severity: worst.severity, reason: 'repeat' },
+    folded: { alert: joined, untilSeconds: Math.min(...ends) },
   }
 }
 

@@ -46,13 +46,12 @@ test('small outflows add up, unless they are days apart or of a token that is no
   expect(await alerts({ tokens: [stranger('9')] }, deposit, ...parts)).toEqual([])
 })
 
-test('repeats are folded and counted, and hide no larger loss', async () => {
+test('repeats are folded, and hide no larger loss', async () => {
   const small = Array.from({ length: 10 }, () => payout(10))
   const found = await alerts({ outflowShare: 0.005 }, deposit, ...small.slice(0, 5), payout(900))
   expect(found.map(({ index }) => index)).toEqual([1, 2, 3, 6])
   expect(found.at(-1)).toMatchObject({
     severity: 'critical',
-    explanation: expect.stringContaining('2 earlier matches'),
   })
 })
 
@@ -136,4 +135,19 @@ test('an event shows an amount that moved in whole tokens, and other numbers as 
   const paid = use(transferLog(token, shop, thief, 0x100), log('Paid(uint256,uint256)', [], '0x7', '0x100'))
   const [alert] = alertsOf([paid], { watches, tokens: [{ address: token, name: 'GOLD', decimals: 2 }] })
   expect(alert?.explanation).toContain('Paid(id 7, amount 2.56 GOLD)')
+})
+
+test('a match with other addresses is no repeat', async () => {
+  const paid = [...'11112'].map((digit) => use(log('Paid(address,uint256)', [stranger(digit)], '0x5')))
+  const found = await alerts({ event: 'Paid(address indexed to, uint256 amount)' }, ...paid)
+  expect(found.map(({ index }) => index)).toEqual([0, 1, 2, 4])
+})
+
+test('a payment to an expected recipient is no outflow, and hides none in its transaction', async () => {
+  const expectedRecipients = [stranger('A')]
+  const invested = transferLog(token, shop, stranger('a'), 700)
+  expect(await alerts({ expectedRecipients }, deposit, use(invested))).toEqual([])
+  expect(
+    await alerts({ expectedRecipients }, deposit, use(invested, transferLog(token, shop, thief, 300))),
+  ).toMatchObject([{ amounts: [{ amount: '300' }], explanation: expect.stringContaining('to 0x5555…5555') }])
 })

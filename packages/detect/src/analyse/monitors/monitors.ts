@@ -19,6 +19,7 @@ const criticalOutflowShare = 0.5
 const weightOfCritical = 1_000
 /** Prices are rough: a contract that gets this share of what it pays has probably traded. */
 const tradedShare = 0.5
+const unknownTokensRule = 1
 
 /** Something that a monitor saw in a transaction. */
 export interface Match extends Pick<Evidence, 'roles' | 'movement'> {
@@ -26,19 +27,19 @@ export interface Match extends Pick<Evidence, 'roles' | 'movement'> {
   readonly severity: Severity
   /** A sentence without its full stop. */
   readonly text: string
-  /** Whether its rule has raised enough alerts for now. */
-  readonly isFolded: boolean
+  /** The end of the period, if its rule has raised enough alerts in it. */
+  readonly foldedUntilSeconds: number | undefined
 }
 
 interface Seen extends Pick<Match, 'severity' | 'roles' | 'movement'> {
-  /** Matches of the same rule are folded together. */
+  /** Each rule has its own rate of alerts, so that frequent matches delay none of another kind. */
   readonly rule: number
   /** Continues the name of the contract. */
   readonly text: string
   /** A match of twice the size of the earlier ones is not folded. */
   readonly size?: number
-  /** Whether the node failed to return the balance. Such a match is never `critical`. */
-  readonly isUncertain?: boolean
+  /** What tells it from other matches, besides the addresses in its roles. */
+  readonly particulars?: string
 }
 
 interface Prepared extends Watch {
@@ -72,16 +73,16 @@ export class Monitors {
         watched === undefined
           ? [...this.#changesOfControl(watch, event), ...this.#outflows(watch, event, known)]
           : ownRule(watch, event, known.assets)
-      for (const { rule, size, text, severity, roles, movement, isUncertain } of seen) {
-        const wanted = watch.severity ?? severity
-        const folded = this.#folding.admit([watch.key, rule], event.atSeconds, size)
-        const earlier = folded ? ` (${folded} earlier matches were folded)` : ''
+      for (const { rule, size = 0, text, severity, roles: ownRoles, movement, particulars } of seen) {
+        const roles = { contract, caller: event.sender, ...ownRoles }
+        const addresses = Object.values(roles).map((address) => address && fullAddress(address))
+        const identity = keyOf(JSON.stringify([rule, addresses, particulars]))
         matches.push({
           monitor,
-          severity: isUncertain && wanted === 'critical' ? 'high' : wanted,
-          text: `${monitor} ${shortAddress(contract)} ${text}${earlier}`,
-          isFolded: folded === undefined,
-          roles: { contract, caller: event.sender, ...roles },
+          severity: watch.severity ?? severity,
+          text: `${monitor} ${shortAddress(contract)} ${text}`,
+          foldedUntilSeconds: this.#folding.foldedUntil([watch.key, rule], event.atSeconds, { identity, size }),
+          roles,
           movement,
         })
       }
@@ -108,7 +109,7 @@ export class Monitors {
         text: `ran the program ${fullAddress(program)} with all its rights`,
       })
     // Only the same change is a repeat: harmless ones must not hide the next.
-    return [...seen.values()].map((one) => ({ ...one, rule: keyOf(one.text) }))
+    return [...seen].map(([kind, one]) => ({ ...one, rule: keyOf(kind), particulars: one.text }))
   }
 
   #outflows(watch: Prepared, event: ChainEvent, { history, holdings, assets }: Known): Seen[] {
@@ -119,7 +120,11 @@ export class Monitors {
     if (party === undefined && unseenLoss === 0) return []
     const coins = { token: undefined, amount: netOf(party, undefined) - unseenLoss }
     const changes: readonly Amount[] = [coins, ...(party?.changes.filter(({ token }) => token !== undefined) ?? [])]
-    return changes.flatMap(({ token, amount }): Seen[] => {
+    const isExpected = (other: Address) => watch.expectedRecipients?.includes(fullAddress(other)) === true
+    return changes.flatMap(({ token, amount: net }): Seen[] => {
+      const paid = event.movements.filter((one) => isSameAddress(one.from, contract) && isSameAddress(one.token, token))
+      const expected = paid.reduce((sum, one) => sum + (isExpected(one.to) ? one.amount : 0), 0)
+      const amount = net < 0 ? Math.min(0, net + expected) : net
       if (amount === 0 || (token !== undefined && tokens?.includes(fullAddress(token)) === false)) return []
       const rule = token?.tail ?? 0
       const outflow = this.#folding.addOutflow([watch.key, rule], atSeconds, -amount)
@@ -135,12 +140,11 @@ export class Monitors {
       const share = outflow / (outflow + Math.max(0, balance + amount))
       if (share < outflowShare) return []
       const movement = { token, amount: -amount }
-      const payments = event.movements.filter(
-        (one) => isSameAddress(one.from, contract) && isSameAddress(one.token, token) && !isVoid(one.to),
-      )
+      const payments = paid.filter(({ to }) => !isVoid(to) && !isExpected(to))
       // A recipient that unwraps or burns the tokens has no net gain.
       const recipient =
-        largestOf(ledger, (one) => netOf(one, token))?.address ?? largestOf(payments, (one) => one.amount)?.to
+        largestOf(ledger, (one) => (isExpected(one.address) ? 0 : netOf(one, token)))?.address ??
+        largestOf(payments, (one) => one.amount)?.to
       const isUnseen = token === undefined && unseenLoss > 0
       const place = isUnseen ? when : recipient ? `to ${shortAddress(recipient)}` : 'by burning or unwrapping'
       const inAll =
@@ -157,11 +161,11 @@ export class Monitors {
           : `${percentText(-amount / balance)} of its ${basis}balance`
       return [
         {
-          rule,
-          isUncertain,
+          // Anyone can log transfers of ever new tokens, so the unknown ones share one rate.
+          rule: tokens !== undefined || assets.named(movement).name !== null ? rule : unknownTokensRule,
           size: isCritical ? weightOfCritical * outflow : outflow,
           severity: isCritical ? 'critical' : 'high',
-          text: `lost ${lossText(movement, assets)}, ${part}, ${place}${inReturn}${inAll}`,
+          text: `lost ${ownerAmountText(movement, assets)}, ${part}, ${place}${inReturn}${inAll}`,
           roles: { recipient: isUnseen ? undefined : recipient, token },
           movement,
         },
@@ -180,10 +184,10 @@ export function balanceKey(address: string, token: Address | undefined): string 
 }
 
 /** The owner of a contract knows the decimals of its tokens, so the smallest units are of use. */
-function lossText(loss: Amount, assets: Assets): string {
-  if (loss.token === undefined || assets.named(loss).name !== null) return amountText(loss, assets)
-  const units = loss.amount === 1 ? 'unit' : 'units'
-  return `${loss.amount.toLocaleString('en', { maximumSignificantDigits: 15 })} ${units} of ${shortAddress(loss.token)}`
+export function ownerAmountText({ amount, token }: Amount, assets: Assets): string {
+  if (token === undefined || assets.named({ amount, token }).name !== null) return amountText({ amount, token }, assets)
+  const units = amount === 1 ? 'unit' : 'units'
+  return `${amount.toLocaleString('en', { maximumSignificantDigits: 15 })} ${units} of ${shortAddress(token)}`
 }
 
 const maxTextLength = 600
@@ -197,10 +201,11 @@ function ownRule(watch: Watch, { subject, movements }: ChainEvent, assets: Asset
   const { watched } = watch
   if (watched === undefined) return []
   const { from, to, valueWei, input = '0x', logs = [], isFailed } = subject.transaction
-  const seen = (text: string, size = 0): Seen[] => [{ rule: 0, severity: 'high', text, size }]
   if (watched.kind === 'view') {
     const text = subject.readings?.views.get(viewKey(watch))
-    return text === undefined ? [] : seen(text)
+    return text === undefined
+      ? []
+      : [{ rule: 0, severity: 'high', text, particulars: `${text.match(/0x[0-9a-f]{40}/g)}` }]
   }
   const candidates: (Fields | undefined)[] =
     watched.kind === 'event'
@@ -222,10 +227,10 @@ function ownRule(watch: Watch, { subject, movements }: ChainEvent, assets: Asset
   if (first === undefined) return []
   const more = others.length > 0 ? ` and ${others.length} more` : ''
   const action = watched.kind === 'event' ? 'logged' : 'was called with'
-  return seen(
-    `${action} ${watched.name}(${fieldsText(first, unitOf(watch, assets, movements))})${more}`,
-    sizeOf(watch, first),
-  )
+  const text = `${action} ${watched.name}(${fieldsText(first, unitOf(watch, assets, movements))})${more}`
+  const addresses = [first, ...others].flat().filter(({ type }) => type.startsWith('address'))
+  const particulars = [...new Set(addresses.map(({ value }) => String(value)))].join()
+  return [{ rule: 0, severity: 'high', text, size: sizeOf(watch, first), particulars }]
 }
 
 /** Returns the largest number among the fields that must be `above` a bound, or else among all. */

@@ -24,7 +24,7 @@ export class StateQueries {
     const answers = await this.#ask([...calls.values()])
     for (const [index, [key, { method }]] of [...calls].entries()) {
       const { result, failure } = answers[index] ?? {}
-      const pattern = method === 'eth_call' ? /^0x[0-9a-f]*$/i : /^0x[0-9a-f]{1,64}$/i
+      const pattern = method === 'eth_getBalance' ? /^0x[0-9a-f]{1,64}$/i : /^0x[0-9a-f]*$/i
       if (typeof result === 'string' && pattern.test(result) && !(result === '0x' && needData.has(key)))
         this.#answers.set(key, { data: result })
       else if (result !== undefined)

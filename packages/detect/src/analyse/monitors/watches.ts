@@ -38,6 +38,7 @@ export async function loadWatches(monitors: readonly Monitor[]): Promise<Watch[]
       ...monitor,
       address: monitor.address.toLowerCase(),
       tokens: monitor.tokens?.map((token) => token.toLowerCase()),
+      expectedRecipients: monitor.expectedRecipients?.map((recipient) => recipient.toLowerCase()),
       watched,
     })
   }
@@ -121,4 +122,9 @@ function valueText({ type, value }: Fields[number]): string {
     /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu,
     (one) => `\\u{${one.codePointAt(0)?.toString(16)}}`,
   )
+}
+
+/** Returns the calldata that asks a token for the balance of an address. */
+export function callOfBalance(address: string): string {
+  return `0x70a08231${address.slice(2).padStart(64, '0')}`
 }

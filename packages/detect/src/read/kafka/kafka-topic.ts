@@ -121,6 +121,9 @@ export class KafkaTopic implements BatchSource {
       for (const message of messages) order.add({ message, content: readMessage(message) })
       const deleted = await session.countDeleted(order.takeGaps())
       if (deleted > 0) this.#noteGap(`Kafka deleted ${deleted} messages before they were read`)
+      const lateLogs = order.takeLateLogs()
+      if (lateLogs > 0)
+        this.#noteGap(`${lateLogs} logs came after their block was analysed; export one block at a time`)
       const { partitions } = session
       const isQuiet = messages.length === 0
       const caughtUp = order.isWaitingFor(partitions, isQuiet) ? await session.findCaughtUp() : new Set<number>()

@@ -1,4 +1,5 @@
 import type { Message } from '@platformatic/kafka'
+import { WaitingLogs } from '../transactions/waiting-logs.ts'
 import type { OffsetGap } from './group-session.ts'
 import type { MessageContent } from './read-message.ts'
 
@@ -24,6 +25,10 @@ export class MessageOrder {
   #gaps: OffsetGap[] = []
   #buffered = 0
   #newestBlock = 0n
+  readonly #logs = new WaitingLogs()
+  /** The block of the last transaction that was released without logs of its own. */
+  #joinedHeight = -1
+  #lateLogs = 0
 
   /** @param nextOffsets The next offset to read from each partition, as far as known. */
   constructor(nextOffsets = new Map<number, bigint>()) {
@@ -41,8 +46,19 @@ export class MessageOrder {
     if (queue === undefined) this.#queues.set(partition, { messages: [read], first: 0 })
     else queue.messages.push(read)
     this.#buffered++
+    for (const log of (read.content.kind !== 'invalid' && read.content.logs) || []) {
+      if ((log.block_number ?? 0) <= this.#joinedHeight) this.#lateLogs++
+      this.#logs.add(log)
+    }
     const block = blockOf(read)
     if (block > this.#newestBlock) this.#newestBlock = block
+  }
+
+  /** Returns how many logs have arrived after the release of their block, since the last call. */
+  takeLateLogs(): number {
+    const count = this.#lateLogs
+    this.#lateLogs = 0
+    return count
   }
 
   /** Returns the gaps in the offsets since the last call. */
@@ -83,11 +99,24 @@ export class MessageOrder {
       const block = blockOf(first)
       for (let next: ReadMessage | undefined = first; next !== undefined && blockOf(next) <= block; ) {
         this.#remove(partition)
-        taken.push(next)
+        taken.push(this.#withLogs(next))
         next = taken.length < maxTaken ? this.#headOf(partition) : undefined
       }
     }
     return taken
+  }
+
+  /** Gives the transactions of a message the logs that have come as messages of their own. */
+  #withLogs(read: ReadMessage): ReadMessage {
+    const { content } = read
+    const height = Number(blockOf(read))
+    if (content.kind === 'transaction' && content.subjects[0]?.transaction.logs === undefined)
+      this.#joinedHeight = height
+    if (this.#logs.count === 0) return read
+    this.#logs.dropBelow(height)
+    if (content.kind !== 'transaction') return read
+    const subjects = content.subjects.map((one) => ({ ...one, transaction: this.#logs.join(one.transaction) }))
+    return { ...read, content: { ...content, subjects } }
   }
 
   #headOf(partition: number): ReadMessage | undefined {
@@ -107,5 +136,7 @@ export class MessageOrder {
 
 /** Returns the block number of a message; -1 without a block, so that the message is released first. */
 function blockOf({ content }: ReadMessage): bigint {
+  // A log must not be committed before its transaction.
+  if (content.kind === 'other') return BigInt(content.logs?.[0]?.block_number ?? -1)
   return (content.kind === 'transaction' ? content.subjects[0]?.transaction.blockNumber : undefined) ?? -1n
 }

@@ -4,6 +4,7 @@ import { type FeatureSubject, subjectOf, subjectsOf } from '../features/feature-
 import { blockHashOf, contentOf, parseTransactionJson } from '../transactions/json-content.ts'
 import { readBlock } from '../transactions/read-block.ts'
 import { type ReadTransaction, readTransaction } from '../transactions/read-transaction.ts'
+import { type LogRecord, readLogRecord } from '../transactions/waiting-logs.ts'
 
 type ReceivedMessage = Pick<Message, 'timestamp'> & { readonly value: Buffer | null | undefined }
 
@@ -17,8 +18,11 @@ export type MessageContent =
       /** Several if the message contains a whole block or a list. */
       readonly subjects: readonly FeatureSubject[]
       readonly corrections: readonly string[]
+      /** The logs that a list has beside its transactions. */
+      readonly logs?: readonly LogRecord[] | undefined
     }
-  | Exclude<ReadTransaction, { kind: 'transaction' }>
+  | { readonly kind: 'other'; readonly entity: string; readonly logs?: readonly LogRecord[] | undefined }
+  | Extract<ReadTransaction, { kind: 'invalid' }>
 
 /** Parses the value of a message: a transaction, a block or a list of these, in JSON. */
 export function readMessage({ value, timestamp }: ReceivedMessage): MessageContent {
@@ -40,22 +44,30 @@ export function readMessage({ value, timestamp }: ReceivedMessage): MessageConte
 function readList(list: readonly unknown[], seenAtSeconds: number): MessageContent {
   const subjects: FeatureSubject[] = []
   const corrections: string[] = []
-  let other: MessageContent | undefined
+  const found: LogRecord[] = []
+  let other: Extract<MessageContent, { kind: 'other' }> | undefined
   for (const [index, item] of list.entries()) {
     const read = readContent(contentOf(item), seenAtSeconds)
     if (read.kind === 'invalid') return { kind: 'invalid', problem: `item ${index}: ${read.problem}` }
+    found.push(...(read.logs ?? []))
     if (read.kind === 'other') other = read
     else {
       subjects.push(...read.subjects)
       corrections.push(...read.corrections)
     }
   }
-  return subjects.length === 0 && other !== undefined ? other : { kind: 'transaction', subjects, corrections }
+  const logs = found.length > 0 ? found : undefined
+  if (subjects.length === 0 && other !== undefined) return { ...other, logs }
+  return { kind: 'transaction', subjects, corrections, logs }
 }
 
 function readContent(json: unknown, seenAtSeconds: number): MessageContent {
   if (isFullBlock(json)) return readWholeBlock(json)
   const read = readTransaction(json, { what: 'the message', seenAtSeconds })
+  if (read.kind === 'other' && read.entity === 'log') {
+    const log = readLogRecord(json)?.data
+    return log?.block_number === undefined ? read : { ...read, logs: [log] }
+  }
   if (read.kind !== 'transaction') return read
   const subject = subjectOf(read.transaction)
   const blockHash = blockHashOf(json)

@@ -9,8 +9,12 @@ import { wrongAnswer } from './rpc-answer.ts'
 
 export const headCall: RpcCall = { method: 'eth_blockNumber', params: [] }
 
+export function hexHeight(height: number): string {
+  return `0x${height.toString(16)}`
+}
+
 export function blockCall(height: number, full: boolean): RpcCall {
-  return { method: 'eth_getBlockByNumber', params: [`0x${height.toString(16)}`, full] }
+  return { method: 'eth_getBlockByNumber', params: [hexHeight(height), full] }
 }
 
 export const heightSchema = z

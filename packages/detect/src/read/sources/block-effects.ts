@@ -61,6 +61,35 @@ export function withLogs(block: ChainBlock, answer: unknown, matchesBloom: Bloom
   }
 }
 
+/**
+ * Adds the logs of answers that have failed their checks. Each transaction gets the longest list that any answer has for it.
+ *
+ * @param results Receipts, lists of receipts and lists of logs.
+ */
+export function withUncheckedLogs(block: ChainBlock, results: readonly unknown[]): ChainBlock {
+  const longest = new Map<string, readonly IndexedLog[]>()
+  const failed = new Set<string>()
+  const offer = (hash: string, logs: readonly IndexedLog[]) => {
+    if (logs.length > (longest.get(hash)?.length ?? 0)) longest.set(hash, logs)
+  }
+  for (const result of results) {
+    const logs = logsSchema.safeParse(result).data ?? []
+    for (const [hash, own] of Map.groupBy(logs, (log) => log.transactionHash)) offer(hash, own)
+    for (const json of [result].flat()) {
+      const receipt = receiptsSchema.element.safeParse(json).data
+      if (receipt === undefined || (receipt.blockHash ?? block.hash) !== block.hash) continue
+      offer(receipt.transactionHash, receipt.logs)
+      if (isFailure(receipt.status)) failed.add(receipt.transactionHash)
+    }
+  }
+  const transactions = block.transactions.map((transaction) => {
+    const logs = longest.get(transaction.hash)
+    if (logs !== undefined) return { ...transaction, logs: withoutRepeats(logs) }
+    return failed.has(transaction.hash) ? { ...transaction, isFailed: true } : transaction
+  })
+  return { ...block, transactions }
+}
+
 /** Whether the indexes of logs show that one is missing. A bloom cannot show that if other logs have the same topics. */
 function hasGap(logs: readonly IndexedLog[], firstIndex?: number): boolean {
   const indexes = [...new Set(logs.flatMap(({ logIndex }) => logIndex ?? []))].sort((one, other) => one - other)

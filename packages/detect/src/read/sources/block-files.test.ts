@@ -333,6 +333,9 @@ test('reads all formats in a directory in natural order and reports skipped file
   expect(blocks.map((sourced) => Number(sourced.block.number))).toEqual([9, 10, 16, 17, 18, 19])
   expect(skipped).toEqual([
     { file: 'notes.txt', reason: expect.stringContaining('.csv') },
-    { file: join(directory.path, 'logs.csv'), reason: 'contains other entities: log' },
+    {
+      file: join(directory.path, 'logs.csv, line 2'),
+      reason: expect.stringContaining('the first invalid log: address'),
+    },
   ])
 })

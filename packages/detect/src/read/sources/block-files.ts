@@ -1,10 +1,13 @@
+import { relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { CodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
 import { includedData } from '../included-data.ts'
+import { contentOf } from '../transactions/json-content.ts'
 import { type BlockPaths, findBlockPaths } from './block-paths.ts'
 import { blocksOf } from './blocks-of-records.ts'
 import { type FileRecord, readRecords } from './read-records.ts'
+import { SeparateLogs } from './separate-logs.ts'
 import type { BlockSource, SourcedBlock, SourceEvents, SourceState } from './source.ts'
 
 /** Special path for the sample of mainnet blocks that ships with the detector. */
@@ -47,17 +50,26 @@ export class BlockFiles implements BlockSource {
     const { paths, skipped } = await listFiles(path === sampleName ? sampleDirectory : path)
     if (skipped.length > 0) events?.onSkippedFiles(name, skipped)
     let count = 0
-    for (const file of paths) {
+    const logFiles = new Set<string>()
+    for (const file of paths) if (/log/i.test(relative(path, file)) && (await hasOnlyLogs(file))) logFiles.add(file)
+    await using logRecords = readFiles(logFiles)
+    const logs = new SeparateLogs(logRecords)
+    for (const file of paths.filter((one) => !logFiles.has(one))) {
       const otherEntities = new Set<string>()
       const before = count
-      for await (const block of blocksOf(readFile(file), otherEntities)) {
+      const onOther = (entity: string, record: FileRecord) => {
+        otherEntities.add(entity)
+        if (entity === 'log') logs.add(record)
+      }
+      for await (const block of blocksOf(readFile(file), onOther)) {
         if (signal.aborted) return
         count++
         this.state = { phase: 'reading', height: Number(block.number) }
-        yield { block, dropped: [], commit: async () => {} }
+        yield { block: await logs.join(block), dropped: [], commit: async () => {} }
       }
       if (count === before) events?.onSkippedFiles(name, [{ file, reason: emptyReason(otherEntities) }])
     }
+    if (logs.firstInvalid !== undefined) events?.onSkippedFiles(name, [logs.firstInvalid])
     if (count === 0) throw unreadable(path, 'it contains no transactions')
     this.state = { ...this.state, phase: 'done' }
   }
@@ -73,6 +85,16 @@ async function listFiles(path: string): Promise<BlockPaths> {
   })
   if (found.paths.length > 0) return found
   throw unreadable(path, 'the directory contains no .json, .jsonl, .ndjson, .csv or .parquet file')
+}
+
+/** Exporters write the logs of a block after its transactions, so a file that begins with a log has nothing else. */
+async function hasOnlyLogs(path: string): Promise<boolean> {
+  for await (const { json } of readFile(path)) return 'topics' in Object(contentOf(json))
+  return false
+}
+
+async function* readFiles(paths: Iterable<string>): AsyncGenerator<FileRecord> {
+  for (const path of paths) yield* readFile(path)
 }
 
 async function* readFile(path: string): AsyncGenerator<FileRecord> {

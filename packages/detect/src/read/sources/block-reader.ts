@@ -1,12 +1,15 @@
 import { type FeatureSubject, subjectsOf } from '../features/feature-subject.ts'
-import type { ChainBlock } from '../transactions/transaction.ts'
+import type { ChainBlock, Transaction } from '../transactions/transaction.ts'
 import { chainIdOf } from '../transactions/transaction-json.ts'
-import { lacksTransactions, withLogs, withReceipts, withTraces } from './block-effects.ts'
+import { heightSchema, hexHeight } from './block-answers.ts'
+import { lacksTransactions, withLogs, withReceipts, withTraces, withUncheckedLogs } from './block-effects.ts'
 import type { Attempt } from './block-retries.ts'
 import type { Coverage, Part } from './coverage.ts'
 import type { JsonRpcClient, RpcCall } from './json-rpc-client.ts'
 import { type BloomCheck, bloomCheck } from './logs-bloom.ts'
 import { incompleteBlock, type RpcAnswer } from './rpc-answer.ts'
+
+const tracePauseMs = 10 * 60_000
 
 /** Returns the answer of a node to each call, in order. */
 export type AskNode = (calls: readonly RpcCall[]) => Promise<readonly RpcAnswer[]>
@@ -31,10 +34,16 @@ export interface StateReader {
   read(block: ChainBlock, ask: AskNode, attempt: Attempt): Promise<ReadState>
 }
 
-interface BlockReaderOptions {
+/** Returns the transactions of a block that are worth a trace. */
+export type ChooseSuspects = (block: ChainBlock) => readonly Transaction[]
+
+export interface BlockReaderOptions {
+  readonly suspectsIn?: ChooseSuspects | undefined
   readonly client: JsonRpcClient
-  readonly coverage: Coverage
+  readonly coverage: Pick<Coverage, 'offered'>
   readonly monitors: StateReader | undefined
+  /** Whether logs are worth more requests and a long wait. By default they are so only with monitors. */
+  readonly needsLogs?: boolean
   readonly callTraces: boolean | undefined
   readonly onGap: (message: string) => void
 }
@@ -44,6 +53,8 @@ export interface ReadBlock {
   readonly subjects: readonly FeatureSubject[]
   /** Why the monitors have not seen all of the block. */
   readonly unread?: string | undefined
+  /** Whether nothing but its old state is missing, which the latest state has replaced. */
+  readonly isEstimated?: boolean | undefined
 }
 
 /** Reads the logs, traces and state of blocks, and decides whether a block is done. */
@@ -56,9 +67,14 @@ export class BlockReader {
   readonly #absent = new Set<Part>()
   #receipts = new Map<string, RpcAnswer | undefined>()
   #wasTraced = true
+  readonly #needsLogs: boolean
+  #tracesAtMs = 0
+  /** Whether the node lacked the state of the last block. The next one then does not wait for its own. */
+  #wasPruned = false
 
   constructor(options: BlockReaderOptions) {
     this.#options = options
+    this.#needsLogs = options.needsLogs ?? options.monitors !== undefined
     this.#matchesBloom = bloomCheck(options.monitors?.addresses ?? [])
   }
 
@@ -84,31 +100,43 @@ export class BlockReader {
     if (bare.transactions.length === 0) return { block: bare, subjects: [], unread: missing }
     const ask: AskNode = (calls) => client.answers(calls, signal)
     const { block: logged = bare, problem, isRefused } = await this.#readLogs(bare, ask, attempt)
-    // Only monitors are worth a long delay, but a rate limit or a broken connection is known to pass.
-    const isLastForLogs = monitors === undefined && isRefused ? attempt.mayApproximate : attempt.isLast
+    // A rate limit or a broken connection is known to pass, so it is always worth a long delay.
+    const isLastForLogs = !this.#needsLogs && isRefused ? attempt.mayApproximate : attempt.isLast
     if (problem !== undefined && !isLastForLogs) throw incompleteBlock(bare.number, problem)
-    const block = onChain(callTraces ? await this.#addTraces(logged, ask) : logged, this.chainId)
+    const traced = callTraces ? await this.#addTraces(logged, ask) : await this.#traceSuspects(logged, ask)
+    const block = onChain(traced, this.chainId)
     if (monitors === undefined) {
       if (problem !== undefined) onGap(`the logs of block ${block.number} are not seen: ${problem}`)
       return { block, subjects: subjectsOf(block) }
     }
-    const state = await monitors.read(block, (calls) => this.#askState(block, calls, { ask, attempt }), attempt)
+    const askState: AskNode = (calls) => this.#askState(block, calls, { ask, attempt })
+    const mayApproximate = attempt.mayApproximate || this.#wasPruned
+    const state = await monitors.read(block, askState, { ...attempt, mayApproximate })
     if (state.problem !== undefined && !state.isPruned && !attempt.isLast)
       throw incompleteBlock(block.number, state.problem)
     state.accept()
-    return { block, subjects: state.subjects, unread: missing ?? problem ?? state.problem }
+    this.#wasPruned = state.isPruned === true
+    const isEstimated = state.isPruned && (missing ?? problem) === undefined
+    return { block, subjects: state.subjects, unread: missing ?? problem ?? state.problem, isEstimated }
   }
 
-  /** Tries the receipts of the block, and for monitors also single receipts and `eth_getLogs`. */
+  /** Asks how many transactions an address had sent before a block; `undefined` if the node does not tell. */
+  async sentBy(address: string, height: number, signal: AbortSignal): Promise<number | undefined> {
+    const params = [address, hexHeight(Math.max(0, height - 1))]
+    const [answer] = await this.#options.client.answers([{ method: 'eth_getTransactionCount', params }], signal)
+    return heightSchema.safeParse(answer?.result).data
+  }
+
+  /** Tries the receipts of the block, and if logs are needed also single receipts and `eth_getLogs`. */
   async #readLogs(
     bare: ChainBlock,
     ask: AskNode,
     attempt: Attempt,
   ): Promise<{ readonly block?: ChainBlock | undefined; readonly problem?: string; readonly isRefused?: boolean }> {
-    const { client, monitors } = this.#options
+    const { client } = this.#options
     const answers = [this.#receipts.get(bare.hash) ?? {}]
     let block = withReceipts(bare, answers[0]?.result, this.#matchesBloom)
-    if (block === undefined && monitors !== undefined) {
+    if (block === undefined && this.#needsLogs) {
       const calls = bare.transactions.map(({ hash }) => ({ method: 'eth_getTransactionReceipt', params: [hash] }))
       // The first call shows whether hundreds more are of use.
       const single = [...(await ask(calls.slice(0, 1)))]
@@ -124,7 +152,9 @@ export class BlockReader {
     }
     if (this.#isAbsent('logs', answers, attempt) || block !== undefined) return { block }
     const failure = answers.find((answer) => answer.failure)?.failure
+    const results = answers.map(({ result }) => result)
     return {
+      block: withUncheckedLogs(bare, results),
       problem:
         failure?.message ?? `${client.node} returns no receipts, or fewer logs than the bloom of the block shows`,
       isRefused: failure?.kind !== 'request',
@@ -154,6 +184,22 @@ export class BlockReader {
     if (offered.has(part)) this.#absent.delete(part)
     else if (mayApproximate && answers.every(isUnknownMethod)) this.#absent.add(part)
     return this.#absent.has(part)
+  }
+
+  /** Adds the coins that contracts paid in a few transactions. Most providers offer no traces, so a refusal is no fault. */
+  async #traceSuspects(block: ChainBlock, ask: AskNode): Promise<ChainBlock> {
+    const suspects = this.#options.suspectsIn?.(block) ?? []
+    if (suspects.length === 0 || performance.now() < this.#tracesAtMs) return block
+    const answers = await ask(
+      suspects.map(({ hash }) => ({ method: 'debug_traceTransaction', params: [hash, { tracer: 'callTracer' }] })),
+    )
+    // A refusal of the whole request may have cost a timeout, which must not delay every block.
+    if (answers.every(({ failure }) => failure?.kind === 'request')) this.#tracesAtMs = performance.now() + tracePauseMs
+    const transactions = block.transactions.map((one) => {
+      const answer = answers[suspects.indexOf(one)]
+      return (answer && withTraces({ ...block, transactions: [one] }, [answer])?.transactions[0]) ?? one
+    })
+    return { ...block, transactions }
   }
 
   /** Adds the coins that contracts paid. No block waits for them, because monitors see these in the balances. */

@@ -9,6 +9,10 @@ const blocksOfRecovery = 16
 export interface Attempt {
   readonly mayApproximate: boolean
   readonly isLast: boolean
+  /** Whether the block was the head a moment ago, so that the latest state is close to its own. */
+  readonly isHead?: boolean
+  /** Whether the reading ends before the head, so that no later state makes up for a missing one. */
+  readonly isPast?: boolean
 }
 
 /**

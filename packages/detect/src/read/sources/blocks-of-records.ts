@@ -7,9 +7,12 @@ import { readTransaction } from '../transactions/read-transaction.ts'
 import type { Block, Transaction } from '../transactions/transaction.ts'
 import type { FileRecord } from './read-records.ts'
 
+type OnOther = (entity: string, record: FileRecord) => void
+
 /** A whole block, or a block with a single transaction and its index. */
 interface Item {
   readonly block: Block
+  readonly origin: string
   /** Index of the transaction; `undefined` for a whole block, NaN if unknown. */
   readonly index: number | undefined
 }
@@ -18,12 +21,12 @@ interface Item {
  * Yields the blocks in the records of a file. Consecutive transactions with the same block number are grouped into a
  * block.
  *
- * @param otherEntities Receives the names of other entities in the file: `log`, `token_transfer`, …
+ * @param onOther Gets the records of other entities in the file: `log`, `token_transfer`, …
  * @throws CodedError `DETECT_BLOCK_INVALID`
  */
-export async function* blocksOf(records: AsyncIterable<FileRecord>, otherEntities: Set<string>): AsyncGenerator<Block> {
+export async function* blocksOf(records: AsyncIterable<FileRecord>, onOther: OnOther): AsyncGenerator<Block> {
   let collected: (Block & { readonly transactions: Transaction[] }) | undefined
-  for await (const { block, index } of inOrder(itemsOf(records, otherEntities))) {
+  for await (const { block, index } of inOrder(itemsOf(records, onOther))) {
     if (collected !== undefined && (index === undefined || collected.number !== block.number)) {
       yield collected
       collected = undefined
@@ -39,37 +42,49 @@ export async function* blocksOf(records: AsyncIterable<FileRecord>, otherEntitie
 const maxSortedItems = 300_000
 
 /**
- * Sorts items in chain order, because databases export rows in any order. If there are too many, yields them as they are.
+ * Sorts items in chain order, because databases export rows in any order. If there are too many, the earliest are yielded,
+ * and no later row may come before them.
  * If reading fails, yields the items before the error first.
  */
 async function* inOrder(items: AsyncIterable<Item>): AsyncGenerator<Item> {
   const all: Item[] = []
-  let isSorted = true
+  let yieldedHeight = -1n
   let failure: { readonly error: unknown } | undefined
   try {
     for await (const item of items) {
-      all.push(item)
-      isSorted &&= all.length <= maxSortedItems
-      if (!isSorted) yield* all.splice(0)
+      if (item.block.number < yieldedHeight) throw outOfOrder(item)
+      if (all.push(item) <= maxSortedItems) continue
+      const earliest = all.sort(byPlace).splice(0, maxSortedItems / 10)
+      yieldedHeight = earliest.at(-1)?.block.number ?? yieldedHeight
+      yield* earliest
     }
   } catch (error) {
     failure = { error }
   }
-  all.sort((one, other) => Number(one.block.number - other.block.number) || (one.index ?? 0) - (other.index ?? 0) || 0)
+  all.sort(byPlace)
   // Each item is released as soon as it is read.
   for (let next = all.reverse().pop(); next !== undefined; next = all.pop()) yield next
   if (failure !== undefined) throw failure.error
 }
 
-async function* itemsOf(records: AsyncIterable<FileRecord>, otherEntities: Set<string>): AsyncGenerator<Item> {
+function byPlace(one: Item, other: Item): number {
+  return Number(one.block.number - other.block.number) || (one.index ?? 0) - (other.index ?? 0) || 0
+}
+
+function outOfOrder({ origin, block }: Item): CodedError {
+  const message = `${origin} belongs to the earlier block ${block.number}, and the file is too large to be sorted`
+  return new CodedError('DETECT_BLOCK_INVALID', message, { hint: 'Sort the rows by block number, oldest first.' })
+}
+
+async function* itemsOf(records: AsyncIterable<FileRecord>, onOther: OnOther): AsyncGenerator<Item> {
   for await (const { json: record, origin } of contentsOf(records)) {
     const read = isBlock(record) ? undefined : readTransaction(record, { what: 'the row', seenAtSeconds: Number.NaN })
     if (read?.kind === 'other') {
-      otherEntities.add(read.entity)
+      onOther(read.entity, { json: record, origin })
       continue
     }
     if (read === undefined || (read.kind === 'invalid' && !isTransaction(record))) {
-      yield { block: readBlock({ json: record, origin }), index: undefined }
+      yield { block: readBlock({ json: record, origin }), index: undefined, origin }
       continue
     }
     if (read.kind === 'invalid') throw invalidTransaction(origin, read.problem)
@@ -81,6 +96,7 @@ async function* itemsOf(records: AsyncIterable<FileRecord>, otherEntities: Set<s
     yield {
       block: { number: blockNumber, hash, timestampSeconds, transactions: [transaction] },
       index: indexOf(fields),
+      origin,
     }
   }
 }

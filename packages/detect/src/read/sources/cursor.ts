@@ -9,7 +9,7 @@ import { z } from 'zod'
 export const rememberedBlocks = 128
 
 const cursorSchema = z.strictObject({
-  /** Hash of the genesis block, which identifies the chain. */
+  /** Hash of the genesis block, which identifies the chain; `chain ID` with its number if no node has that block. */
   genesisHash: z.string(),
   /** Latest committed blocks, lowest first. */
   blocks: z.array(z.strictObject({ height: z.int().min(0), hash: z.string() })).max(rememberedBlocks),

@@ -7,6 +7,8 @@ import { createTransport, type RpcTransport } from './rpc-transport.ts'
 export interface RpcCall {
   readonly method: string
   readonly params: readonly unknown[]
+  /** Whether a node may refuse this call without failing its batch. The result is `undefined` then. */
+  readonly isOptional?: boolean
 }
 
 export interface JsonRpcClientOptions {
@@ -20,6 +22,8 @@ export interface JsonRpcClientOptions {
   /** Waits until a node accepts calls again. */
   readonly wait?: Wait | undefined
 }
+
+export const requestTimeoutMs = 10_000
 
 /** Maximum number of calls in one request, as go-ethereum accepts by default. */
 const maxCalls = 1_000
@@ -66,6 +70,11 @@ export class JsonRpcClient implements Disposable {
     return this.#node.host
   }
 
+  /** The whole address of the current node. It may contain a key, so it must not be shown. */
+  get url(): string {
+    return this.#options.urls[this.#current] ?? ''
+  }
+
   /** Time until a node accepts calls again. */
   get pausedMs(): number {
     return Math.max(0, Math.min(...this.#nodes.map(({ pausedUntilMs }) => pausedUntilMs)) - performance.now())
@@ -90,7 +99,7 @@ export class JsonRpcClient implements Disposable {
     for (let tried = 0; tried < this.#nodes.length; tried++) {
       try {
         const answers = await this.#askAll(calls, signal)
-        const failure = answers.find((answer) => answer.failure)?.failure
+        const failure = answers.find((answer, index) => answer.failure && !calls[index]?.isOptional)?.failure
         if (failure !== undefined) throw wrongAnswer(this.node, failure.message)
         return answers.map(({ result }) => result)
       } catch (error) {

@@ -95,7 +95,7 @@ test('starts at the head and yields every later block', async () => {
   expect(heights(await take(iterator, 1))).toEqual([5])
   node.mine(40)
   expect(heights(await take(iterator, 40))).toEqual(Array.from({ length: 40 }, (_, index) => 6 + index))
-  expect(follower.state).toEqual({ phase: 'reading', height: 45, lagBlocks: 0 })
+  expect(follower.state).toEqual({ phase: 'reading', height: 45, lagBlocks: 0, blockAgeSeconds: 0 })
 })
 
 test('continues after the last committed block, not after the last one yielded', async () => {

@@ -3,20 +3,28 @@ import { describeError } from '@windlass/errors/describe-error'
 import { publicChains } from '../transactions/public-chains.ts'
 import { readBlock } from '../transactions/read-block.ts'
 import type { ChainBlock } from '../transactions/transaction.ts'
-import { pause, type Wait } from '../waiting/wait.ts'
+import { pause } from '../waiting/wait.ts'
 import { blockCall, hashIn, headCall, headHeightIn, heightSchema, linkedBlocks, timestampIn } from './block-answers.ts'
-import { BlockReader, type ReadBlock, type StateReader } from './block-reader.ts'
+import { BlockReader, type ChooseSuspects, type ReadBlock, type StateReader } from './block-reader.ts'
 import { BlockRetries } from './block-retries.ts'
+import {
+  type ChainIdentity,
+  identityIn,
+  identityText,
+  isSameChain,
+  otherChain,
+  readIdentity,
+} from './chain-identity.ts'
 import { Coverage } from './coverage.ts'
 import { type Cursor, FollowedChain, readCursor, rememberedBlocks, writeCursor } from './cursor.ts'
+import { GapFiller } from './gap-filler.ts'
 import { HeadProgress } from './head-progress.ts'
-import { JsonRpcClient, type RpcCall } from './json-rpc-client.ts'
-import type { RpcTransport } from './rpc-transport.ts'
-import type { BlockSource, SourcedBlock, SourceEvents, SourceState } from './source.ts'
+import { JsonRpcClient, type RpcCall, requestTimeoutMs } from './json-rpc-client.ts'
+import { Lateness } from './lateness.ts'
+import { clientOf, firstHead, type NodeAccess } from './node-access.ts'
+import { batchBlocks } from './past-blocks.ts'
+import type { BlockSource, NodeEvents, SourcedBlock, SourceState } from './source.ts'
 
-/** Maximum number of blocks to request at once, which limits memory while catching up. */
-const batchBlocks = 16
-const requestTimeoutMs = 10_000
 const maxBackOffMs = 5_000
 /** A node that still receives older blocks has an older head. */
 const freshHeadSeconds = 15
@@ -26,21 +34,22 @@ const comparisonTimeoutMs = 2_000
 /** Monitors count as blind if reading has failed for longer than a restart of a node takes. */
 const toleratedMs = 10_000
 
-export interface NodeFollowerOptions {
+export interface NodeFollowerOptions extends NodeAccess {
   readonly name: string
-  readonly urls: readonly string[]
   readonly pollIntervalMs: number
   /** Whether to ask for call traces, which take a node much longer than receipts. */
   readonly callTraces?: boolean | undefined
+  readonly suspectsIn?: ChooseSuspects | undefined
   /** Absent without monitors. */
   readonly monitors?: StateReader | undefined
-  /** See {@link JsonRpcClient}. */
-  readonly connect?: (url: string) => RpcTransport
-  /** File that stores the last scored block. */
-  readonly cursorPath: string
+  /** Reads the state of skipped blocks. Without it, no block is skipped. */
+  readonly gapMonitors?: StateReader | undefined
+  /** File that stores the last scored block. Without one, nothing is stored. */
+  readonly cursorPath?: string
+  /** The block to begin with, instead of the head. */
+  readonly firstHeight?: number
   readonly now: () => number
-  readonly events: SourceEvents
-  readonly wait?: Wait
+  readonly events: NodeEvents
 }
 
 /**
@@ -53,11 +62,17 @@ export interface NodeFollowerOptions {
 export class NodeFollower implements BlockSource {
   readonly kind = 'node'
   readonly name: string
+  readonly gapFiller: GapFiller | undefined
+  readonly access: NodeAccess
   readonly #options: NodeFollowerOptions
   readonly #client: JsonRpcClient
   #chain = new FollowedChain([])
   #storedCursor: Cursor | undefined
-  #genesisHash: string | undefined
+  #identity: ChainIdentity | undefined
+  #start: { readonly identity: ChainIdentity; readonly headHeight: number } | undefined
+  /** The node that was last read without a failure. */
+  #goodUrl: string | undefined
+  readonly #lateness = new Lateness()
   readonly #reader: BlockReader
   readonly #coverage: Coverage
   readonly #retries = new BlockRetries()
@@ -81,16 +96,29 @@ export class NodeFollower implements BlockSource {
   constructor(options: NodeFollowerOptions) {
     this.name = options.name
     this.#options = options
-    const { urls, connect, wait, cursorPath, monitors, callTraces } = options
+    this.access = options
+    const { urls, connect, wait, cursorPath, monitors, callTraces, suspectsIn } = options
     const onFailure = (error: unknown) => this.#reportFailure(error)
     this.#client = new JsonRpcClient({ urls, timeoutMs: requestTimeoutMs, connect, onFailure, wait })
-    this.#coverage = new Coverage(`${cursorPath}.coverage`, urls)
+    this.#coverage = new Coverage(cursorPath && `${cursorPath}.coverage`, urls)
     const onGap = (message: string) => this.#reportGap(message)
-    this.#reader = new BlockReader({ client: this.#client, coverage: this.#coverage, monitors, callTraces, onGap })
+    this.#reader = new BlockReader({
+      client: this.#client,
+      coverage: this.#coverage,
+      monitors,
+      callTraces,
+      suspectsIn,
+      onGap,
+    })
+    const openClient = () => (this.#goodUrl === undefined ? undefined : clientOf(this.#goodUrl, options))
+    const shared = { ...options, coverage: this.#coverage, callTraces, wait, openClient }
+    this.gapFiller = options.gapMonitors && new GapFiller({ ...shared, monitors: options.gapMonitors })
   }
 
   get state(): SourceState {
     const height = this.#chain.last?.height ?? this.#resumedHeight
+    const { monitors, now } = this.#options
+    const late = this.#lateness.judge(now(), publicChains.has(this.#reader.chainId ?? 0))
     return {
       phase: this.#phase,
       awaySinceMs: this.#phase === 'away' ? this.#awaySinceMs : undefined,
@@ -98,14 +126,17 @@ export class NodeFollower implements BlockSource {
       lagBlocks: height === undefined ? undefined : Math.max(0, (this.#head.height ?? height) - height),
       lastError: this.#lastError,
       lastGap: this.#lastGap,
-      blind: this.#options.monitors && this.#blindness(),
+      blind: monitors && (this.#blindness() ?? late),
+      late: monitors ? undefined : late?.reason,
+      blockAgeSeconds: this.#lateness.ageSeconds(now()),
+      gaps: this.gapFiller && this.#coverage.gaps.length > 0 ? this.#coverage.gaps : undefined,
       unreadBlocks: this.#coverage.unread.length > 0 ? [...this.#coverage.unread] : undefined,
     }
   }
 
   /** Where an earlier run stopped, as long as no node has answered. A restart during an outage is no wrong configuration. */
   get #resumedHeight(): number | undefined {
-    return this.#genesisHash === undefined && this.#coverage.wasRead
+    return this.#identity === undefined && this.#coverage.wasRead
       ? this.#storedCursor?.blocks.at(-1)?.height
       : undefined
   }
@@ -121,7 +152,7 @@ export class NodeFollower implements BlockSource {
   async *blocks({ signal }: { readonly signal: AbortSignal }): AsyncGenerator<SourcedBlock> {
     const { cursorPath, pollIntervalMs, wait = pause } = this.#options
     using _ = this.#client
-    this.#storedCursor = await readCursor(cursorPath)
+    this.#storedCursor = cursorPath === undefined ? undefined : await readCursor(cursorPath)
     await this.#coverage.load()
     while (!signal.aborted) {
       let isHeadRead = false
@@ -143,10 +174,13 @@ export class NodeFollower implements BlockSource {
     }
   }
 
-  async sentBy(address: string, height: number, signal: AbortSignal): Promise<number | undefined> {
-    const params = [address, `0x${Math.max(0, height - 1).toString(16)}`]
-    const [answer] = await this.#client.answers([{ method: 'eth_getTransactionCount', params }], signal)
-    return heightSchema.safeParse(answer?.result).data
+  async noteStart(signal: AbortSignal): Promise<void> {
+    const isWanted = () => this.#phase === 'waiting'
+    this.#start = await firstHead({ ...this.#options, isWanted }, signal)
+  }
+
+  sentBy(address: string, height: number, signal: AbortSignal): Promise<number | undefined> {
+    return this.#reader.sentBy(address, height, signal)
   }
 
   /** Returns the height of the head, after handling a possible reorganisation. */
@@ -189,17 +223,29 @@ export class NodeFollower implements BlockSource {
 
   /** Yields the next blocks, at most one batch. */
   async *#readBlocks(headHeight: number, signal: AbortSignal): AsyncGenerator<SourcedBlock> {
-    this.#chain.nextHeight ??= headHeight
+    this.#chain.nextHeight = await this.#chooseNext(headHeight, signal)
     const blocks = await this.#fetch(this.#chain.nextHeight, headHeight, signal)
     this.#noteSuccess()
     await this.#reader.prefetch(blocks, signal)
     for (const block of blocks) {
       const height = Number(block.number)
-      const read = await this.#reader.read(block, this.#retries.attemptAt(height), signal)
-      this.#noteBlock(height, read.unread)
+      const attempt = { ...this.#retries.attemptAt(height), isHead: height === headHeight }
+      const read = await this.#reader.read(block, attempt, signal)
+      this.#noteBlock(height, read)
+      this.#lateness.noteBlock({ height, atSeconds: Number(block.timestampSeconds) }, headHeight, this.#options.now())
       yield this.#sourcedBlock(read)
       signal.throwIfAborted()
     }
+  }
+
+  /** Returns the height to read next. Far behind, that is near the head, and the blocks between are left to the gap filler. */
+  async #chooseNext(headHeight: number, signal: AbortSignal): Promise<number> {
+    const { firstHeight, now } = this.#options
+    const start = this.#start && isSameChain(this.#start.identity, this.#identity ?? {}) ? this.#start : undefined
+    const from = this.#chain.nextHeight ?? firstHeight ?? Math.min(headHeight, start?.headHeight ?? headHeight)
+    if (!this.#lateness.isFarBehind(headHeight - from, now())) return from
+    const to = headHeight - 2 * batchBlocks
+    return (await this.gapFiller?.takeOver({ from, to }, this.#client, signal)) ? to + 1 : from
   }
 
   /** Fetches blocks from `first` on. Skips that one if it stays missing or invalid while the head can be read. */
@@ -216,7 +262,7 @@ export class NodeFollower implements BlockSource {
       if (!isLast || first === headHeight) throw error
       const [json] = await this.#ask([blockCall(headHeight, true)], signal)
       readBlock({ json, origin: `${this.#client.node}, block ${headHeight},` })
-      this.#noteBlock(first, describeError(error).message)
+      this.#noteBlock(first, { unread: describeError(error).message })
       this.#chain.nextHeight = first + 1
       return []
     }
@@ -252,20 +298,17 @@ export class NodeFollower implements BlockSource {
   /** Rejects a node that serves another chain. Ignores the stored cursor if it belongs to another chain. */
   async #checkChain(signal: AbortSignal): Promise<void> {
     if (this.#checkedNode === this.#client.node) return
-    const [genesis] = await this.#client.batch([blockCall(0, false)], signal)
-    const genesisHash = hashIn(this.#client.node, genesis, 0)
-    if (this.#genesisHash === undefined) {
-      this.#genesisHash = genesisHash
-      if (this.#storedCursor?.genesisHash === genesisHash) this.#chain = new FollowedChain(this.#storedCursor.blocks)
+    const identity = await readIdentity(this.#client, this.#options.chainId, signal)
+    if (this.#identity === undefined) {
+      this.#identity = identity
+      const stored = this.#storedCursor
+      if (stored && isSameChain(identityIn(stored.genesisHash), identity))
+        this.#chain = new FollowedChain(stored.blocks)
+      else if (stored) this.#coverage.gaps = []
     }
-    if (this.#genesisHash !== genesisHash) {
-      if (!this.#isRecreated())
-        throw new CodedError(
-          'DETECT_NODE_OTHER_CHAIN',
-          `${this.#client.node} serves another chain: its genesis block is ${genesisHash}`,
-          { hint: 'Use addresses of one chain only.' },
-        )
-      this.#genesisHash = genesisHash
+    if (!isSameChain(this.#identity, identity)) {
+      if (!this.#isRecreated()) throw otherChain(this.#client.node, identity)
+      this.#identity = identity
       this.#continueAtHead('the chain was recreated with another genesis block')
     }
     this.#checkedNode = this.#client.node
@@ -280,6 +323,8 @@ export class NodeFollower implements BlockSource {
   #continueAtHead(reason: string): void {
     this.#chain = new FollowedChain([])
     this.#reader.chainId = undefined
+    this.#start = undefined
+    this.#coverage.gaps = []
     this.#reportGap(`continued at the head: ${reason}`)
   }
 
@@ -297,19 +342,18 @@ export class NodeFollower implements BlockSource {
 
   #sourcedBlock({ block, subjects }: ReadBlock): SourcedBlock {
     const dropped = this.#chain.extend({ height: Number(block.number), hash: block.hash })
-    const position = { genesisHash: this.#genesisHash ?? '', blocks: [...this.#chain.blocks] }
+    const position = { genesisHash: identityText(this.#identity ?? {}), blocks: [...this.#chain.blocks] }
     const commit = async () => {
       await this.#coverage.save()
-      await writeCursor(this.#options.cursorPath, position)
+      if (this.#options.cursorPath !== undefined) await writeCursor(this.#options.cursorPath, position)
     }
     return { block, subjects, dropped, commit }
   }
 
-  /** @param unread Why the block was not read completely. */
-  #noteBlock(height: number, unread: string | undefined): void {
-    this.#retries.noteBlock(height, unread === undefined)
-    this.#isLastUnread = unread !== undefined
-    this.#noteTrouble(unread)
+  #noteBlock(height: number, { unread, isEstimated }: Pick<ReadBlock, 'unread' | 'isEstimated'>): void {
+    this.#isLastUnread = unread !== undefined && !isEstimated
+    this.#retries.noteBlock(height, !this.#isLastUnread)
+    this.#noteTrouble(this.#isLastUnread ? unread : undefined)
     if (unread === undefined) return
     this.#coverage.addUnread(height, unread, this.#options.now())
     this.#options.events.onUnread(this.name, height, unread)
@@ -323,6 +367,7 @@ export class NodeFollower implements BlockSource {
 
   #noteSuccess(): void {
     this.#phase = 'reading'
+    this.#goodUrl = this.#client.url
     this.#elsewhere.clear()
     if (this.#retries.failures === 0 && !this.#isLastUnread) this.#noteTrouble(undefined)
     if (this.#failures > 0) this.#options.events.onRecovery(this.name)

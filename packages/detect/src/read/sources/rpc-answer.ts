@@ -79,6 +79,18 @@ function kindOfCall(status: number, code: number | undefined, message: string): 
   return isGeneral && executionWords.test(message) ? 'reverted' : kindOf(status, code, '')
 }
 
+/** Providers refuse too wide a search with the code of a rate limit, but waiting does not help. */
+function kindOfSearch(status: number, code: number | undefined, message: string): RefusalKind {
+  return /range|results|blocks|response size|many logs/i.test(message) ? 'other' : kindOf(status, code, message)
+}
+
+const kindsByMethod: Readonly<Record<string, typeof kindOf>> = {
+  eth_call: kindOfCall,
+  eth_getLogs: kindOfSearch,
+  // A plan without traces is refused in the words of a used-up quota, which would pause all other calls.
+  debug_traceTransaction: () => 'other',
+}
+
 function kindOf(status: number, code: number | undefined, message: string): RefusalKind {
   const named = messages.find(([, pattern]) => pattern.test(message))?.[0]
   const coded = codes.find(([, known]) => known.includes(code) || known.includes(status))?.[0]
@@ -109,7 +121,7 @@ export function answersOf(
     const name = code === undefined ? 'an error' : `error ${code}`
     const text = `${name} (${message})${call === undefined ? '' : ` to ${call.method}`}`
     const waitMs = retryAfterMs ?? (data === undefined ? undefined : data.rate.backoff_seconds * 1_000)
-    const kind = (call?.method === 'eth_call' ? kindOfCall : kindOf)(status, code, message)
+    const kind = (kindsByMethod[call?.method ?? ''] ?? kindOf)(status, code, message)
     const isComplete = responses.data?.length === calls.length
     const isAboutCall = kind === 'reverted' || kind === 'method' || (kind === 'other' && waitMs === undefined)
     if (call === undefined || !isAboutCall || !isComplete) throw new RpcRefusal(text, kind, waitMs)

@@ -5,7 +5,10 @@ import type { OnFailure } from '../waiting/wait.ts'
 import type { SkippedFile } from './block-paths.ts'
 
 /** The state of a source. */
-export interface SourceState extends Readonly<Pick<SourceStatus, 'blind' | 'unreadBlocks'>> {
+export interface SourceState
+  extends Readonly<Pick<SourceStatus, 'blind' | 'unreadBlocks' | 'blockAgeSeconds' | 'gaps'>> {
+  /** Why alerts come late, for a source without monitors. With monitors, it is blind. */
+  readonly late?: string | undefined
   /** `waiting` until the first response or failure; `away` while the source is unavailable. */
   readonly phase: 'waiting' | 'reading' | 'away' | 'done'
   /** Start of the outage, in phase `away`. */
@@ -41,6 +44,8 @@ export interface SourceEvents {
   onUnusual(topic: string, corrections: readonly string[], otherEntities: readonly string[]): void
 }
 
+export type NodeEvents = Pick<SourceEvents, 'onFailure' | 'onRecovery' | 'onGap' | 'onUnread'>
+
 /** A block to be scored. */
 export interface SourcedBlock {
   readonly block: Block
@@ -60,6 +65,10 @@ export interface BlockSource {
   readonly state: SourceState
   /** Asks a node how many transactions an address had sent before a block; `undefined` if it does not tell. */
   sentBy?(address: string, height: number, signal: AbortSignal): Promise<number | undefined>
+  /** Notes the present head, at which `blocks` begins however much later it is called. It never rejects. */
+  noteStart?(signal: AbortSignal): Promise<void>
+  /** Yields the skipped blocks that concern monitors, beside `blocks`. It is absent if the source never skips any. */
+  readonly gapFiller?: { batches(signal: AbortSignal): AsyncIterable<SourcedBatch> } | undefined
   /** Yields the blocks in order until the source ends or `signal` aborts. Can be called once. */
   blocks(options: { readonly signal: AbortSignal }): AsyncIterable<SourcedBlock>
 }
@@ -86,13 +95,15 @@ export interface ReadOptions {
 export interface SourcedBatch {
   readonly subjects: readonly FeatureSubject[]
   /** Absent for a topic. */
-  readonly block?: { readonly height: number; readonly hash: string | null }
+  readonly block?: { readonly height: number; readonly hash: string | null; readonly atSeconds?: number }
   /** See {@link SourcedBlock.dropped}. */
   readonly dropped: readonly string[]
   /** If present, the batch replaces all blocks above this height. */
   readonly replacesAbove?: number | undefined
   /** Position after this batch. */
   readonly position: SourcePosition
+  /** Whether no later block follows it, so that open summaries end. */
+  readonly isLast?: boolean
   /** Whether the source needs a commit soon to free memory. */
   readonly isCommitUrgent?: boolean
   /** Commits this batch and all previous ones: the source will not deliver them again. */
@@ -111,10 +122,13 @@ export interface BatchSource {
 export type Source = BlockSource | BatchSource
 
 export async function* batchesOf(blocks: AsyncIterable<SourcedBlock>): AsyncGenerator<SourcedBatch> {
-  for await (const sourced of blocks) {
-    const { block, dropped, subjects = subjectsOf(block) } = sourced
-    const height = Number(block.number)
-    const commit = () => sourced.commit()
-    yield { subjects, block: { height, hash: block.hash }, dropped, position: { height }, commit }
-  }
+  for await (const sourced of blocks) yield batchOf(sourced)
+}
+
+export function batchOf(sourced: SourcedBlock): SourcedBatch {
+  const { block, dropped, subjects = subjectsOf(block) } = sourced
+  const height = Number(block.number)
+  const atSeconds = Number(block.timestampSeconds)
+  const commit = () => sourced.commit()
+  return { subjects, block: { height, hash: block.hash, atSeconds }, dropped, position: { height }, commit }
 }

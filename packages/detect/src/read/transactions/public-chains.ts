@@ -1,5 +1,8 @@
 /** The assets that most value on a chain moves in. */
 export interface PublicChain {
+  readonly name: string
+  /** The address of a block explorer with the routes of EIP-3091. */
+  readonly explorer: string
   /** The coin has 18 decimals, like the token that wraps it. */
   readonly coin: { readonly name: string; readonly usd: number; readonly wrapper: string }
   readonly tokens: readonly (readonly [address: string, name: string, decimals: number, usd: number])[]
@@ -11,6 +14,8 @@ const [ether, bitcoin] = [2_500, 60_000]
 export const wrappedEther = '0xc02aaa39b223fe8d0a0e5c4f27ead9083c756cc2'
 
 export const ethereum: PublicChain = {
+  name: 'Ethereum',
+  explorer: 'https://etherscan.io',
   coin: { name: 'ETH', usd: ether, wrapper: wrappedEther },
   tokens: [
     ['0xae7ab96520de3a18e5e111b5eaab095312d7fe84', 'stETH', 18, ether],
@@ -35,6 +40,8 @@ export const ethereum: PublicChain = {
 }
 
 const optimism: PublicChain = {
+  name: 'Optimism',
+  explorer: 'https://optimistic.etherscan.io',
   coin: { name: 'ETH', usd: ether, wrapper: '0x4200000000000000000000000000000000000006' },
   tokens: [
     ['0x0b2c639c533813f4aa9d7837caf62653d097ff85', 'USDC', 6, 1],
@@ -47,6 +54,8 @@ const optimism: PublicChain = {
 }
 
 const bnbChain: PublicChain = {
+  name: 'BNB Chain',
+  explorer: 'https://bscscan.com',
   coin: { name: 'BNB', usd: 600, wrapper: '0xbb4cdb9cbd36b01bd1cbaebf2de08d9173bc095c' },
   tokens: [
     ['0x55d398326f99059ff775485246999027b3197955', 'USDT', 18, 1],
@@ -59,6 +68,8 @@ const bnbChain: PublicChain = {
 }
 
 const polygon: PublicChain = {
+  name: 'Polygon',
+  explorer: 'https://polygonscan.com',
   coin: { name: 'POL', usd: 0.4, wrapper: '0x0d500b1d8e8ef31e21c99d1db9a6444d3adf1270' },
   tokens: [
     ['0x3c499c542cef5e3811e1192ce70d8cc03d5c3359', 'USDC', 6, 1],
@@ -71,6 +82,8 @@ const polygon: PublicChain = {
 }
 
 const base: PublicChain = {
+  name: 'Base',
+  explorer: 'https://basescan.org',
   coin: { name: 'ETH', usd: ether, wrapper: '0x4200000000000000000000000000000000000006' },
   tokens: [
     ['0x833589fcd6edb6e08f4c7c32d4f71b54bda02913', 'USDC', 6, 1],
@@ -81,6 +94,8 @@ const base: PublicChain = {
 }
 
 const arbitrum: PublicChain = {
+  name: 'Arbitrum',
+  explorer: 'https://arbiscan.io',
   coin: { name: 'ETH', usd: ether, wrapper: '0x82af49447d8a07e3bd95bd0d56f35241523fbab1' },
   tokens: [
     ['0xaf88d065e77c8cc2239327c5edb3a432268e5831', 'USDC', 6, 1],
@@ -92,6 +107,8 @@ const arbitrum: PublicChain = {
 }
 
 const avalanche: PublicChain = {
+  name: 'Avalanche',
+  explorer: 'https://snowtrace.io',
   coin: { name: 'AVAX', usd: 25, wrapper: '0xb31f66aa3c1e785363f0875a1b74e27b85fd66c7' },
   tokens: [
     ['0xb97ef9ef8734c71904d8002f8b6bc66dd9c48a6e', 'USDC', 6, 1],
@@ -117,3 +134,9 @@ export const publicChains: ReadonlyMap<number, PublicChain> = new Map([
   [42161, arbitrum],
   [43114, avalanche],
 ])
+
+/** Names a chain for a person: `Base (chain ID 8453)`. */
+export function chainText(chainId: number): string {
+  const known = publicChains.get(chainId)
+  return known === undefined ? `chain ID ${chainId}` : `${known.name} (chain ID ${chainId})`
+}

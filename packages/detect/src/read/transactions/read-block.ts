@@ -63,14 +63,15 @@ function blockOf({
   baseFeePerGas,
   logsBloom,
   gasUsed,
+  settledHeight,
   transactions,
 }: RpcBlock): ChainBlock {
   return {
     number,
     hash,
     parentHash,
-    logsBloom,
-    gasUsed,
+    logsBloom: settledHeight == null ? logsBloom : undefined,
+    gasUsed: settledHeight == null ? gasUsed : undefined,
     timestampSeconds: timestamp,
     baseFeePerGasWei: baseFeePerGas,
     transactions: transactions.map(

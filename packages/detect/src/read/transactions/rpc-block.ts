@@ -68,6 +68,8 @@ export const rpcBlockSchema = z
     timestamp: quantity,
     baseFeePerGas: quantity.optional(),
     logsBloom: bloomSchema,
+    /** Avalanche has it (ACP-194). The bloom and the used gas of such a header do not describe its own block. */
+    settledHeight: z.unknown().optional(),
     gasUsed: quantity.optional().catch(undefined),
     transactions: z.array(z.preprocess(withSystemDefaults, rpcTransactionSchema)),
   })

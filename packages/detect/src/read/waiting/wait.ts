@@ -58,3 +58,37 @@ export function oneByOne(): <Result>(action: () => Promise<Result>) => Promise<R
     return next
   }
 }
+
+/** Yields the items, and `undefined` whenever the next one has kept the reader waiting for another `ms`. */
+export async function* withPauses<Item>(items: AsyncIterable<Item>, ms: number): AsyncGenerator<Item | undefined> {
+  const iterator = items[Symbol.asyncIterator]()
+  let isPending = false
+  let wake = () => {}
+  const settle = () => {
+    isPending = false
+    wake()
+  }
+  try {
+    while (true) {
+      const next = iterator.next()
+      isPending = true
+      next.then(settle, settle)
+      while (isPending) {
+        const woken = Promise.withResolvers<void>()
+        wake = woken.resolve
+        const timer = setTimeout(wake, ms)
+        await woken.promise
+        clearTimeout(timer)
+        if (isPending) yield undefined
+      }
+      const { done, value } = await next
+      if (done === true) return
+      yield value
+    }
+  } finally {
+    // An iterator closes only after its pending item, which may never come.
+    const closed = iterator.return?.()
+    if (isPending) closed?.catch(() => {})
+    else await closed
+  }
+}

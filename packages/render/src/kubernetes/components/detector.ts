@@ -80,7 +80,12 @@ function sourceOf(context: ComponentContext<'detector'>, source: DetectorCompone
       if (stack.components[source.component]?.kind !== 'chain')
         throw unrenderable(name, `it follows \`${source.component}\`, which is not a chain`)
       const rpc = serviceOf(stack, source.component, 'rpc')
-      return { kind: 'node', urls: [`http://${rpc.name}:${rpc.port}`], pollIntervalMs: source.pollIntervalMs ?? 500 }
+      return {
+        kind: 'node',
+        urls: [`http://${rpc.name}:${rpc.port}`],
+        chainId: source.chainId,
+        pollIntervalMs: source.pollIntervalMs ?? 500,
+      }
     }
   }
 }

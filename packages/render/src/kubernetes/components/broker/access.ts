@@ -2,6 +2,7 @@ import type { KafkaSource } from '@windlass/contract/detector-config'
 import { omitEmpty } from '@windlass/contract/omit-empty'
 import type { ComponentOf } from '@windlass/stack/component'
 import type { Stack } from '@windlass/stack/stack'
+import { brokerLogin } from '../../../detector-access.ts'
 import { type ComponentContext, contextOf } from '../../../object/context.ts'
 import { clientServiceOf } from '../../../object/service-names.ts'
 import { type ComponentSecrets, componentSecrets, type SecretKey, secretDirectory } from '../../objects/secrets.ts'
@@ -27,12 +28,7 @@ export function brokerKeys(context: ComponentContext<'detector'>): Readonly<Reco
 export function brokerAccess(stack: Stack, name: string): Pick<KafkaSource, 'tls' | 'sasl'> {
   const broker = stack.components[name]
   if (broker?.kind !== 'broker' || broker.form !== 'external') return {}
-  const { tls, ca, username, password, mechanism } = broker
-  const fileOf = (key: string) => `${secretDirectory}/${fileName(name, key)}`
-  return {
-    tls: tls ? omitEmpty({ caFile: ca && fileOf('ca') }) : undefined,
-    sasl: username === undefined ? undefined : password && { mechanism, username, passwordFile: fileOf('password') },
-  }
+  return brokerLogin(broker, (key) => `${secretDirectory}/${fileName(name, key)}`)
 }
 
 function externalBrokers({ stack, component }: ComponentContext<'detector'>): [string, ComponentOf<'broker'>][] {

@@ -1,0 +1,34 @@
+import { z } from 'zod'
+import { severitySchema } from './monitor-config.ts'
+import { testOutcomesSchema } from './watcher-report.ts'
+
+/** The fields of a detector's alert that are shown to people. Detectors of earlier versions lack some. */
+export const shownAlertSchema = z.object({
+  hash: z.string(),
+  severity: severitySchema,
+  detector: z.string().optional(),
+  monitors: z.array(z.string()).readonly().optional(),
+  explanation: z.string().optional(),
+  nextStep: z.string().optional(),
+  addresses: z
+    .array(z.object({ address: z.string(), role: z.string() }))
+    .readonly()
+    .optional(),
+  chain: z.string().optional(),
+  link: z.string().optional(),
+})
+
+/** A POST to this path makes a detector raise a test alert. */
+export const testAlertPath = '/api/v1/alerts/test'
+
+export const testAlertSchema = z.object({ alert: shownAlertSchema, receivers: testOutcomesSchema })
+
+/** Returns the chain, the link and the whole addresses of an alert, one in each line. */
+export function evidenceLines({ chain, link, addresses = [] }: z.infer<typeof shownAlertSchema>): string[] {
+  const byAddress = Map.groupBy(addresses, ({ address }) => address)
+  return [
+    ...(chain === undefined ? [] : [`chain: ${chain}`]),
+    ...(link === undefined ? [] : [`link: ${link}`]),
+    ...[...byAddress].map(([address, entries]) => `${entries.map(({ role }) => role).join(', ')}: ${address}`),
+  ]
+}

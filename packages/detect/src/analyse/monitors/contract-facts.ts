@@ -1,0 +1,104 @@
+import { z } from 'zod'
+import { hexHeight } from '../../read/sources/block-answers.ts'
+import type { OpenNode } from '../../read/sources/node-access.ts'
+import { logSchema } from '../../read/transactions/hex.ts'
+import { publicChains } from '../../read/transactions/public-chains.ts'
+import type { TransactionLog } from '../../read/transactions/transaction.ts'
+import { parseAddress } from '../history/address.ts'
+import { Assets, type Token } from '../history/assets.ts'
+import { ownerAmountText } from './monitors.ts'
+import { type Query, StateQueries } from './state-queries.ts'
+import { callOfBalance, type Watch } from './watches.ts'
+
+/** ERC-1967 keeps the implementation of a proxy in this slot. */
+const implementationSlot = '0x360894a13ba1a3210667c828492db98dca3e2076cc3735a920a3ca505d382bbc'
+/** The numbers of latest blocks whose logs are asked for, until the node accepts one. */
+const searchedBlocks = [1_000, 100, 10]
+/** The common tokens of a chain take twenty calls for each contract, so they are read only for this many. */
+const maxContractsWithCommonTokens = 10
+const weiPerCoin = 1e18
+
+/** What a node tells about a monitored address at its head. What it does not tell is `undefined`. */
+export interface ContractFacts {
+  /** The code in hex, followed by that of its implementation if it is a proxy. */
+  readonly code: string | undefined
+  /** The coins, and each token that it holds, in words. */
+  readonly balances: readonly string[]
+  readonly recent: { readonly blocks: number; readonly logs: readonly TransactionLog[] } | undefined
+}
+
+/** Reads the facts of monitored contracts, by their address. `tokens` are those that the user has named. */
+export async function readContractFacts(
+  node: OpenNode,
+  { watches, tokens = [] }: { readonly watches: readonly Watch[]; readonly tokens: readonly Token[] | undefined },
+  signal: AbortSignal,
+): Promise<ReadonlyMap<string, ContractFacts>> {
+  const chain = publicChains.get(node.identity.chainId ?? 0)
+  const assets = new Assets(tokens, chain)
+  const byAddress = Map.groupBy(watches, ({ address }) => address)
+  const common =
+    chain && byAddress.size <= maxContractsWithCommonTokens
+      ? [chain.coin.wrapper, ...chain.tokens.map(([address]) => address)]
+      : []
+  const named = [...tokens.map(({ address }) => address.toLowerCase()), ...common]
+  const contracts = [...byAddress].map(([address, own]) => ({
+    address,
+    code: codeQuery(address),
+    slot: { method: 'eth_getStorageAt', params: [address, implementationSlot] },
+    holdings: [undefined, ...new Set(own.flatMap((watch) => watch.tokens ?? named))].map((token) => ({
+      token,
+      query: balanceQuery(address, token),
+    })),
+  }))
+  const state = new StateQueries((calls) => node.client.answers(calls, signal))
+  const send = (queries: readonly Query[]) => state.send(queries.map((query) => [query, 'latest']))
+  const implementationsIn = (slot: Query) => {
+    const address = state.numberOf(slot, 'latest')
+    return address ? [codeQuery(`0x${address.toString(16).padStart(40, '0')}`)] : []
+  }
+  await send(contracts.flatMap(({ code, slot, holdings }) => [code, slot, ...holdings.map(({ query }) => query)]))
+  await send(contracts.flatMap(({ slot }) => implementationsIn(slot)))
+  const recent = await readRecentLogs(node, watches, signal)
+  return new Map(
+    contracts.map(({ address, code, slot, holdings }) => {
+      const balances = holdings.flatMap(({ token, query }) => {
+        const units = state.numberOf(query, 'latest')
+        if (units === undefined || (units === 0n && token !== undefined)) return []
+        const held =
+          token === undefined
+            ? { token, amount: Number(units) / weiPerCoin }
+            : { token: parseAddress(token), amount: Number(units) }
+        return ownerAmountText(held, assets)
+      })
+      const [own, implementation = ''] = [code, ...implementationsIn(slot)].map((one) => state.dataOf(one, 'latest'))
+      const logged = recent && { ...recent, logs: recent.logs.filter((log) => log.address === address) }
+      return [address, { code: own && own + implementation, balances, recent: logged }]
+    }),
+  )
+}
+
+function codeQuery(address: string): Query {
+  return { method: 'eth_getCode', params: [address] }
+}
+
+function balanceQuery(address: string, token: string | undefined): Query {
+  if (token === undefined) return { method: 'eth_getBalance', params: [address] }
+  return { method: 'eth_call', params: [{ to: token, data: callOfBalance(address) }] }
+}
+
+async function readRecentLogs(
+  { client, headHeight }: OpenNode,
+  watches: readonly Watch[],
+  signal: AbortSignal,
+): Promise<ContractFacts['recent']> {
+  const address = [...new Set(watches.flatMap((watch) => (watch.watched?.kind === 'event' ? watch.address : [])))]
+  if (address.length === 0) return undefined
+  for (const most of searchedBlocks) {
+    const blocks = Math.min(most, headHeight + 1)
+    const filter = { address, fromBlock: hexHeight(headHeight + 1 - blocks), toBlock: hexHeight(headHeight) }
+    const [answer] = await client.answers([{ method: 'eth_getLogs', params: [filter] }], signal)
+    const logs = z.array(logSchema).safeParse(answer?.result).data
+    if (logs !== undefined) return { blocks, logs }
+  }
+  return undefined
+}

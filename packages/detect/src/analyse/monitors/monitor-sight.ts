@@ -1,0 +1,196 @@
+import { decodeEvent } from '@windlass/contract/abi-data'
+import { type MonitorStatus, notAskedYet } from '@windlass/contract/stream-status'
+import { describeError } from '@windlass/errors/describe-error'
+import type { FeatureSubject } from '../../read/features/feature-subject.ts'
+import { type NodeAccess, type OpenNode, openNode } from '../../read/sources/node-access.ts'
+import { chainText } from '../../read/transactions/public-chains.ts'
+import type { TransactionLog } from '../../read/transactions/transaction.ts'
+import { pause } from '../../read/waiting/wait.ts'
+import type { Anomaly } from '../../store/scored-transaction.ts'
+import type { Token } from '../history/assets.ts'
+import { type ContractFacts, readContractFacts } from './contract-facts.ts'
+import { similarEvents } from './similar-events.ts'
+import { holds, type Watch } from './watches.ts'
+
+const refreshMs = 10 * 60_000
+/** A contract that is missing may be deployed soon, and one that has matched has other balances. */
+const recheckMs = 15_000
+
+/** What is known about one monitor on one source. */
+interface View extends Pick<MonitorStatus, 'hasCode' | 'balances' | 'recent' | 'lastMatch' | 'matches'> {
+  readonly watch: Watch
+  /** The signatures that resemble its event, by their topic. */
+  readonly similar: ReadonlyMap<string, string>
+  /** Whether its event was found in the contract's code or logs. */
+  hasEvent?: boolean
+  /** A similar signature that was found there. */
+  otherEvent?: string | undefined
+  checkAtMs: number
+}
+
+interface SourceSight {
+  readonly views: readonly View[]
+  readonly eventViews: ReadonlyMap<string, readonly View[]>
+  chainId?: number | undefined
+  /** It is `undefined` until a call of a contract has arrived. */
+  hasLogs?: boolean
+  unchecked?: string | undefined
+}
+
+/** Finds out whether each monitor can see its contract, from the answers of nodes and from the transactions that arrive. */
+export class MonitorSight {
+  readonly #sources = new Map<string, SourceSight>()
+  readonly #tokens: readonly Token[] | undefined
+
+  /** @param sources The names of the sources that the monitors are judged by. */
+  constructor(watches: readonly Watch[], sources: readonly string[], tokens: readonly Token[] | undefined) {
+    this.#tokens = tokens
+    const events = new Map(
+      watches.flatMap(({ watched }) => (watched?.kind === 'event' ? [[watched.hash, watched]] : [])),
+    )
+    const similar = new Map([...events].map(([hash, watched]) => [hash, similarEvents(watched)]))
+    for (const name of sources) {
+      const views = watches.map(
+        (watch): View => ({
+          watch,
+          similar: similar.get(watch.watched?.hash ?? '') ?? new Map(),
+          matches: 0,
+          checkAtMs: 0,
+        }),
+      )
+      const ofEvents = views.filter(({ watch }) => watch.watched?.kind === 'event')
+      this.#sources.set(name, { views, eventViews: Map.groupBy(ofEvents, ({ watch }) => watch.address) })
+    }
+  }
+
+  /** Each monitor on each source. A contract need not exist on every chain, so one source that sees it is enough. */
+  get statuses(): MonitorStatus[] {
+    return [...this.#sources].flatMap(([source, sight]) =>
+      sight.views.map((view, index) => {
+        const { watch, hasCode, balances, recent, matches, lastMatch } = view
+        const { chainId, unchecked } = sight
+        return {
+          name: watch.name,
+          address: watch.address,
+          source,
+          chainId,
+          chain: chainId === undefined ? undefined : chainText(chainId),
+          hasCode,
+          balances,
+          recent,
+          matches,
+          lastMatch,
+          unchecked,
+          problem: this.#isBlind(index) ? problemOf(view, sight) : undefined,
+        }
+      }),
+    )
+  }
+
+  /** The sources on which monitors with only an address miss most of what they watch, each in one sentence. */
+  get impairments(): string[] {
+    return [...this.#sources]
+      .filter(([, { hasLogs, views }]) => hasLogs === false && views.some(({ watch }) => watch.watched === undefined))
+      .map(([name]) => `source ${name} has no logs, so monitors see no upgrades, owners or tokens that contracts pay`)
+  }
+
+  /** Learns from the transactions of a batch, and from their matches. */
+  observe(source: string, subjects: readonly FeatureSubject[], matches: readonly Anomaly[]): void {
+    const sight = this.#sources.get(source)
+    if (sight === undefined) return
+    for (const { transaction } of subjects) {
+      const { logs, input, isFailed, chainId } = transaction
+      sight.chainId = chainId ?? sight.chainId
+      if (logs !== undefined) sight.hasLogs = true
+      else if (input !== '0x' && !isFailed) sight.hasLogs ??= false
+      if (sight.eventViews.size === 0) continue
+      for (const log of logs ?? []) for (const view of sight.eventViews.get(log.address) ?? []) noteLog(view, log)
+    }
+    for (const { monitors, transaction } of matches)
+      for (const view of sight.views.filter(({ watch }) => monitors?.includes(watch.name))) {
+        view.matches++
+        view.lastMatch = transaction.hash
+        if (view.watch.watched === undefined) view.checkAtMs = 0
+      }
+  }
+
+  /** Asks the nodes of a source about the contracts, now and then again from time to time, until `signal` aborts. */
+  async keepChecking(source: string, access: NodeAccess, signal: AbortSignal): Promise<void> {
+    const sight = this.#sources.get(source)
+    if (sight === undefined) return
+    sight.unchecked = notAskedYet
+    while (!signal.aborted) {
+      try {
+        using node = sight.views.some(isDue) ? await openNode(access, signal) : undefined
+        if (node !== undefined) await this.check(source, node, signal)
+        sight.unchecked = undefined
+      } catch (error) {
+        sight.unchecked = describeError(error).message
+      }
+      await pause(recheckMs, signal).catch(() => {})
+    }
+  }
+
+  /** Asks a node about the contracts whose facts are missing or old. */
+  async check(source: string, node: OpenNode, signal: AbortSignal): Promise<void> {
+    const sight = this.#sources.get(source)
+    if (sight === undefined) return
+    const due = sight.views.filter(isDue)
+    const facts = await readContractFacts(
+      node,
+      { watches: due.map(({ watch }) => watch), tokens: this.#tokens },
+      signal,
+    )
+    sight.chainId = node.identity.chainId ?? sight.chainId
+    for (const view of due) {
+      noteFacts(view, facts.get(view.watch.address) as ContractFacts)
+      const isAwaited = view.hasCode === false && this.#isBlind(sight.views.indexOf(view))
+      view.checkAtMs = isAwaited ? 0 : performance.now() + refreshMs
+    }
+  }
+
+  #isBlind(index: number): boolean {
+    return this.#sources.values().every((sight) => problemOf(sight.views[index] as View, sight) !== undefined)
+  }
+}
+
+function isDue({ checkAtMs }: View): boolean {
+  return checkAtMs <= performance.now()
+}
+
+function noteLog(view: View, { topics: [topic = ''] }: TransactionLog): void {
+  view.hasEvent ||= topic === view.watch.watched?.hash
+  view.otherEvent ??= view.similar.get(topic)
+}
+
+function noteFacts(view: View, { code, balances, recent }: ContractFacts): void {
+  const { watch, similar } = view
+  const { watched, when = {} } = watch
+  view.hasCode = code === undefined ? view.hasCode : code !== '0x'
+  view.balances = [...balances]
+  if (watched?.kind !== 'event') return
+  // A compiler leaves out the leading zeros of a constant.
+  const isInCode = (topic: string) => code?.includes(topic.replace(/^0x0*/, '')) === true
+  view.hasEvent ||= isInCode(watched.hash)
+  if (!view.hasEvent) view.otherEvent ??= similar.get(similar.keys().find(isInCode) ?? '')
+  for (const log of recent?.logs ?? []) noteLog(view, log)
+  // A log does not show the sender or the value of its transaction.
+  if (recent === undefined || Object.keys(when).some((field) => field.startsWith('tx.'))) return
+  const matching = recent.logs.filter(
+    (log) => log.topics[0] === watched.hash && holds(watch, decodeEvent(watched, log) ?? []),
+  )
+  view.recent = { blocks: recent.blocks, matches: matching.length }
+}
+
+/** Returns why a monitor cannot match on a source. One with only an address may watch a wallet, which has no code. */
+function problemOf({ watch, hasCode, hasEvent, otherEvent, matches }: View, sight: SourceSight): string | undefined {
+  const { watched, address } = watch
+  // The system contracts of some chains work without code.
+  if (watched === undefined || matches > 0) return undefined
+  const chain = sight.chainId === undefined ? 'this chain' : chainText(sight.chainId)
+  if (hasCode === false && !hasEvent) return `${address} has no code on ${chain}; correct the address or the source`
+  if (watched.kind !== 'event') return undefined
+  if (sight.hasLogs === false) return 'its source has no logs; read a node, or give each transaction its `logs`'
+  if (hasEvent || otherEvent === undefined) return undefined
+  return `the contract logs ${otherEvent}, not ${watched.signature}; correct \`event\``
+}

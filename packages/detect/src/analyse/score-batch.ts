@@ -1,0 +1,102 @@
+import { explain } from '../models/explain.ts'
+import type { Model } from '../models/model.ts'
+import { encodeRows, knownFeatures } from '../read/features/encode-rows.ts'
+import type { BlockSource, Source, SourcedBatch } from '../read/sources/source.ts'
+import { chainText, publicChains } from '../read/transactions/public-chains.ts'
+import type { Transaction } from '../read/transactions/transaction.ts'
+import type { Anomaly, ScoredTransaction } from '../store/scored-transaction.ts'
+import { severityOf } from '../store/severity.ts'
+import type { Withheld } from './alert.ts'
+import type { ChainAnalysis } from './chain-analysis.ts'
+import { withSentCount } from './new-address.ts'
+
+export interface ScoreSettings {
+  /** Transactions whose model score reaches this value are listed too, not only alerts. */
+  readonly anomalyThreshold?: number | undefined
+  /** Whether all results get their features, so that models can learn from later labels, and not only anomalies. */
+  readonly addsFeatures: boolean
+  /** The address of a block explorer, instead of that of the known chain. */
+  readonly explorer?: string | undefined
+  readonly now: () => number
+}
+
+export interface BatchToScore {
+  readonly analysis: ChainAnalysis
+  /** All active models, the isolation forest first. */
+  readonly models: readonly Model[]
+  readonly source: Pick<Source, 'name' | 'kind'> & Pick<BlockSource, 'sentBy'>
+  readonly batch: SourcedBatch
+  readonly signal: AbortSignal
+}
+
+interface ScoredBatch {
+  readonly scored: readonly ScoredTransaction[]
+  /** The matches that raised no alert, by the hash of their transaction. */
+  readonly withheld: ReadonlyMap<string, Withheld>
+  /** The matches of monitors that went into a summary. */
+  readonly folded: readonly Anomaly[]
+  /** The summaries whose period has ended with this batch. */
+  readonly summaries: readonly Anomaly[]
+}
+
+/** Analyses a batch, for the running detector and for a scan alike. It sends and stores nothing. */
+export async function scoreBatch(
+  { analysis, models, source, batch, signal }: BatchToScore,
+  settings: ScoreSettings & { readonly raisesAlerts: boolean },
+): Promise<ScoredBatch> {
+  const [model] = models
+  if (model === undefined) throw new TypeError('cannot score transactions without a model')
+  const { anomalyThreshold = Number.POSITIVE_INFINITY, addsFeatures, raisesAlerts, explorer, now } = settings
+  const { subjects, block } = batch
+  const analyses = analysis.analyze(batch, models)
+  const common = { source: source.name, model: model.id, scoredAtMs: now() }
+  const scored: ScoredTransaction[] = []
+  const folded: Anomaly[] = []
+  const withheld = new Map<string, Withheld>()
+  for (const [row, subject] of subjects.entries()) {
+    let analysed = analyses[row]
+    // The transaction was delivered twice.
+    if (analysed === undefined) continue
+    if (analysed.assumedNew !== undefined && block !== undefined)
+      analysed = withSentCount(analysed, await source.sentBy?.(analysed.assumedNew.address, block.height, signal))
+    const { score: rank, modelScore, beneficiary } = analysed
+    const outcome = raisesAlerts ? analysed : undefined
+    const alert = outcome?.alert ?? outcome?.folded?.alert
+    if (outcome?.withheld !== undefined) withheld.set(subject.transaction.hash, outcome.withheld)
+    const score = anomalyThreshold <= 1 ? modelScore : rank
+    const isListed = alert !== undefined || score >= anomalyThreshold
+    const blockHash = subject.blockHash ?? block?.hash ?? null
+    const features = isListed || addsFeatures ? knownFeatures(subjects, row) : undefined
+    const result = { ...common, blockHash, transaction: subject.transaction, score, features, beneficiary }
+    if (!isListed) {
+      scored.push(result)
+      continue
+    }
+    const { input: _input, logs: _logs, internalTransfers: _transfers, ...transaction } = subject.transaction
+    const anomaly: Anomaly = {
+      ...result,
+      transaction,
+      severity: severityOf(score),
+      ...alert,
+      ...placeOf(transaction, explorer),
+      isLive: (alert?.monitors !== undefined && source.kind !== 'blocks') || undefined,
+      contributions: outcome?.folded ? [] : explain({ model, rows: encodeRows(subjects, model.features), row }),
+    }
+    scored.push(outcome?.folded ? result : anomaly)
+    if (outcome?.folded === undefined) continue
+    folded.push(anomaly)
+    analysis.summaries.add(anomaly, outcome.folded.untilSeconds)
+  }
+  const atSeconds = block?.atSeconds ?? Number(subjects.at(-1)?.transaction.timestampSeconds ?? 0)
+  const summaries = analysis.summaries.takeDue(batch.isLast ? Number.POSITIVE_INFINITY : atSeconds, now())
+  return { scored, withheld, folded, summaries }
+}
+
+function placeOf(
+  { hash, chainId }: Transaction,
+  ownExplorer: string | undefined,
+): Pick<Anomaly, 'chainId' | 'chain' | 'link'> {
+  const explorer = ownExplorer ?? publicChains.get(chainId ?? 0)?.explorer
+  const link = explorer && `${explorer.replace(/\/+$/, '')}/tx/${hash}`
+  return { chainId, chain: chainId === undefined ? undefined : chainText(chainId), link }
+}

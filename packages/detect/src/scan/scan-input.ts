@@ -1,0 +1,62 @@
+import type { BlockRange } from '@windlass/contract/stream-status'
+import { CodedError } from '@windlass/errors/coded-error'
+import { heightSchema } from '../read/sources/block-answers.ts'
+import type { OpenNode } from '../read/sources/node-access.ts'
+import { chainText } from '../read/transactions/public-chains.ts'
+
+/** What a scan reads from a node. */
+export type NodeInput =
+  | { readonly kind: 'transactions'; readonly hashes: readonly string[] }
+  /** Without `to`, the range ends at the head. A negative `from` counts from the end: -1 is the head alone. */
+  | { readonly kind: 'range'; readonly from: number; readonly to?: number | undefined }
+  /** The scan begins as a range does, and then waits for new blocks. */
+  | { readonly kind: 'follow'; readonly from: number }
+
+/** @throws CodedError `DETECT_SCAN_INPUT` if the node lacks a part of the range. */
+export function rangeOn(
+  { client, headHeight }: OpenNode,
+  wanted: { readonly from: number; readonly to?: number | undefined },
+): BlockRange {
+  const { to = headHeight } = wanted
+  const from = wanted.from < 0 ? Math.max(0, headHeight + 1 + wanted.from) : wanted.from
+  if (Math.max(from, to) > headHeight)
+    throw scanInputError(
+      `${client.node} has no block ${Math.max(from, to)}: its head is ${headHeight}`,
+      'Name earlier blocks, or a node of the right chain.',
+    )
+  if (from > to) throw scanInputError(`the range ${from}..${to} ends before it begins`, `Write ${to}..${from}.`)
+  return { from, to }
+}
+
+export function* heightsIn({ from, to }: BlockRange): Generator<number> {
+  for (let height = from; height <= to; height++) yield height
+}
+
+/**
+ * Returns the heights of the blocks with these transactions, in order.
+ *
+ * @throws CodedError `DETECT_SCAN_INPUT` if one is unknown or pending.
+ */
+export async function heightsOf(
+  { client, identity }: OpenNode,
+  hashes: readonly string[],
+  signal: AbortSignal,
+): Promise<number[]> {
+  const calls = hashes.map((hash) => ({ method: 'eth_getTransactionByHash', params: [hash] }))
+  const heights = (await client.batch(calls, signal)).map((transaction, index) => {
+    const height = heightSchema.safeParse(Object(transaction).blockNumber).data
+    if (height !== undefined) return height
+    if (transaction !== null)
+      throw scanInputError(`${hashes[index]} is still pending`, 'Scan it once it is in a block.')
+    const chain = identity.chainId === undefined ? '' : ` on ${chainText(identity.chainId)}`
+    throw scanInputError(
+      `${client.node} knows no transaction ${hashes[index]}${chain}`,
+      'Check the hash and the chain. A node may have no index of old transactions: then name the block.',
+    )
+  })
+  return [...new Set(heights)].sort((one, other) => one - other)
+}
+
+export function scanInputError(message: string, hint: string): CodedError {
+  return new CodedError('DETECT_SCAN_INPUT', message, { hint })
+}

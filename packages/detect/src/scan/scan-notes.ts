@@ -1,0 +1,77 @@
+import type { Withheld } from '../analyse/alert.ts'
+import { isSuspect } from '../analyse/suspects.ts'
+import type { FeatureSubject } from '../read/features/feature-subject.ts'
+
+/** Something that limits what a scan has found. */
+export interface ScanNote {
+  readonly text: string
+  /** Whether a part of what was asked for was not analysed, so that the lack of alerts proves nothing. */
+  readonly isIncomplete: boolean
+}
+
+const maxNamedBlocks = 3
+
+/** Tells the caller of a scan what it could not read or judge, each thing once. */
+export class ScanNotes {
+  readonly #onNote: (note: ScanNote) => void
+  readonly #said = new Set<string>()
+  readonly #counts = { unread: 0, withoutLogs: 0, withoutTraces: 0, traced: 0, withheld: 0 }
+
+  constructor(onNote: (note: ScanNote) => void = () => {}) {
+    this.#onNote = onNote
+  }
+
+  remark(text: string): void {
+    this.#say({ text, isIncomplete: false })
+  }
+
+  /** Tells of something that may happen again. */
+  event(text: string): void {
+    this.#onNote({ text, isIncomplete: false })
+  }
+
+  miss(text: string): void {
+    this.#say({ text, isIncomplete: true })
+  }
+
+  unread(height: number, reason: string): void {
+    if (++this.#counts.unread <= maxNamedBlocks) this.miss(unreadText(height, reason))
+  }
+
+  count(subjects: readonly FeatureSubject[], withheld: ReadonlyMap<string, Withheld>): void {
+    for (const { transaction } of subjects) {
+      const { hash, input, logs, internalTransfers, isFailed } = transaction
+      if (withheld.has(hash) && withheld.get(hash)?.detector !== 'monitor') this.#counts.withheld++
+      if (input === '0x' || isFailed) continue
+      if (logs === undefined) this.#counts.withoutLogs++
+      if (internalTransfers !== undefined) this.#counts.traced++
+      else if (isSuspect(transaction)) this.#counts.withoutTraces++
+    }
+  }
+
+  /** Reports the sums. `tracesMore` tells that the scan asked for traces, and that the running detector would not. */
+  finish({ isOfNode, tracesMore }: { readonly isOfNode: boolean; readonly tracesMore: boolean }): void {
+    const { unread, withoutLogs, withoutTraces, traced, withheld } = this.#counts
+    if (unread > maxNamedBlocks) this.miss(`${unread} blocks in all were not read completely`)
+    // A file is judged as it is, but a node should have had the logs.
+    if (withoutLogs > 0)
+      this.#say({
+        isIncomplete: isOfNode,
+        text: `calls without logs, whose events and transfers are not seen: ${withoutLogs}`,
+      })
+    if (withoutTraces > 0)
+      this.remark(`suspect calls without a trace, in which the rules see no coins that contracts pay: ${withoutTraces}`)
+    if (traced > 0 && tracesMore)
+      this.remark(`suspect calls that were traced, as a running detector does only with \`traceSuspects\`: ${traced}`)
+    if (withheld > 0) this.remark(`matches of built-in rules that were repeats, or too weak for an alert: ${withheld}`)
+  }
+
+  #say(note: ScanNote): void {
+    if (!this.#said.has(note.text)) this.#onNote(note)
+    this.#said.add(note.text)
+  }
+}
+
+export function unreadText(height: number, reason: string): string {
+  return `block ${height} was not read completely: ${reason}`
+}

@@ -1,0 +1,97 @@
+import { basename } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import type { DetectorSettings } from '@windlass/contract/detector-config'
+import { describeError } from '@windlass/errors/describe-error'
+import { isSuspect, suspectChooser } from '../analyse/suspects.ts'
+import { includedData } from '../read/included-data.ts'
+import { BlockFiles } from '../read/sources/block-files.ts'
+import type { ChooseSuspects, ReadBlock, StateReader } from '../read/sources/block-reader.ts'
+import type { NodeAccess, OpenNode } from '../read/sources/node-access.ts'
+import { NodeFollower } from '../read/sources/node-follower.ts'
+import { PastBlocks } from '../read/sources/past-blocks.ts'
+import type { BlockSource, SourcedBlock } from '../read/sources/source.ts'
+import { heightsIn, heightsOf, type NodeInput, rangeOn } from './scan-input.ts'
+import { type ScanNotes, unreadText } from './scan-notes.ts'
+
+/** The special path of the real theft that ships with the detector. */
+export const theftSampleName = 'nomad-sample'
+const pollIntervalMs = 1_000
+
+export interface ScanSource extends Pick<BlockSource, 'name' | 'kind' | 'sentBy' | 'blocks'> {
+  /** It is absent if the end is unknown. */
+  readonly totalBlocks?: number
+}
+
+export function fileSource(path: string, notes: ScanNotes): ScanSource {
+  const sample = fileURLToPath(new URL(`${theftSampleName}/transactions.jsonl.gz`, includedData))
+  return new BlockFiles({
+    name: basename(path),
+    path: path === theftSampleName ? sample : path,
+    events: {
+      onSkippedFiles(_, files) {
+        for (const { file, reason } of files) notes.remark(`${file} was skipped: ${reason}`)
+      },
+    },
+  })
+}
+
+interface NodeSourceOptions {
+  readonly node: OpenNode
+  readonly access: NodeAccess
+  readonly monitors: StateReader | undefined
+  readonly settings: Pick<DetectorSettings, 'callTraces' | 'traceSuspects'>
+  readonly notes: ScanNotes
+}
+
+/** Reads whole blocks even for single transactions, because a balance depends on the transactions before it. */
+export async function nodeSource(
+  input: NodeInput,
+  options: NodeSourceOptions,
+  signal: AbortSignal,
+): Promise<ScanSource> {
+  const { node, access, monitors, settings, notes } = options
+  const name = 'node'
+  const suspectsIn = settings.traceSuspects === false ? undefined : suspectsOf(input)
+  const reading = { monitors, callTraces: settings.callTraces, suspectsIn }
+  if (input.kind === 'follow')
+    return new NodeFollower({
+      ...access,
+      ...reading,
+      name,
+      pollIntervalMs,
+      firstHeight: rangeOn(node, input).from,
+      now: Date.now,
+      events: {
+        onFailure: (_, error, { isRepeated }) =>
+          isRepeated || notes.event(`the scan tries again: ${describeError(error).message}`),
+        onRecovery: () => notes.event('the node answers again'),
+        onGap: (_, gap) => notes.miss(gap),
+        onUnread: (_, height, reason) => notes.miss(unreadText(height, reason)),
+      },
+    })
+  const past = new PastBlocks({
+    ...reading,
+    client: node.client,
+    wait: access.wait,
+    coverage: { offered: new Set() },
+    onGap: (gap) => notes.miss(gap),
+    onUnread: (height, reason) => notes.unread(height, reason),
+  })
+  const chosen = input.kind === 'range' ? rangeOn(node, input) : await heightsOf(node, input.hashes, signal)
+  return {
+    name,
+    kind: 'node',
+    totalBlocks: Array.isArray(chosen) ? chosen.length : chosen.to - chosen.from + 1,
+    sentBy: (...question) => past.reader.sentBy(...question),
+    blocks: ({ signal }) => sourced(past.read(Array.isArray(chosen) ? chosen.values() : heightsIn(chosen), signal)),
+  }
+}
+
+function suspectsOf(input: NodeInput): ChooseSuspects {
+  if (input.kind !== 'transactions') return suspectChooser()
+  return ({ transactions }) => transactions.filter((one) => input.hashes.includes(one.hash) && isSuspect(one))
+}
+
+async function* sourced(blocks: AsyncIterable<ReadBlock>): AsyncGenerator<SourcedBlock> {
+  for await (const { block, subjects } of blocks) yield { block, subjects, dropped: [], commit: async () => {} }
+}

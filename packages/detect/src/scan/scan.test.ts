@@ -1,0 +1,191 @@
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { Monitor } from '@windlass/contract/monitor-config'
+import * as AbiEvent from 'ox/AbiEvent'
+import { expect, test } from 'vitest'
+import { hashOf, hex } from '../../testing/rpc-blocks.ts'
+import { coin, shop, stranger, word } from '../../testing/small-chain.ts'
+import { temporaryDirectory } from '../../testing/temporary-directory.ts'
+import { VaultChain, withdrawn } from '../../testing/vault-chain.ts'
+import { createdDigits } from '../analyse/detectors/own-program.ts'
+import { type ScanInput, type ScanOptions, scan } from './scan.ts'
+
+const { signal } = new AbortController()
+const thief = stranger('5')
+const vault = { name: 'vault', address: shop }
+const payouts = { name: 'payouts', address: shop, event: withdrawn }
+const small = { forest: { trees: 2 }, accounts: 1_024 }
+const everything = { kind: 'range', from: 100 } as const
+const topic = AbiEvent.getSelector(`event ${withdrawn}`)
+
+async function scanned(input: ScanInput, node: ScanOptions['node'], ...monitors: Monitor[]) {
+  const missed: string[] = []
+  const onNote: ScanOptions['onNote'] = ({ text, isIncomplete }) => isIncomplete && missed.push(text)
+  const alerts = await Array.fromAsync(scan({ input, node, settings: { ...small, monitors }, onNote, signal }))
+  return { alerts, missed }
+}
+
+test('a transaction is judged with the balance of its time, and its alert links to an explorer', async () => {
+  const chain = new VaultChain()
+  const hash = chain.pay(shop, thief, 0.6)
+  chain.pay(shop, thief, 0.4)
+  const link = `https://basescan.org/tx/${hash}`
+  expect(
+    await scanned({ kind: 'transactions', hashes: [hash.replaceAll('a', 'A')] }, chain.access, vault),
+  ).toMatchObject({
+    alerts: [{ hash, link, severity: 'critical', explanation: expect.stringContaining('60 % of its balance') }],
+    missed: [],
+  })
+})
+
+test('repeats in a range end in a summary, and named transactions are never folded', async () => {
+  const chain = new VaultChain()
+  const hashes = Array.from({ length: 6 }, () => chain.withdraw(shop, thief))
+  const { alerts } = await scanned(everything, chain.access, payouts)
+  expect(alerts.map(({ hash, summary }) => summary ?? hash)).toEqual([
+    ...hashes.slice(0, 3),
+    { matches: 3, hashes: hashes.slice(3) },
+  ])
+  expect((await scanned({ kind: 'transactions', hashes }, chain.access, payouts)).alerts).toHaveLength(6)
+})
+
+test.each(['refuses old state', 'answers from its head'])("the user's severity holds if the node %s", async (kind) => {
+  const chain = new VaultChain()
+  chain.pay(shop, thief, 0.95)
+  chain.isLatestOnly = true
+  if (kind === 'refuses old state')
+    chain.fault = ({ method, params }) =>
+      /call|Balance/.test(method) && params[1] !== 'latest' ? { error: { message: 'missing trie node' } } : undefined
+  expect((await scanned(everything, chain.access, { ...vault, severity: 'critical' })).alerts).toMatchObject([
+    { severity: 'critical', explanation: expect.stringContaining('95 % of its estimated balance') },
+  ])
+})
+
+test('logs that contradict the bloom are analysed, and their block and a missing one are named', async () => {
+  const chain = new VaultChain()
+  const hash = chain.pay(shop, thief, 0.9)
+  chain.head++
+  chain.fault = ({ params: [height] }, block) => {
+    if (height === hex(102)) return { result: null }
+    return height === hex(101) ? { result: { ...Object(block), logsBloom: `0x7${'f'.repeat(511)}` } } : undefined
+  }
+  expect(await scanned(everything, chain.access, vault)).toMatchObject({
+    alerts: [{ hash, severity: 'critical' }],
+    missed: [expect.stringMatching(/^block 101 /), expect.stringMatching(/^block 102 /)],
+  })
+})
+
+test('a monitor that cannot match is named, unless the contract also has its event', async () => {
+  const chain = new VaultChain()
+  chain.withdraw(shop, thief)
+  chain.codes.set(stranger('1'), '0x').set(stranger('2'), `0x7f${topic.slice(2)}`)
+  const narrow = { ...payouts, event: withdrawn.replace('256', '128') }
+  const monitors = [
+    { ...payouts, address: stranger('1') },
+    narrow,
+    { ...narrow, name: 'unused', address: stranger('2') },
+  ]
+  expect((await scanned(everything, chain.access, ...monitors)).missed).toEqual([
+    expect.stringContaining('has no code on Base'),
+    expect.stringContaining('payouts cannot match: the contract logs Withdrawn(address,uint256)'),
+    expect.stringContaining('unused cannot match: the contract logs Withdrawn(address,uint256)'),
+  ])
+  chain.codes.set(shop, AbiEvent.getSelector(`event ${narrow.event}`))
+  expect((await scanned(everything, chain.access, narrow)).missed).toEqual([])
+})
+
+test('the trace of a suspect shows a theft of coins, and few suspects are traced', async () => {
+  const chain = new VaultChain()
+  const to = `0x${createdDigits(thief, 0)}`
+  chain.mine({ from: thief, to: shop, nonce: '0x1' })
+  const [hash] = Array.from({ length: 10 }, () => chain.mine({ from: thief, to, nonce: '0x2' }))
+  expect(await scanned(everything, chain.access)).toEqual({ alerts: [], missed: [] })
+  const traced: unknown[] = []
+  chain.fault = ({ method, params }) => {
+    if (method !== 'debug_traceTransaction') return undefined
+    traced.push(params[0])
+    return {
+      result: { type: 'CALL', from: thief, to, calls: [{ type: 'CALL', from: shop, to, value: hex(900n * coin) }] },
+    }
+  }
+  expect((await scanned(everything, chain.access)).alerts[0]).toMatchObject({ hash, detector: 'drained-contract' })
+  expect(traced).toHaveLength(3)
+})
+
+test('a scan that follows yields the alerts of new blocks until it is aborted', async () => {
+  const chain = new VaultChain()
+  const stop = new AbortController()
+  const old = chain.withdraw(shop, thief)
+  const alerts = scan({
+    input: { kind: 'follow', from: 100 },
+    node: chain.access,
+    settings: { ...small, monitors: [payouts] },
+    signal: stop.signal,
+  })
+  expect((await alerts.next()).value).toMatchObject({ hash: old })
+  const hash = chain.withdraw(shop, thief)
+  expect((await alerts.next()).value).toMatchObject({ hash })
+  stop.abort()
+  expect((await alerts.next()).done).toBe(true)
+})
+
+test.each<[ScanInput, number, string]>([
+  [{ kind: 'range', from: 5, to: 101 }, 8453, 'vaults.invalid has no block 101: its head is 100'],
+  [{ kind: 'range', from: 5, to: 4 }, 8453, 'ends before it begins'],
+  [{ kind: 'transactions', hashes: [hashOf('unknown')] }, 8453, 'vaults.invalid knows no transaction'],
+  [everything, 1, 'vaults.invalid serves Base (chain ID 8453), not Ethereum'],
+])('%j on chain %i is refused', async (input, chainId, message) => {
+  await expect(scanned(input, { ...new VaultChain().access, chainId })).rejects.toThrow(message)
+})
+
+test('separate logs are joined, from the same file or from their own, and their lack is named', async () => {
+  await using directory = await temporaryDirectory()
+  const input = { kind: 'file', path: directory.path } as const
+  const write = (name: string, ...lines: string[]) => writeFile(join(directory.path, name), lines.join('\n'))
+  const hash = hashOf('exported')
+  const transaction = JSON.stringify({
+    hash,
+    from: thief,
+    to: shop,
+    value: 0,
+    gas: 1,
+    gasPrice: 1,
+    input: '0x12345678',
+    blockNumber: 7,
+    timestamp: 1_700_000_000,
+  })
+  const log = {
+    log_index: 0,
+    transaction_hash: hash,
+    block_number: 7,
+    address: shop,
+    data: `0x${word('0x5')}`,
+    topics: [topic, `0x${word(thief)}`],
+  }
+  await write('export.jsonl', transaction, JSON.stringify({ type: 'log', ...log }))
+  expect(await scanned(input, undefined, payouts)).toMatchObject({ alerts: [{ hash }], missed: [] })
+  await write('export.jsonl', transaction)
+  expect(await scanned(input, undefined, payouts)).toEqual({
+    alerts: [],
+    missed: [expect.stringContaining('has no logs')],
+  })
+  await write(
+    'logs.csv',
+    Object.keys(log).join(),
+    Object.values(log)
+      .map((cell) => `"${cell}"`)
+      .join(),
+  )
+  expect(await scanned(input, undefined, payouts)).toMatchObject({ alerts: [{ hash }], missed: [] })
+})
+
+test('a scan searches the logs of a node without receipts, and is incomplete if that fails too', async () => {
+  const chain = new VaultChain()
+  chain.pay(shop, thief, 0.9)
+  const missedWithout = async (methods: RegExp) => {
+    chain.fault = ({ method }) => (methods.test(method) ? { error: { code: -32601 } } : undefined)
+    return (await scanned(everything, chain.access)).missed
+  }
+  expect(await missedWithout(/Receipt/)).toEqual([])
+  expect(await missedWithout(/Receipt|Logs/)).toEqual([expect.stringContaining('calls without logs')])
+})

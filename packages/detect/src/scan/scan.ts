@@ -1,0 +1,165 @@
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { type DetectorSettings, detectorSettingsSchema } from '@windlass/contract/detector-config'
+import { cannotMatchText } from '@windlass/contract/stream-status'
+import type { z } from 'zod'
+import { ChainAnalysis } from '../analyse/chain-analysis.ts'
+import { assetsByChain } from '../analyse/history/assets.ts'
+import { ChainReadings } from '../analyse/monitors/chain-readings.ts'
+import { MonitorSight } from '../analyse/monitors/monitor-sight.ts'
+import { summaryCheckMs } from '../analyse/monitors/summaries.ts'
+import { loadWatches, type Watch } from '../analyse/monitors/watches.ts'
+import { scoreBatch } from '../analyse/score-batch.ts'
+import { trainForest } from '../models/train-model.ts'
+import { sampleName } from '../read/sources/block-files.ts'
+import { type NodeAccess, openNode, validateAddress } from '../read/sources/node-access.ts'
+import { readSampleRows } from '../read/sources/sample-rows.ts'
+import { batchesOf } from '../read/sources/source.ts'
+import { inTurns } from '../read/waiting/in-turns.ts'
+import { withPauses } from '../read/waiting/wait.ts'
+import { type Anomaly, isAnomaly, jsonOf, type ScoredTransactionJson } from '../store/scored-transaction.ts'
+import { type NodeInput, scanInputError } from './scan-input.ts'
+import { type ScanNote, ScanNotes } from './scan-notes.ts'
+import { fileSource, nodeSource, type ScanSource, theftSampleName } from './scan-sources.ts'
+
+/** The paths that stand for data which ship with the detector. */
+export const sampleNames: readonly string[] = [theftSampleName, sampleName]
+
+export type ScanInput = NodeInput | { readonly kind: 'file'; readonly path: string }
+
+/** An alert as the API and the webhooks of a running detector have it. */
+export type ScanAlert = ScoredTransactionJson & Pick<Anomaly, 'severity'>
+
+export interface ScanProgress {
+  readonly blocks: number
+  readonly totalBlocks?: number | undefined
+  readonly transactions: number
+}
+
+export interface ScanOptions {
+  readonly input: ScanInput
+  /** Every input but a file needs it. */
+  readonly node?: NodeAccess | undefined
+  /** The `config` of a detector, with its monitors. */
+  readonly settings?: z.input<typeof detectorSettingsSchema> | undefined
+  readonly onNote?: (note: ScanNote) => void
+  /** Called after each block. */
+  readonly onProgress?: (progress: ScanProgress) => void
+  readonly signal: AbortSignal
+}
+
+/**
+ * Yields the alerts that a detector raises on some transactions if it starts with them. It prints, sends and stores nothing.
+ * A scan that follows a chain ends when `signal` aborts; any other then rejects with its reason.
+ *
+ * @throws CodedError `DETECT_SCAN_INPUT`, `DETECT_MONITOR_INVALID`, and the errors of nodes and files.
+ */
+export async function* scan(options: ScanOptions): AsyncGenerator<ScanAlert> {
+  const settings = detectorSettingsSchema.parse(options.settings ?? {})
+  const watches = await loadWatches(settings.monitors ?? [])
+  const notes = new ScanNotes(options.onNote)
+  const input = withLowerCase(options.input)
+  const task = { ...options, input, settings, watches, notes }
+  const alerts = input.kind === 'file' ? scanFile(input.path, task) : scanNode(input, task)
+  for await (const alert of alerts) yield { ...jsonOf(alert), severity: alert.severity }
+  const isOfNode = input.kind !== 'file'
+  notes.finish({ isOfNode, tracesMore: isOfNode && !settings.callTraces && !settings.traceSuspects })
+}
+
+interface ScanTask extends ScanOptions {
+  readonly settings: DetectorSettings
+  readonly watches: readonly Watch[]
+  readonly notes: ScanNotes
+}
+
+function withLowerCase(input: ScanInput): ScanInput {
+  return input.kind === 'transactions' ? { ...input, hashes: input.hashes.map((hash) => hash.toLowerCase()) } : input
+}
+
+async function* scanFile(path: string, task: ScanTask): AsyncGenerator<Anomaly> {
+  const { watches, settings, notes } = task
+  const source = fileSource(path, notes)
+  yield* analyse(source, new MonitorSight(watches, [source.name], settings.assets), task)
+  for (const { name, watched } of watches) {
+    if (watched?.kind === 'view') notes.miss(`monitor ${name} cannot match: a file has no views`)
+    if (watched === undefined)
+      notes.remark('a file has no balances, so monitors judge an outflow by the deposits in it')
+  }
+}
+
+async function* scanNode(input: NodeInput, task: ScanTask): AsyncGenerator<Anomaly> {
+  const { node: access, watches, settings, notes, signal } = task
+  if (!access?.urls.length) throw scanInputError('the scan has no node to read from', 'Pass the address of one.')
+  for (const [index, url] of access.urls.entries()) validateAddress(url, `address ${index + 1} of the scan`)
+  using node = await openNode(access, signal)
+  const monitors = watches.length === 0 ? undefined : new ChainReadings(watches, assetsByChain(settings.assets))
+  const source = await nodeSource(input, { node, access, monitors, settings, notes }, signal)
+  const sight = new MonitorSight(watches, [source.name], settings.assets)
+  await sight.check(source.name, node, signal)
+  for (const { name, address, hasCode, problem } of sight.statuses)
+    if (hasCode === false && problem === undefined)
+      notes.remark(`monitor ${name}: ${address} has no code, so it is a wallet or a wrong address`)
+  if (input.kind === 'follow') noteBlindMonitors(sight, notes)
+  yield* analyse(source, sight, task)
+  for (const problem of monitors?.problems ?? []) notes.miss(problem)
+}
+
+async function* analyse(source: ScanSource, sight: MonitorSight, task: ScanTask): AsyncGenerator<Anomaly> {
+  const { input, settings, watches, notes, onProgress, signal } = task
+  const { alertsPerDay, accounts, ownAddresses, assets: tokens, forest, explorer } = settings
+  const model = await inTurns(trainForest(await readSampleRows(), forest, Date.now()), signal)
+  const models = [{ id: 'model-sample', ...model }]
+  const pipeline = { alertsPerDay, accounts, ownAddresses, tokens, watches }
+  const analysis = new ChainAnalysis({ source: source.name, kind: source.kind, pipeline })
+  const scoring = { explorer, raisesAlerts: true, addsFeatures: false, now: Date.now }
+  const asked = input.kind === 'transactions' ? new Set(input.hashes) : undefined
+  const isAsked = ({ transaction }: Pick<Anomaly, 'transaction'>) => asked?.has(transaction.hash) !== false
+  const progress = { blocks: 0, totalBlocks: source.totalBlocks, transactions: 0 }
+  // A caller that stops early must also end a wait for the next block.
+  using ending = new DisposableStack()
+  const stop = ending.adopt(new AbortController(), (controller) => controller.abort())
+  const batches = batchesOf(source.blocks({ signal: AbortSignal.any([signal, stop.signal]) }))
+  for await (const batch of input.kind === 'follow' ? withPauses(batches, summaryCheckMs) : batches) {
+    if (batch === undefined) {
+      yield* analysis.summaries.takeDue(0, Date.now())
+      continue
+    }
+    const height = batch.block?.height
+    if (progress.blocks === 0)
+      notes.remark(
+        historyNote(asked === undefined ? `before block ${height}` : 'outside the blocks of these transactions'),
+      )
+    if (batch.dropped.length > 0)
+      notes.event(`the chain was reorganised: earlier alerts from block ${height} on are void`)
+    const { scored, withheld, folded, summaries } = await scoreBatch(
+      { analysis, models, source, batch, signal },
+      scoring,
+    )
+    const alerts = scored.filter(isAnomaly)
+    const matches = [...alerts, ...folded]
+    const subjects = batch.subjects.filter(isAsked)
+    sight.observe(source.name, batch.subjects, matches)
+    notes.count(subjects, withheld)
+    yield* asked === undefined ? [...summaries, ...alerts] : matches.filter(isAsked)
+    if (matches.some((match) => match.monitors !== undefined && !isAsked(match)))
+      notes.remark(`a monitor matched another transaction of block ${height}; scan that block to see it`)
+    progress.blocks++
+    progress.transactions += subjects.length
+    onProgress?.({ ...progress })
+    // The blocks of a file come from memory, so an abort would otherwise not be heard.
+    await nextTurn()
+  }
+  if (input.kind !== 'follow') signal.throwIfAborted()
+  if (asked === undefined) yield* analysis.summaries.takeDue(Number.POSITIVE_INFINITY, Date.now())
+  else if (progress.transactions < asked.size)
+    notes.miss('not all of the transactions were in the blocks that were read')
+  noteBlindMonitors(sight, notes)
+}
+
+function historyNote(where: string): string {
+  return `the scan has no history ${where}, so the built-in rules may miss a theft, or take a withdrawal for one`
+}
+
+function noteBlindMonitors(sight: MonitorSight, notes: ScanNotes): void {
+  for (const text of [...sight.statuses.flatMap((status) => cannotMatchText(status) ?? []), ...sight.impairments])
+    notes.miss(text)
+}

@@ -1,0 +1,132 @@
+import { existsSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { isAtLeast } from '@windlass/contract/alert-choice'
+import type { Monitor } from '@windlass/contract/monitor-config'
+import {
+  type ScanAlert,
+  type ScanInput,
+  type ScanOptions,
+  type ScanProgress,
+  sampleNames,
+  scan as scanAlerts,
+} from '@windlass/detect/scan'
+import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
+import type { DetectorFlags } from '../release/call-detector.ts'
+import { nodeOfDetector, scannedDetector } from '../release/scanned-detector.ts'
+import { ScanReporter, scanVerdict } from '../reporters/scan-reporter.ts'
+
+interface ScanFlags extends DetectorFlags {
+  readonly what: readonly string[]
+  readonly node?: string
+  readonly last?: number
+  readonly follow: boolean
+  readonly address?: readonly string[]
+  readonly minSeverity?: ScanAlert['severity']
+}
+
+const inputHint =
+  'Name hashes of transactions, one range such as 100..200, or one file; or pass --last or --follow. Try `windlass scan nomad-sample`.'
+
+/** Prints the alerts that the detector raises on transactions, blocks or a file. */
+export async function scan(flags: ScanFlags, context: CommandContext): Promise<CommandResult> {
+  const input = inputOf(flags, context.directory)
+  const scanned = await scannedDetector(flags, context)
+  const given = flags.node === undefined ? undefined : { urls: [flags.node] }
+  const node = input.kind === 'file' ? undefined : (given ?? (await nodeOfDetector(scanned, context)))
+  using reporter = new ScanReporter(context)
+  const notes: string[] = []
+  let isComplete = true
+  const onNote: ScanOptions['onNote'] = ({ text, isIncomplete }) => {
+    isComplete &&= !isIncomplete
+    if (flags.follow) reporter.note(text)
+    else notes.push(text)
+  }
+  const described = [...(scanned?.detector.config.monitors ?? []), ...(flags.address ?? []).map(monitorAt)]
+  const monitors = described.filter(({ address }) => address.startsWith('0x'))
+  for (const { name, address } of described.filter((one) => !monitors.includes(one)))
+    onNote({ text: `monitor ${name} is left out, because only a release knows ${address}`, isIncomplete: true })
+  let progress: ScanProgress = { blocks: 0, transactions: 0 }
+  const onProgress = (next: ScanProgress) => {
+    progress = next
+    reporter.progress(next)
+  }
+  const settings = { ...scanned?.detector.config, monitors }
+  const isDocument = context.format === 'json' && !flags.follow
+  const { abandoned } = context.terminal.stdout
+  const alerts: ScanAlert[] = []
+  let found = 0
+  for await (const alert of scanAlerts({
+    input,
+    node,
+    settings,
+    onNote,
+    onProgress,
+    signal: context.interruption.drain,
+  })) {
+    if (abandoned.aborted) break
+    if (!isAtLeast(alert.severity, flags.minSeverity)) continue
+    found++
+    if (isDocument) alerts.push(alert)
+    else reporter.alert(alert)
+  }
+  const extent = { blocks: progress.blocks, transactions: progress.transactions, isComplete }
+  const withoutAlerts = isComplete ? exitCode.done : exitCode.failed
+  return {
+    exitCode: found > 0 ? exitCode.found : withoutAlerts,
+    data: isDocument ? { alerts, ...extent, monitors: monitors.map(({ name }) => name), notes } : undefined,
+    lines: [
+      ...notes.map((note) => `note: ${note}`),
+      scanVerdict({ ...extent, alerts: found, monitors: monitors.length }),
+    ],
+  }
+}
+
+function monitorAt(address: string): Monitor {
+  if (/^0x[0-9a-fA-F]{40}$/.test(address)) return { name: 'contract', address }
+  throw usageError(`--address ${address} is not an address.`, 'Write 0x and 40 hex digits.')
+}
+
+function inputOf({ what, last, follow, node }: ScanFlags, directory: string): ScanInput {
+  if (what.length === 0) {
+    if (last === undefined && !follow) throw usageError('There is nothing to scan.', inputHint)
+    return { kind: follow ? 'follow' : 'range', from: -(last ?? 1) }
+  }
+  const inputs = what.map((word) => inputIn(word, directory))
+  const [first, second] = inputs
+  const areHashes = inputs.every(({ kind }) => kind === 'transactions')
+  if (first === undefined || last !== undefined || (second !== undefined && !areHashes))
+    throw usageError('A scan reads one thing at a time.', inputHint)
+  const input: ScanInput = areHashes ? { kind: 'transactions', hashes: what } : first
+  if (input.kind === 'file' && node !== undefined)
+    throw usageError('A file is scanned without a node.', 'Leave out --node, or name blocks or transactions.')
+  if (!follow) return input
+  if (input.kind === 'range' && input.to === undefined) return { kind: 'follow', from: input.from }
+  throw usageError(
+    '--follow needs a range without an end.',
+    'Pass it alone, with --last, or with a range such as 100..latest.',
+  )
+}
+
+function inputIn(word: string, directory: string): ScanInput {
+  if (/^0x[0-9a-f]{64}$/i.test(word)) return { kind: 'transactions', hashes: [word] }
+  if (word === 'latest') return { kind: 'range', from: -1 }
+  const [, from, to = from] = /^(\d{1,15})(?:(?:\.\.|-)(\d{1,15}|latest|))?$/.exec(word) ?? []
+  if (from !== undefined)
+    return { kind: 'range', from: Number(from), to: to && to !== 'latest' ? Number(to) : undefined }
+  if (sampleNames.includes(word)) return { kind: 'file', path: word }
+  // The address of a node may contain a key, so it is not repeated.
+  if (word.includes('://'))
+    throw usageError(
+      'A scan takes no URL as its argument.',
+      'Pass a node with --node. From a link to an explorer, take the hash.',
+    )
+  if (/^0x[0-9a-f]{40}$/i.test(word))
+    throw usageError(
+      `${word} is an address, not a transaction.`,
+      'Pass it with --address, and add --last 1000 or a range.',
+    )
+  if (/\.ya?ml$/.test(word)) throw usageError(`${word} is no file of transactions.`, 'Pass a stack file with --file.')
+  const path = resolve(directory, word)
+  if (word !== '' && existsSync(path)) return { kind: 'file', path }
+  throw usageError(`\`${word}\` is neither a hash of 64 hex digits, nor a range of blocks, nor a file.`, inputHint)
+}

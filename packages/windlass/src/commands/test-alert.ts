@@ -1,0 +1,57 @@
+import { testAlertPath, testAlertSchema } from '@windlass/contract/alert-text'
+import type { TestOutcomes } from '@windlass/contract/watcher-report'
+import { isCodedError } from '@windlass/errors/coded-error'
+import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
+import {
+  authorizationOf,
+  callDetector,
+  type DetectorFlags,
+  detectorOf,
+  explainOlder,
+} from '../release/call-detector.ts'
+import { testReceivers } from '../release/call-watcher.ts'
+import { openRunningTarget, stackOfRunning } from '../release/running-release.ts'
+
+/** The detector waits for the answers of its webhooks. */
+const callMs = 15_000
+
+interface TestAlertFlags extends DetectorFlags {
+  readonly monitor?: string | undefined
+  readonly severity?: string
+}
+
+/** Lets the running detector raise a test alert, and reports which receivers it has reached. */
+export async function testAlert(
+  { monitor, severity, ...flags }: TestAlertFlags,
+  context: CommandContext,
+): Promise<CommandResult> {
+  await using target = await openRunningTarget(flags, context)
+  const signal = context.interruption.drain
+  const component = detectorOf(await stackOfRunning(flags, target, context), flags.component)
+  const headers = { ...(await authorizationOf(flags, context)), 'content-type': 'application/json' }
+  const request = { method: 'POST', path: testAlertPath, headers, body: JSON.stringify({ monitor, severity }) } as const
+  const answer = await callDetector({ target, component, signal, request, callMs }).catch(explainOlder('test alerts'))
+  const { alert, receivers: webhooks } = testAlertSchema.parse(answer)
+  const ofWatcher = await testReceivers(target, signal, { component, hash: alert.hash }).catch(watcherFailure)
+  const receivers = [...webhooks, ...ofWatcher]
+  const isUnheard = receivers.every(({ isLeftOut }) => isLeftOut)
+  return {
+    exitCode: isUnheard || receivers.some(({ problem }) => problem !== undefined) ? exitCode.failed : exitCode.done,
+    data: { target: target.description, alert, receivers },
+    lines: [
+      `${component} raised a ${alert.severity} test alert${alert.monitors ? ` of the monitor ${alert.monitors[0]}` : ''}`,
+      ...receivers.map(
+        ({ receiver, problem, isLeftOut }) =>
+          `${receiver}: ${problem ?? (isLeftOut ? 'left out by its `only` or by `minSeverity`' : 'accepted')}`,
+      ),
+      ...(isUnheard
+        ? ['Nobody gets this alert. It needs one of the `webhooks`, or a watcher with `alerts` and `notify`.']
+        : []),
+    ],
+  }
+}
+
+function watcherFailure(error: unknown): TestOutcomes {
+  if (!isCodedError(error)) throw error
+  return error.code === 'WINDLASS_NO_WATCHER' ? [] : [{ receiver: 'watcher', problem: error.message }]
+}

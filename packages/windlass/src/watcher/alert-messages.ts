@@ -1,0 +1,67 @@
+import { evidenceLines, shownAlertSchema } from '@windlass/contract/alert-text'
+import type { WatchEvent } from '@windlass/contract/watcher-report'
+import type { NewEvent } from '@windlass/rollout/watch'
+import { z } from 'zod'
+
+export const listedAlertSchema = shownAlertSchema.extend({
+  /** The time of the block that the alert is about, in seconds. */
+  timestamp: z.coerce.number(),
+  own: z.array(z.string()).optional(),
+  summary: z.object({ matches: z.int() }).optional(),
+  isLive: z.boolean().optional(),
+  isTest: z.boolean().optional(),
+})
+
+export type ListedAlert = z.infer<typeof listedAlertSchema>
+
+/** In one interval, the alerts of a monitor get this many messages. The last one counts the rest. */
+const messagesOfMonitor = 10
+const namedAlerts = 5
+
+/** Alerts share a message only if every receiver wants all of them or none. */
+export function groupOf({
+  detector,
+  monitors,
+  severity,
+}: Pick<ListedAlert, 'detector' | 'monitors' | 'severity'>): string {
+  return JSON.stringify([detector, monitors, severity])
+}
+
+/** Returns the messages for the new alerts of one interval. Each alert is in exactly one of them. */
+export function alertMessages(component: string, alerts: readonly ListedAlert[]): NewEvent[] {
+  return [...Map.groupBy(alerts, groupOf).values()].flatMap((group) => {
+    const most = group[0]?.monitors === undefined ? 1 : messagesOfMonitor
+    return group
+      .slice(0, most)
+      .map((alert, index) => messageOf(component, alert, index === most - 1 ? group.slice(most) : []))
+  })
+}
+
+export function messageOf(component: string, first: ListedAlert, others: readonly ListedAlert[]): NewEvent {
+  const { hash, severity, detector, monitors, explanation = 'A transaction is unusual.', nextStep } = first
+  const countOf = (alerts: readonly ListedAlert[]) => alerts.reduce((sum, one) => sum + (one.summary?.matches ?? 1), 0)
+  const text = [
+    `Transaction ${hash}, severity ${severity}.`,
+    ...(others.length > 0 ? [`And ${countOf(others)} more of this kind.`] : []),
+    ...evidenceLines(first),
+    ...(nextStep ? [`Next: ${nextStep}`] : []),
+    ...others.slice(0, namedAlerts).map((alert) => `Also: ${alert.link ?? alert.hash}`),
+  ]
+  return {
+    type: 'alert',
+    severity: severity === 'critical' ? 'critical' : 'warning',
+    title: `${component}: ${explanation}`,
+    text: text.join('\n'),
+    alert: { component, detector, monitors, severity, matches: countOf([first, ...others]) },
+  }
+}
+
+/** Returns a message that also counts the matches of an earlier one of its group, which is then not sent. */
+export function withEarlierMatches(message: WatchEvent, earlier: WatchEvent): WatchEvent {
+  const count = earlier.alert?.matches ?? 1
+  return {
+    ...message,
+    text: `This also stands for ${count} earlier of its kind, which waited too long: see \`windlass events\`.\n${message.text}`,
+    alert: message.alert && { ...message.alert, matches: message.alert.matches + count },
+  }
+}

@@ -1,0 +1,107 @@
+import type { Choice } from '@windlass/contract/alert-choice'
+import type { WatchEvent } from '@windlass/contract/watcher-report'
+import { systemClock as clock } from '@windlass/rollout/clock'
+import type { NewEvent } from '@windlass/rollout/watch'
+import { watchStateSchema } from '@windlass/rollout/watch-state'
+import type { CallRequest } from '@windlass/target/target'
+import { expect, test } from 'vitest'
+import { type ListedAlert, messageOf } from './alert-messages.ts'
+import { isForReceiver } from './chosen-messages.ts'
+import { detectorAlerts } from './detector-alerts.ts'
+import type { Watching } from './duty.ts'
+import { Outbox } from './outbox.ts'
+
+const source = { component: 'detector', minSeverity: 'high', key: undefined } as const
+const pager: Choice = [{ monitors: 'all' }, { minSeverity: 'critical' }]
+const match: ListedAlert = {
+  hash: '0x1',
+  timestamp: 0,
+  severity: 'medium',
+  detector: 'monitor',
+  monitors: ['vault'],
+  own: ['vault'],
+  isLive: true,
+}
+const problem: WatchEvent = {
+  id: 'p',
+  atMs: 0,
+  type: 'problem',
+  severity: 'warning',
+  title: '',
+  text: '',
+  incident: 'i',
+}
+
+const eventOf = (alert: Partial<ListedAlert>, id = ''): WatchEvent => ({
+  id,
+  atMs: 0,
+  ...messageOf('detector', { ...match, ...alert }, []),
+})
+const matchesIn = (messages: readonly NewEvent[]) => messages.reduce((sum, { alert }) => sum + (alert?.matches ?? 0), 0)
+
+test('each of thousands of late matches is sent once, alone or counted, but none of a file', async () => {
+  const listed = Array.from({ length: 2_501 }, (_, index) => ({ ...match, hash: `0x${index}`, isLive: index > 0 }))
+  const call = async ({ request }: { request: CallRequest }) => {
+    const { severity, skip, limit } = Object.fromEntries(new URLSearchParams(request.path.split('?')[1]))
+    const anomalies = severity === 'medium' ? listed.slice(Number(skip), Number(skip) + Number(limit)) : []
+    return { status: 200, body: JSON.stringify({ anomalies }) }
+  }
+  const messages: NewEvent[] = []
+  const resources = [{ component: 'detector', replicas: [{ ordinal: 0, readiness: { state: 'ready' } }] }]
+  const watch = {
+    state: watchStateSchema.parse({ sinceMs: 0 }),
+    latest: { observation: { resources } },
+    setFound() {},
+    announce: (message: NewEvent) => messages.push(message),
+  }
+  const watching = { watch, clock, target: { call }, config: { receivers: [{ only: pager }] }, save() {} }
+  const duty = detectorAlerts(watching as unknown as Watching, source)
+  await duty.run(new AbortController().signal)
+  await duty.run(new AbortController().signal)
+  expect([messages.length, matchesIn(messages)]).toEqual([10, 2_500])
+})
+
+test('alerts that wait for a receiver delay no alarm, and none is dropped', () => {
+  const undelivered = { slack: [] }
+  const receivers = [{ name: 'slack', fingerprint: '', pauseMs: 0, request: () => ({ url: '', body: {} }) }]
+  const outbox = new Outbox({ receivers, undelivered, clock, save: async () => {}, onProblem: expect.fail })
+  for (let index = 0; index < 300; index++) outbox.add(eventOf({}, `${index}`))
+  outbox.add(problem)
+  expect(undelivered.slack[0]).toBe(problem)
+  expect([undelivered.slack.length, matchesIn(undelivered.slack)]).toEqual([21, 300])
+})
+
+test('each receiver gets what it has chosen', () => {
+  const theft = { detector: 'flash-loan', monitors: undefined }
+  const messages = [
+    eventOf({}, 'own'),
+    eventOf({ ...theft, severity: 'high' }, 'high'),
+    eventOf({ ...theft, severity: 'critical' }, 'critical'),
+    problem,
+  ]
+  const chosenBy = (only: Choice | undefined) =>
+    messages.filter((one) => isForReceiver(only, one, { alerts: [source], events: [] })).map(({ id }) => id)
+  expect(chosenBy(undefined)).toEqual(['high', 'critical', 'p'])
+  expect(chosenBy(pager)).toEqual(['own', 'critical'])
+  expect(chosenBy([{ types: ['problem'] }, { monitors: ['other'] }])).toEqual(['p'])
+  expect(chosenBy([{ types: ['flash-loan'], minSeverity: 'critical' }])).toEqual(['critical'])
+})
+
+test('the end of an incident goes to those who have heard of it', () => {
+  const getsEnd = (...events: WatchEvent[]) =>
+    isForReceiver(pager, { ...problem, type: 'over', severity: 'info' }, { alerts: [], events })
+  expect([getsEnd(problem), getsEnd(problem, { ...problem, type: 'worse', severity: 'critical' })]).toEqual([
+    false,
+    true,
+  ])
+})
+
+test('a message has the chain, the link and whole addresses', () => {
+  const address = `0x${'5'.repeat(40)}`
+  const { text } = eventOf({
+    chain: 'Base',
+    link: 'https://explorer.example.com/tx/0x1',
+    addresses: [{ address, role: 'recipient' }],
+  })
+  expect(text).toContain(`chain: Base\nlink: https://explorer.example.com/tx/0x1\nrecipient: ${address}`)
+})
