@@ -64,4 +64,6 @@ export function usageError(message: string, hint: string): CodedError {
 }
 
 /** The error of an action that has begun and failed, unlike that of one that was refused. */
-export class FailedAction extends CodedError {}
+export class FailedAction extends CodedError {
+  verdict: Verdict | undefined
+}

@@ -1,7 +1,8 @@
 import type { Observation } from '@windlass/target/observation'
 import type { Changed } from '../change/change.ts'
+import { lookCloser } from '../change/checked-advice.ts'
 import type { ChangeHeading } from '../change/hold-sites.ts'
-import type { Begun, Intent } from '../change/intent.ts'
+import type { Begun, Intent, ProposedStep } from '../change/intent.ts'
 import type { HeldSite, Site } from '../change/site.ts'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { withUnverified } from '../plan/unverified.ts'
@@ -17,6 +18,7 @@ import { Journal } from '../releases/journal.ts'
 import type { Release } from '../releases/release.ts'
 import { verified } from '../releases/verdict-schema.ts'
 import { busyError } from '../releases/with-lock.ts'
+import type { Failure } from '../run/rollout-event.ts'
 import { discardFilled } from '../run/volume-operations.ts'
 import type { Rule } from '../safety/apply-rules.ts'
 import { readSituation } from '../safety/read-situation.ts'
@@ -62,6 +64,7 @@ export function actionIntent(wanted: WantedAction): ActionIntent {
     what,
     command,
     lock,
+    advise: async (_site, { result }) => (result.state === 'failed' ? [adviceOn(result.action.failure)] : undefined),
     async draft(site, { isDryRun }) {
       const facts = { ...(await readFacts(site)), isDryRun }
       const release = expectedRelease(facts.releases)
@@ -88,6 +91,13 @@ export function actionIntent(wanted: WantedAction): ActionIntent {
       }
     },
   }
+}
+
+/** An error of the target knows its remedy. After a failed gate the action has had its effect, so repeating it would not help. */
+function adviceOn(failure: Failure | undefined): ProposedStep {
+  return failure?.code && failure.hint
+    ? { kind: 'person', task: failure.hint }
+    : { ...lookCloser, rehearse: async () => undefined }
 }
 
 async function beginAction(

@@ -12,7 +12,7 @@ import type { Site } from './site.ts'
 /** Whoever copies a line at night must not lose stake or fork a chain by it, so only a refusal names these consents. */
 const neverAdvised: readonly Consent[] = ['double-signing', 'consensus-risk']
 const rehearsalMs = 30_000
-const lookCloser: NextStep = { kind: 'command', purpose: 'see what is wrong', command: commandOf('diagnose') }
+export const lookCloser = { kind: 'command', purpose: 'see what is wrong', command: commandOf('diagnose') } as const
 
 /** Keeps the commands that the checker would pass now, and gives each the consents that it needs. */
 export async function checkedAdvice(site: Site, advice: readonly ProposedStep[]): Promise<readonly NextStep[]> {

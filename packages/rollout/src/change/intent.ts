@@ -15,7 +15,7 @@ export interface Intent<Plan extends RunnablePlan, Result> extends ChangeHeading
   /** Reads the site and plans. It changes nothing, and throws if there is no plan. */
   draft(site: Site, options: DraftOptions): Promise<Draft<Plan, Result>>
   /** Proposes next steps. By default, an interrupted change is repeated, and a failed one after its cause is corrected. */
-  advise?(site: Site, ending: Ending<Result>): Promise<readonly ProposedStep[]>
+  advise?(site: Site, ending: Ending<Result>): Promise<readonly ProposedStep[] | undefined>
 }
 
 export interface DraftOptions {

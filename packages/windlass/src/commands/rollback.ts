@@ -1,5 +1,5 @@
 import { change } from '@windlass/rollout/change'
-import { commandOf } from '@windlass/rollout/command'
+import { commandOf, commandText } from '@windlass/rollout/command'
 import { type ConsentFlags, consentsOf } from '@windlass/rollout/consent'
 import { lastDeployed, latestRelease, readHistory, rollbackDestination } from '@windlass/rollout/history'
 import { backupsFor, newerDataNote, retryWarnings } from '@windlass/rollout/release-backups'
@@ -92,7 +92,8 @@ export async function rollBackTarget(options: RollbackFlags, context: CommandCon
     report: reporter.say,
   }
   const ended = await rollBackWithData(site, rollback, changing)
-  throwFailure(ended.data)
+  const { windlass } = commandWords(options, undefined, context)
+  throwFailure(ended.data, `Then run \`${windlass(commandText(command))}\` again.`)
   const ofData = actionResult(ended.data, target, done({}))
   if (ended.programs === undefined) return ofData
   const ofPrograms = await shown(ended.programs)
@@ -103,7 +104,7 @@ export async function rollBackTarget(options: RollbackFlags, context: CommandCon
       lines: [...ofData.lines, ...(ended.programs.plan.operations.length > 0 ? ofPrograms.lines : []), ...warnings],
     }
   const { state, verdict } = ended.programs
-  const { windlass } = commandWords(options, undefined, context)
+
   // Only the later program can read the replaced data.
   const forward = state === 'deployed' ? [`rollback ${latestRelease(releases)?.number}`] : []
   const undo = [...forward, ...names.map((name) => `restore ${name} --undo`)].map(windlass).join(' && ')

@@ -1,5 +1,6 @@
 import { resolve } from 'node:path'
 import type { CodedError } from '@windlass/errors/coded-error'
+import { commandOf } from '@windlass/rollout/command'
 import { openPorts } from '@windlass/stack/open-ports'
 import type { Stack } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
@@ -67,6 +68,7 @@ export async function up(flags: UpFlags, context: CommandContext): Promise<Comma
     command: 'up',
     intent: { kind: 'deploy' },
     flags: options,
+    repeatedBy: commandOf('up', options.boot ? '--boot' : options.detach && '--detach', options.watch && '--watch'),
     context,
     meanwhile: hasPage ? (say) => void page().then(({ url }) => say(`dashboard: ${url}`), failsLater) : undefined,
   })

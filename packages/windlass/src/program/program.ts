@@ -179,9 +179,9 @@ export async function runCommand(
   } catch (error) {
     const explained = fullDisk(error, context.home) ?? unwritableHome(error, context.home) ?? error
     const failure = comesFrom(error, interruption.drain) ? interrupted : explained
-    const outcome = failure instanceof FailedAction ? 'failed' : undefined
+    const ending = failure instanceof FailedAction ? { outcome: 'failed', verdict: failure.verdict } : {}
     if (format === 'json')
-      terminal.stdout.write(`${documentLines({ error: describeError(failure), outcome }).join('\n')}\n`)
+      terminal.stdout.write(`${documentLines({ error: describeError(failure), ...ending }).join('\n')}\n`)
     else terminal.stderr.write(`${errorLines(failure).join('\n')}\n`)
     return exitCodeOf(failure)
   }

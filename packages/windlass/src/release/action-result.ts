@@ -52,10 +52,13 @@ export function actionResult(
   return undoneResult(result, target) ?? { ...success, verdict }
 }
 
-/** Throws the error that made an action fail, if it has a code. */
-export function throwFailure(result: ActionResult): void {
-  const failure = result.state === 'failed' ? result.action.failure : undefined
-  if (failure?.code !== undefined) throw new FailedAction(failure.code, failure.detail, { hint: failure.hint ?? '' })
+/** Throws the error that made an action fail, if it has a code. `sequel` follows its hint. */
+export function throwFailure(result: ActionResult, sequel = ''): void {
+  if (result.state !== 'failed' || result.action.failure?.code === undefined) return
+  const { code, detail, hint = '' } = result.action.failure
+  const error = new FailedAction(code, detail, { hint: `${hint} ${sequel}`.trim() })
+  error.verdict = result.verdict
+  throw error
 }
 
 /** The steps of an action in the order in which they run. */

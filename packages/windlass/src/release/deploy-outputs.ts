@@ -24,7 +24,7 @@ type Outputs = NonNullable<Stack['outputs']>
 export function deployWithOutputs(options: DeployOptions): Promise<UpgradingResult> {
   // The arguments of `set` may be secret.
   const repeatedBy = options.intent.kind === 'deploy' ? deployCommand(options.flags) : undefined
-  return deployAroundUpgrade({ ...options, repeatedBy }, deployInStages)
+  return deployAroundUpgrade({ repeatedBy, ...options }, deployInStages)
 }
 
 async function deployInStages(options: DeployOptions): Promise<DeployResult> {

@@ -137,7 +137,7 @@ function failureLine({ phase, component, failure }: Failed): string {
 /** The line for one change, with the number of objects that were applied before it. */
 function changeLine({ phase, component, reason }: Started, others = 0): string {
   const before = others === 0 ? '' : ` (${others} other ${others === 1 ? 'object' : 'objects'} first)`
-  const subject = reason.startsWith(`${component} `) ? '' : `${component}: `
+  const subject = reason.split(/:? /, 1)[0] === component ? '' : `${component}: `
   return line(phase, `${subject}${reason}${before}`)
 }
 
