@@ -103,6 +103,15 @@ export default defineConfig({
         },
       },
       { test: { name: 'chains', include: ['test/chains/*.test.ts'], globalSetup: [bundled], ...patient } },
+      {
+        test: {
+          name: 'released',
+          include: ['test/released/*.test.ts'],
+          globalSetup: [bundled],
+          ...patient,
+          ...onTwoCores,
+        },
+      },
       underLoad('load', 60),
       underLoad('soak', 600),
       { test: { name: 'conformance', include: [conformanceTests], testTimeout: 60_000, hookTimeout: 120_000 } },

@@ -2,6 +2,7 @@
 export const preparationMinutes = {
   addons: 3,
   ansible: 1,
+  caddy: 0,
   cases: 0,
   cluster: 6,
   cometbft: 3,
@@ -32,7 +33,7 @@ export interface Suite {
   /** The preparations are made in this order, and each only once in a run. */
   readonly needs?: readonly Preparation[]
   /** `.ci/run` has a function `on_PLACE` for each place. The default is `machine`. */
-  readonly place?: 'cluster' | 'podman' | 'docker'
+  readonly place?: 'cluster' | 'podman' | 'docker' | 'newest_caddy'
   /** The command gets the test files as arguments. The default is `npx vitest run`. */
   readonly command?: string
 }

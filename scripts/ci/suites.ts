@@ -3,6 +3,23 @@ import type { Suite } from './suite.ts'
 /** This table leads from the sources to the suites that test them. Suites take their turns in this order. */
 export const suites: readonly Suite[] = [
   {
+    name: 'newest-caddy',
+    minutes: 1,
+    tests: ['test/server'],
+    needs: ['caddy'],
+    place: 'newest_caddy',
+    always: true,
+  },
+  // The network of the cluster also gives the stacks of one machine their fixed ports.
+  {
+    name: 'stored-data',
+    minutes: 5,
+    tests: ['test/released/*'],
+    needs: ['cluster'],
+    place: 'cluster',
+    always: true,
+  },
+  {
     name: 'target-contract',
     minutes: 3,
     tests: ['test/cluster/target-claims', 'test/cluster/exhaustive/target-conformance'],

@@ -47,7 +47,7 @@ test('commands take the name of an adopted workload, and leave the others alone'
   expect(await output('exec', 'db-0', '--', 'printenv', 'HOSTNAME')).toContain('db-0')
   expect((await output('logs', 'deployment/shop')).match(/I am \w+/g)).toEqual(['I am shop'])
   for (const name of ['api', 'deployment/shop']) {
-    const [address] = (await place.start(['port-forward', name, '0:8080']).line(/→/)).split(' ')
+    const [address] = (await place.start(['port-forward', name, '0:8080']).line(/port 8080/)).split(' ')
     expect(await (await fetch(`http://${address}`)).text()).toBe(name.split('/').at(-1))
   }
   expect((await place.ends(64, 'scale', 'api', '2')).stderr).toContain('api is a Deployment of shop')

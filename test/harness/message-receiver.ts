@@ -12,7 +12,7 @@ interface ReceivedMessage {
 }
 
 /** A webhook for a watcher, which also counts its heartbeats. */
-export async function messageReceiver(host = '127.0.0.1') {
+export async function messageReceiver(host = '127.0.0.1', wantedPort = 0) {
   const messages: ReceivedMessage[] = []
   const state = { heartbeats: 0, isDown: false }
   const server = createServer(async (request, reply) => {
@@ -20,7 +20,7 @@ export async function messageReceiver(host = '127.0.0.1') {
     if (request.method === 'GET') state.heartbeats++
     else if (!state.isDown) messages.push(JSON.parse(body))
     reply.writeHead(state.isDown ? 503 : 200).end()
-  }).listen(0, host)
+  }).listen(wantedPort, host)
   await once(server, 'listening')
   const { port } = server.address() as AddressInfo
   return {

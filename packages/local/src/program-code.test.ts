@@ -8,6 +8,7 @@ import type { Resource } from '@windlass/target/resource'
 import { describe, expect, test } from 'vitest'
 import { type LocalPlace, makeLocalPlace, processesOf } from '../testing/local-place.ts'
 import { pruneCode } from './code/code-store.ts'
+import { recordFormerRoot } from './state/moves.ts'
 import { unverifiedFiles } from './unverified-files.ts'
 
 type Files = Readonly<Record<string, string>>
@@ -350,6 +351,32 @@ describe('what format 3 has left', () => {
     const body = { ...(project.rendered.body as ProcessSet), content }
     await project.suite.run({ ...project.rendered, body, digest: digestOf(body) })
     expect(await project.ask()).toBe('v1 present')
+  })
+
+  test('a rollback in a moved project runs the code that was stored under its former path', async () => {
+    await using project = await makeProject({ 's.js': serve("'v2'") }, [node, 's.js'])
+    const { home, root } = project
+    const { content } = storeCopy({ home, root: join('/former', root) }, serve("'v1'"))
+    fs.mkdirSync(home.records, { recursive: true })
+    recordFormerRoot(home, join('/former', home.root))
+    const body = { ...(project.rendered.body as ProcessSet), content }
+    await project.suite.run({ ...project.rendered, body, digest: digestOf(body) })
+    expect(await project.ask()).toBe('v1')
+  })
+
+  test('a rollback to code of an unknown directory fails instead of running the present code', async () => {
+    await using project = await makeProject({ 's.js': serve("'v2'") }, [node, 's.js'])
+    const { content } = storeCopy({ home: project.home, root: '/former' }, serve("'v1'"))
+    const body = { ...(project.rendered.body as ProcessSet), content }
+    const signal = project.suite.signal()
+    await project.target.apply({
+      resource: { ...project.rendered, body, digest: digestOf(body) },
+      replicas: 'all',
+      signal,
+    })
+    await expect
+      .poll(async () => (await project.target.observe({ signal })).resources[0]?.readiness)
+      .toMatchObject({ state: 'failed', detail: expect.stringContaining('was stored for /former/s.js') })
   })
 
   test('a copy in which a program wrote is kept and named; an unchanged one is deleted', async () => {

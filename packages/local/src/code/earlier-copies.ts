@@ -2,8 +2,10 @@ import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { deleteOwn } from '@windlass/contract/own-files'
+import { CodedError } from '@windlass/errors/coded-error'
 import { listFiles } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
+import { formerPathsOf } from '../state/moves.ts'
 import { entriesOf, fileAt, hashFile, ifReadable, isExecutable } from './file-facts.ts'
 import { isSource } from './file-kinds.ts'
 import type { CodeFile, CodeRule, Manifest } from './manifest.ts'
@@ -68,12 +70,34 @@ export async function earlierCode(options: {
 }): Promise<{ readonly manifest: Manifest; readonly from: string } | undefined> {
   const { home, content, rule, program } = options
   if (content === undefined || !copiesIn(home).includes(content)) return undefined
-  const from = join(home.programs, content, program.directory ?? dirname(program.entry))
+  const root = join(home.programs, content)
+  const copies = filesBelow(root)
+  const directory = program.directory ?? dirname(program.entry)
+  // A move rewrites the releases, but a copy keeps the paths of its time, because a program may still run in it.
+  const from =
+    formerPathsOf(home, directory)
+      .map((former) => join(root, former))
+      .find((former) => copies.some((copy) => copy.startsWith(`${former}/`))) ?? join(root, directory)
   const files: Record<string, CodeFile> = {}
-  for (const copy of filesBelow(join(home.programs, content))) {
+  for (const copy of copies) {
     const stats = fileAt(copy)
     if (stats === undefined || !isSource(copy, isExecutable(stats))) continue
     files[relative(from, copy)] = { hash: await hashFile(copy), isExecutable: isExecutable(stats), stamp: '' }
   }
   return { manifest: { format: 4, rule: { ...rule, follows: Object.keys(files) }, files, links: {} }, from }
+}
+
+/**
+ * Throws `LOCAL_STATE_UNREADABLE` if stored code lies outside the directory of its program and replaces no file there either.
+ * The program would then run its present code under the name of an earlier release.
+ */
+export function requireCodeInPlace({ rule, files }: Manifest): void {
+  const names = Object.keys(files)
+  const [first] = names
+  if (first === undefined || names.some((name) => !name.startsWith('../') || fileAt(join(rule.directory, name)))) return
+  throw new CodedError(
+    'LOCAL_STATE_UNREADABLE',
+    `The code of this release was stored for ${join(rule.directory, first)}, but its program runs in ${rule.directory}.`,
+    { hint: 'Put the files of that release into the directory of the program, and deploy them.' },
+  )
 }

@@ -1,7 +1,10 @@
 import { jsonIn } from '@windlass/contract/json-text'
 import { CodedError } from '@windlass/errors/coded-error'
-import type { z } from 'zod'
+import { z } from 'zod'
 import { readFileIfPresent } from './atomic-file.ts'
+
+/** The version of a record that was first written without one. Readers from that time ignore the field. */
+export const firstVersionSchema = z.literal(1).default(1)
 
 /**
  * Reads a JSON file and validates it; `undefined` if it does not exist.

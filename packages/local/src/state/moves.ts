@@ -30,6 +30,11 @@ export function withTexts<T>(value: T, change: (text: string) => string): T {
   return JSON.parse(JSON.stringify(value), (_, part) => (typeof part === 'string' ? change(part) : part)) as T
 }
 
+/** Lists the paths that a directory of the project had before each move. */
+export function formerPathsOf(home: Home, directory: string): string[] {
+  return formerRootsOf(home).map((root) => inMovedProject(directory, { from: home.root, to: root }))
+}
+
 function isWithin(path: string, directory: string): boolean {
   return (path + sep).startsWith(directory + sep)
 }

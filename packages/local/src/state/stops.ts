@@ -9,13 +9,14 @@ import type { Home } from '../files/home.ts'
 const recordOf = (home: Home, replica: string) => join(home.volumes, `${replica}.stopped`)
 
 export function recordStop(home: Home, replica: string): void {
-  writeFileAtomic(recordOf(home, replica), '', { durable: true })
+  writeFileAtomic(recordOf(home, replica), JSON.stringify({ version: 1 }), { durable: true })
 }
 
 export function forgetStop(home: Home, replica: string): void {
   deleteOwn(recordOf(home, replica))
 }
 
+/** A record of any version counts, also an empty one from before versions: a stop that was misread could start a signer. */
 export function isStopped(home: Home, replica: string): boolean {
   return existsSync(recordOf(home, replica))
 }

@@ -5,7 +5,7 @@ import { z } from 'zod'
 import { ifReadable, upFrom } from '../code/file-facts.ts'
 import { writeFileAtomic } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
-import { readDocument } from '../files/json-document.ts'
+import { firstVersionSchema, readDocument } from '../files/json-document.ts'
 import { askRuntimeLater, containerRuntimeSchema } from '../processes/container-runtime.ts'
 
 /*
@@ -16,6 +16,7 @@ import { askRuntimeLater, containerRuntimeSchema } from '../processes/container-
 const directorySchema = z.object({ path: z.string(), mountPoint: z.string(), identity: z.string() })
 
 const heldSchema = z.object({
+  version: firstVersionSchema,
   directories: z.array(directorySchema),
   volumes: z.array(z.string()),
   runtime: containerRuntimeSchema.optional(),
@@ -25,14 +26,14 @@ type Held = z.infer<typeof heldSchema>
 type HeldDirectory = z.infer<typeof directorySchema>
 
 /** The directories and volumes that a replica may write to. */
-export interface DataPlaces extends Omit<Held, 'directories'> {
+export interface DataPlaces extends Omit<Held, 'version' | 'directories'> {
   readonly paths: readonly string[]
 }
 
 const recordOf = (home: Home, replica: string) => join(home.volumes, `${replica}.held`)
 
 function readHeld(home: Home, replica: string): Held {
-  return readDocument(recordOf(home, replica), heldSchema) ?? { directories: [], volumes: [] }
+  return readDocument(recordOf(home, replica), heldSchema) ?? { version: 1, directories: [], volumes: [] }
 }
 
 /** Records which places of a replica that runs, or has just ended, hold data. */
@@ -45,7 +46,7 @@ export function recordHeldData(home: Home, replica: string, { paths, volumes, ru
     if (known && present?.identity !== known.identity && hasVanished(known)) return [known]
     return present && hasEntries(path) ? [present] : []
   })
-  const text = JSON.stringify({ directories, volumes, runtime })
+  const text = JSON.stringify({ version: 1, directories, volumes, runtime })
   if (text !== JSON.stringify(before)) writeFileAtomic(recordOf(home, replica), text, { durable: true })
 }
 

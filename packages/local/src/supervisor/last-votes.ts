@@ -6,13 +6,13 @@ import { z } from 'zod'
 import { ifReadable } from '../code/file-facts.ts'
 import { writeFileAtomic } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
-import { readDocument } from '../files/json-document.ts'
+import { firstVersionSchema, readDocument } from '../files/json-document.ts'
 import { askRuntimeLater } from '../processes/container-runtime.ts'
 import { type DesiredReplica, type Launch, readDesiredSets } from '../state/desired-set.ts'
 
 /* The highest vote of each node with `lastVote`, kept outside its data. In a cluster, guard-last-vote.sh does the same. */
 
-const voteSchema = z.object({ height: z.number(), round: z.number(), step: z.number() })
+const voteSchema = z.object({ version: firstVersionSchema, height: z.number(), round: z.number(), step: z.number() })
 
 const recordOf = (home: Home, replica: string) => join(home.volumes, `${replica}.vote`)
 
@@ -22,7 +22,7 @@ export async function rememberVote(home: Home, { name, launch, care }: DesiredRe
   if (vote === undefined) return undefined
   const highest = readDocument(recordOf(home, name), voteSchema)
   if (highest === undefined || isOlder(highest, vote))
-    writeFileAtomic(recordOf(home, name), JSON.stringify(vote), { durable: true })
+    writeFileAtomic(recordOf(home, name), JSON.stringify({ version: 1, ...vote }), { durable: true })
   return highest && isOlder(vote, highest)
     ? `its last vote went back from ${inWords(highest)} to ${inWords(vote)}`
     : undefined

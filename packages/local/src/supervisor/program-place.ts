@@ -3,7 +3,7 @@ import { isAbsolute, join, relative } from 'node:path'
 import { describeError } from '@windlass/errors/describe-error'
 import { changesToUndo } from '../code/changes-to-undo.ts'
 import { storeCode } from '../code/code-store.ts'
-import { earlierCode } from '../code/earlier-copies.ts'
+import { earlierCode, requireCodeInPlace } from '../code/earlier-copies.ts'
 import { ifReadable, inRealDirectory, isDirectory, realDirectory } from '../code/file-facts.ts'
 import { flushRecentFiles } from '../code/find-written.ts'
 import { type CodeVersion, codeDirectory, type Manifest, manifestPath, readManifestAt } from '../code/manifest.ts'
@@ -107,8 +107,10 @@ export class ProgramPlace {
     if (stored) return isDirectory(stored.rule.directory) ? stored : { ...stored, rule: { ...stored.rule, directory } }
     const rule = { directory, command: [launch.entry, ...launch.arguments], follows: [], excluded: [] }
     const earlier = await earlierCode({ home, content: version.content, rule, program: launch })
-    if (earlier) await storeCode(home, version, earlier)
-    return earlier?.manifest
+    if (earlier === undefined) return undefined
+    requireCodeInPlace(earlier.manifest)
+    await storeCode(home, version, earlier)
+    return earlier.manifest
   }
 
   #follow(state: RunState): void {

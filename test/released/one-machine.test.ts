@@ -1,0 +1,150 @@
+import { execFileSync } from 'node:child_process'
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { createPublicClient, http } from 'viem'
+import { expect, onTestFinished, test } from 'vitest'
+import { parse } from 'yaml'
+import { messageReceiver } from '../harness/message-receiver.ts'
+import { ReleasedProject } from './released-project.ts'
+import { storedFile, storedReleases } from './stored-releases.ts'
+
+/* The stored stacks have fixed ports, so these tests follow each other. Hashes are written as `start.*end`. */
+
+const webhookPort = 18_471
+const up = ['up', 'local.yaml', '--detach']
+
+function unpack(commit: string): ReleasedProject {
+  const project = new ReleasedProject()
+  execFileSync('tar', ['--no-same-owner', '-xf', storedFile(commit, 'local.tar.xz'), '-C', project.directory])
+  return project
+}
+
+async function ask(port: number, path = '/'): Promise<string> {
+  const reply = await fetch(`http://127.0.0.1:${port}${path}`, { headers: { connection: 'close' } })
+  return (await reply.text()).trim()
+}
+
+async function expectChainGoesOn(port: number, blockNumber: bigint, hash: RegExp): Promise<void> {
+  const node = createPublicClient({ transport: http(`http://127.0.0.1:${port}`), cacheTime: 0 })
+  expect((await node.getBlock({ blockNumber })).hash).toMatch(hash)
+  const height = await node.getBlockNumber()
+  await expect.poll(() => node.getBlockNumber()).toBeGreaterThan(height)
+}
+
+/** Starts the stack, and expects its detector to use the stored model. */
+async function upWithStoredModel(project: ReleasedProject, ...flags: readonly string[]): Promise<void> {
+  const file = project.path('.windlass/data/detector-0/models/model-000001.forest')
+  const stored = readFileSync(file)
+  await project.done(...up, ...flags)
+  const { models } = await project.json<{ models: unknown[] }>('models', 'list')
+  expect(models).toContainEqual(expect.objectContaining({ id: 'model-000001', active: true }))
+  expect(readFileSync(file).equals(stored)).toBe(true)
+}
+
+async function labelOf(project: ReleasedProject, hash: RegExp): Promise<unknown> {
+  const { labels } = await project.json<{ labels: { hash: string }[] }>('labels', 'list')
+  return labels.find((label) => hash.test(label.hash))
+}
+
+async function expectSnapshotRestores(project: ReleasedProject, height: number): Promise<void> {
+  const [snapshot] = readdirSync(project.path('backups'))
+  const restored = await project.done('node', 'restore', `backups/${snapshot}`, '--data-dir', 'restored')
+  expect(restored).toContain(`block ${height}`)
+}
+
+test('every stored release has a test here', () => {
+  expect(storedReleases().toSorted()).toEqual(['0a25073f', '43bd81d0', '452eac24', 'b642c439', 'ffe54f8'])
+})
+
+test('ffe54f8: the chain, the model and the releases go on', async () => {
+  await using project = unpack('ffe54f8')
+  await project.expectHistory({ releases: 4, actions: 0 })
+  await upWithStoredModel(project)
+  await expectChainGoesOn(8546, 80n, /^0x729106b7.*8bc5a$/)
+  await project.done('rollback', '2', '--yes')
+  expect(await project.done('plan', 'local.yaml')).toContain('transfersPerSecond')
+})
+
+test('452eac24: its label and its snapshot are there too', async () => {
+  await using project = unpack('452eac24')
+  await project.expectHistory({ releases: 4, actions: 0 })
+  await upWithStoredModel(project)
+  await expectChainGoesOn(8546, 60n, /^0x2ca4dfae.*f3533$/)
+  expect(await labelOf(project, /^0x3dd4e380.*7bc$/)).toMatchObject({ label: 'attack' })
+  await expectSnapshotRestores(project, 60)
+  await project.done('rollback', '2', '--yes')
+  expect(await project.done('plan', 'local.yaml')).toContain('maxPeers')
+})
+
+test('43bd81d0: a dismissal lasts, and a rollback runs the code that was stored in another place', async () => {
+  await using project = unpack('43bd81d0')
+  await project.expectHistory({ releases: 4, actions: 0 })
+  await upWithStoredModel(project)
+  await expectChainGoesOn(8545, 200n, /^0x2e715de2.*338ba$/)
+  expect(await labelOf(project, /^0x9863b6a5.*ace3$/)).toMatchObject({ label: 'attack', author: 'security team' })
+  expect(await labelOf(project, /^0x2e59e0c8.*a7e7$/)).toMatchObject({ label: 'benign', expiresAtMs: 2113650453962 })
+  expect(await ask(8090)).toBe('hello 2')
+  await project.done('rollback', '1', '--yes')
+  expect(await ask(8090)).toBe('hello 1')
+  await expectSnapshotRestores(project, 204)
+})
+
+test('b642c439: a job does not run again, waiting messages are sent, and a copy is restored', async () => {
+  using webhook = await messageReceiver('127.0.0.1', webhookPort)
+  await using project = unpack('b642c439')
+  const copies: string = parse(readFileSync(project.path('local.yaml'), 'utf8')).components.greeter.backup.copies.to
+  cpSync(project.path('copies'), copies, { recursive: true })
+  onTestFinished(() => rmSync(copies, { recursive: true }))
+  rmSync(project.path('copies'), { recursive: true })
+  await project.expectHistory({ releases: 4, actions: 2 })
+  await upWithStoredModel(project)
+  await expectChainGoesOn(8545, 20n, /^0x6d293c81.*7a2bf$/)
+  expect(await labelOf(project, /^0x35d9bb6c.*77b4$/)).toMatchObject({ label: 'attack' })
+  await expect
+    .poll(() => webhook.messages.map(({ id }) => id))
+    .toEqual(expect.arrayContaining(['my5jawae-4', 'my5jawae-6']))
+  expect(await project.done('events', '--hours', '1000000')).toContain('Action 1 is done: backup greeter.')
+  // The stored copy is old, so the watcher stops the program for a new one, and holds the lock meanwhile.
+  await expect.poll(() => project.done('events'), { interval: 2_000 }).toContain('Action 3 is done: backup greeter')
+  expect(await ask(8090)).toBe('hello 2, ticket 992508987, 4 lines')
+  await project.done('rollback', '2', '--yes')
+  expect(await ask(8090)).toBe('hello 1, ticket 992508987, 4 lines')
+  await project.done('restore', 'greeter', '--at', '2026-12-28T00:00:00Z', '--yes')
+  expect(await ask(8090)).toBe('hello 1, ticket 992508987, 3 lines')
+})
+
+test('0a25073f: a stopped signer needs consent, logs keep their times, and the prepared upgrade is performed', async () => {
+  using _webhook = await messageReceiver('127.0.0.1', webhookPort)
+  await using project = unpack('0a25073f')
+  const { releases } = await project.expectHistory({ releases: 6, actions: 2 })
+  expect(releases.find(({ number }) => number === 1)?.unverified).toBeTruthy()
+  const lines = (await project.done('logs', 'greeter', '--since', '200000h', '--json')).split('\n')
+  expect(lines.find((line) => line.includes('greeter starts with hello 1'))).toContain('1798500072673')
+  expect(await project.run(...up)).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringMatching(/idle.*--accept-double-signing/s),
+  })
+
+  await upWithStoredModel(project, '--accept-double-signing')
+  expect(await ask(8090)).toBe('hello 2, ticket 828177774, green, second-word, 3 lines')
+  expect(await ask(8000, '/api/v1/stream/status')).toMatch(/"unreadBlocks":\[[^\]]*\b12\b/)
+  await ask(26_657, '/jump')
+  await expect.poll(() => ask(26_657, '/status')).toContain('"version":"v2"')
+})
+
+test('0a25073f: a rollback runs the earlier code', async () => {
+  await using project = unpack('0a25073f')
+  await project.done(...up, '--accept-double-signing')
+  await project.done('rollback', '2', '--cancel-upgrade', '--yes')
+  expect(await ask(8090)).toMatch(/^hello 1, ticket 828177774, .*, 3 lines$/)
+})
+
+test('0a25073f: the validator does not start with an older vote than the recorded one', async () => {
+  await using project = unpack('0a25073f')
+  const file = project.path('.windlass/data/validator-0/data/priv_validator_state.json')
+  const older = JSON.stringify({ height: '1000', round: 0, step: 3 })
+  writeFileSync(file, older)
+  const { exitCode, stdout, stderr } = await project.run(...up, '--accept-double-signing')
+  expect(exitCode).not.toBe(0)
+  expect(`${stdout}${stderr}`.replaceAll(/\s+/g, ' ')).toContain('has voted at height 1203')
+  expect(readFileSync(file, 'utf8')).toBe(older)
+})

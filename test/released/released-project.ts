@@ -1,0 +1,56 @@
+import { mkdtempSync, realpathSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect } from 'vitest'
+import { processesIn } from '../harness/home-processes.ts'
+import { type CommandEnd, RunningCommand } from '../harness/running-command.ts'
+
+interface History {
+  readonly releases: readonly { readonly number: number; readonly status: string; readonly unverified?: unknown }[]
+  readonly actions?: readonly { readonly what: string }[]
+  readonly damaged?: unknown
+}
+
+/** A new directory for the files of an earlier release, in which today's command runs. */
+export class ReleasedProject implements AsyncDisposable {
+  readonly directory = realpathSync(mkdtempSync(join(tmpdir(), 'windlass-stored-')))
+  readonly #flags: readonly string[]
+
+  /** Every command gets the flags. */
+  constructor(flags: readonly string[] = []) {
+    this.#flags = flags
+  }
+
+  path(name: string): string {
+    return join(this.directory, name)
+  }
+
+  run(...words: readonly string[]): Promise<CommandEnd> {
+    return new RunningCommand({ directory: this.directory, arguments: [...words, ...this.#flags] }).ended
+  }
+
+  /** Runs a command that must succeed, and returns its output. */
+  async done(...words: readonly string[]): Promise<string> {
+    const { exitCode, stdout, stderr } = await this.run(...words)
+    expect(exitCode, `windlass ${words.join(' ')}\n${stdout}\n${stderr}`).toBe(0)
+    return stdout
+  }
+
+  async json<Result>(...words: readonly string[]): Promise<Result> {
+    return JSON.parse(await this.done(...words, '--json'))
+  }
+
+  /** Expects a history without damage that has this many releases and actions, and returns it. */
+  async expectHistory(counts: { readonly releases: number; readonly actions: number }): Promise<History> {
+    const history = await this.json<History>('history')
+    expect(history.damaged).toBeUndefined()
+    expect({ releases: history.releases.length, actions: history.actions?.length ?? 0 }).toEqual(counts)
+    return history
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    if (processesIn(this.directory).length > 0) await this.run('down', '--yes')
+    for (const pid of processesIn(this.directory)) process.kill(pid, 'SIGKILL')
+    rmSync(this.directory, { recursive: true, force: true, maxRetries: 5 })
+  }
+}
