@@ -165,6 +165,7 @@ test('an ingress passes over a forked node while the watcher runs, and a sticky 
   expect(await serving()).toBe('012')
 
   const first = await ask('sticky.test')
-  await place.done(['stop', `node-${first}`])
+  // The forked node does not count, so the chain has no other node to spare.
+  await place.done(['stop', `node-${first}`, '--accept-quorum-loss'])
   expect(await ask('sticky.test')).not.toBe(first)
 })

@@ -148,11 +148,8 @@ async function refuseWorkload(name: string, target: Pick<Target, 'observe'>, con
   const workload = findWorkload(name, resources)
   if (workload === undefined) return
   const { kind, component } = workload
-  throw new CodedError(
-    'STACK_COMPONENT_UNKNOWN',
+  throw usageError(
     `${name} is a ${kind} of ${component}, and has no settings of its own in the stack file.`,
-    {
-      hint: `Change the values, manifests or settings of ${component}, and run \`windlass deploy\`.`,
-    },
+    `Change the values, manifests or settings of ${component}, and run \`windlass deploy\`.`,
   )
 }
