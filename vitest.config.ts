@@ -13,9 +13,10 @@ const servicesTests = 'packages/*/src/**/*.services.test.ts'
 const exhaustiveTests = 'packages/*/src/**/*.exhaustive.test.ts'
 /** They need cases that are not part of the repository. */
 const conformanceTests = 'packages/*/src/**/*.conformance.test.ts'
-// `npm test` leaves these three groups out. CI runs each whenever the code that it tests has changed.
+// `npm test` leaves these groups out. CI runs each whenever the code that it tests has changed.
 const nodeTests = 'packages/chain/src/**/*.test.ts'
 const detectorTests = 'packages/detect/src/**/*.test.ts'
+const renderTests = 'packages/render/src/**/*.test.ts'
 const browserTests = ['packages/dashboard/src/page.test.ts', 'test/dashboard.test.ts']
 /** Tests of the whole product run it as installed, which takes half the time. */
 const bundled = 'test/harness/bundled-product.ts'
@@ -84,13 +85,14 @@ export default defineConfig({
       {
         test: {
           name: 'packages',
-          ...ofPackages('packages/*/src/**/*.test.ts', [nodeTests, detectorTests, ...browserTests]),
+          ...ofPackages('packages/*/src/**/*.test.ts', [nodeTests, detectorTests, renderTests, ...browserTests]),
           // Simulations make much short-lived garbage, and the other workers leave no core free for collecting it.
           execArgv: ['--min-semi-space-size=64', '--single-threaded-gc'],
         },
       },
       { test: { name: 'node', ...ofPackages(nodeTests) } },
       { test: { name: 'detector', ...ofPackages(detectorTests) } },
+      { test: { name: 'render', ...ofPackages(renderTests) } },
       { test: { name: 'whole', include: ['test/*.test.ts'], exclude: browserTests, ...withCommand } },
       { test: { name: 'browser', include: browserTests, ...withCommand } },
       {

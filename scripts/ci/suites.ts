@@ -41,6 +41,13 @@ export const suites: readonly Suite[] = [
     tests: ['packages/detect/src/**/!(*.conformance|*.exhaustive|*.services)'],
   },
   {
+    name: 'render',
+    minutes: 2,
+    requiredBy: ['render'],
+    sources: ['docs'],
+    tests: ['packages/render/src/**/*'],
+  },
+  {
     name: 'browser',
     minutes: 1,
     requiredBy: ['windlass'],
