@@ -15,7 +15,7 @@ export const preparationMinutes = {
   tutorial: 1,
 } as const
 
-export type Preparation = keyof typeof preparationMinutes
+type Preparation = keyof typeof preparationMinutes
 
 /** A suite is a group of checks outside of `npm test`, which CI runs or leaves out as a whole. */
 export interface Suite {
