@@ -26,7 +26,7 @@ export interface Migration {
 export class Migrations {
   readonly #release: DescribedRelease
   readonly #candidates: readonly Migrator[]
-  readonly #before: readonly ObservedReplica[]
+  readonly #before: Observation
   /** Entries are `resource:ordinal`, or a resource for all of its replicas. */
   readonly #answered = new Set<string>()
   /** Maps each resource to the result of the last look that succeeded. */
@@ -39,7 +39,7 @@ export class Migrations {
   constructor(release: DescribedRelease, good: DescribedRelease | undefined, before: Observation) {
     this.#release = release
     this.#candidates = changedMigrators(release, good)
-    this.#before = before.resources.flatMap(({ replicas }) => replicas)
+    this.#before = before
   }
 
   concerns({ resource, scope }: OperationOf<'gate'>): boolean {
@@ -66,7 +66,13 @@ export class Migrations {
 
   async #look(context: TargetContext, { resource, others }: Migrator): Promise<readonly Migration[] | undefined> {
     const { id, component, digest } = resource
-    const { resources } = await context.target.observe({ isQuick: true, signal: context.signal })
+    const { resources } = await context.target
+      .observe({ isQuick: true, signal: context.signal })
+      .catch((error: unknown) => {
+        if (this.#found.has(id)) throw error
+        // A failed request must not hide a migration that an earlier command has left.
+        return this.#before
+      })
     const all = resources.find((observed) => observed.id === id)?.replicas ?? []
     const started = all.filter((one) => one.digest === digest && !this.#answered.has(`${id}:${one.ordinal}`))
     if (started.some(({ readiness }) => readiness.state === 'unknown')) return undefined
@@ -82,7 +88,9 @@ export class Migrations {
 
   /** A restart from before this command may have been a reboot, after which the program migrates again. */
   #withOwnRestarts(replica: ObservedReplica): ObservedReplica {
-    const before = this.#before.find(({ name, digest }) => name === replica.name && digest === replica.digest)
+    const before = this.#before.resources
+      .flatMap(({ replicas }) => replicas)
+      .find(({ name, digest }) => name === replica.name && digest === replica.digest)
     return { ...replica, restarts: Math.max(0, replica.restarts - (before?.restarts ?? 0)) }
   }
 

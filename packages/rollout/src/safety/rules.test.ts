@@ -186,3 +186,12 @@ test('a new `migrates: false` lets a deploy replace a database that hangs, but t
   await expect(deploy([db('old', false)], rollback)).rejects.toMatchObject({ code: 'ROLLOUT_MIGRATING' })
   expect(await deploy([db('fixed', false)])).toMatchObject({ state: 'deployed' })
 })
+
+test('a failed request does not hide a migration', async () => {
+  const db = { name: 'db', volume: 'rows', image: 'old', described: { kind: 'database' } }
+  const { deploy, target } = await running(db)
+  await deploy([{ ...db, image: 'new', behaviour: 'stuck' }])
+  const observe = target.observe.bind(target)
+  target.observe = (options) => (options.isQuick ? Promise.reject(new Error('timed out')) : observe(options))
+  await expect(deploy([db], rollback)).rejects.toMatchObject({ code: 'ROLLOUT_MIGRATING' })
+})

@@ -63,7 +63,7 @@ describe.each(Object.keys(mistakes) as RiskKind[])('the mistake that risks %s', 
   })
 
   test('does no damage if commands fail or are killed', async () => {
-    const plays = Math.ceil(seeds / (kind in rules ? 50 : 10))
+    const plays = kind in rules ? 4 : 20
     for (let seed = 1; seed <= plays; seed++) expect(await commit(seed, true)).toBeUndefined()
   })
 })
