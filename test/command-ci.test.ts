@@ -67,7 +67,7 @@ test('the scripts of a workflow deploy, verify and roll back, with the exit code
   runner.program('npx', `shift 2\nexec '${process.execPath}' '${entry}' --home '${place.home}' "$@"`)
   runner.program('sleep', '')
   const run = (job: string, step: string, env: Readonly<Record<string, string>> = {}) => {
-    const stack = { STACK_FILE: 'stack.yaml', ENVIRONMENT: 'local' }
+    const stack = { STACK_FILE: 'stack.yaml', ENVIRONMENT: 'local', WINDLASS_OBSERVE_SECONDS: '1' }
     const { exitCode, outputs, stderr, stdout: said } = runner.run({ job, step, env: { ...stack, ...env } })
     return { exitCode, outputs, said: said + stderr }
   }
@@ -79,7 +79,8 @@ test('the scripts of a workflow deploy, verify and roll back, with the exit code
   expect(run('plan', 'Plan')).toMatchObject({ exitCode: 0, said: expect.stringContaining('app is created') })
   expect(runner.read('summary')).toContain('    1 component changes')
   expect(run('deploy', 'Deploy')).toMatchObject({ exitCode: 0, outputs: { outcome: 'deployed' } })
-  expect(follow('deployed')).toMatchObject({ exitCode: 0, outputs: { outcome: 'deployed' } })
+  // A first deploy does not observe its replicas.
+  expect(follow('deployed')).toMatchObject({ exitCode: 0, outputs: { outcome: 'not-verified' } })
   record()
 
   describeApp('./bad.js')

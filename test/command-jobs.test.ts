@@ -60,7 +60,9 @@ describe('jobs of a release on this machine', () => {
     // It has no retries.
     expect(stdout).toMatch(/migrate-0 failed: it exited with code 5.*"migrate must complete"/s)
     expect(stdout).toMatch(/^Its last lines:\n {2}migrated to 3$/m)
-    expect(stdout).toMatch(/Everything was rolled back to release 2 and verified/)
+    expect(stdout).toMatch(
+      /Every program was rolled back to release 2 and verified.*migrate has run, and its changes stay/s,
+    )
     expect((await place.done(['health'])).stdout).toContain('healthy: release 2 (local) is deployed')
   })
 })

@@ -69,11 +69,12 @@ test('renamed components keep their data, outputs and backups, also through a se
   describe('vault', 'db')
   place.write('migrate.cjs', '// second')
   place.write('server.cjs', server(2))
-  await place.done(['deploy'])
+  expect((await place.done(['deploy'])).stdout).toContain('store is backed up first')
   expect(await answerOf(place)).toEqual({ ...restarted, version: 2 })
 
   const rollback = await place.done(['rollback', '2'])
-  expect(rollback.stdout + rollback.stderr).toContain('vault is backed up first')
+  expect(rollback.stderr).toContain('migrate is put back without running again')
+  expect(rollback.stdout).toMatch(/migrate has run, and its changes to vault stay.*rollback 2 --restore/s)
   expect(await answerOf(place)).toEqual(restarted)
 })
 

@@ -56,7 +56,7 @@ const actElsewhere: readonly (readonly [RegExp, string])[] = [
   [/^thresholds\.|^namespace$/, 'the alerts and policies for the chains and detectors of a stack'],
   [/^controller\.middlewares$/, 'an ingress with limits, origins or a password'],
   [/^(keys|signers)\.key$/, 'every other use of a Secret, which requires it'],
-  [/^signs/, 'the safety rules of every plan'],
+  [/^(signs|migrates)/, 'the safety rules of every plan'],
   [/ownFiles/, '`resync` and `restore`'],
   [/^loadTest/, '`load-test`'],
 ]

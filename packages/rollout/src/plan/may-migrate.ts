@@ -25,6 +25,7 @@ interface StoredComponent extends DataFields {
   readonly before?: readonly string[]
   readonly after?: readonly string[]
   readonly schedule?: string
+  readonly backup?: unknown
   readonly containers?: readonly { readonly service: string }[]
   readonly chains?: Readonly<Record<string, unknown>>
 }
@@ -122,7 +123,9 @@ function isStore(resource: Resource, described: Described): boolean {
 }
 
 function hasData(resource: Resource, described: Described): boolean {
-  return isStore(resource, described) || keepsData(ownerOf(resource, described))
+  const owner = ownerOf(resource, described)
+  // On one machine, a program has a data directory without `storage`.
+  return isStore(resource, described) || keepsData(owner) || owner.backup !== undefined
 }
 
 /** Returns the other components with data that a workload uses. No client migrates the data of a chain. */

@@ -7,7 +7,7 @@ import { errorLines, exitCodeOf } from '../error-report.ts'
 import { listenForInterruption } from '../interruption.ts'
 import { commandWords } from '../release/command-words.ts'
 import { fitLines } from '../reporters/text-layout.ts'
-import { withVerdictShown } from '../reporters/verdict-report.ts'
+
 import { fullDisk } from '../target/full-disk.ts'
 import { findHome, homeBeside, stackFileAt, unwritableHome } from '../target/home.ts'
 import { processTerminal } from '../terminal.ts'
@@ -87,6 +87,8 @@ export function createProgram(host: NodeJS.Process): { run(): Promise<ExitCode> 
       interruption.force.addEventListener('abort', () => setImmediate(() => host.exit(exitCode.interrupted)))
       code = await runCommand(context, async () => {
         const result = await (await load())({ ...options, ...(await componentNamesIn(options)) }, context)
+        if (result.verdict === undefined) return result
+        const { withVerdictShown } = await import('../reporters/verdict-report.ts')
         return withVerdictShown(result, commandWords(options, undefined, context).windlass, options.strict)
       })
     }

@@ -2,7 +2,7 @@ import { describeError } from '@windlass/errors/describe-error'
 import { type CommandContext, type CommandResult, type Execute, type ExitCode, exitCode } from '../command.ts'
 import { errorLines, exitCodeOf } from '../error-report.ts'
 import { resultLines } from '../reporters/check-lines.ts'
-import { withVerdictShown } from '../reporters/verdict-report.ts'
+
 import { commandWords } from './command-words.ts'
 import type { RunningFlags } from './running-release.ts'
 import { clustersOf } from './stack-file.ts'
@@ -29,6 +29,7 @@ export function onEveryCluster<Options extends RunningFlags>(
     const signal = interruption.drain
     const clusters = await clustersOf(options, context)
     if (environment === undefined || clusters.length === 0) return await execute(options, context)
+    const { withVerdictShown } = await import('../reporters/verdict-report.ts')
     const report = join?.(options)
     const results = new Map<string, CommandResult>()
     let isDoubted = false
