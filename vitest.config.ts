@@ -14,10 +14,11 @@ const exhaustiveTests = 'packages/*/src/**/*.exhaustive.test.ts'
 /** They need cases that are not part of the repository. */
 const conformanceTests = 'packages/*/src/**/*.conformance.test.ts'
 // `npm test` leaves these groups out. CI runs each whenever the code that it tests has changed.
-const nodeTests = 'packages/chain/src/**/*.test.ts'
-const detectorTests = 'packages/detect/src/**/*.test.ts'
-const renderTests = 'packages/render/src/**/*.test.ts'
+const nodeTests = ['packages/chain/src/**/*.test.ts']
+const detectorTests = ['packages/detect/src/**/*.test.ts', 'test/detector-{delivery,provider-faults}.test.ts']
+const renderTests = ['packages/render/src/**/*.test.ts', 'test/settings-have-effect.test.ts']
 const browserTests = ['packages/dashboard/src/page.test.ts', 'test/dashboard.test.ts']
+const outsideNpmTest = [...nodeTests, ...detectorTests, ...renderTests, ...browserTests]
 /** Tests of the whole product run it as installed, which takes half the time. */
 const bundled = 'test/harness/bundled-product.ts'
 const onCluster = {
@@ -40,8 +41,8 @@ const watchful = { ...patient, setupFiles: ['test/harness/measure-file.ts', 'tes
  * the other.
  */
 const inParallel = { maxWorkers: 2 * availableParallelism() }
-const ofPackages = (tests: string, ofOtherProjects: readonly string[] = []) => ({
-  include: [tests],
+const ofPackages = (include: string[], ofOtherProjects: readonly string[] = []) => ({
+  include,
   exclude: [...configDefaults.exclude, servicesTests, conformanceTests, exhaustiveTests, ...ofOtherProjects],
   // Most files are done sooner than a process for each of them would have loaded what they test.
   isolate: false,
@@ -85,7 +86,7 @@ export default defineConfig({
       {
         test: {
           name: 'packages',
-          ...ofPackages('packages/*/src/**/*.test.ts', [nodeTests, detectorTests, renderTests, ...browserTests]),
+          ...ofPackages(['packages/*/src/**/*.test.ts'], outsideNpmTest),
           // Simulations make much short-lived garbage, and the other workers leave no core free for collecting it.
           execArgv: ['--min-semi-space-size=64', '--single-threaded-gc'],
         },
@@ -93,7 +94,7 @@ export default defineConfig({
       { test: { name: 'node', ...ofPackages(nodeTests) } },
       { test: { name: 'detector', ...ofPackages(detectorTests) } },
       { test: { name: 'render', ...ofPackages(renderTests) } },
-      { test: { name: 'whole', include: ['test/*.test.ts'], exclude: browserTests, ...withCommand } },
+      { test: { name: 'whole', include: ['test/*.test.ts'], exclude: outsideNpmTest, ...withCommand } },
       { test: { name: 'browser', include: browserTests, ...withCommand } },
       {
         test: {

@@ -36,16 +36,20 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'detector',
-    minutes: 2,
+    minutes: 3,
     requiredBy: ['detect'],
-    tests: ['packages/detect/src/**/!(*.conformance|*.exhaustive|*.services)'],
+    sources: ['packages/chain/testing'],
+    tests: [
+      'packages/detect/src/**/!(*.conformance|*.exhaustive|*.services)',
+      'test/detector-{delivery,provider-faults}',
+    ],
   },
   {
     name: 'render',
     minutes: 2,
     requiredBy: ['render'],
     sources: ['docs'],
-    tests: ['packages/render/src/**/*'],
+    tests: ['packages/render/src/**/*', 'test/settings-have-effect'],
   },
   {
     name: 'browser',
