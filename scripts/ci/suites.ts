@@ -93,13 +93,13 @@ export const suites: readonly Suite[] = [
   {
     name: 'kills',
     minutes: 10,
-    sources: ['packages/rollout/src/{releases,run}', 'packages/local/src/{processes,state,supervisor}'],
+    sources: ['packages/rollout/src/{change,records,run}', 'packages/local/src/{processes,state,supervisor}'],
     tests: ['test/exhaustive/{command,rollout}-*', 'packages/local/src/**/*.exhaustive'],
   },
   {
     name: 'restores',
     minutes: 5,
-    sources: ['packages/local/src/{backups,code}', 'packages/rollout/src/actions'],
+    sources: ['packages/local/src/{backups,code}', 'packages/rollout/src/intent/*.ts'],
     tests: ['test/exhaustive/{restored-jobs,rules-after-rollback}'],
   },
   {
@@ -112,21 +112,25 @@ export const suites: readonly Suite[] = [
   {
     name: 'cosmos',
     minutes: 5,
-    sources: ['packages/rollout/src/{actions,watch}', 'packages/local/src/backups', 'packages/contract/src/data-tool'],
+    sources: [
+      'packages/rollout/src/{intent/*.ts,watch}',
+      'packages/local/src/backups',
+      'packages/contract/src/data-tool',
+    ],
     tests: ['test/chains/cosmos-*'],
     needs: ['minid'],
   },
   {
     name: 'cosmos-halts',
     minutes: 6,
-    sources: ['packages/rollout/src/{safety,watch}', 'packages/windlass/src/watcher'],
+    sources: ['packages/rollout/src/{check,watch}', 'packages/windlass/src/watcher'],
     tests: ['test/exhaustive/cosmos-*'],
     needs: ['minid'],
   },
   {
     name: 'chains',
     minutes: 8,
-    sources: ['packages/rollout/src/{gates,safety}', 'packages/render/src/processes'],
+    sources: ['packages/rollout/src/{gates,check}', 'packages/render/src/processes'],
     tests: ['test/chains/{backup-warnings,cometbft*,litecoin,single-node}'],
     needs: ['litecoin', 'cometbft'],
   },
@@ -149,7 +153,7 @@ export const suites: readonly Suite[] = [
   {
     name: 'cluster-deploy',
     minutes: 8,
-    sources: ['packages/cluster/src/change', 'packages/rollout/src/{deploy,outcome,plan,run}'],
+    sources: ['packages/cluster/src/change', 'packages/rollout/src/{change,intent/release,verdict,plan,run}'],
     tests: ['test/cluster/{deploy-*,migration,no-harm,restart,stop}'],
     needs: ['cluster', 'addons'],
     place: 'cluster',
@@ -165,7 +169,7 @@ export const suites: readonly Suite[] = [
   {
     name: 'cluster-backups',
     minutes: 10,
-    sources: ['packages/cluster/src/backups', 'packages/contract/src/data-tool', 'packages/rollout/src/actions'],
+    sources: ['packages/cluster/src/backups', 'packages/contract/src/data-tool', 'packages/rollout/src/intent/*.ts'],
     tests: ['test/cluster/{backups*,resync}'],
     needs: ['cluster', 'addons'],
     place: 'cluster',
@@ -240,7 +244,7 @@ export const suites: readonly Suite[] = [
   {
     name: 'cluster-kills',
     minutes: 10,
-    sources: ['packages/rollout/src/{releases,run}', 'packages/cluster/src/state'],
+    sources: ['packages/rollout/src/{change,records,run}', 'packages/cluster/src/state'],
     tests: ['test/cluster/exhaustive/{deploy-*,emergency,kills*,lost-pod}'],
     needs: ['cluster', 'addons'],
     place: 'cluster',
@@ -248,7 +252,7 @@ export const suites: readonly Suite[] = [
   {
     name: 'cluster-failed-releases',
     minutes: 12,
-    sources: ['packages/rollout/src/{findings,gates,outcome}', 'packages/cluster/src/readiness'],
+    sources: ['packages/rollout/src/{findings,gates,verdict}', 'packages/cluster/src/readiness'],
     tests: ['test/cluster/exhaustive/fault-*'],
     needs: ['cluster', 'addons'],
     place: 'cluster',

@@ -1,9 +1,9 @@
 import type { DescribedRelease } from '@windlass/target/holders-of'
-import { type ClusterSite, moveData } from '../src/actions/move-data.ts'
-import { releaseIntent } from '../src/actions/release-intent.ts'
-import { rolesOfFailover } from '../src/actions/roles.ts'
 import { change } from '../src/change/change.ts'
 import type { Site } from '../src/change/site.ts'
+import { type ClusterSite, moveData } from '../src/intent/move-data.ts'
+import { releaseIntent } from '../src/intent/release-intent.ts'
+import { rolesOfFailover } from '../src/intent/roles.ts'
 import type { SimulatedTarget } from './simulated-target.ts'
 
 interface SimulatedFailover {

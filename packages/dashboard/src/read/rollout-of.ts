@@ -1,7 +1,7 @@
 import { type Command, commandText } from '@windlass/rollout/command'
+import type { GateState } from '@windlass/rollout/gate-state'
 import { intentText } from '@windlass/rollout/history'
 import type { JournalEntry, Release } from '@windlass/rollout/release'
-import type { Verdict } from '@windlass/rollout/verdict'
 import type { NextStep as AdvisedStep } from '@windlass/rollout/verdict-schema'
 import type { NextStep, Rollout } from '../dashboard-state.ts'
 import { type StageRecords, stageProgress } from './stage-progress.ts'
@@ -40,7 +40,7 @@ export function rolloutState({ status }: Release, isHeld: boolean): Rollout['sta
 }
 
 /** A release with its steps, from its records and the last verdicts on the operations in progress. */
-export function rolloutOf(options: Described & { readonly verdicts?: ReadonlyMap<string, Verdict> }): Rollout {
+export function rolloutOf(options: Described & { readonly verdicts?: ReadonlyMap<string, GateState> }): Rollout {
   const { release, state, verdicts = new Map() } = options
   const { number, by, createdAtMs, finishedAtMs, failure } = release
   const { forward, back } = stageRecords(options)

@@ -1,10 +1,10 @@
 import { systemClock } from '@windlass/rollout/clock'
+import type { GateState } from '@windlass/rollout/gate-state'
 import { readRelease } from '@windlass/rollout/history'
 import { operationWaits } from '@windlass/rollout/operation-waits'
 import type { Operation, Plan } from '@windlass/rollout/plan'
 import type { Release } from '@windlass/rollout/release'
 import { readStep } from '@windlass/rollout/traffic-decision'
-import type { Verdict } from '@windlass/rollout/verdict'
 import { readVerdicts } from '@windlass/rollout/verdicts'
 import type { Target } from '@windlass/target/target'
 import { z } from 'zod'
@@ -73,7 +73,7 @@ interface Watched {
 
 interface Followed {
   readonly stop: AbortController
-  verdict?: Verdict | undefined
+  verdict?: GateState | undefined
   /** Set once no further verdict follows. */
   hasEnded?: true
 }
@@ -105,7 +105,7 @@ export class WaitWatch {
   }
 
   /** The last verdict on each operation, by its id. */
-  verdicts(): ReadonlyMap<string, Verdict> {
+  verdicts(): ReadonlyMap<string, GateState> {
     return new Map([...this.#followed].flatMap(([id, { verdict }]) => (verdict === undefined ? [] : [[id, verdict]])))
   }
 

@@ -1,6 +1,6 @@
+import type { GateState } from '@windlass/rollout/gate-state'
 import type { Operation } from '@windlass/rollout/plan'
 import type { JournalEntry, Release } from '@windlass/rollout/release'
-import type { Verdict } from '@windlass/rollout/verdict'
 import type { ComponentProgress, OperationProgress, Phase, StepState } from '../dashboard-state.ts'
 
 /** Of a larger plan the operations of components that are done or wait are left out. */
@@ -38,7 +38,7 @@ export function stageProgress(options: Progress): readonly Phase[] {
   })
 }
 
-type Progress = StageRecords & { readonly verdicts: ReadonlyMap<string, Verdict> }
+type Progress = StageRecords & { readonly verdicts: ReadonlyMap<string, GateState> }
 type States = ReadonlyMap<string, StepState>
 
 /** The operations of one component in one phase. */

@@ -4,8 +4,8 @@ import { chainRelease, workload } from '../../testing/simulated-release.ts'
 import { type ShopFile, SimulatedShop } from '../../testing/simulated-shop.ts'
 import { simulate } from '../../testing/simulation.ts'
 import { commandOf } from '../plan/command.ts'
-import type { Release } from '../releases/release.ts'
-import { readVerdicts } from '../releases/verdicts.ts'
+import type { Release } from '../records/release.ts'
+import { readVerdicts } from '../records/verdicts.ts'
 import type { RolloutEvent } from '../run/rollout-event.ts'
 
 const deploy = commandOf('deploy')

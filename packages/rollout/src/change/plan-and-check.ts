@@ -1,8 +1,8 @@
+import { applyRules } from '../check/apply-rules.ts'
+import { type Checked, checkPlan, withoutObstructed } from '../check/check-plan.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import type { Consents } from '../plan/consent.ts'
 import { refuseObstacles } from '../plan/plan.ts'
-import { applyRules } from '../safety/apply-rules.ts'
-import { type Checked, checkPlan, withoutObstructed } from '../safety/check-plan.ts'
 import type { Draft, DraftOptions, Intent } from './intent.ts'
 import type { Site } from './site.ts'
 

@@ -1,8 +1,8 @@
 import type { Target } from '@windlass/target/target'
-import type { ObserveSettings } from '../outcome/run-verified.ts'
 import type { Clock } from '../plan/clock.ts'
 import type { Deadlines } from '../run/deadlines.ts'
 import type { Emit } from '../run/rollout-event.ts'
+import type { ObserveSettings } from '../verdict/run-verified.ts'
 
 /** A site is a target, with everything that a command brings along to change it. */
 export interface Site {

@@ -2,9 +2,9 @@ import type { ChainGateSpec } from '@windlass/target/gate-spec'
 import { judgeChain } from '../gates/chain.ts'
 import { answeringNodes, type ChainProgress } from '../gates/chain-facts.ts'
 import { whyNotServing } from '../gates/chain-problems.ts'
+import type { GateState } from '../gates/gate-state.ts'
 import { type NodeBaseline, whyPowerLost } from '../gates/node-baseline.ts'
 import { whySharingKey } from '../gates/shared-keys.ts'
-import type { Verdict } from '../gates/verdict.ts'
 
 /**
  * Judges a node as the gate of a rolling update does after replacing it. What a release would list as not verified, such as a
@@ -15,7 +15,7 @@ export function judgeReturn(options: {
   readonly spec: ChainGateSpec
   readonly ordinal: number
   readonly before?: NodeBaseline | undefined
-}): Verdict {
+}): GateState {
   const { progress, spec, ordinal, before } = options
   const facts = progress.latest
   const { state, reason } = judgeChain({

@@ -2,7 +2,7 @@ import type { Area, ObservedResource } from '@windlass/target/observation'
 import type { Amounts, Survey } from '@windlass/target/survey'
 import { bytesText } from '../capacity/container-advice.ts'
 import { serves } from '../plan/replica-state.ts'
-import { expectedRelease } from '../releases/history.ts'
+import { expectedRelease } from '../records/history.ts'
 import type { ReleaseSnapshot } from './snapshot.ts'
 import { fullShare } from './usage-findings.ts'
 

@@ -4,7 +4,7 @@ import { type Baseline, baselineRecord, readBaseline } from '../gates/baseline-r
 import { baselineOf, type NodeBaseline } from '../gates/node-baseline.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import { type TargetContext, withDeadline } from '../plan/clock.ts'
-import type { Release } from '../releases/release.ts'
+import type { Release } from '../records/release.ts'
 import { type ObservedChain, observeChains } from './chain-findings.ts'
 
 /**

@@ -11,9 +11,9 @@ import {
   hasBegun,
   type PreparedUpgrade,
   readPreparedUpgrade,
-} from '../releases/prepared-upgrade.ts'
-import type { Release } from '../releases/release.ts'
-import { watcherIn } from '../releases/watcher-in.ts'
+} from '../records/prepared-upgrade.ts'
+import type { Release } from '../records/release.ts'
+import { watcherIn } from '../records/watcher-in.ts'
 import type { ObservedChain } from './chain-findings.ts'
 import { listed } from './finding.ts'
 

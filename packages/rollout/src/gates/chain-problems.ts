@@ -8,9 +8,9 @@ import {
   type NodeFacts,
 } from './chain-facts.ts'
 import { chainSpanMs } from './chain-times.ts'
+import type { GateState } from './gate-state.ts'
 import { sourceOf } from './nodes/node-source.ts'
 import { bestHeightOf, compareChains } from './same-hash.ts'
-import type { Verdict } from './verdict.ts'
 
 export interface NetworkStall {
   readonly height: number
@@ -175,7 +175,7 @@ export function findRuleConflict(facts: ChainFacts, suspects: readonly number[])
   return undefined
 }
 
-export function judgeRefusals(progress: ChainProgress, spec: ChainGateSpec, suspects: readonly number[]): Verdict {
+export function judgeRefusals(progress: ChainProgress, spec: ChainGateSpec, suspects: readonly number[]): GateState {
   const conflict = findRuleConflict(progress.latest, suspects)
   if (!conflict) return { state: 'pass', reason: 'no canonical block is rejected' }
   const { height, minority, refusal, refusedBy } = conflict

@@ -1,6 +1,6 @@
 import type { ChainGateSpec } from '@windlass/target/gate-spec'
 import { answeringNodes, type ChainProgress } from './chain-facts.ts'
-import type { Verdict } from './verdict.ts'
+import type { GateState } from './gate-state.ts'
 
 /** Time limits of the chain gate: each is a number of block times plus a fixed time, for fast chains on slow hosts. */
 const spans = {
@@ -47,7 +47,7 @@ const blocksBeyond = 2
  * Passes once no change of rules is near or all nodes have passed it: a node with different rules forks only at that
  * height.
  */
-export function judgeUpgrades(progress: ChainProgress, spec: ChainGateSpec, subjects: readonly number[]): Verdict {
+export function judgeUpgrades(progress: ChainProgress, spec: ChainGateSpec, subjects: readonly number[]): GateState {
   const judged = answeringNodes(progress.latest).filter((node) => subjects.includes(node.ordinal))
   const first = progress.firstBestHeight
   if (first === undefined) return { state: 'unknown', reason: 'no node answers' }

@@ -28,20 +28,20 @@ import { chainSpanMs, judgeUpgrades, sampleIntervalMs } from './chain-times.ts'
 import { type EarlierNodes, harmCondition, whyOtherHistory, whyOtherKey } from './earlier-nodes.ts'
 import { followChain, motionOf } from './follow-chain.ts'
 import { type Gate, type GateContext, scopedOrdinals, workloadOf } from './gate.ts'
+import {
+  type ChainNodeFact,
+  type GateFacts,
+  type GateReport,
+  type GateState,
+  noPeersCondition,
+  standstillCondition,
+  worstVerdict,
+} from './gate-state.ts'
 import { longSyncOf } from './long-sync.ts'
 import { keepingPeers, whyPowerLost } from './node-baseline.ts'
 import { type NodeView, networkHeightOf, phaseOf } from './node-phase.ts'
 import { agreement, judgeSameHash } from './same-hash.ts'
 import { askKeys, namesKeys, sharedKeyCondition, whySharingKey } from './shared-keys.ts'
-import {
-  type ChainNodeFact,
-  type GateFacts,
-  type GateReport,
-  noPeersCondition,
-  standstillCondition,
-  type Verdict,
-  worstVerdict,
-} from './verdict.ts'
 import { lackOfPower, whyNotSigning } from './voting-power.ts'
 
 /**
@@ -96,8 +96,8 @@ async function harmOfRelease(
   context: GateContext<ChainGateSpec> & Pick<ChainJudgement, 'recorded'>,
   facts: ChainFacts,
   subjects: readonly number[],
-  { state }: Verdict,
-): Promise<Verdict | undefined> {
+  { state }: GateState,
+): Promise<GateState | undefined> {
   const { earlier = new Map(), target, clock, signal } = context
   const { component, gate: spec } = context.operation
   const nodes = answeringNodes(facts).filter(({ ordinal }) => subjects.includes(ordinal))
@@ -237,14 +237,14 @@ function isHaltedByMoved({ progress: { latest }, spec, scope }: ChainJudgement):
 }
 
 /** `syncs` is the progress of the nodes that need long to reach their network, by ordinal. */
-function judgeNodes(options: ChainJudgement, stalled: boolean, syncs: ReadonlyMap<number, string>): Verdict {
+function judgeNodes(options: ChainJudgement, stalled: boolean, syncs: ReadonlyMap<number, string>): GateState {
   const { progress, spec, scope, subjects } = options
   const { latest } = progress
   if (subjects.length === 0) return { state: 'pass', reason: 'no node has to be healthy' }
   const moved = scope.kind === 'replicas' ? scope.moved : subjects
   const perNode = latest.nodes
     .filter((node) => subjects.includes(node.ordinal))
-    .flatMap((node): Verdict[] => {
+    .flatMap((node): GateState[] => {
       if (node.state === 'silent') return [judgeSilence(node, options)]
       const judged = [node, progress, spec] as const
       const sync = syncs.get(node.ordinal)
@@ -266,7 +266,7 @@ function judgeNodes(options: ChainJudgement, stalled: boolean, syncs: ReadonlyMa
 }
 
 /** Passes if a block arrived while the gate was watching, or if the newest block is recent. */
-function judgeNetwork(progress: ChainProgress, spec: ChainGateSpec): Verdict {
+function judgeNetwork(progress: ChainProgress, spec: ChainGateSpec): GateState {
   const nodes = answeringNodes(progress.latest)
   if (nodes.length === 0) {
     const silent = progress.latest.nodes.find((node) => node.state === 'silent')
@@ -306,7 +306,7 @@ function chainGateFacts(facts: ChainFacts, { custom }: ChainGateSpec, remarks: r
 /**
  * Passes once the node's head has advanced by `observeBlocks` since the node was first seen in step with the network.
  */
-function judgeHeightAdvances(node: AnsweringNode, progress: ChainProgress, spec: ChainGateSpec): Verdict {
+function judgeHeightAdvances(node: AnsweringNode, progress: ChainProgress, spec: ChainGateSpec): GateState {
   const from = progress.nodes.get(node.ordinal)?.inStepHeight
   if (from === undefined) return { state: 'waiting', reason: `${node.name} is not in sync yet` }
   if (spec.observeBlocks === 0) {
@@ -324,7 +324,7 @@ function judgeHeightAdvances(node: AnsweringNode, progress: ChainProgress, spec:
 }
 
 /** Passes if the node is close to the best head; fails if it stands still while its network advances. */
-function judgeLag(node: AnsweringNode, options: ChainJudgement): Verdict {
+function judgeLag(node: AnsweringNode, options: ChainJudgement): GateState {
   const { progress, spec } = options
   const { height } = node.status
   const best = progress.bestHeight ?? height
@@ -348,7 +348,7 @@ function judgeLag(node: AnsweringNode, options: ChainJudgement): Verdict {
  * Judges a node that does not answer: `unknown` at first, `fail` once it has been silent for longer than a start may
  * take.
  */
-function judgeSilence(node: Extract<NodeFacts, { state: 'silent' }>, options: ChainJudgement): Verdict {
+function judgeSilence(node: Extract<NodeFacts, { state: 'silent' }>, options: ChainJudgement): GateState {
   const { progress, spec, turnoverMs = 0 } = options
   const silentMs = progress.watchedMs - (progress.silentSinceMs.get(node.ordinal) ?? progress.watchedMs)
   const limitMs = Math.max(chainSpanMs('silence', spec), turnoverMs && turnoverMs + (spec.custom?.halt?.resumeMs ?? 0))
@@ -358,7 +358,7 @@ function judgeSilence(node: Extract<NodeFacts, { state: 'silent' }>, options: Ch
 }
 
 /** Passes if the node has enough peers; fails if it has lacked them for longer than peering may take. */
-function judgePeers(node: AnsweringNode, progress: ChainProgress, spec: ChainGateSpec): Verdict {
+function judgePeers(node: AnsweringNode, progress: ChainProgress, spec: ChainGateSpec): GateState {
   const peers = node.status.peers.length
   if (peers >= spec.minPeers) return { state: 'pass', reason: `${node.name} has ${peers} peers` }
   const why = node.notReady.length > 0 ? `: ${node.notReady.join('; ')}` : ''

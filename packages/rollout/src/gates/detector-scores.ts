@@ -1,8 +1,8 @@
 import { streamStatusPath, streamStatusSchema } from '@windlass/contract/stream-status'
 import type { GateSpec } from '@windlass/target/gate-spec'
 import { type Gate, requestFromEach } from './gate.ts'
+import type { GateReport } from './gate-state.ts'
 import { jsonBody, type ReplicaReply } from './replica-call.ts'
-import type { GateReport } from './verdict.ts'
 
 type Spec = Extract<GateSpec, { kind: 'detector-scores' }>
 

@@ -1,8 +1,8 @@
 import type { GateSpec } from '@windlass/target/gate-spec'
 import { type Gate, type GateContext, requestFromEach, scopedOrdinals } from './gate.ts'
+import { type GateReport, worstVerdict } from './gate-state.ts'
 import type { ReplicaReply } from './replica-call.ts'
 import { judgeReplicas } from './replicas-ready.ts'
-import { type GateReport, worstVerdict } from './verdict.ts'
 
 type Spec = Extract<GateSpec, { kind: 'endpoint-answers' }>
 

@@ -3,8 +3,8 @@ import type { Rendered, Workload } from '@windlass/target/resource'
 import type { TargetContext } from '../plan/clock.ts'
 import type { OperationOf } from '../plan/plan.ts'
 import type { EarlierNodes } from './earlier-nodes.ts'
+import type { GateReport } from './gate-state.ts'
 import { callReplica, type ReplicaReply } from './replica-call.ts'
-import type { GateReport } from './verdict.ts'
 
 /** Input of a gate. */
 export interface GateContext<Spec extends GateSpec = GateSpec> extends TargetContext {

@@ -10,7 +10,7 @@ import { storeAwayAt, storesBeside } from '../plan/absent-stores.ts'
 import { objectName } from '../plan/plan-context.ts'
 import { failedExtras, replicaCount } from '../plan/replica-state.ts'
 import { type Gate, type GateContext, workloadOf } from './gate.ts'
-import { type GateReport, type ReplicaFact, type Verdict, worstVerdict } from './verdict.ts'
+import { type GateReport, type GateState, type ReplicaFact, worstVerdict } from './gate-state.ts'
 
 type Spec = Extract<GateSpec, { kind: 'replicas-ready' }>
 
@@ -110,7 +110,7 @@ function conditionOf({ digest }: Resource, observed: ObservedResource): string |
 }
 
 /** The failure of the resource itself, if no replica reports one: its controller is not allowed to create replicas. */
-function judgeWithout(resource: Resource, observed: ObservedResource): Verdict[] {
+function judgeWithout(resource: Resource, observed: ObservedResource): GateState[] {
   if (observed.digest !== resource.digest || observed.readiness.state !== 'failed') return []
   if (observed.replicas.some(({ readiness }) => readiness.state === 'failed')) return []
   return [judgeResource(resource, observed)]
@@ -136,7 +136,7 @@ function judgeResource(resource: Resource, observed: ObservedResource): GateRepo
   return verdict === 'fail' ? { ...found, condition: reason } : found
 }
 
-function judgeReplica(resource: Resource, replica: ObservedReplica | undefined, name: string): Verdict {
+function judgeReplica(resource: Resource, replica: ObservedReplica | undefined, name: string): GateState {
   if (!replica) return { state: 'waiting', reason: `${name} does not exist yet` }
   const { state, reason, detail } = replica.readiness
   // If the state is unknown, the observed revision may be outdated too.
@@ -150,7 +150,7 @@ function judgeReplica(resource: Resource, replica: ObservedReplica | undefined, 
 }
 
 /** During an update a replica of the wanted revision may run beside the older one that it will replace. */
-function judgeSurplus(resource: Resource, replica: ObservedReplica, isUpdating: boolean): Verdict {
+function judgeSurplus(resource: Resource, replica: ObservedReplica, isUpdating: boolean): GateState {
   const { name, digest, readiness } = replica
   const takesOver = isUpdating && digest === resource.digest
   if (takesOver && readiness.state !== 'ready') return judgeReplica(resource, replica, name)

@@ -3,10 +3,10 @@ import { chain } from './chain.ts'
 import { detectorScores } from './detector-scores.ts'
 import { endpointAnswers } from './endpoint-answers.ts'
 import type { GateContext } from './gate.ts'
+import type { GateReport } from './gate-state.ts'
 import { jobOutputs } from './job-outputs.ts'
 import { replicasReady } from './replicas-ready.ts'
 import { validatorDuties } from './validator-duties.ts'
-import type { GateReport } from './verdict.ts'
 
 /** Runs the gate of an operation and yields its reports. */
 export function runGate(context: GateContext): AsyncIterable<GateReport> {

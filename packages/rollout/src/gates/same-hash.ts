@@ -7,7 +7,7 @@ import {
   comparedDepthBlocks,
 } from './chain-facts.ts'
 import { chainSpanMs } from './chain-times.ts'
-import type { Verdict } from './verdict.ts'
+import type { GateState } from './gate-state.ts'
 
 /**
  * The highest height at which all answering nodes have the same block, with its hash. Only the few heights below the
@@ -82,7 +82,7 @@ export function judgeSameHash(options: {
   readonly spec: ChainGateSpec
   readonly subjects: readonly number[]
   readonly suspects: readonly number[]
-}): Verdict {
+}): GateState {
   const { progress, spec, subjects, suspects } = options
   const { latest } = progress
   const nodes = answeringNodes(latest)

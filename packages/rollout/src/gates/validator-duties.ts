@@ -1,7 +1,7 @@
 import type { DutiesGateSpec } from '@windlass/target/gate-spec'
 import type { Gate } from './gate.ts'
+import type { GateReport } from './gate-state.ts'
 import { askAttestations, findBeacon, settledEpochs } from './nodes/attestations.ts'
-import type { GateReport } from './verdict.ts'
 
 /** A validator that has started looks for a doppelganger for up to three epochs, and attests in the one after. */
 const silentEpochs = 4

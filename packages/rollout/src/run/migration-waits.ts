@@ -1,4 +1,4 @@
-import type { GateReport } from '../gates/verdict.ts'
+import type { GateReport } from '../gates/gate-state.ts'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { haltHeightIn } from '../plan/chain-gate.ts'
 import type { TargetContext } from '../plan/clock.ts'

@@ -1,5 +1,5 @@
 import type { Observation, ObservedReplica, ObservedResource } from '@windlass/target/observation'
-import type { Verdict } from '../gates/verdict.ts'
+import type { GateState } from '../gates/gate-state.ts'
 import type { AnyOperation, VolumeOperation } from '../plan/action-operation.ts'
 import type { Operation } from '../plan/plan.ts'
 import { runAnyGate } from '../traffic/trial-gates.ts'
@@ -9,7 +9,7 @@ import { replacementDecisions, type WaitContext } from './replacement-decision.t
  * Yields what an operation waits for that another command has begun, as that command reports it. Changes nothing. Ends
  * once a gate has passed or failed; a change is followed until `signal` aborts.
  */
-export async function* operationWaits(operation: Operation, context: WaitContext): AsyncGenerator<Verdict> {
+export async function* operationWaits(operation: Operation, context: WaitContext): AsyncGenerator<GateState> {
   if (operation.kind === 'gate') {
     for await (const { state, reason } of runAnyGate({ ...context, rendered: context.plan.rendered, operation })) {
       yield { state, reason }
@@ -27,7 +27,7 @@ export async function* operationWaits(operation: Operation, context: WaitContext
 export type ChangeOperation = Exclude<AnyOperation, { kind: 'gate' } | VolumeOperation>
 
 /** Yields what a change in progress waits for, each time it differs, until `signal` aborts. */
-export async function* changeWaits(operation: ChangeOperation, context: WaitContext): AsyncGenerator<Verdict> {
+export async function* changeWaits(operation: ChangeOperation, context: WaitContext): AsyncGenerator<GateState> {
   const { target, signal } = context
   let last: string | undefined
   for await (const observation of target.watch({ signal })) {

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { GateFacts, Verdict } from '../gates/verdict.ts'
+import type { GateFacts, GateState } from '../gates/gate-state.ts'
 import type { AnyOperation } from '../plan/action-operation.ts'
 import type { ReleasePurpose } from '../plan/plan.ts'
 
@@ -47,14 +47,14 @@ export type RolloutEvent =
   /** The current finding of a gate, or the condition that a change waits for. */
   | (OperationEvent & {
       readonly type: 'operation-progress'
-      readonly verdict: Verdict
+      readonly verdict: GateState
       readonly facts?: GateFacts | undefined
     })
   | (OperationEvent & {
       readonly type: 'operation-finished'
       readonly tookMs: number
       /** The final verdict of a gate. */
-      readonly verdict?: Verdict
+      readonly verdict?: GateState
       readonly facts?: GateFacts | undefined
       /** Says why the operation turned out to be unnecessary. */
       readonly skipped?: string

@@ -1,8 +1,8 @@
 import type { Resource } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import { askEarlierNodes, type EarlierNodes } from '../gates/earlier-nodes.ts'
+import type { GateReport, GateState } from '../gates/gate-state.ts'
 import { whyNeeded } from '../gates/quorum.ts'
-import type { GateReport, Verdict } from '../gates/verdict.ts'
 import type { AnyOperation, AnyOperationOf, RunnablePlan, VolumeOperation } from '../plan/action-operation.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import type { Clock } from '../plan/clock.ts'
@@ -37,7 +37,7 @@ export interface OperationContext {
   readonly onUnverified?: (unverified: Unverified, gate: OperationOf<'gate'>) => void
 }
 
-export type OperationProgress = Verdict & Pick<GateReport, 'facts' | 'isProvisioning' | 'isUntimed'>
+export type OperationProgress = GateState & Pick<GateReport, 'facts' | 'isProvisioning' | 'isUntimed'>
 
 export type OperationResult =
   | {

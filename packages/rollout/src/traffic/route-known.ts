@@ -1,6 +1,6 @@
 import { describeError } from '@windlass/errors/describe-error'
 import type { Trial } from '@windlass/target/resource'
-import type { GateReport } from '../gates/verdict.ts'
+import type { GateReport } from '../gates/gate-state.ts'
 import type { TargetContext } from '../plan/clock.ts'
 import { countedSince, readCounts } from './request-counts.ts'
 

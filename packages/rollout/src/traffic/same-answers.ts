@@ -1,8 +1,8 @@
 import { isRecord } from '@windlass/contract/json-text'
 import { canonicalJson } from '@windlass/target/canonical-json'
 import { z } from 'zod'
+import type { GateReport } from '../gates/gate-state.ts'
 import { callRpc } from '../gates/replica-call.ts'
-import type { GateReport } from '../gates/verdict.ts'
 import type { TargetContext } from '../plan/clock.ts'
 import type { TrialGate } from '../plan/plan.ts'
 

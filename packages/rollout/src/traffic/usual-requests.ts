@@ -1,6 +1,6 @@
 import type { Trial } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
-import type { GateReport } from '../gates/verdict.ts'
+import type { GateReport } from '../gates/gate-state.ts'
 import type { TargetContext } from '../plan/clock.ts'
 import { grouped } from './compare-versions.ts'
 import { countedSince, noRequests, type RequestCounts, readCounts, requestCountsSchema } from './request-counts.ts'

@@ -1,8 +1,8 @@
 import type { WatchEvent } from '@windlass/contract/watcher-report'
 import type { ObservedResource } from '@windlass/target/observation'
 import { expect, it } from 'vitest'
-import { unusedChanges } from '../outcome/unused-changes.ts'
-import type { Release } from '../releases/release.ts'
+import type { Release } from '../records/release.ts'
+import { unusedChanges } from '../verdict/unused-changes.ts'
 import { Watch } from './watch.ts'
 import { watchStateSchema } from './watch-state.ts'
 

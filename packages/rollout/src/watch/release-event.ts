@@ -1,10 +1,10 @@
 import type { WatchEvent } from '@windlass/contract/watcher-report'
 import type { CommandWords } from '../findings/advice.ts'
 import { briefly } from '../findings/paragraph.ts'
-import { intentText } from '../releases/history.ts'
-import { type Release, statusInWords } from '../releases/release.ts'
-import { verdictLines } from '../releases/verdict-schema.ts'
-import { migratedVerdict } from '../releases/verdicts.ts'
+import { intentText } from '../records/history.ts'
+import { type Release, statusInWords } from '../records/release.ts'
+import { verdictLines } from '../records/verdict-schema.ts'
+import { migratedVerdict } from '../records/verdicts.ts'
 
 export function hasFailed({ status }: Release): boolean {
   return status === 'failed' || status === 'rolled-back' || status === 'rollback-failed'

@@ -2,7 +2,7 @@ import type { RecordStore } from '@windlass/target/target'
 import { expect, test } from 'vitest'
 import { chainRelease } from '../../testing/simulated-release.ts'
 import { simulate } from '../../testing/simulation.ts'
-import { recordName } from '../releases/release.ts'
+import { recordName } from '../records/release.ts'
 import { summarizedRecords, watcherRecords } from './release-summary.ts'
 
 const { signal } = new AbortController()

@@ -1,6 +1,6 @@
 import { diskBaselines, nodeBaselines } from '../findings/baseline.ts'
 import type { ReleaseSnapshot } from '../findings/snapshot.ts'
-import { expectedRelease } from '../releases/history.ts'
+import { expectedRelease } from '../records/history.ts'
 import type { WatchState } from './watch-state.ts'
 
 /**

@@ -1,17 +1,17 @@
 import type { WatcherConfig } from '@windlass/contract/watcher-config'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered, Resource } from '@windlass/target/resource'
-import { planRestart } from '../actions/plan-restart.ts'
 import { bytesText } from '../capacity/container-advice.ts'
 import { findProblems } from '../findings/find-problems.ts'
 import type { ReleaseSnapshot } from '../findings/snapshot.ts'
 import { answeringNodes } from '../gates/chain-facts.ts'
 import { phaseOf } from '../gates/node-phase.ts'
+import { planRestart } from '../intent/plan-restart.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import { refuseObstacles } from '../plan/plan.ts'
 import { operationOn } from '../plan/plan-context.ts'
 import { planRelease } from '../plan/plan-release.ts'
-import { expectedRelease } from '../releases/history.ts'
+import { expectedRelease } from '../records/history.ts'
 
 /** A change that a watcher may make by itself. */
 export interface Repair {

@@ -1,6 +1,5 @@
 import type { ObservedReplica } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
-import { openTrials } from '../deploy/abandoned-trial.ts'
 import { adoptedWorkloads } from '../findings/adopted-workloads.ts'
 import { type Advice, adviceOn, type CommandWords } from '../findings/advice.ts'
 import type { Cause } from '../findings/causes.ts'
@@ -8,9 +7,10 @@ import { essentialFindings } from '../findings/essential-findings.ts'
 import { findProblems } from '../findings/find-problems.ts'
 import { type Finding, sentence } from '../findings/finding.ts'
 import type { ReleaseSnapshot } from '../findings/snapshot.ts'
+import { openTrials } from '../intent/release/abandoned-trial.ts'
 import { serves } from '../plan/replica-state.ts'
-import type { Action } from '../releases/action-history.ts'
-import { expectedRelease } from '../releases/history.ts'
+import type { Action } from '../records/action-history.ts'
+import { expectedRelease } from '../records/history.ts'
 
 /** A problem as the watcher follows it from one look to the next. */
 export interface Trouble {

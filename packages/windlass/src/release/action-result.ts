@@ -1,5 +1,5 @@
+import type { ActionResult } from '@windlass/rollout/action-intent'
 import type { RunnablePlan } from '@windlass/rollout/action-operation'
-import type { ActionResult } from '@windlass/rollout/run-action'
 import type { Unverified } from '@windlass/rollout/unverified'
 import { withDoubts } from '@windlass/rollout/verdict-schema'
 import { type CommandResult, done, exitCode, FailedAction } from '../command.ts'

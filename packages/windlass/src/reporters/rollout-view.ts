@@ -1,5 +1,5 @@
+import type { GateFacts } from '@windlass/rollout/gate-state'
 import type { RolloutEvent, Stage } from '@windlass/rollout/rollout-event'
-import type { GateFacts } from '@windlass/rollout/verdict'
 
 export type ViewState = 'waiting' | 'running' | 'done' | 'failed' | 'stopped'
 

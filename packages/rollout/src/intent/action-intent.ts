@@ -1,0 +1,164 @@
+import type { Observation } from '@windlass/target/observation'
+import type { Changed } from '../change/change.ts'
+import { lookCloser } from '../change/checked-advice.ts'
+import type { ChangeHeading } from '../change/hold-sites.ts'
+import type { Begun, Intent, ProposedStep } from '../change/intent.ts'
+import type { HeldSite, Site } from '../change/site.ts'
+import type { Rule } from '../check/apply-rules.ts'
+import { readSituation } from '../check/read-situation.ts'
+import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
+import { withUnverified } from '../plan/unverified.ts'
+import { type Action, actionRecordName, nextActionNumber, readActions, writeAction } from '../records/action-history.ts'
+import { expectedRelease, latestRelease, readUsableReleases } from '../records/history.ts'
+import { Journal } from '../records/journal.ts'
+import type { Release } from '../records/release.ts'
+import { verified } from '../records/verdict-schema.ts'
+import { busyError } from '../records/with-lock.ts'
+import type { Failure } from '../run/rollout-event.ts'
+import { discardFilled } from '../run/volume-operations.ts'
+
+/** An action is planned from these facts. */
+export interface ActionFacts {
+  /** The recent history, oldest first. */
+  readonly releases: readonly Release[]
+  readonly observation: Observation
+  readonly signal: AbortSignal
+  readonly isDryRun: boolean
+}
+
+export interface WantedAction extends Pick<ChangeHeading, 'what' | 'command' | 'lock'> {
+  /** Makes the plan, and throws if the action must not start. Changes nothing. */
+  readonly plan: (facts: ActionFacts) => RunnablePlan | Promise<RunnablePlan>
+  /** These rules apply besides those that every plan must pass. */
+  readonly rules?: readonly Rule<{ readonly site: Site; readonly plan: RunnablePlan }>[]
+  /** Updates other records once the plan has completed, while the lock is still held. */
+  readonly afterwards?: ((site: Pick<Site, 'target' | 'signal'>, plan: RunnablePlan) => Promise<void>) | undefined
+  /** Asks the user whether the plan may run. */
+  readonly agrees?: ((plan: RunnablePlan) => Promise<boolean>) | undefined
+  /** Says what the action has found wrong after its plan has completed. The history then lists it as failed. */
+  readonly finding?: (() => Promise<string | undefined>) | undefined
+  /** Number of the release that the caller has read before the lock was taken. It must still be the one that runs. */
+  readonly release?: number | undefined
+  /** The stack of the plan, if that is not the one of the last release. */
+  readonly description?: unknown
+}
+
+type ActionEnd =
+  | { readonly state: 'declined' }
+  | { readonly state: 'unchanged' }
+  | { readonly state: 'done' | 'failed' | 'interrupted'; readonly action: Action }
+
+export type ActionResult = Changed<RunnablePlan, ActionEnd>
+export type ActionIntent = Intent<RunnablePlan, ActionEnd>
+
+/** Makes the intent of an action, which changes what runs without making a release. */
+export function actionIntent(wanted: WantedAction): ActionIntent {
+  const { what, command, lock, agrees } = wanted
+  return {
+    what,
+    command,
+    lock,
+    advise: async (_site, { result }) => (result.state === 'failed' ? [adviceOn(result.action.failure)] : undefined),
+    async draft(site, { isDryRun }) {
+      const facts = { ...(await readFacts(site)), isDryRun }
+      const release = expectedRelease(facts.releases)
+      if (wanted.release !== undefined && wanted.release !== release?.number)
+        throw busyError(
+          `Another command has replaced release ${wanted.release} meanwhile.`,
+          'Nothing was changed. Run the command again.',
+        )
+      const plan = await wanted.plan(facts)
+      const isEmpty = plan.operations.length === 0
+      const { description = latestRelease(facts.releases)?.description } = wanted
+      return {
+        plan,
+        situation: await readSituation(
+          site,
+          isEmpty ? facts : { ...facts, wanted: { rendered: plan.rendered, description } },
+        ),
+        rules: (wanted.rules ?? []).map((rule) => ({ ...rule, riskOf: () => rule.riskOf({ site, plan }) })),
+        ask: async (checked) => (isEmpty || !agrees || (await agrees(checked)) ? undefined : { state: 'declined' }),
+        begin: async (held, checked) =>
+          isEmpty
+            ? { result: { state: 'unchanged' }, verdict: verified }
+            : beginAction(held, wanted, { plan: checked, release }),
+      }
+    },
+  }
+}
+
+/** An error of the target knows its remedy. After a failed gate the action has had its effect, so repeating it would not help. */
+function adviceOn(failure: Failure | undefined): ProposedStep {
+  return failure?.code && failure.hint
+    ? { kind: 'person', task: failure.hint }
+    : { ...lookCloser, rehearse: async () => undefined }
+}
+
+async function beginAction(
+  { target, clock, holder: by, lost }: HeldSite,
+  wanted: WantedAction,
+  { plan, release }: { readonly plan: RunnablePlan; readonly release: Release | undefined },
+): Promise<Begun<ActionEnd>> {
+  const stored = { records: target.records, signal: lost }
+  const hasOwnLock = wanted.lock && true
+  // This command holds the lock, so any other action that is still `running` under the same lock was killed.
+  const wasKilled = (other: Action) => other.status === 'running' && other.hasOwnLock === hasOwnLock
+  for (const killed of (await readActions(stored)).filter(wasKilled))
+    await writeAction(stored, { ...killed, status: 'interrupted' })
+  const started: Action = {
+    version: 1,
+    number: await nextActionNumber(stored),
+    status: 'running',
+    what: wanted.what,
+    release: release?.number,
+    hasOwnLock,
+    by,
+    createdAtMs: clock.nowMs(),
+    // The history has no need of whole objects.
+    operations: plan.operations.map(withoutVersion),
+  }
+  await writeAction(stored, started)
+
+  const journal = new Journal({ ...stored, clock, record: actionRecordName('journal', started.number) })
+  const evidence = { name: actionRecordName('evidence', started.number), subject: `\`${wanted.what}\`` }
+  return {
+    settings: { stage: 'action', release, journal, evidence },
+    async end({ ran, unverified, explained }) {
+      const state = ran.state === 'completed' ? 'done' : ran.state
+      const failure = explained?.evidence.failure
+      if (failedFills.has(failure?.code)) await discardFilled(plan, target, lost)
+      if (state === 'done') await wanted.afterwards?.({ target, signal: lost }, plan)
+      const fault = state === 'done' ? await wanted.finding?.() : undefined
+      const action: Action = {
+        ...started,
+        status: fault === undefined ? state : 'failed',
+        failure,
+        paragraph: fault ?? withUnverified(explained?.evidence.paragraph, unverified),
+        finishedAtMs: clock.nowMs(),
+      }
+      await writeAction(stored, action)
+      return { result: { state, action }, entry: action, fault }
+    },
+  }
+}
+
+/** Failures of a restore after which nothing is left to continue, so that it must not stay open. */
+const failedFills: ReadonlySet<string | undefined> = new Set([
+  'CLUSTER_BACKUP_POD_FAILED',
+  'LOCAL_BACKUP_FAILED',
+  'LOCAL_DATA_FAILED',
+  'LOCAL_NO_CONTAINERS',
+  'LOCAL_PROGRAM_FAILED',
+])
+
+function withoutVersion(operation: AnyOperation): AnyOperation {
+  if (operation.kind !== 'apply') return operation
+  const { version: _, ...rest } = operation
+  return rest
+}
+
+async function readFacts({ target, signal }: Site): Promise<Omit<ActionFacts, 'isDryRun'>> {
+  // A damaged record must not stand in the way of a recovery.
+  const { releases } = await readUsableReleases({ records: target.records, signal })
+  return { releases, observation: await target.observe({ signal }), signal }
+}

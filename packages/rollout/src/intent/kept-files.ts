@@ -1,0 +1,26 @@
+import type { NodeFiles } from '@windlass/contract/data-task'
+import { maySign } from '@windlass/contract/signing'
+import type { DescribedRelease } from '@windlass/target/holders-of'
+import type { BackedUpComponent } from '@windlass/target/volumes'
+import type { Site } from '../change/site.ts'
+import { readSituation } from '../check/read-situation.ts'
+import { mayHaveVoted } from '../check/situation.ts'
+import type { KeptFiles } from '../plan/action-operation.ts'
+import type { ActionFacts } from './action-intent.ts'
+
+/** The files of the nodes of a component, and whether anything says where their keys are; `undefined` if it is no chain. */
+export type FilesOf = (component: string) => (NodeFiles & { readonly isListed: boolean }) | undefined
+
+/** Asks the nodes of a chain which files they keep in an exchange, and whether they may have a key. It changes nothing. */
+export async function keptFilesOf(
+  context: Site,
+  known: ActionFacts & { readonly wanted: DescribedRelease },
+  { resource, files }: Pick<BackedUpComponent, 'resource'> & { readonly files: NodeFiles },
+): Promise<{ readonly keeps: KeptFiles; readonly mayHaveKey: boolean }> {
+  const { wanted } = await readSituation({ ...context, signal: known.signal }, known)
+  const holders = wanted.filter((holder) => holder.resource === resource)
+  return {
+    keeps: { own: [...files.own], votes: [...files.votes], needsVote: holders.some(mayHaveVoted) },
+    mayHaveKey: holders.some(({ signs }) => maySign(signs)),
+  }
+}

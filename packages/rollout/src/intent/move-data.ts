@@ -1,0 +1,189 @@
+import { CodedError } from '@windlass/errors/coded-error'
+import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
+import type { ObservedResource } from '@windlass/target/observation'
+import { change } from '../change/change.ts'
+import { headingOf, holdSites } from '../change/hold-sites.ts'
+import type { Hold, Site } from '../change/site.ts'
+import { doubleSigningRefusal, failoverRule } from '../check/failover-rule.ts'
+import { consentsOf } from '../plan/consent.ts'
+import { readRestore, refuseOpenRestores } from '../plan/restore-record.ts'
+import { readSigners } from '../plan/signer-record.ts'
+import { findBackups, newestBackups } from '../run/choose-backups.ts'
+import { volumesOf } from '../run/volume-operations.ts'
+import { type ActionFacts, actionIntent, type WantedAction } from './action-intent.ts'
+import { type ActiveRelease, planFence, planMarks, planProof } from './plan-failover.ts'
+import { type ComponentRestore, planRestore } from './plan-restore.ts'
+import { laterRoles, type Roles, readRoles, unseenClusters, writeRoles } from './roles.ts'
+
+/** A cluster that answers. */
+export interface ClusterSite {
+  readonly name: string
+  readonly context: Site
+  /** The roles that this cluster had on record when the failover was decided. */
+  readonly roles: Roles | undefined
+  readonly isActiveOnly: (resource: Pick<ObservedResource, 'id' | 'component'>) => boolean
+  /** Receives what the planning waits for. */
+  readonly report: (wait: string) => void
+}
+
+export interface Move {
+  readonly sites: readonly ClusterSite[]
+  /** A caller that goes on to start the releases holds all clusters already. */
+  readonly hold?: Hold
+  /** The record of this failover. */
+  readonly roles: Roles
+  /** Whether an earlier command has begun this failover. */
+  readonly isContinued: boolean
+  readonly next: ActiveRelease & DescribedRelease & { readonly site: ClusterSite }
+  /** The active cluster, if it takes a last backup. */
+  readonly last: (ActiveRelease & { readonly site: ClusterSite }) | undefined
+  /** Clusters that a person knows to be off. */
+  readonly lost: readonly string[]
+  readonly acceptDoubleSigning?: boolean | undefined
+  /** Restores the latest copies that are not later than this. */
+  readonly atMs?: number | undefined
+  /** The time of the data of each database with its own replication, once none is older than `wantedMs`. */
+  readonly untilReplicated: (wantedMs: number, signal: AbortSignal) => Promise<readonly DataTime[]>
+}
+
+interface DataTime {
+  readonly component: string
+  readonly atMs: number
+}
+
+/** A move while it holds the locks of all clusters. */
+interface LockedMove extends Move {
+  /** This signal aborts when the lock of any cluster is lost. */
+  readonly held: AbortSignal
+  readonly hold: Hold
+}
+
+/**
+ * Stops all other clusters and moves the data to the next one, in one plan for each cluster and step. From then on the
+ * records name it as the active one. Every step can be repeated. Throws `ROLLOUT_FAILOVER_STOPPED` if one does not succeed.
+ */
+export function moveData(move: Move): Promise<Roles> {
+  return holdSites(
+    move.sites.map(({ context }) => ({ ...context, hold: move.hold })),
+    headingOf('failover', '--to', move.next.site.name),
+    (hold) => moveLocked({ ...move, hold, held: hold.lost }),
+  )
+}
+
+/** Says why a move may make a key sign twice. Throws instead if the user has not accepted that, also when a move is continued. */
+export async function checkKeys({ sites, roles, next, lost, acceptDoubleSigning }: Move): Promise<string | undefined> {
+  const recorded = sites.map(({ context: { target, signal } }) => readSigners({ records: target.records, signal }))
+  const risk = failoverRule.riskOf({
+    wanted: holdersOf(next),
+    signers: (await Promise.all(recorded)).flatMap((signers) => signers ?? []),
+    isMoved: ({ resource: id, component }) =>
+      roles.active !== next.site.name && next.site.isActiveOnly({ id, component }),
+    unseen: unseenClusters(roles, lost),
+  })
+  if (risk !== undefined && !acceptDoubleSigning) throw doubleSigningRefusal(risk)
+  return risk
+}
+
+async function moveLocked(move: LockedMove): Promise<Roles> {
+  const { sites, roles, next, last, isContinued } = move
+  const { active, moving } = roles
+  const isMoved = moving !== undefined && active !== next.site.name
+  await refuseOtherFailover(move)
+  await checkKeys(move)
+  if (last !== undefined && !isContinued) {
+    await refuseOpenRestores(last.site.context.target, last.rendered, move.held)
+    await runStep(move, last.site, 'prove', (facts) => planProof(last, activeOnly(last.site, facts)))
+  }
+  await move.hold.open()
+  await recordRoles(move, roles)
+  // If data moves, the destination cluster is stopped too: it may still run replicas from when it was last active.
+  for (const site of sites.filter((other) => isMoved || other !== next.site)) {
+    const how = { last: site === last?.site ? last : undefined, isLost: move.lost.includes(site.name) }
+    await runStep(move, site, 'stop', (facts) => planFence(activeOnly(site, facts), how))
+  }
+  if (moving === undefined) return roles
+  const { clock, signal } = next.site.context
+  // All clients have stopped by now. The active cluster still sends what they wrote, unless it is lost.
+  const wantedMs = moving.isLost ? 0 : clock.nowMs()
+  const replicated = isMoved ? await move.untilReplicated(wantedMs, AbortSignal.any([signal, move.held])) : []
+  await runStep(move, next.site, 'mark', () => planMarks(next, next.site.name))
+  const copied = isMoved ? await restoreCopies(move, moving.startedAtMs) : []
+  // The time of a copy is in whole seconds.
+  const lostMs = ({ atMs }: DataTime) => Math.max(0, moving.startedAtMs - atMs - 1_000)
+  const restored = [...replicated, ...copied].map((data) => ({ ...data, lostMs: lostMs(data) }))
+  return recordRoles(move, laterRoles(roles, { active: next.site.name, restored }, clock.nowMs()))
+}
+
+async function refuseOtherFailover({ sites, held }: LockedMove): Promise<void> {
+  for (const { context, roles } of sites)
+    if ((await readRoles(context.target, held))?.atMs !== roles?.atMs)
+      throw new CodedError(
+        'ROLLOUT_FAILOVER_STOPPED',
+        'Another failover was made meanwhile; this one changed nothing.',
+        {
+          hint: 'See `windlass health`.',
+          details: { step: 'begin' },
+        },
+      )
+}
+
+async function recordRoles({ sites, held }: LockedMove, roles: Roles): Promise<Roles> {
+  await Promise.all(sites.map(({ context }) => writeRoles(context.target, roles, held)))
+  return roles
+}
+
+function activeOnly({ isActiveOnly }: ClusterSite, { observation }: ActionFacts): readonly ObservedResource[] {
+  return observation.resources.filter(isActiveOnly)
+}
+
+/** Fills the volumes of the next cluster from the copies. The restores of one failover have its time as their ID. */
+async function restoreCopies(move: LockedMove, startedAtMs: number): Promise<readonly DataTime[]> {
+  const { site, rendered, copied } = move.next
+  const { target } = site.context
+  const id = startedAtMs.toString(36)
+  const restores: ComponentRestore[] = []
+  await runStep(move, site, 'restore', async ({ observation, signal }) => {
+    const choices = copied.map(async (backedUp): Promise<ComponentRestore> => {
+      const { component, replicas } = backedUp
+      const begun = await readRestore({ records: target.records, purpose: 'restore', component, signal })
+      if (begun?.id === id) return { backedUp, restore: begun }
+      const request = { rendered, component, isApplied: true, report: site.report, signal }
+      const claims = replicas.map(({ claim }) => claim)
+      const volumes = [...newestBackups(await findBackups(volumesOf(target), ['copy'], request), claims, move)]
+      return { backedUp, restore: { version: 2, id, startedAtMs, state: 'filling', isDeployed: false, volumes } }
+    })
+    restores.push(...(await Promise.all(choices)))
+    const open = restores.filter(({ restore }) => restore.state !== 'restored')
+    return planRestore({ rendered, observation, restores: open })
+  })
+  return restores.map(({ backedUp: { component }, restore }) => ({
+    component,
+    atMs: Math.min(...restore.volumes.map(({ atMs }) => atMs)),
+  }))
+}
+
+async function runStep(
+  { next, roles, hold, acceptDoubleSigning }: LockedMove,
+  site: ClusterSite,
+  step: 'prove' | 'stop' | 'mark' | 'restore',
+  plan: WantedAction['plan'],
+): Promise<void> {
+  const to = next.site.name
+  const intent = actionIntent({ what: `failover to ${to}: ${step}`, plan })
+  const result = await change({ ...site.context, hold }, intent, {
+    consents: consentsOf({ acceptDoubleSigning, acceptQuorumLoss: true }),
+  })
+  site.context.signal.throwIfAborted()
+  if (result.state !== 'failed') return
+  const { failure, operations } = result.action
+  const { kind } = operations.find(({ id }) => id === failure?.operation) ?? {}
+  const again = `Correct the cause, and run \`windlass failover --to ${to}\` again.`
+  const back =
+    roles.active === to ? '' : ` To serve from ${roles.active} again, run \`windlass failover --to ${roles.active}\`.`
+  const lost = ` If the machines of ${site.name} are certainly off, add --lost ${site.name}.`
+  const hints = { prove: `Nothing was stopped. ${again}${lost}`, stop: `${again}${lost}${back}` }
+  throw new CodedError('ROLLOUT_FAILOVER_STOPPED', `The failover stopped in ${site.name}: ${failure?.detail}`, {
+    hint: step === 'prove' || step === 'stop' ? hints[step] : `${again}${back}`,
+    details: { step, cluster: site.name, kind, resource: failure?.resource, code: failure?.code },
+  })
+}

@@ -1,0 +1,84 @@
+import { correction, repetition } from '../change/checked-advice.ts'
+import type { ChangeHeading } from '../change/hold-sites.ts'
+import type { Ending, Intent, ProposedStep } from '../change/intent.ts'
+import type { Site } from '../change/site.ts'
+import { commandOf, commandText } from '../plan/command.ts'
+import { type Plan, refuseObstacles } from '../plan/plan.ts'
+import { currentRelease, readHistory } from '../records/history.ts'
+import type { Release } from '../records/release.ts'
+import type { ReleaseEnd } from './release/release-context.ts'
+import { draftRelease, type RollOutOptions, type WantedRelease } from './release/roll-out.ts'
+import { type DataRollback, rollBackWithData } from './roll-back-data.ts'
+
+export interface ReleaseOptions extends RollOutOptions, Pick<ChangeHeading, 'command'> {
+  /** Without a reader, no return to a backup is advised. */
+  readonly reader?: DataRollback['reader'] | undefined
+}
+
+/** Makes the intent that brings a release to run, or keeps the previous one. It stands behind `up`, `deploy`, `set` and `rollback`. */
+export function releaseIntent(wanted: WantedRelease, options: ReleaseOptions = {}): Intent<Plan, ReleaseEnd> {
+  const { command } = options
+  return {
+    what: command ? commandText(command) : wanted.intent.kind,
+    command,
+    supersedes: true,
+    draft: (site, drafting) => draftRelease(site, wanted, { ...options, ...drafting }),
+    advise: (site, ending) => adviseAfter(site, ending, { wanted, options }),
+  }
+}
+
+/** Returns an earlier release as the one that is wanted. */
+export function returnTo({ number, rendered, description, environment }: Release): WantedRelease {
+  return { rendered, description, environment, intent: { kind: 'rollback', to: number } }
+}
+
+async function adviseAfter(
+  { target: { records }, signal }: Site,
+  { result: { state }, left, stays = [] }: Ending<ReleaseEnd>,
+  { wanted, options }: { readonly wanted: WantedRelease; readonly options: ReleaseOptions },
+): Promise<readonly ProposedStep[]> {
+  const hasNewerData = stays.some(({ kind }) => kind === 'data')
+  if ((state === 'deployed' || state === 'applied') && !hasNewerData) return []
+  const intent = releaseIntent(wanted, options)
+  const { releases } = await readHistory({ records, signal })
+  const purpose = wanted.intent
+  const good =
+    purpose.kind === 'rollback' ? releases.find(({ number }) => number === purpose.to) : currentRelease(releases)
+  const withData = good && hasNewerData ? returnWithData(good, options) : []
+  const back = (why: string) =>
+    good && purpose.kind !== 'rollback' ? [repetition(rollbackTo(good, options), why)] : []
+
+  if (state === 'deployed') return withData
+  if (left === 'migrating')
+    return [repetition(intent, 'go on waiting'), ...back('give the migration up, which can ruin the data')]
+  if (state === 'interrupted') return [repetition(intent, 'continue'), ...back('go back')]
+  if (state === 'rollback-failed') return [...withData, correction(intent)]
+  return [correction(intent), ...(state === 'failed' ? back('go back') : []), ...withData]
+}
+
+function rollbackTo(release: Release, { rulesOf, keepRules }: ReleaseOptions, restored?: readonly string[]) {
+  return releaseIntent(returnTo(release), {
+    rulesOf,
+    keepRules,
+    restored,
+    command: commandOf('rollback', release.number),
+  })
+}
+
+function returnWithData(release: Release, options: ReleaseOptions): readonly ProposedStep[] {
+  const { reader } = options
+  if (reader === undefined) return []
+  const programs = (restored: readonly string[]) => rollbackTo(release, options, restored)
+  const rollback = { to: release.number, destination: release.rendered, programs, reader, report: () => undefined }
+  return [
+    {
+      kind: 'command',
+      purpose: 'restore the backup, without what was written since',
+      command: commandOf('rollback', release.number, '--restore'),
+      async rehearse(site, consents) {
+        const planned = await rollBackWithData(site, rollback, { consents, isDryRun: true })
+        if (planned.programs) refuseObstacles(planned.programs.plan)
+      },
+    },
+  ]
+}

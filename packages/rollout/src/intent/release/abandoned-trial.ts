@@ -1,0 +1,78 @@
+import type { Observation } from '@windlass/target/observation'
+import type { Resource, Trial, Workload } from '@windlass/target/resource'
+import type { RecordStore } from '@windlass/target/target'
+import type { RunnablePlan } from '../../plan/action-operation.ts'
+import { operationOn } from '../../plan/plan-context.ts'
+import { type Action, readActions } from '../../records/action-history.ts'
+import { brokenOffRelease, currentRelease } from '../../records/history.ts'
+import type { Release } from '../../records/release.ts'
+
+/** A new version that runs beside the old one, although its release has not finished. */
+export interface OpenTrial {
+  readonly release: Release
+  readonly workload: Workload & { readonly trial: Trial }
+  /** The route as it is without a trial. */
+  readonly route: Resource
+  /** The share of the requests that it gets; `undefined` if the route is not divided. */
+  readonly percent: number | undefined
+  /** Whether the old version is still there and ready, so that it could take all requests. */
+  readonly canReturn: boolean
+}
+
+/** The trials of the newest unfinished release, whether its command still runs or not. Pure. */
+export function openTrials(releases: readonly Release[], { resources }: Observation): readonly OpenTrial[] {
+  const release = brokenOffRelease(releases)
+  const observed = new Map(resources.map((resource) => [resource.id, resource]))
+  return (release?.rendered.workloads ?? []).flatMap(({ trial, ...workload }) => {
+    const route = release?.rendered.resources.find(({ id }) => id === trial?.steps[0]?.route.id)
+    if (!release || !trial || !route || !observed.has(trial.resource)) return []
+    const old = observed.get(workload.resource)
+    const before = currentRelease(releases)?.rendered.resources.find(({ id }) => id === workload.resource)
+    const isOld =
+      old !== undefined && old.digest === before?.digest && old.replicas.every(({ digest }) => digest === old.digest)
+    return {
+      release,
+      workload: { ...workload, trial },
+      route,
+      percent: trial.steps.find((step) => step.route.digest === observed.get(route.id)?.digest)?.percent,
+      canReturn: isOld && old.readiness.state === 'ready' && old.replicas.length > 0,
+    }
+  })
+}
+
+/** Plans to send all requests to the old version. The new one keeps running until the next deploy or rollback. Pure. */
+export function planReturn({ release, workload: { component }, route }: OpenTrial): RunnablePlan {
+  const reason = `all requests go to ${component}`
+  const operation = {
+    id: `apply:${route.id}`,
+    kind: 'apply',
+    ...operationOn(route, []),
+    reason,
+    replicas: 'all',
+  } as const
+  return { rendered: release.rendered, operations: [operation], warnings: [] }
+}
+
+const returnStart = 'send all requests back'
+
+/** The name of that action in the history. */
+export function returnText({ release, workload }: OpenTrial): string {
+  return `${returnStart} from ${workload.component} of release ${release.number}`
+}
+
+/** Says that the requests of an unfinished release were sent back; empty if they were not. */
+export async function returnWarnings(
+  stored: { readonly records: RecordStore; readonly signal: AbortSignal },
+  releases: readonly Release[],
+): Promise<readonly string[]> {
+  const release = brokenOffRelease(releases)
+  if (!release?.rendered.workloads.some(({ trial }) => trial)) return []
+  const isReturn = ({ what, status }: Action) =>
+    status === 'done' && what.startsWith(returnStart) && what.endsWith(` of release ${release.number}`)
+  return (await readActions(stored))
+    .filter(isReturn)
+    .map(
+      ({ createdAtMs, number }) =>
+        `Release ${release.number} was abandoned, and the watcher sent all requests back at ${new Date(createdAtMs).toISOString()} (action ${number}). A new version begins again at its first step.`,
+    )
+}

@@ -1,0 +1,55 @@
+import type { ObservedReplica } from '@windlass/target/observation'
+import { expect, test } from 'vitest'
+import { type Program, statefulSet } from '../../../testing/signing-stack.ts'
+import { simulate } from '../../../testing/simulation.ts'
+import { VoteAuditor } from '../../../testing/vote-auditor.ts'
+
+const description = { components: { api: { kind: 'chart' }, db: { kind: 'chart' } } }
+
+function chart(image: string, db: Partial<Program> = {}) {
+  const programs = [
+    { name: 'api', image },
+    { name: 'db', image, volume: 'rows', ...db },
+  ]
+  return { resources: programs.map((one) => ({ ...statefulSet(one), isGuest: true as const })), workloads: [] }
+}
+
+test.each([
+  { fromSecond: 0, toSecond: 60, state: 'deployed' },
+  { fromSecond: 5, toSecond: 60, state: 'deployed' },
+  { fromSecond: 0, toSecond: 9_999, state: 'rolled-back' },
+  { fromSecond: 5, toSecond: 9_999, state: 'rolled-back' },
+])(
+  'a chart whose database migrates for 60 s, and whose API exits from $fromSecond to $toSecond s, is $state',
+  async ({ fromSecond, toSecond, state }) => {
+    const { world, clock, deploy, pause } = simulate()
+    const auditor = new VoteAuditor(world)
+    await deploy(chart('old'), { description })
+    await pause()
+    const next = chart('new', { converts: true, readyAfterMs: 60_000 })
+    const [fromMs, toMs] = [clock.nowMs() + fromSecond * 1_000, clock.nowMs() + toSecond * 1_000]
+    function exiting(replica: ObservedReplica): ObservedReplica {
+      if (replica.digest !== next.resources[0]?.digest || clock.nowMs() < fromMs) return replica
+      const atMs = Math.min(clock.nowMs(), toMs)
+      const loop = { state: 'failed', reason: 'CrashLoop', detail: 'cannot connect', sinceMs: atMs } as const
+      return {
+        ...replica,
+        restarts: 3,
+        lastEnd: { atMs, detail: 'exited' },
+        readiness: atMs < toMs ? loop : replica.readiness,
+      }
+    }
+    const observe = world.observe.bind(world)
+    world.nextTransitionMs = () => clock.nowMs() + 1_000
+    world.observe = () => {
+      const seen = observe()
+      const resources = seen.resources.map((resource) => {
+        const replicas = resource.replicas.map(exiting)
+        return { ...resource, replicas, readiness: replicas[0]?.readiness ?? resource.readiness }
+      })
+      return { ...seen, resources }
+    }
+    expect(await deploy(next, { description, observe: { defaultMs: 20_000 } })).toMatchObject({ state })
+    expect(auditor.violations).toEqual([])
+  },
+)

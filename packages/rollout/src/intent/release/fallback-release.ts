@@ -1,0 +1,183 @@
+import type { Observation, ObservedResource } from '@windlass/target/observation'
+import type { Rendered } from '@windlass/target/resource'
+import type { Site } from '../../change/site.ts'
+import type { Operation, Plan } from '../../plan/plan.ts'
+import { planRelease } from '../../plan/plan-release.ts'
+import { removalPhase } from '../../plan/plan-removal.ts'
+import { withPossibleNeeds } from '../../plan/resource-order.ts'
+import {
+  adoptedIn,
+  appliedRelease,
+  currentRelease,
+  lastDeployed,
+  type UsableHistory,
+  unfinishedReleases,
+} from '../../records/history.ts'
+import type { Release } from '../../records/release.ts'
+import { observedState, servingRevisions } from './observed-state.ts'
+import type { Fallback } from './release-context.ts'
+
+interface FallbackOptions {
+  /** The recent history, oldest first. */
+  readonly releases: readonly Release[]
+  /** Observed before the plan runs. */
+  readonly observation: Observation
+  readonly plan: Plan
+  /** The running state, if the history does not describe it: then it is the rollback target. */
+  readonly recovered: Release | undefined
+}
+
+/**
+ * The release to roll back to if the release of `plan` fails: the last good one, or a later one that was only applied,
+ * if all of it runs. If none was ever verified, an applied one is used, however it runs.
+ *
+ * A rollback removes only what the failed release has created, so the target also contains everything else that is
+ * there, as it runs: left by unfinished releases, or by one whose record was lost. `undefined` if nothing is there.
+ */
+export function fallbackRelease(options: FallbackOptions): Fallback | undefined {
+  const { releases, observation, recovered } = options
+  if (recovered) return { release: recovered, isMixed: false }
+  const release = recordedFallback(options)
+  const adopted = adoptedIn(unfinishedReleases(releases))
+  const beside = observation.resources.filter(
+    (observed) => !adopted.has(observed.id) && !(release && restores(release, observed)),
+  )
+  const known = { applied: [], releases: releases.toReversed().map(({ rendered }) => rendered) }
+  const found = observedState({ resources: beside }, known)
+  const newest = release ?? releases.at(-1)
+  if (found.resources.length === 0 || newest === undefined) return release && { release, isMixed: false }
+  const ids = new Set(found.resources.map(({ id }) => id))
+  const { resources = [], workloads = [] } = release?.rendered ?? {}
+  const mixed: Rendered = {
+    resources: withPossibleNeeds([...resources.filter(({ id }) => !ids.has(id)), ...found.resources]),
+    workloads: [...workloads.filter(({ resource }) => !ids.has(resource)), ...found.workloads],
+  }
+  return { release: { ...newest, rendered: mixed }, isMixed: true }
+}
+
+/** The last good release, if it was stopped since and `continues` accepts it. */
+export function stoppedFallback(
+  { releases, plan, recovered }: FallbackOptions,
+  continues: ((stopped: Release) => boolean) | undefined,
+): Fallback | undefined {
+  const release = recovered || currentRelease(releases) || appliedRelease(releases) ? undefined : lastDeployed(releases)
+  if (release === undefined || !continues?.(release)) return undefined
+  const versionsOf = ({ resources }: Rendered) =>
+    resources
+      .map(({ id, digest }) => `${id} ${digest}`)
+      .toSorted()
+      .join()
+  return { release, isMixed: true, isContinued: versionsOf(release.rendered) === versionsOf(plan.rendered) }
+}
+
+/**
+ * Whether a rollback restores the resource as the release describes it: if the release has seen it serve, or if no other
+ * revision of it serves now.
+ */
+function restores({ rendered, status }: Release, { id, replicas }: ObservedResource): boolean {
+  if (status === 'deployed' && rendered.workloads.some(({ resource }) => resource === id)) return true
+  const recorded = rendered.resources.find((resource) => resource.id === id)
+  const serving = servingRevisions({ replicas })
+  return recorded !== undefined && (serving.size === 0 || serving.has(recorded.digest))
+}
+
+/** If the plan only verifies an applied release, that release is the one that failed, and no target. */
+function recordedFallback({ releases, observation, plan }: FallbackOptions): Release | undefined {
+  const good = currentRelease(releases)
+  const applied = appliedRelease(releases)
+  if (applied === undefined || good === undefined) return good ?? applied
+  const changes = plan.operations.some(({ kind }) => kind !== 'gate')
+  return changes && runsWhole(applied, { observation, failedBefore: plan.failedBefore }) ? applied : good
+}
+
+/** Whether everything that the release contains runs as described, whatever else is there. */
+export function runsWhole(
+  { rendered }: Pick<Release, 'rendered'>,
+  { observation, failedBefore }: Pick<Plan, 'failedBefore'> & { readonly observation: Observation },
+): boolean {
+  const { operations } = planRelease({
+    rendered,
+    // The observed differences refer to the state wanted next, not to this release.
+    observation: { ...observation, differences: [] },
+    intent: { kind: 'deploy' },
+    earlier: {
+      // Resources that had failed before and that no release changes do not count against the applied release.
+      failedBefore,
+    },
+    policy: { consents: new Set(['quorum-loss']) },
+  })
+  return operations.every(({ phase }) => phase === removalPhase)
+}
+
+/**
+ * Describes the running state as a release of its own if the history does not, because records were lost or damaged;
+ * else returns `undefined`. The `description` of that release is `null`, since its source is unknown. `warning` tells in
+ * the plan why the history has no such release.
+ */
+export async function recoverRelease(
+  context: Site & Pick<Release, 'environment'>,
+  /** `rendered` determines how the replicas of resources with the same id are updated. */
+  seen: { readonly history: UsableHistory; readonly observation: Observation } & Pick<Plan, 'rendered' | 'intent'>,
+): Promise<{ readonly release: Release; readonly warning: string } | undefined> {
+  const { target, clock, environment, holder, signal } = context
+  const { history, observation, rendered, intent } = seen
+  const { releases, damaged, nextNumber } = history
+  const isDamaged = damaged.length > 0 && observation.resources.length > 0
+  if (!isDamaged && !hasUnrecorded({ observation, releases, rendered }, intent)) return undefined
+
+  const { resources, workloads } = observedState(observation, {
+    applied: await target.applied({ signal }),
+    releases: [rendered, ...releases.toReversed().map(({ rendered }) => rendered)],
+  })
+  const release: Release = {
+    number: nextNumber,
+    status: 'deployed',
+    intent: { kind: 'deploy' },
+    environment,
+    description: null,
+    rendered: { resources: withPossibleNeeds(resources).map(({ trialOf: _, ...lasting }) => lasting), workloads },
+    by: holder,
+    createdAtMs: clock.nowMs(),
+    finishedAtMs: clock.nowMs(),
+    operations: [],
+    paragraph:
+      'There was no record of the running release, so this one was created from the running state. A failed release is rolled back to it.',
+  }
+  return { release, warning: lossWarning(history) }
+}
+
+interface Known {
+  readonly releases: readonly Release[]
+  readonly rendered: Rendered
+}
+
+/** Whether a resource was applied that no release of the history contains. */
+function hasUnrecorded(
+  { observation, ...known }: Known & { readonly observation: Observation },
+  intent: Plan['intent'],
+): boolean {
+  // What exists only while a new version is tried is recorded in the steps of its release.
+  const versions = known.releases.flatMap(({ rendered, operations }) => [
+    ...rendered.resources,
+    ...operations.flatMap((operation) => (operation.kind === 'apply' && operation.version) || []),
+  ])
+  // The destination of a rollback is on record too, and a restore may have started parts of it already.
+  if (intent.kind === 'rollback') versions.push(...known.rendered.resources)
+  const recorded = new Set(versions.map(({ id, digest }) => `${id} ${digest}`))
+  return observation.resources.some(
+    (seen) => seen.digest !== '' && !recorded.has(`${seen.id} ${seen.digest}`) && !isLeftOver(seen, known),
+  )
+}
+
+/** Whether a release could not remove the resource, and the next one does not change it: no record of it is needed. */
+function isLeftOver({ id, digest }: ObservedResource, { releases, rendered }: Known): boolean {
+  const wanted = rendered.resources.find((resource) => resource.id === id)
+  const isRemoval = ({ kind, resource }: Operation) => kind === 'remove' && resource === id
+  return (wanted?.digest ?? digest) === digest && releases.some(({ operations }) => operations.some(isRemoval))
+}
+
+function lossWarning({ damaged }: UsableHistory): string {
+  const records = damaged.map(({ record }) => record).join(', ')
+  const what = records === '' ? 'The release history is missing' : `The release history cannot be read (${records})`
+  return `${what}, so there is no record of what runs here. If this release fails, the current state is restored.`
+}

@@ -1,0 +1,201 @@
+import { describe, expect, test } from 'vitest'
+import { SimulatedValidators, type Version } from '../../../testing/simulated-validators.ts'
+import { healthOf } from '../../findings/health.ts'
+import type { RolloutEvent } from '../../run/rollout-event.ts'
+import { verifyRelease } from './verify-release.ts'
+
+const old = { image: 'old' }
+const { signal } = new AbortController()
+const ended = (state: string, paragraph: RegExp) => ({
+  state,
+  release: { paragraph: expect.stringMatching(paragraph) },
+})
+
+async function running(versions: Readonly<Record<string, Version>> = { node: old }) {
+  const validators = new SimulatedValidators(0)
+  await validators.deploy(versions)
+  await validators.simulation.pause()
+  return validators
+}
+
+const imagesOf = ({ simulation }: SimulatedValidators) =>
+  simulation.world.processes().map(({ body }) => Object(body).image)
+
+describe('a migration', () => {
+  const migrating = { image: 'new', migratesMs: 1_000_000 }
+
+  test('outlives the time limit of two deploys, and the third one completes the release', async () => {
+    const validators = await running({ node: { ...old, replicas: 3 } })
+    const { target, world } = validators.simulation
+    target.evidence = async () => ({ 'node-0.log': 'step 1\nstep 2\n' })
+    const next = { node: { ...migrating, replicas: 3 } }
+    const events: RolloutEvent[] = []
+    const advice = [
+      { task: 'to go on waiting, run the same command again' },
+      { command: { name: 'rollback', arguments: ['1'], consents: ['abandon-migration'] } },
+    ]
+    const left = {
+      ...ended('failed', /nothing was stopped.*readySeconds.*step 2$/s),
+      verdict: { left: 'migrating', next: advice },
+    }
+    expect(await validators.deploy(next, { emit: (event) => events.push(event) })).toMatchObject(left)
+    expect(JSON.stringify(events)).toContain('may be migrating its data: step 2')
+    const [first] = world.processes()
+    expect(await validators.deploy(next)).toMatchObject(ended('failed', /nothing was stopped/))
+    await expect(validators.deploy({ node: { image: 'newer', replicas: 3 } })).rejects.toMatchObject({
+      code: 'ROLLOUT_MIGRATING',
+    })
+    expect(imagesOf(validators)).toEqual(['new', 'old', 'old'])
+    expect(await validators.deploy(next, { timeoutMs: 4_000_000 })).toMatchObject({ state: 'deployed' })
+    expect(world.processes()[0]).toEqual(first)
+  })
+
+  /** Presses Ctrl-C while the node migrates. */
+  async function interrupted(node: Version) {
+    const validators = await running()
+    const interruption = new AbortController()
+    const emit = (event: RolloutEvent) => JSON.stringify(event).includes('may be migrating') && interruption.abort()
+    const result = await validators.deploy({ node }, { signal: interruption.signal, emit })
+    expect(result.state).toBe('interrupted')
+    return validators
+  }
+  const refused = { code: 'ROLLOUT_MIGRATING' }
+  const rollback = { intent: { kind: 'rollback', to: 1 } } as const
+
+  test.each([
+    ['Ctrl-C', migrating],
+    ['a reboot', { ...migrating, flaw: 'ends', flawAfterMs: 50_000 }],
+  ] as const)('is stopped by no other release after %s, and by a rollback only with consent', async (_, node) => {
+    const validators = await interrupted(node)
+    await validators.simulation.pause()
+    await expect(validators.deploy({ node: { image: 'newer' } })).rejects.toMatchObject(refused)
+    await expect(validators.deploy({ node: old }, rollback)).rejects.toMatchObject(refused)
+    expect(await validators.deploy({ node })).toMatchObject(ended('failed', /nothing was stopped/))
+    await expect(validators.deploy({ node: old }, rollback)).rejects.toMatchObject(refused)
+    const { plan } = await validators.deploy({ node: old }, { ...rollback, consents: new Set(['abandon-migration']) })
+    expect(plan.warnings).toContainEqual(expect.stringContaining('This stops it'))
+    expect(imagesOf(validators)).toEqual(['old'])
+  })
+
+  test('that is about to end only delays the next release', async () => {
+    const validators = await interrupted({ image: 'new', migratesMs: 20_000 })
+    expect(await validators.deploy({ node: { image: 'newer' } })).toMatchObject({ state: 'deployed' })
+  })
+
+  test('ends before the crash of another component is rolled back', async () => {
+    const validators = await running({ node: old, other: old })
+    const { clock } = validators.simulation
+    const endMs = clock.nowMs() + 200_000
+    const events: RolloutEvent[] = []
+    const next = {
+      node: { image: 'new', migratesMs: 200_000 },
+      other: { image: 'new', flaw: 'ends', flawAfterMs: 15_000 },
+    } as const
+    await validators.deploy(next, { emit: (event) => events.push(event) })
+    expect(events.find(({ type }) => type === 'rollback-started')?.atMs).toBeGreaterThan(endMs)
+    expect(imagesOf(validators)).toEqual(['old', 'old'])
+  })
+
+  test.each([
+    ['crashes', { ...migrating, behaviour: 'crash' }, undefined],
+    ['has answered', { image: 'new', flaw: 'hangs', flawAfterMs: 15_000 }, undefined],
+    ['has the same image and command', { ...migrating, ...old }, undefined],
+    ['runs under `up --watch`', migrating, signal],
+  ] as const)('is not assumed of a node that %s', async (_, node, cutShort) => {
+    const validators = await running()
+    const result = await validators.deploy({ node }, { observe: { defaultMs: 20_000, cutShort } })
+    expect(result.state).toBe('rolled-back')
+  })
+})
+
+test.each([
+  [200, /not verified: node-0 syncs: .* blocks are missing, it adds/],
+  [0.2, /the gap does not shrink yet/],
+  [0, /as during a state sync/],
+])('a first sync with %d blocks a second is kept, and not verified', async (syncsPerSecond, words) => {
+  const result = await new SimulatedValidators(0).deploy({ node: { ...old, syncsPerSecond } })
+  expect(result).toMatchObject(ended('deployed', words))
+})
+
+describe('during a first sync', () => {
+  const syncing = { ...old, syncsPerSecond: 20, knowsTarget: true }
+
+  test.each([
+    ['advances', syncing, 'degraded', 'syncs and advances'],
+    ['advances in bursts', { ...syncing, burstMs: 9_000, knowsTarget: false }, 'degraded', 'syncs and advances'],
+    ['is stuck', { ...syncing, flaw: 'stands still', flawAfterMs: 50_000 }, 'unhealthy', 'stands still at height 1000'],
+    ['has no block', { ...syncing, syncsPerSecond: 0 }, 'degraded', 'as during a state sync'],
+  ] as const)('health tells a node that %s', async (_, node, state, words) => {
+    const { simulation } = await running({ node })
+    for (let look = 0; look < 5; look++) {
+      const { reasons } = await healthOf({ ...simulation, signal })
+      expect(reasons).toMatchObject([{ state, reason: expect.stringContaining(words) }])
+    }
+  })
+
+  test.each([
+    ['deployed', { ...syncing, image: 'new' }],
+    ['rolled-back', { ...syncing, behaviour: 'crash' }],
+  ] as const)('a release that is %s names the sync once as not verified', async (state, node) => {
+    const result = await (await running({ node: syncing })).deploy({ node })
+    const paragraph = 'release' in result ? result.release.paragraph : undefined
+    expect(result.state).toBe(state)
+    expect(paragraph?.match(/^not verified: node-0 syncs/gm)).toHaveLength(1)
+    expect(paragraph).not.toContain('and verified')
+  })
+})
+
+test.each([
+  [
+    'stands still',
+    /behind the reference node; it has not advanced for 2\d s.*last errors of node-0:\n {2}ERR wrong hash$/s,
+  ],
+  ['loses its peers', /It had peers before/],
+] as const)('a single node that %s is rolled back with the reason', async (flaw, words) => {
+  const validators = await running()
+  validators.simulation.target.evidence = async () => ({ 'node-0.log': 'ERR wrong hash\nINF served a request\n' })
+  expect(await validators.deploy({ node: { image: 'new', flaw } })).toMatchObject(ended('rolled-back', words))
+})
+
+test.each([
+  ['stands still', 'node-0 stands still at height'],
+  ['loses its peers', 'It is cut off: its network has reached'],
+  ['loses its power', 'node-0 had voting power 10 and has none now'],
+] as const)('a validator that later %s is unhealthy', async (flaw, words) => {
+  const { simulation } = await running({ node: { ...old, flaw, flawAfterMs: 40_000 } })
+  const { reasons } = await healthOf({ ...simulation, signal })
+  expect(reasons).toMatchObject([{ state: 'unhealthy', reason: expect.stringContaining(words) }])
+})
+
+test('a jailed validator can be updated, which does not hide that it is jailed', async () => {
+  const validators = await running()
+  validators.jailed.add('node-0')
+  expect(await validators.deploy({ node: { image: 'new' } })).toMatchObject(ended('deployed', /had voting power/))
+  expect(await healthOf({ ...validators.simulation, signal })).toMatchObject({ state: 'unhealthy' })
+})
+
+test('a jailed validator that gets another key is rolled back', async () => {
+  const validators = await running()
+  validators.jailed.add('node-0')
+  const result = await validators.deploy({ node: { image: 'new', key: 'fresh' } })
+  expect(result).toMatchObject(ended('rolled-back', /its key is fresh instead of node-0/))
+})
+
+test('without a reference node, a node that has lost its peers is cut off, and can be replaced', async () => {
+  const alone = { ...old, hasReference: false }
+  const validators = await running({ node: { ...alone, flaw: 'loses its peers', flawAfterMs: 40_000 } })
+  const { result } = await verifyRelease({ ...validators.simulation, signal, holder: 'a test', emit: () => undefined })
+  expect(result).toMatchObject({ failure: { detail: 'node-0 had peers and has none now, so it is cut off' } })
+  expect(await validators.deploy({ node: alone })).toMatchObject({ state: 'deployed' })
+})
+
+test.each([true, false])(
+  'a node with the key of another component stays stopped; rollback: %s',
+  async (rollbackOnFailure) => {
+    const validators = await running({ node: old, spare: old })
+    const result = await validators.deploy({ node: old, spare: { ...old, key: 'node-0' } }, { rollbackOnFailure })
+    const words = /spare-0 has the validator key of node-0.*Windlass has stopped spare-0/
+    expect(result).toMatchObject(ended(rollbackOnFailure ? 'rolled-back' : 'failed', words))
+    expect(validators.simulation.world.processes().map(({ name }) => name)).toEqual(['node-0'])
+  },
+)

@@ -1,0 +1,99 @@
+import { CodedError } from '@windlass/errors/coded-error'
+import type { Rendered } from '@windlass/target/resource'
+import { listed } from '../../findings/finding.ts'
+import type { GateState } from '../../gates/gate-state.ts'
+import { haltHeightIn } from '../../plan/chain-gate.ts'
+import type { Release } from '../../records/release.ts'
+import { type Halt, HaltWatch } from './halt-watch.ts'
+import type { Preparation, PreparationFacts, ReleaseRule } from './release-context.ts'
+
+/**
+ * The first upgrade at a halt height that came after the release `number`. Such a release is recorded only once its
+ * chain has halted, so that it counts however it ended.
+ */
+export function haltAfter(number: number, releases: readonly Pick<Release, 'number' | 'rendered'>[]) {
+  const base = releases.find((release) => release.number === number)
+  const halts = releases
+    .filter((release) => release.number > number)
+    .flatMap(({ number: release, rendered }) =>
+      rendered.workloads.flatMap(({ component }) => {
+        const height = haltHeightIn(rendered, component)
+        const isNew = height !== undefined && height !== haltHeightIn(base?.rendered, component)
+        return isNew ? [{ component, height, release }] : []
+      }),
+    )
+  return halts[0]
+}
+
+/** The halts of a release that none of the recent `releases` has reached. */
+export function haltsAhead(rendered: Rendered, releases: readonly Pick<Release, 'rendered'>[]): readonly Halt[] {
+  const byHeight = Map.groupBy(rendered.workloads, ({ component }) => {
+    const height = haltHeightIn(rendered, component)
+    return releases.some((one) => haltHeightIn(one.rendered, component) === height) ? undefined : height
+  })
+  return [...byHeight].flatMap(([height, workloads]) => (height === undefined ? [] : { height, workloads }))
+}
+
+/** No release returns to a program that the chain has left at a halt height. */
+export const haltsAreFinal: ReleaseRule = {
+  consent: 'consensus-risk',
+  riskOf({ plan, releases }) {
+    const passed = plan.intent.kind === 'rollback' ? haltAfter(plan.intent.to, releases) : undefined
+    return (
+      passed &&
+      refusal(
+        `Release ${passed.release} upgraded ${passed.component} at height ${passed.height}, and the earlier program cannot follow the chain beyond it`,
+        'Deploy a corrected program instead. If the whole network skips the upgrade, pass --accept-consensus-risk.',
+      )
+    )
+  },
+}
+
+/** Waits until each chain with a new `upgrade` has halted at its height. Changes nothing. Throws `ROLLOUT_HALT_HEIGHT`. */
+export const awaitHaltHeights: Preparation = async (options) => {
+  const { rendered, releases, isDryRun, say } = options
+  const acceptsRisk = options.consents.has('consensus-risk')
+  for (const halt of haltsAhead(rendered, releases)) {
+    const { height, workloads } = halt
+    const names = listed(workloads.map(({ component }) => component))
+    const verb = workloads.length === 1 ? 'is' : 'are'
+    say(`${names} ${verb} upgraded at height ${height}: all nodes are replaced together, and never rolled back.`)
+    const verdict = await watchHalt({ ...options, say: (line) => say(`${names}: ${line}`) }, halt)
+    if (verdict.state === 'unknown' && !acceptsRisk)
+      throw refusal(
+        `No node of ${names} answers, so it is unknown whether the chain has reached height ${height}`,
+        'If it has not, deploy without `upgrade` first. If the nodes have stopped at that height, pass --accept-consensus-risk.',
+      )
+    if (verdict.state === 'fail' && !acceptsRisk)
+      throw refusal(
+        `${names} did not halt at height ${height}: ${verdict.reason}`,
+        'Set `upgrade.height` to the height at which the running program stops, or remove `upgrade`.',
+      )
+    if (verdict.state === 'fail' || !isDryRun) say(`${names}: ${verdict.reason}`)
+  }
+}
+
+function refusal(message: string, hint: string): CodedError {
+  return new CodedError('ROLLOUT_HALT_HEIGHT', `${message}.`, { hint: `Nothing was changed. ${hint}` })
+}
+
+const sayEveryMs = 60_000
+
+/** A plan looks only once. */
+async function watchHalt({ site, isDryRun, say }: PreparationFacts, halt: Halt): Promise<GateState> {
+  const { target, clock, signal } = site
+  const watch = new HaltWatch(halt)
+  let observation = await target.observe({ isQuick: true, signal })
+  let saidAtMs = Number.NEGATIVE_INFINITY
+  for (;;) {
+    const verdict = await watch.look(site, observation)
+    if (verdict.state !== 'waiting' || isDryRun) return verdict
+    if (clock.nowMs() - saidAtMs >= sayEveryMs) {
+      say(verdict.reason)
+      saidAtMs = clock.nowMs()
+      // The wait may take days, and must outlast a target that does not answer for a while.
+      observation = await target.observe({ isQuick: true, signal }).catch(() => observation)
+    }
+    await clock.sleep({ ms: watch.pauseMs, signal })
+  }
+}

@@ -1,0 +1,78 @@
+import { listed } from '../../findings/finding.ts'
+import { changedMigrators, type Migrator } from '../../plan/may-migrate.ts'
+import { objectName } from '../../plan/plan-context.ts'
+import { readHistory, readRelease } from '../../records/history.ts'
+import type { Release } from '../../records/release.ts'
+import { backupsFor, newerDataNote, type SuitedBackup } from '../../records/release-backups.ts'
+import type { LastingEffect } from '../../records/verdict-schema.ts'
+import type { RolloutEvent } from '../../run/rollout-event.ts'
+import type { ReleaseRun } from './release-context.ts'
+
+/**
+ * Lists what the releases after the one numbered `to` have done to data, which a return of the programs does not take back.
+ * `events` are those of a release that has just failed. Records that cannot be read must not fail a rollback.
+ */
+export async function lastingEffects(
+  run: ReleaseRun,
+  to: number,
+  events?: readonly RolloutEvent[],
+): Promise<readonly LastingEffect[]> {
+  if (run.followsRestore && events) return []
+  const {
+    target: { records },
+    lost: signal,
+  } = run
+  const backups = await backupsFor(to, records, signal).catch(() => [])
+  const restored = run.followsRestore ? backups.map(({ component }) => component) : []
+  const isRestored = ({ others }: Migrator) => run.followsRestore && others.every((one) => restored.includes(one))
+  const migrators = events ? startedMigrators(run, events) : await migratorsSince(run, to).catch(() => [])
+  const migrations = new Map(
+    migrators.filter((one) => !isRestored(one)).map((one) => [one.resource.component, migrationOf(one)]),
+  )
+  return [...migrations.values(), ...(run.followsRestore ? [] : backups.map(newerData))]
+}
+
+function startedMigrators({ release, fallback }: ReleaseRun, events: readonly RolloutEvent[]): readonly Migrator[] {
+  const started = events.flatMap((event) => (event.type === 'operation-started' ? event.operation : []))
+  return migratorsRunBy(release, fallback?.release, started)
+}
+
+async function migratorsSince(
+  { target: { records }, lost: signal, releases: known, release }: ReleaseRun,
+  to: number,
+): Promise<readonly Migrator[]> {
+  const { releases } = await readHistory({ records, signal, known })
+  const suspects = releases.filter(
+    (one) => one.number > to && one.number < release.number && changedMigrators(one, release).length > 0,
+  )
+  const found = suspects.map(async (later) => {
+    const { journal } = await readRelease({ records, signal, number: later.number })
+    return migratorsRunBy(
+      later,
+      release,
+      journal.flatMap(({ stage, operation }) => (stage === 'release' ? operation : [])),
+    )
+  })
+  return (await Promise.all(found)).flat()
+}
+
+/** Chains and databases show by their own gates whether they can still read their data, so they are not listed. */
+function migratorsRunBy(release: Release, good: Release | undefined, started: readonly string[]): readonly Migrator[] {
+  const run = release.operations.flatMap((one) =>
+    one.kind === 'apply' && !one.hasRun && started.includes(one.id) ? one.resource : [],
+  )
+  return changedMigrators(release, good).filter(
+    ({ kind, resource }) => (kind === 'job' || kind === 'declared') && run.includes(resource.id),
+  )
+}
+
+function migrationOf({ resource: { id, component, isGuest }, others, kind }: Migrator): LastingEffect {
+  const name = isGuest ? objectName(id) : component
+  const subject = kind === 'job' ? name : `The later version of ${name}`
+  const data = others.length > 0 ? ` to ${listed(others)}` : ''
+  return { kind: 'migration', component, what: `${subject} has run, and its changes${data} stay.` }
+}
+
+function newerData(backup: SuitedBackup): LastingEffect {
+  return { kind: 'data', component: backup.component, what: newerDataNote(backup) }
+}

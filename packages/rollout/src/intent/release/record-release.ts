@@ -1,0 +1,46 @@
+import { writeRelease } from '../../records/history.ts'
+import type { Release } from '../../records/release.ts'
+import { releaseChanges } from '../../records/release-changes.ts'
+import type { LockedContext } from './release-context.ts'
+
+interface StartedRelease extends Pick<Release, 'number' | 'intent' | 'description' | 'rendered' | 'operations'> {
+  /** The recent history, oldest first. */
+  readonly releases: readonly Release[]
+  /** The running state, if the history does not describe it: it is recorded too. */
+  readonly recovered?: Release | undefined
+}
+
+/**
+ * Records a release before it changes anything, so that the next command finds it even if this one is killed. Releases
+ * whose command was killed are marked as interrupted: this command holds the lock, so none of them is still at work.
+ */
+export async function startRelease(
+  context: LockedContext,
+  { releases, recovered, ...started }: StartedRelease,
+): Promise<Release> {
+  const { target, clock, emit, lost: signal, environment, holder: by } = context
+  const { records } = target
+  for (const killed of releases.filter(({ status }) => status === 'running')) {
+    const atMs = clock.nowMs()
+    const paragraph = `The command of release ${killed.number} (${killed.by}) was killed; the next release took over.`
+    const release: Release = { ...killed, status: 'interrupted', finishedAtMs: atMs, paragraph }
+    await writeRelease({ records, signal, release })
+    emit({ type: 'release-taken-over', release: killed.number, atMs })
+  }
+  if (recovered) await writeRelease({ records, signal, release: recovered })
+  const release: Release = { ...started, status: 'running', environment, by, createdAtMs: clock.nowMs() }
+  await writeRelease({ records, signal, release })
+  const changes = releaseChanges(release, releases)
+  emit({ type: 'release-started', release: release.number, intent: release.intent, changes, atMs: clock.nowMs() })
+  return release
+}
+
+/** Records and reports the end of a release. */
+export async function finishRelease(context: LockedContext, release: Release): Promise<Release> {
+  const { target, clock, lost, emit } = context
+  const finished = { ...release, finishedAtMs: clock.nowMs() }
+  await writeRelease({ records: target.records, signal: lost, release: finished })
+  const { number, status, finishedAtMs } = finished
+  emit({ type: 'release-finished', release: number, status, atMs: finishedAtMs })
+  return finished
+}

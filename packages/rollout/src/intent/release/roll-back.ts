@@ -1,0 +1,247 @@
+import { CodedError } from '@windlass/errors/coded-error'
+import { describeError } from '@windlass/errors/describe-error'
+import type { Observation } from '@windlass/target/observation'
+import type { Resource } from '@windlass/target/resource'
+import { change } from '../../change/change.ts'
+import type { Draft } from '../../change/intent.ts'
+import { refusalsInWords } from '../../check/check-plan.ts'
+import { findHandovers } from '../../check/handovers.ts'
+import { readSituation } from '../../check/read-situation.ts'
+import type { Situation } from '../../check/situation.ts'
+import { observeChains } from '../../findings/chain-findings.ts'
+import type { Aftermath } from '../../findings/paragraph.ts'
+import type { Consents } from '../../plan/consent.ts'
+import type { Plan } from '../../plan/plan.ts'
+import { objectName } from '../../plan/plan-context.ts'
+import { planRelease } from '../../plan/plan-release.ts'
+import { planRemoval } from '../../plan/plan-removal.ts'
+import { failedBefore, hasJustEnded, notReadyBefore, serves } from '../../plan/replica-state.ts'
+import { withUnverified } from '../../plan/unverified.ts'
+import { adoptedIn, writeRelease } from '../../records/history.ts'
+import type { Journal } from '../../records/journal.ts'
+import { keptReason, type Release } from '../../records/release.ts'
+import { migratingJobs } from '../../records/restored-jobs.ts'
+import type { RolloutEvent } from '../../run/rollout-event.ts'
+import type { Trace } from '../../verdict/judge.ts'
+import type { ReleaseRun } from './release-context.ts'
+import { type RestorableRelease, restorableRelease } from './restorable-release.ts'
+
+/** Says how a failed release ended. */
+export interface FailureEnd {
+  readonly status: 'failed' | 'rolled-back' | 'rollback-failed' | 'interrupted'
+  readonly release: Release
+  readonly aftermath: Aftermath
+}
+
+/** A failed release, with its events and journal. */
+export interface FailedRun extends ReleaseRun {
+  readonly journal: Journal
+  readonly events: readonly RolloutEvent[]
+}
+
+/** Number of times that a rollback is tried while the target reports errors. */
+const maxAttempts = 3
+const pauseMs = 2_000
+/** A rollback waits this long to learn why a process has ended. */
+const settleMs = 10_000
+const lookMs = 250
+
+/**
+ * Rolls a failed release back to its fallback, with a plan of its own that is recorded, gated, observed and confirmed.
+ *
+ * Only resources that this release has created are removed, except for data; whatever was there before stays or is
+ * restored. One that cannot be restored does not keep the others from it, and the rollback is planned and run again if
+ * the target reported an error. A network that produces no blocks does not stop a rollback, because the release may
+ * have caused that. A chain that has passed a change of its rules stays as it is: the result is a release of its own,
+ * described by both.
+ */
+export async function rollBack(run: FailedRun): Promise<FailureEnd> {
+  const { clock, emit, lost, release } = run
+  const to = run.fallback?.release.number
+  emit({ type: 'rollback-started', from: release.number, to, atMs: clock.nowMs() })
+  for (let attempt = 1; ; attempt++) {
+    const { isErroneous, ...end } = await tryRollBack(run)
+    if (!isErroneous || attempt === maxAttempts || run.signal.aborted) return end
+    await clock.sleep({ ms: pauseMs, signal: lost })
+  }
+}
+
+/** `isErroneous`: the target reported an error, which may pass. */
+type Attempt = FailureEnd & { readonly isErroneous?: boolean }
+
+/** The consents of a release do not cover the way back, because its signers may have voted since. */
+const consents: Consents = new Set(['quorum-loss', 'stalled-network'])
+
+async function tryRollBack(run: FailedRun): Promise<Attempt> {
+  const { target, clock, signal, emit, holder, deadlines = {}, observe, hold } = run
+  try {
+    const site = { target, clock, signal, emit, holder, deadlines, observe, hold }
+    const result = await change(site, { what: 'rollback', draft: () => draftRollBack(run) }, { consents })
+    return result.attempt
+  } catch (error) {
+    run.lost.throwIfAborted()
+    const isErroneous = !(error instanceof CodedError && error.code.startsWith('ROLLOUT_'))
+    return failedAttempt(run, describeError(error).message, isErroneous)
+  }
+}
+
+function failedAttempt({ release, fallback }: FailedRun, why: string, isErroneous = false): Attempt {
+  const aftermath = { kind: 'rollback-failed', to: fallback?.release.number, why } as const
+  return { status: 'rollback-failed', release, aftermath, isErroneous }
+}
+
+async function draftRollBack(run: FailedRun): Promise<Draft<Plan, { readonly attempt: Attempt }>> {
+  const { target, clock, emit, lost, journal } = run
+  const context = { target, clock, signal: lost }
+  const restorable = run.fallback && (await restorableNow(run, run.fallback.release))
+  for (const chain of restorable?.kept ?? [])
+    emit({ type: 'chain-kept', component: chain.component, reason: keptReason(chain), atMs: clock.nowMs() })
+
+  const observation = await settledObservation(run, restorable?.release.rendered.resources ?? [])
+  const known = { wanted: restorable?.release, releases: [...run.releases, run.release], observation }
+  // The release has already waited for its migrations. A new check could not tell which unresponsive replicas had
+  // answered before.
+  const situation = await readSituation(context, { ...known, ignoresMigrations: true })
+  return {
+    plan: planRollBack(run, restorable, situation),
+    situation,
+    mayRunInPart: () => true,
+    async begin(_site, plan) {
+      const release = {
+        ...run.release,
+        rollback: { to: run.fallback?.release.number, operations: [...plan.operations] },
+      }
+      // A record that cannot be written, for example because of a quota, must not keep what served from being restored.
+      await writeRelease({ records: target.records, signal: lost, release }).catch(() => lost.throwIfAborted())
+      const confirms =
+        plan.obstacles.length > 0 ? undefined : ({ ...plan, left: existedBefore(run), owned: 'yield' } as const)
+      return {
+        settings: { stage: 'rollback', onFailure: 'go-on', release, journal, confirms },
+        end: async (trace) => ({
+          result: { attempt: await endRollBack({ ...run, release, plan }, restorable, trace) },
+        }),
+      }
+    },
+  }
+}
+
+/** The `plan` of `run` is that of the rollback. */
+async function endRollBack(
+  run: FailedRun,
+  restorable: RestorableRelease | undefined,
+  { ran, unverified }: Trace,
+): Promise<Attempt> {
+  const { target, lost, release, plan } = run
+  const fallback = run.fallback?.release
+  const to = fallback?.number
+  if (plan.obstacles.length > 0) return failedAttempt(run, refusalsInWords({ ...plan, refusals: plan.obstacles }))
+  if (ran.state === 'interrupted')
+    return { status: 'interrupted', release, aftermath: { kind: 'rollback-interrupted', to } }
+  if (ran.state === 'failed') return failedAttempt(run, ran.failure.detail, ran.failure.cause === 'target-error')
+  const kept = restorable?.kept ?? []
+  if (restorable && (kept.length > 0 || run.fallback?.isMixed)) await writeMixed(run, restorable.release, plan)
+  // The fallback had only been applied; now it has passed its gates.
+  else if (fallback?.status === 'applied')
+    await writeRelease({
+      records: target.records,
+      signal: lost,
+      release: { ...fallback, status: 'deployed', paragraph: withUnverified(fallback.paragraph, unverified) },
+    })
+  const givenBack = plan.operations
+    .filter((operation) => operation.kind === 'remove' && operation.givesBack)
+    .map(({ resource }) => objectName(resource))
+  return { status: 'rolled-back', release, aftermath: { kind: 'rolled-back', to, kept, givenBack, unverified } }
+}
+
+/** A replica that has just ended may have been stopped by a user. A plan that did not know that would wait for it in vain. */
+async function settledObservation(
+  { target, clock, lost: signal }: FailedRun,
+  wanted: readonly Resource[],
+): Promise<Observation> {
+  const untilMs = clock.nowMs() + settleMs
+  for (;;) {
+    const observation = await target.observe({ wanted, signal })
+    const isSettled = !observation.resources.some(({ replicas }) => replicas.some(hasJustEnded))
+    if (isSettled || clock.nowMs() >= untilMs) return observation
+    await clock.sleep({ ms: lookMs, signal })
+  }
+}
+
+async function restorableNow(run: FailedRun, fallback: Release): Promise<RestorableRelease> {
+  const { target, clock, lost: signal, release, unfinished, keepRules, events } = run
+  const observation = await target.observe({ signal })
+  const chains = () => observeChains({ target, clock, signal, rendered: release.rendered, observation })
+  const releases = [...unfinished.toReversed(), release]
+  return restorableRelease({ current: fallback, releases, observation, chains, keepRules, events })
+}
+
+/** Records the resulting state as the last good release, because later releases are compared with it. */
+async function writeMixed(run: ReleaseRun, back: Release, { intent, operations }: Plan): Promise<void> {
+  const { target, clock, lost: signal } = run
+  const { environment, description, rendered } = back
+  const atMs = clock.nowMs()
+  const mixed: Release = {
+    number: run.release.number + 1,
+    status: 'deployed',
+    intent,
+    environment,
+    description,
+    rendered,
+    by: run.release.by,
+    createdAtMs: atMs,
+    finishedAtMs: atMs,
+    operations: [...operations],
+  }
+  await writeRelease({ records: target.records, signal, release: mixed })
+}
+
+/** Ids of resources that this run started to apply: one that is not observed yet may still appear. */
+function startedApplies({ plan, events }: FailedRun): readonly string[] {
+  const started = new Set(
+    events.flatMap((event) => (event.type === 'operation-started' && event.kind === 'apply' ? [event.operation] : [])),
+  )
+  return plan.operations.filter(({ id }) => started.has(id)).map(({ resource }) => resource)
+}
+
+/**
+ * Ids of the resources that were there before this release and not being removed already: a rollback never removes
+ * them. Resources that others had created and an unfinished release adopted are restored instead.
+ */
+function existedBefore({ before, release, unfinished }: FailedRun): ReadonlySet<string> {
+  const adopted = adoptedIn([release, ...unfinished])
+  const existed = before.resources.filter(({ digest, replicas }) => digest !== '' || replicas.some(serves))
+  return new Set(existed.map(({ id }) => id).filter((id) => !adopted.has(id)))
+}
+
+function planRollBack(run: FailedRun, restorable: RestorableRelease | undefined, situation: Situation): Plan {
+  const { observation } = situation
+  const keptIds = existedBefore(run)
+  const { release, unfinished } = run
+  const begun = [release, ...unfinished]
+  const touched = new Set([...observation.resources.map(({ id }) => id), ...startedApplies(run)])
+  const known = begun.flatMap(({ rendered }) => rendered.resources).filter(({ id }) => touched.has(id))
+  const adopted = adoptedIn(begun)
+  const ids = known.map(({ id }) => id).filter((id) => !keptIds.has(id))
+  if (!restorable) return planRemoval({ ids, observation, known, volumes: 'keep', adopted })
+  const kept = restorable.kept.map(({ component }) => component)
+  const intent = { kind: 'rollback', to: restorable.release.number } as const
+  return planRelease({
+    rendered: restorable.release.rendered,
+    observation,
+    collisions: findHandovers(situation),
+    intent: kept.length > 0 || run.fallback?.isMixed ? { ...intent, kept } : intent,
+    earlier: {
+      previous: release.rendered,
+      leftovers: known,
+      adopted,
+      keptIds,
+      unproven: new Set([...startedApplies(run), release.failure?.resource ?? []].flat()),
+      sparedJobs: new Set(migratingJobs(restorable.release).map(({ resource }) => resource.id)),
+      failedBefore: new Map([
+        ...notReadyBefore(restorable.release.rendered, run.before),
+        ...failedBefore(restorable.release.rendered, observation),
+      ]),
+    },
+    policy: { gates: 'all', consents, owned: 'yield' },
+  })
+}

@@ -1,0 +1,329 @@
+import { canonicalJson } from '@windlass/target/canonical-json'
+import type { Observation } from '@windlass/target/observation'
+import type { Rendered } from '@windlass/target/resource'
+import type { Begun, Draft, DraftOptions, Settled } from '../../change/intent.ts'
+import type { Site } from '../../change/site.ts'
+import type { Checked } from '../../check/check-plan.ts'
+import { findHandovers } from '../../check/handovers.ts'
+import { readSituation } from '../../check/read-situation.ts'
+import type { Situation } from '../../check/situation.ts'
+import { recordBaseline } from '../../findings/baseline.ts'
+import { observeChains } from '../../findings/chain-findings.ts'
+import type { Operation, Plan, ReleasePurpose } from '../../plan/plan.ts'
+import { planRelease } from '../../plan/plan-release.ts'
+import { removalPhase } from '../../plan/plan-removal.ts'
+import { failedBefore } from '../../plan/replica-state.ts'
+import {
+  adoptedIn,
+  adoptedResources,
+  currentRelease,
+  expectedRelease,
+  lastDeployed,
+  pruneReleases,
+  readHistory,
+  readUsableReleases,
+  type UsableHistory,
+  unfinishedReleases,
+} from '../../records/history.ts'
+import { changedBy, type Release } from '../../records/release.ts'
+import { forgetRestoredJobs, sparedJobsOf } from '../../records/restored-jobs.ts'
+import { verified, withDoubts } from '../../records/verdict-schema.ts'
+import { readVerdicts } from '../../records/verdicts.ts'
+import { returnWarnings } from './abandoned-trial.ts'
+import { completeAdoption } from './complete-adoption.ts'
+import { fallbackRelease, recoverRelease, runsWhole, stoppedFallback } from './fallback-release.ts'
+import { awaitHaltHeights, haltAfter, haltsAreFinal } from './halt-height.ts'
+import { impatientProbes } from './impatient-probes.ts'
+import { startRelease } from './record-release.ts'
+import type { KeepRules, LockedContext, Preparation, ReleaseEnd, ReleaseRule } from './release-context.ts'
+import { dataFitsPrograms, gatesCanLogIn, restoresAreFinished } from './release-rules.ts'
+import { restorableRelease } from './restorable-release.ts'
+import { begunRelease } from './run-release.ts'
+import { takenBackWarnings } from './taken-back.ts'
+import { upgradeGuard } from './upgrade-guard.ts'
+
+/** Describes what is to run, and why. */
+export interface WantedRelease {
+  readonly rendered: Rendered
+  /**
+   * The description that `rendered` comes from, stored with the release for later changes. Plain JSON, without secrets.
+   */
+  readonly description: unknown
+  /** Absolute path of the stack file that it was read from. */
+  readonly file?: string | undefined
+  readonly environment: string
+  readonly intent: ReleasePurpose
+  /** Warnings found before planning; they become part of the plan. */
+  readonly warnings?: readonly string[]
+}
+
+export interface RollOutOptions {
+  /**
+   * `applied` returns once everything is applied: a failure is not rolled back, and what the release no longer contains stays
+   * until it is verified. `verified` is the default.
+   */
+  readonly until?: 'applied' | 'verified' | undefined
+  /** Roll back to the last good release if this one fails; the default. */
+  readonly rollbackOnFailure?: boolean
+  /** Returns the rules that need to know the format of a description, or the kind of target. */
+  readonly rulesOf?: ((wanted: WantedRelease) => readonly ReleaseRule[]) | undefined
+  readonly preparations?: readonly Preparation[]
+  /** Shows what the release waits for before it begins. */
+  readonly say?: ((line: string) => void) | undefined
+  /** Whether the caller has seen the chains halt, so that the release need not wait for that. */
+  readonly hasHalted?: boolean
+  /** Ids of the resources that the same change has given other data. Such a release is not rolled back. */
+  readonly restored?: readonly string[] | undefined
+  /**
+   * Keeps a rollback from reverting rules that a chain has already passed; if omitted, a rollback reverts everything.
+   */
+  readonly keepRules?: KeepRules | undefined
+  /** Time limit for all operations together. */
+  readonly timeoutMs?: number | undefined
+  /**
+   * Remove every workload, except its data, before it is applied. Nothing serves meanwhile, and lost replicas are given
+   * up.
+   */
+  readonly recreate?: boolean
+  /**
+   * Whether the release continues one that was stopped. If it fails, what works is then not removed, as that of a first release
+   * is.
+   */
+  readonly continues?: ((stopped: Release) => boolean) | undefined
+  /** Number of releases that the history keeps; by default 20. */
+  readonly keepReleases?: number
+}
+
+/** Plans a release from the current state. A release whose command was killed is taken over. */
+export async function draftRelease(
+  site: Site,
+  wanted: WantedRelease,
+  options: RollOutOptions & DraftOptions,
+): Promise<Draft<Plan, ReleaseEnd>> {
+  const { target, clock, signal } = site
+  const { rendered } = wanted
+  const prepared = await planFromState(site, wanted, options)
+  const {
+    situation,
+    history: { releases },
+  } = prepared
+  const { observation, migrations } = situation
+  const chains = once(() => observeChains({ target, clock, signal, rendered, observation }))
+  const running = expectedRelease(releases)
+  // Chains may already follow the rules of a later, unfinished release instead of those of the current one.
+  const restorable =
+    running &&
+    (await restorableRelease({ current: running, releases, observation, chains, keepRules: options.keepRules }))
+  const facts = { site, rendered, observation, releases, chains, current: restorable?.release, migrations }
+  const rules = [
+    upgradeGuard,
+
+    ...(options.rulesOf?.(wanted) ?? []),
+    gatesCanLogIn,
+    restoresAreFinished,
+    haltsAreFinal,
+    dataFitsPrograms(wanted),
+  ]
+  return {
+    plan: prepared.plan,
+    situation,
+    rules: rules.map((rule) => ({ ...rule, riskOf: (plan) => rule.riskOf({ ...facts, plan }) })),
+    mayRunInPart: restoresOthers,
+    async prepare(at, plan) {
+      const notes: string[] = []
+      const { consents, isDryRun, hasHalted, preparations = [] } = options
+      const say = (line: string) => (isDryRun ? void notes.push(line) : options.say?.(line))
+      if (plan.obstacles.length > 0) return notes
+      for (const preparation of hasHalted ? preparations : [awaitHaltHeights, ...preparations])
+        await preparation({ ...facts, site: at, plan, consents, isDryRun, say })
+      return notes
+    },
+    begin: (held, plan) =>
+      beginRelease({ ...held, environment: wanted.environment }, { ...prepared, plan, wanted }, options),
+  }
+}
+
+async function beginRelease(
+  context: LockedContext,
+  prepared: Prepared & { readonly plan: Plan & Checked; readonly wanted: WantedRelease },
+  options: RollOutOptions,
+): Promise<Begun<ReleaseEnd> | Settled<ReleaseEnd>> {
+  const { target, lost } = context
+  const {
+    plan,
+    history: { releases, nextNumber },
+    situation: { observation },
+    recovered,
+  } = prepared
+  const { description, file, intent } = prepared.wanted
+  const { keepRules, timeoutMs, keepReleases: keep = 20 } = options
+  const rollbackTarget = intent.kind === 'rollback' ? intent.to : undefined
+  await pruneReleases({ records: target.records, signal: lost, keep, rollbackTarget })
+  const running = recovered ? undefined : expectedRelease(releases)
+  const unfinished = unfinishedReleases(releases)
+  const same = running && canonicalJson(running.description) === canonicalJson(description)
+  if (same && plan.operations.length === 0 && unfinished.length === 0) return unchanged(context, running, plan)
+
+  await forgetRestoredJobs({ target, signal: lost }, plan.rendered, releases)
+  const number = recovered ? recovered.number + 1 : nextNumber
+  const operations = [...plan.operations]
+  const started = { number, intent, description, rendered: plan.rendered, operations, releases, recovered }
+  const release = await startRelease(context, started)
+  const known = { releases, observation, plan, recovered }
+  const fallback = stoppedFallback(known, options.continues) ?? fallbackRelease(known)
+  const isPastHalt = fallback !== undefined && haltAfter(fallback.release.number, [...releases, release]) !== undefined
+  const followsRestore = options.restored !== undefined
+  const rollbackOnFailure = (options.rollbackOnFailure ?? true) && !isPastHalt && !followsRestore
+  const run = { ...context, file, release, releases, plan, fallback, before: observation, unfinished }
+  return begunRelease({ ...run, rollbackOnFailure, followsRestore, keepRules }, { timeoutMs, isFirst: !running })
+}
+
+async function unchanged(
+  context: LockedContext,
+  release: Release,
+  plan: Plan,
+): Promise<Settled<ReleaseEnd & { plan: Plan }>> {
+  const { target, lost: signal } = context
+  const warnings = [...plan.warnings, (await completeAdoption(target, release, signal)) ?? []].flat()
+  await recordBaseline({ ...context, signal }, release, 'unchanged').catch(() => undefined)
+  const verdictOf = await readVerdicts({ records: target.records, signal })
+  // A file that no release holds may have changed, although the plan is empty.
+  const doubts = [...(verdictOf(release)?.unverified ?? []), ...((await target.unverifiedFiles?.({})) ?? [])]
+  return { result: { state: 'unchanged', plan: { ...plan, warnings }, release }, verdict: withDoubts(verified, doubts) }
+}
+
+/**
+ * Returns the ids of the resources that were adopted after the release to which a rollback returns. They ran without
+ * Windlass at that time, so the rollback leaves them to their owners.
+ */
+async function adoptedSince(
+  { target, signal }: Site,
+  known: readonly Release[],
+  { intent, rendered }: WantedRelease,
+): Promise<readonly string[]> {
+  if (intent.kind !== 'rollback') return []
+  const { releases } = await readHistory({ records: target.records, signal, known })
+  const later = releases.filter(({ number }) => number > intent.to)
+  return [...adoptedIn(later)].filter((id) => !rendered.resources.some((resource) => resource.id === id))
+}
+
+interface Prepared {
+  readonly plan: Plan
+  readonly history: UsableHistory
+  readonly situation: Situation
+  /** The running state as a release, if the history does not describe it. */
+  readonly recovered: Release | undefined
+}
+
+async function planFromState(
+  context: Site,
+  wanted: WantedRelease,
+  options: RollOutOptions & DraftOptions,
+): Promise<Prepared> {
+  const { target, signal } = context
+  const { rendered, description, intent, warnings = [] } = wanted
+  const { consents, restored = [] } = options
+  const { records } = target
+  const history = await readUsableReleases({ records, signal })
+  const { releases } = history
+  const observation = await target.observe({ wanted: rendered.resources, signal })
+  const found = await recoverRelease(
+    { ...context, environment: wanted.environment },
+    { history, observation, rendered, intent },
+  )
+  const recovered = found?.release
+  const current = expectedRelease(releases)
+  const unfinished = unfinishedReleases(releases)
+  // Under `up --watch`, a program that does not answer is a mistake in the last edit.
+  const ignoresMigrations = context.observe?.cutShort !== undefined
+  const situation = await readSituation(context, { wanted, releases, observation, ignoresMigrations })
+  const isBegun =
+    intent.kind === 'rollback' &&
+    current !== undefined &&
+    (runsAhead(rendered, current, observation) || (restored.length > 0 && current.number !== intent.to))
+  const planned = planRelease({
+    rendered,
+    collisions: findHandovers(situation),
+    observation,
+    intent,
+    earlier: {
+      previous: (recovered ?? current)?.rendered,
+      leftovers: unfinished.flatMap((release) => release.rendered.resources),
+      adopted: new Set([
+        ...adoptedResources(releases, observation),
+        ...(await adoptedSince(context, releases, wanted)),
+      ]),
+      failedBefore: failedBefore((recovered ?? currentRelease(releases))?.rendered, observation),
+      unproven: new Set([...restored, ...changedBy(unfinished)]),
+      sparedJobs: intent.kind === 'rollback' ? await sparedJobsOf(context, wanted, releases) : new Set(),
+    },
+    policy: {
+      gates: options.until === 'applied' ? 'none' : unfinished.length > 0 || isBegun ? 'all' : 'changed',
+      consents: intent.kind === 'rollback' ? new Set([...consents, 'stalled-network']) : consents,
+      recreate: options.recreate ?? false,
+      owned: consents.has('conflicts') ? 'take' : 'refuse',
+    },
+  })
+  const kept = keepUnverified(planned, recovered ?? current, observation)
+  const isReplaced = current !== undefined && intent.kind === 'deploy'
+  const takenBack = isReplaced
+    ? await takenBackWarnings({ records, signal, running: current, description, intent })
+    : []
+  const returned = await returnWarnings({ records, signal }, releases)
+  const plan = {
+    ...kept,
+    warnings: [
+      ...(found ? [found.warning] : []),
+      ...warnings,
+      ...takenBack,
+      ...returned,
+      ...kept.warnings,
+      ...impatientProbes(wanted, lastDeployed(releases)),
+    ],
+  }
+  return { plan, history, situation, recovered }
+}
+
+/** Whether the plan is a rollback that can still restore other workloads than those that the safety rules refuse. */
+function restoresOthers({ intent, rendered, operations, obstacles, refusals }: Plan & Checked): boolean {
+  const refused = new Set(refusals.map(({ resource }) => resource))
+  const components = rendered.resources.filter(({ id }) => refused.has(id)).map(({ component }) => component)
+  const restoresOther = ({ kind, component, resource }: Operation) =>
+    kind === 'apply' && (!components.includes(component) || resource.startsWith('apps/'))
+  return intent.kind === 'rollback' && obstacles.length === refusals.length && operations.some(restoresOther)
+}
+
+function once<T>(task: () => Promise<T>): () => Promise<T> {
+  let result: Promise<T> | undefined
+  return () => {
+    result ??= task()
+    return result
+  }
+}
+
+/**
+ * Drops removals from a plan that will not be verified, because the replacements may not work. The resources of the
+ * running release are kept. If that release is not fully running, all observed resources are kept.
+ */
+function keepUnverified(plan: Plan, running: Pick<Release, 'rendered'> | undefined, observation: Observation): Plan {
+  if (plan.ends === 'verified') return plan
+  const isProven = running !== undefined && runsWhole(running, { observation, failedBefore: plan.failedBefore })
+  const needed = new Set((isProven ? running.rendered : observation).resources.map(({ id }) => id))
+  const kept = plan.operations.filter(({ phase, resource }) => phase === removalPhase && needed.has(resource))
+  if (kept.length === 0) return plan
+  const components = [...new Set(kept.map(({ component }) => component))].toSorted()
+  const warning = `Objects of ${components.join(', ')} that the release no longer contains stay until it is verified.`
+  return {
+    ...plan,
+    operations: plan.operations.filter((operation) => !kept.includes(operation)),
+    warnings: [...plan.warnings, warning],
+  }
+}
+
+/** Whether a restore has already started a workload with its wanted revision. The plan does not change it, but must verify it. */
+function runsAhead(wanted: Release['rendered'], current: Release, observation: Observation): boolean {
+  return observation.resources.some(({ id, digest, replicas }) => {
+    const isIn = ({ resources }: Release['rendered']) => resources.some((one) => one.id === id && one.digest === digest)
+    return replicas.length > 0 && isIn(wanted) && !isIn(current.rendered)
+  })
+}

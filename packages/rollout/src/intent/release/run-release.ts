@@ -1,0 +1,199 @@
+import type { Begun, Ending } from '../../change/intent.ts'
+import { refusalsInWords } from '../../check/check-plan.ts'
+import { rememberSigners } from '../../check/read-situation.ts'
+import { recordBaseline } from '../../findings/baseline.ts'
+import { sentence } from '../../findings/finding.ts'
+import { type Aftermath, failureParagraph } from '../../findings/paragraph.ts'
+import { isRemovedFirst } from '../../plan/make-room.ts'
+import { removalPhase } from '../../plan/plan-removal.ts'
+import { withUnverified } from '../../plan/unverified.ts'
+import { lastDeployed, writeRelease } from '../../records/history.ts'
+import { Journal } from '../../records/journal.ts'
+import { recordMissedHalts } from '../../records/missed-halts.ts'
+import { type Release, recordName } from '../../records/release.ts'
+import type { Verdict } from '../../records/verdict-schema.ts'
+import { Migrations } from '../../run/migrations.ts'
+import { type RunPlanOptions, runPlan } from '../../run/run-plan.ts'
+import { isTouched, type Trace } from '../../verdict/judge.ts'
+import { completeAdoption } from './complete-adoption.ts'
+import { lastingEffects } from './lasting-effects.ts'
+import { outlastMigrations } from './outlast-migrations.ts'
+import { finishRelease } from './record-release.ts'
+import type { ReleaseEnd, ReleaseRun } from './release-context.ts'
+import { type FailedRun, type FailureEnd, rollBack } from './roll-back.ts'
+
+/**
+ * Says how the plan of a recorded release runs, and how it ends. A failure is rolled back.
+ *
+ * Resources that are no longer wanted are removed last, once the result is confirmed and recorded: nothing can fail the
+ * release any more, so no rollback depends on recreating them. If that is cut off, the next release removes the rest.
+ * `timeoutMs` limits the plan and its confirmation, not a rollback.
+ */
+export async function begunRelease(
+  run: ReleaseRun,
+  { timeoutMs, isFirst }: { readonly timeoutMs: number | undefined; readonly isFirst: boolean },
+): Promise<Begun<ReleaseEnd>> {
+  const { target, clock, lost, plan, before, release, fallback } = run
+  const journal = new Journal({ records: target.records, clock, signal: lost, release: release.number })
+  const observed = new Map(before.resources.map((resource) => [resource.id, resource]))
+  const removals = plan.operations.filter(
+    ({ phase, resource }) => phase === removalPhase && !isRemovedFirst(plan.intent, observed.get(resource)),
+  )
+  // Under `up --watch`, a program that does not answer is a mistake in the last edit.
+  const good = run.observe?.cutShort ? undefined : (lastDeployed(run.releases) ?? fallback?.release)
+  const migrations = new Migrations(release, good, before)
+  await recordMissedHalts({ target, signal: lost }, plan, before)
+  const isConfirmed = plan.ends === 'verified' && plan.refusals.length === 0
+  return {
+    settings: {
+      stage: 'release',
+      release,
+      journal,
+      migrations,
+      timeoutMs,
+      // When a stopped release is started again, one failure must not keep the other components from starting.
+      onFailure: fallback?.isContinued ? 'go-on' : 'stop',
+      numbers: { next: release.number, old: fallback?.release.number ?? release.number - 1 },
+      postponed: removals,
+      confirms: isConfirmed ? { ...plan, left: new Set(removals.map(({ resource }) => resource)) } : undefined,
+      evidence: { name: recordName('evidence', release.number), file: run.file },
+    },
+    async end({ ran, unverified, events, explained }) {
+      if (explained) return recover({ ...run, events, journal }, explained, migrations)
+      if (ran.state !== 'completed') return interrupted(run)
+      if (plan.refusals.length > 0) return partlyRefused(run)
+      const last = {
+        ...run,
+        stage: 'release',
+        journal,
+        timeoutMs,
+        plan: { ...plan, warnings: [], operations: removals },
+      } as const
+      const ending = await succeeded(run, { ...remarksOn(ran.left), unverified }, last)
+      if (plan.ends === 'applied') return ending
+      // The next command learns the same from the nodes, so a failure here does not fail the release.
+      await rememberSigners({ ...run, signal: lost }, ending.result.release, plan.clearance).catch(() => undefined)
+      await recordBaseline({ ...run, signal: lost }, release, isFirst ? 'first' : 'changed').catch(() => undefined)
+      return ending
+    },
+  }
+}
+
+async function succeeded(
+  run: ReleaseRun,
+  seen: Remarks & Pick<Trace, 'unverified'>,
+  removals: RunPlanOptions,
+): Promise<Ending<ReleaseEnd>> {
+  const { target, clock, lost, plan } = run
+  const status = plan.ends === 'applied' ? 'applied' : 'deployed'
+  const ended = (remark: string | undefined): Release => ({
+    ...run.release,
+    status,
+    paragraph: withUnverified(remark, seen.unverified),
+  })
+  if (removals.plan.operations.length > 0)
+    await writeRelease({
+      records: target.records,
+      signal: lost,
+      release: { ...ended(seen.paragraph), finishedAtMs: clock.nowMs() },
+    })
+  const remark = (await removeLast(removals)).paragraph ?? seen.paragraph
+  lost.throwIfAborted()
+  const entry = await finishRelease(run, ended(remark))
+  // The adoption is completed last, because the release must be able to restore adopted objects until its success is
+  // recorded.
+  const incomplete = status === 'deployed' ? await completeAdoption(target, entry, lost) : undefined
+  const remarks = [remark ?? [], incomplete ?? []].flat()
+  const stays = plan.intent.kind === 'rollback' ? await lastingEffects(run, plan.intent.to) : []
+  return { result: { state: status, release: entry, remarks }, entry, stays }
+}
+
+/** Removes what is no longer wanted. What remains is only a remark, because the next release tries again. */
+export async function removeLast(options: RunPlanOptions): Promise<Remarks> {
+  const { plan } = options
+  if (plan.operations.length === 0) return {}
+  const began = new Set(plan.operations.map(({ id }) => id))
+  const operations = plan.operations.map((one) => ({ ...one, after: one.after.filter((id) => began.has(id)) }))
+  const ran = await runPlan({ ...options, plan: { ...plan, operations }, onFailure: 'go-on' })
+  if (ran.state === 'interrupted')
+    return { paragraph: 'Not everything that is no longer needed was removed. The next release removes the rest.' }
+  if (ran.state === 'completed') return remarksOn(ran.left)
+  const { resource, detail } = ran.failure
+  const paragraph = `${resource ?? 'An object that is no longer needed'} could not be removed, and the next release tries again: ${sentence(detail)}`
+  return { paragraph }
+}
+
+type Remarks = Pick<Release, 'paragraph'>
+
+/** Names the deleted objects that still exist, if there are any. */
+export function remarksOn(left: ReadonlyMap<string, readonly string[]> | undefined): Remarks {
+  return left ? { paragraph: `${[...left.values()].flat().join('. ')}.` } : {}
+}
+
+/** Ends a rollback that has restored everything except the workloads that the safety rules have refused. */
+async function partlyRefused(run: ReleaseRun): Promise<Ending<ReleaseEnd>> {
+  const { plan } = run
+  const paragraph = `The other components were rolled back, but ${refusalsInWords(plan)}`
+  const release = await finishRelease(run, { ...run.release, status: 'failed', paragraph })
+  return { result: { state: 'failed', release, remarks: [paragraph] }, entry: release, fault: paragraph }
+}
+
+async function interrupted(run: ReleaseRun): Promise<Ending<ReleaseEnd>> {
+  const paragraph = `Release ${run.release.number} was interrupted by the user. Deploy again to continue, or roll back.`
+  const release = await finishRelease(run, { ...run.release, status: 'interrupted', paragraph })
+  return { result: { state: 'interrupted', release }, entry: release, left: 'partial' }
+}
+
+const leftBy: Readonly<Record<Aftermath['kind'], Verdict['left']>> = {
+  'nothing-changed': 'unchanged',
+  'rolled-back': 'rolled-back',
+  migrating: 'migrating',
+  left: 'partial',
+  continued: 'partial',
+  'rollback-failed': 'partial',
+  'rollback-interrupted': 'partial',
+}
+
+async function recover(
+  run: FailedRun,
+  { evidence, input, record }: NonNullable<Trace['explained']>,
+  migrations: Migrations,
+): Promise<Ending<ReleaseEnd>> {
+  const { clock, emit, plan, release } = run
+  const { diagnosis, failure, paragraph } = evidence
+  if (record)
+    emit({ type: 'evidence-written', evidence: record, cause: diagnosis.cause, paragraph, atMs: clock.nowMs() })
+
+  const failed = { ...release, failure, runbook: diagnosis.runbook, evidence: record }
+  const end = await endFailure({ ...run, release: failed }, migrations)
+  const stays =
+    end.aftermath.kind === 'nothing-changed' || end.aftermath.kind === 'migrating' || !run.fallback
+      ? []
+      : await lastingEffects(run, run.fallback.release.number, run.events)
+  const aftermath = { ...end.aftermath, keepsData: stays.length > 0 }
+  const unverified = (aftermath.kind === 'rolled-back' && aftermath.unverified) || []
+  const summary = failureParagraph({
+    release: release.number,
+    operations: plan.operations,
+    diagnosis,
+    input,
+    aftermath,
+  })
+  const stored = withUnverified([summary, ...stays.map(({ what }) => what)].join('\n'), unverified)
+  const entry = await finishRelease(run, { ...end.release, status: end.status, paragraph: stored })
+  const result = { state: end.status, release: entry, remarks: [summary], evidence }
+  return { result, entry, left: leftBy[aftermath.kind], stays, unverified }
+}
+
+/** Rolls back, unless nothing was changed, a replica may be migrating its data, or that is disabled. */
+async function endFailure(run: FailedRun, migrations: Migrations): Promise<FailureEnd> {
+  const { release } = run
+  if (!isTouched(run) && run.unfinished.length === 0 && !run.followsRestore)
+    return { status: 'rolled-back', release, aftermath: { kind: 'nothing-changed' } }
+  if (run.fallback?.isContinued) return { status: 'failed', release, aftermath: { kind: 'continued' } }
+  const isLeft = !run.rollbackOnFailure || run.plan.ends === 'applied'
+  const migrating =
+    isLeft && release.failure?.cause !== 'deadline' ? undefined : await outlastMigrations(run, migrations)
+  if (isLeft || migrating) return { status: 'failed', release, aftermath: migrating ?? { kind: 'left' } }
+  return rollBack(run)
+}

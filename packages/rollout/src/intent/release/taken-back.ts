@@ -1,0 +1,56 @@
+import { hiddenValues } from '@windlass/contract/container-settings'
+import type { RecordStore } from '@windlass/target/target'
+import { fieldDifference } from '../../plan/field-difference.ts'
+import type { ReleasePurpose } from '../../plan/plan.ts'
+import { masked } from '../../plan/secrets.ts'
+import { intentText, readUsableReleases } from '../../records/history.ts'
+import type { Release } from '../../records/release.ts'
+
+/** The releases that the same deploy has made so far. */
+function earlierParts(intent: ReleasePurpose, releases: readonly Release[]): readonly Release[] {
+  const part = releases.find(({ number }) => intent.kind === 'deploy' && number === intent.completes)
+  return part ? [part, ...earlierParts(part.intent, releases)] : []
+}
+
+/** Number of earlier good releases that a description is compared with. */
+const comparedReleases = 4
+const shownFields = 3
+
+/**
+ * Warns of each release whose changes a new description takes back, as an older copy of the stack file does, or one that
+ * does not know of `windlass scale`.
+ */
+export async function takenBackWarnings(options: {
+  readonly records: RecordStore
+  readonly signal: AbortSignal
+  readonly running: Release
+  readonly description: unknown
+  readonly intent: ReleasePurpose
+}): Promise<readonly string[]> {
+  const { running, description } = options
+  const changes = new Map(fieldDifference({ from: running.description, to: description }).map((one) => [one.path, one]))
+  if (running.description === null || changes.size === 0) return []
+  const { releases } = await readUsableReleases({ ...options, good: comparedReleases })
+  const good = releases.filter(({ status, number }) => status === 'deployed' && number <= running.number)
+  const own = earlierParts(options.intent, releases)
+  return good.toReversed().flatMap((release, index, newestFirst) => {
+    const before = newestFirst[index + 1]
+    if (before === undefined || before.description === null || own.includes(release)) return []
+    const fields = fieldDifference({ from: before.description, to: release.description })
+      .filter(({ path, from }) => changes.has(path) && changes.get(path)?.to === from)
+      .filter(({ from, to }) => !isHidden(from) && !isHidden(to))
+      .map(({ path }) => path)
+      // An upgrade is meant to be removed once it is done.
+      .filter((path) => !/^components\.[^.]+\.upgrade\b/.test(path))
+    for (const path of fields) changes.delete(path)
+    if (fields.length === 0) return []
+    const more = fields.length > shownFields ? ` and ${fields.length - shownFields} more` : ''
+    const by = release.by.replace(/ \(process \d+\)$/, '')
+    return `This takes back what release ${release.number} changed (${intentText(release)}, by ${by}): ${fields.slice(0, shownFields).join(', ')}${more}.`
+  })
+}
+
+/** A secret or a value from a file of variables says nothing about the age of the stack file. */
+function isHidden(value = ''): boolean {
+  return value === masked || value.search(hiddenValues) >= 0
+}

@@ -1,0 +1,163 @@
+import { CodedError } from '@windlass/errors/coded-error'
+import type { Observation } from '@windlass/target/observation'
+import type { Rendered } from '@windlass/target/resource'
+import type { Site } from '../../change/site.ts'
+import { checkPlan } from '../../check/check-plan.ts'
+import { readSituation } from '../../check/read-situation.ts'
+import { restoredMigrations } from '../../check/restored-migrations.ts'
+import { onlyGates } from '../../plan/clearance.ts'
+import type { Plan } from '../../plan/plan.ts'
+import { planRelease } from '../../plan/plan-release.ts'
+import { removalPhase } from '../../plan/plan-removal.ts'
+import { withUnverified } from '../../plan/unverified.ts'
+import {
+  adoptedResources,
+  brokenOffRelease,
+  expectedRelease,
+  lastDeployed,
+  readRecentReleases,
+  writeRelease,
+} from '../../records/history.ts'
+import type { Release } from '../../records/release.ts'
+import { readAbandonedChange } from '../../records/standing-change.ts'
+import { type Verdict, withDoubts } from '../../records/verdict-schema.ts'
+import { readVerdicts, writeVerdict } from '../../records/verdicts.ts'
+import { withLock } from '../../records/with-lock.ts'
+import type { Failure } from '../../run/rollout-event.ts'
+import type { RunResult } from '../../run/run-plan.ts'
+import { judge } from '../../verdict/judge.ts'
+import { runVerified } from '../../verdict/run-verified.ts'
+import { completeAdoption } from './complete-adoption.ts'
+import { removeLast } from './run-release.ts'
+
+/**
+ * Runs every gate of the running release again, without changing the release and without holding the lock.
+ *
+ * An `applied` release becomes `deployed` once they have passed. Throws `ROLLOUT_NO_RELEASE` if no release runs, and
+ * `ROLLOUT_LOCKED` if another command holds the lock when that is recorded.
+ */
+export async function verifyRelease(
+  options: VerifyOptions,
+): Promise<{ readonly release: Release; readonly result: RunResult; readonly verdict: Verdict }> {
+  const { target, signal } = options
+  const releases = await readRecentReleases({ records: target.records, signal })
+  const release = expectedRelease(releases)
+  if (!release)
+    throw new CodedError('ROLLOUT_NO_RELEASE', 'No release runs here.', { hint: 'Start one with `windlass up`.' })
+  const before = await target.observe({ signal })
+  const failure = standingFailure(releases, release, before)
+  const seen = failure
+    ? { ran: { state: 'failed', failure } as const, unverified: [] }
+    : await runGates(options, release, before)
+  const { ran: result } = seen
+  const verdict = judge({ ...seen, events: [] }, {}, before)
+  if (result.state !== 'completed') return { release, result, verdict }
+  const judged = { ...release, paragraph: withUnverified(release.paragraph, verdict.unverified) }
+  if (release.status === 'applied') return { release: await settle(options, judged, verdict), result, verdict }
+  // The verdict holds even if the user may only read, or another command has the lock.
+  if (release.status === 'deployed' && judged.paragraph !== release.paragraph)
+    await recordOutcome(options, judged, verdict).catch(() => undefined)
+  const open = await readAbandonedChange(target, signal)
+  const doubts = open?.isIndivisible
+    ? [{ what: `\`${open.what}\` is not finished`, command: `windlass ${open.what}` }]
+    : []
+  return { release, result, verdict: withDoubts(verdict, doubts) }
+}
+
+async function runGates(options: VerifyOptions, release: Release, before: Observation) {
+  const plan = onlyGates(planVerification(release.rendered, before))
+  const migrations = await restoredMigrations(options, release, before)
+  return runVerified({ ...options, plan, release, before, migrations, stage: 'verification' })
+}
+
+/** Returns the failure of a later release that is still applied. No gate of the expected release can pass meanwhile. */
+function standingFailure(
+  releases: readonly Release[],
+  expected: Release,
+  { resources }: Observation,
+): Failure | undefined {
+  const broken = brokenOffRelease(releases)
+  if (broken?.status !== 'failed' || broken.failure === undefined || broken === expected) return undefined
+  const differs = expected.rendered.resources.some(({ id, digest }) =>
+    resources.some((one) => one.id === id && one.digest !== digest),
+  )
+  const detail = `release ${broken.number} has failed and was not rolled back: ${broken.failure.detail}`
+  return differs
+    ? { ...broken.failure, detail, hint: 'Run `windlass deploy` again, or `windlass rollback`.' }
+    : undefined
+}
+
+/** Stores what is still not verified, unless another release runs by now. */
+function recordOutcome(options: VerifyOptions, release: Release, verdict: Verdict): Promise<void> {
+  const task = async (signal: AbortSignal) => {
+    const stored = { records: options.target.records, signal }
+    const running = expectedRelease(await readRecentReleases(stored))
+    if (running?.createdAtMs !== release.createdAtMs) return
+    const stays = (await readVerdicts(stored))(running)?.stays ?? []
+    await writeRelease({ ...stored, release })
+    await writeVerdict(stored, release, { ...verdict, stays })
+  }
+  return options.hold ? task(options.hold.lost) : withLock({ ...options, task })
+}
+
+interface VerifyOptions extends Site {
+  /** Time limit for all gates together. */
+  readonly timeoutMs?: number | undefined
+}
+
+/**
+ * Records that an applied release was verified, and removes what it no longer contains, unless a later release has
+ * started meanwhile.
+ */
+function settle(options: VerifyOptions, release: Release, verdict: Verdict): Promise<Release> {
+  const { target } = options
+  const { records } = target
+  const task = async (lost: AbortSignal) => {
+    const stored = { records, signal: lost }
+    const releases = await readRecentReleases(stored)
+    if (releases.at(-1)?.number !== release.number) return release
+    const verified: Release = { ...release, status: 'deployed' }
+    await writeRelease({ ...stored, release: verified })
+    await writeVerdict(stored, verified, verdict).catch(() => lost.throwIfAborted())
+    const observation = await target.observe({ signal: lost })
+    const plan = planRelease({
+      rendered: release.rendered,
+      observation,
+      intent: { kind: 'deploy' },
+      earlier: { previous: lastDeployed(releases)?.rendered, adopted: adoptedResources(releases, observation) },
+    })
+    const operations = plan.operations.filter(({ phase }) => phase === removalPhase)
+    const situation = await readSituation({ ...options, signal: lost }, { wanted: release, releases, observation })
+    const checked = checkPlan({ ...plan, operations }, situation)
+    const remarks = await removeLast({ ...options, lost, plan: checked, stage: 'release' })
+    lost.throwIfAborted()
+    await completeAdoption(target, verified, lost)
+    if (remarks.paragraph === undefined) return verified
+    const remarked = { ...verified, paragraph: [remarks.paragraph, verified.paragraph ?? []].flat().join('\n') }
+    await writeRelease({ ...stored, release: remarked })
+    return remarked
+  }
+  return options.hold ? task(options.hold.lost) : withLock({ ...options, task })
+}
+
+/** A plan that only runs gates: every component of `rendered` must be as a release leaves it. It changes nothing. */
+function planVerification(rendered: Rendered, observation: Observation): Plan {
+  const resources = rendered.resources.map(({ id, component, digest }) => {
+    const workload = rendered.workloads.find((candidate) => candidate.resource === id)
+    const readiness = { state: 'ready', reason: 'Ready', detail: '', sinceMs: 0 } as const
+    const replicas = Array.from({ length: workload?.replicas ?? 0 }, (_, ordinal) => ({
+      ordinal,
+      name: `${component}-${ordinal}`,
+      digest,
+      readiness,
+      restarts: 0,
+      addresses: {},
+    }))
+    // No gate waits for a replica that a user has stopped.
+    const stopped = observation.resources.find((observed) => observed.id === id)?.stopped
+    const running = replicas.filter(({ ordinal }) => !stopped?.some((one) => one.ordinal === ordinal))
+    return { id, component, digest, readiness, replicas: running, stopped }
+  })
+  const asWanted = { atMs: 0, resources, warnings: [] }
+  return planRelease({ rendered, observation: asWanted, intent: { kind: 'deploy' }, policy: { gates: 'all' } })
+}

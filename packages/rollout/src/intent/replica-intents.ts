@@ -1,0 +1,45 @@
+import type { ObservedResource } from '@windlass/target/observation'
+import { headingOf } from '../change/hold-sites.ts'
+import { refusalOf } from '../check/apply-rules.ts'
+import type { RunnablePlan } from '../plan/action-operation.ts'
+import { forgetMissedHalts, refuseMissedHalts } from '../records/missed-halts.ts'
+import { type ActionFacts, type ActionIntent, actionIntent } from './action-intent.ts'
+import { appliedRendered } from './applied-rendered.ts'
+import { planRestart, type RestartOptions } from './plan-restart.ts'
+import { planStart, planStop } from './plan-stop.ts'
+
+/** Finds the replicas that a name means. Throws if it means none. */
+type Select = (
+  name: string | undefined,
+  resources: readonly ObservedResource[],
+) => Omit<RestartOptions, 'rendered' | 'observation'>
+
+/** Restarts replicas one after the other, each only after the one before has passed its gates. */
+export function restartIntent(name: string | undefined, select: Select): ActionIntent {
+  return actionIntent({ ...headingOf('restart', name), plan: (facts) => planRestart(chosenIn(facts, name, select)) })
+}
+
+export function stopIntent(name: string, select: Select): ActionIntent {
+  return actionIntent({ ...headingOf('stop', name), plan: (facts) => planStop(chosenIn(facts, name, select)) })
+}
+
+export function startIntent(name: string, select: Select): ActionIntent {
+  return actionIntent({
+    ...headingOf('start', name),
+    plan: (facts) => planStart(chosenIn(facts, name, select)),
+    rules: [{ consent: 'consensus-risk', riskOf: ({ site, plan }) => refusalOf(() => refuseMissedHalts(site, plan)) }],
+    afterwards: (site, plan) => forgetMissedHalts(site, stoppedOrStarted(plan)),
+  })
+}
+
+/** Returns the names of the replicas that a plan stops or starts. */
+export function stoppedOrStarted({ operations }: RunnablePlan): readonly string[] {
+  return operations.flatMap((one) =>
+    one.kind === 'stop-replicas' || one.kind === 'start-replicas' ? one.replicas.map(({ name }) => name) : [],
+  )
+}
+
+function chosenIn(facts: ActionFacts, name: string | undefined, select: Select): RestartOptions {
+  const { observation } = facts
+  return { rendered: appliedRendered(facts), observation, ...select(name, observation.resources) }
+}

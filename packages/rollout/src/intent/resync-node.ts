@@ -1,0 +1,247 @@
+import type { Rendered } from '@windlass/target/resource'
+import type { DataSource } from '@windlass/target/volumes'
+import { type ChangeOptions, change } from '../change/change.ts'
+import { headingOf, holdSites } from '../change/hold-sites.ts'
+import type { Hold, Site } from '../change/site.ts'
+import type { KeptFiles, RunnablePlan } from '../plan/action-operation.ts'
+import { consentsOf } from '../plan/consent.ts'
+import { openRestore, type Restore, readRestore } from '../plan/restore-record.ts'
+import { latestRelease } from '../records/history.ts'
+import { forgetMissedHalts, missedHeightOf, refuseOlderData, upgradedSince } from '../records/missed-halts.ts'
+import { deletedVolumes, discardFilled, noRestore, requireReplaced, volumesOf } from '../run/volume-operations.ts'
+import { type ActionFacts, type ActionResult, actionIntent, type WantedAction } from './action-intent.ts'
+import { appliedRendered } from './applied-rendered.ts'
+import { type FilesOf, keptFilesOf } from './kept-files.ts'
+import { planUndo, withPreparation } from './plan-restore.ts'
+import { cannotResync, type DataNode, planResync, stateOf } from './plan-resync.ts'
+
+type ArchiveSource = Extract<DataSource, { kind: 'archive' }>
+
+export interface ResyncRequest extends Pick<WantedAction, 'agrees'>, Pick<ChangeOptions, 'isDryRun'> {
+  readonly node: string
+  /** The name of a sibling, or an archive. If omitted, the last resync is undone. */
+  readonly from?: string | ArchiveSource | undefined
+  readonly dataPath?: string | undefined
+  readonly toolImage?: string | undefined
+  readonly acceptQuorumLoss?: boolean | undefined
+  /** Reads the files of nodes from a stored stack. */
+  readonly filesIn: (description: unknown) => FilesOf
+}
+
+export interface ResyncOutcome {
+  readonly result: ActionResult
+  /** The resync as far as it has come; `undefined` if the data of the node was not touched. */
+  readonly restore?: Restore | undefined
+  /** The return to the old data after a failure. */
+  readonly undone?: ActionResult | undefined
+}
+
+/**
+ * Gives one node the data of a sibling or of an archive. If it then fails its gates, it gets its old data back. Throws, with
+ * nothing changed: `ROLLOUT_CANNOT_RESYNC`, `ROLLOUT_LOCKED`, `ROLLOUT_QUORUM`, `ROLLOUT_RESTORE_OPEN`, `CLUSTER_NO_RESTORE`
+ * and the refusals of the safety rules.
+ */
+export async function resyncNode(context: Site, request: ResyncRequest): Promise<ResyncOutcome> {
+  const { target } = context
+  const { node, from, isDryRun, agrees } = request
+  const consents = consentsOf(request)
+  const undo = (keeps?: KeptFiles): WantedAction => ({
+    ...headingOf('resync', node, '--undo'),
+    plan: (facts) => planReturn(planningOf(context, request, facts), keeps),
+  })
+  if (from === undefined)
+    return { result: await change(context, actionIntent({ ...undo(), agrees }), { consents, isDryRun }) }
+  const plan = (facts: ActionFacts) => planRebuild(planningOf(context, request, facts), from)
+  // The address of an archive may be secret, so no command is recorded.
+  const wanted = actionIntent({ what: `resync ${node}`, plan, agrees })
+  if (isDryRun) return { result: await change(context, wanted, { consents, isDryRun }) }
+
+  async function task(hold: Hold): Promise<ResyncOutcome> {
+    const { lost } = hold
+    const result = await change({ ...context, hold }, wanted, { consents })
+    const exchange = result.plan.operations.find((operation) => operation.kind === 'exchange-volumes')
+    if (!('action' in result) || exchange === undefined) return { result }
+    // Another command cannot resume the transfer, so unused volumes are discarded. They would otherwise block deploys.
+    await discardFilled(result.plan, target, lost)
+    const { component, keeps, replicas } = exchange
+    const rebuilt = replicas.map(({ name }) => name)
+    if (result.state === 'done') await forgetMissedHalts({ target, signal: lost }, rebuilt)
+    const restore = await readRestore({ records: target.records, purpose: 'restore', component, signal: lost })
+    const fill = result.plan.operations.find((operation) => operation.kind === 'fill-volumes')
+    if (restore === undefined || (fill && fill.restore.id !== restore.id)) return { result }
+    const hadData = restore.volumes.every(({ replaced }) => replaced !== undefined)
+    const returns = result.state === 'failed' && hadData && result.action.failure?.code !== 'ROLLOUT_VOTE_MISSING'
+    // With the wrong data, the node may report no voting power. The undo therefore reuses `keeps` from the first
+    // exchange.
+    return {
+      result,
+      restore,
+      undone: returns
+        ? await change({ ...context, hold }, actionIntent(undo(keeps)), { consents: new Set(['quorum-loss']) })
+        : undefined,
+    }
+  }
+  return holdSites([context], wanted, task)
+}
+
+interface Planning extends Omit<ResyncRequest, 'isDryRun'>, ActionFacts {
+  readonly context: Site
+  readonly rendered: Rendered
+  readonly description: unknown
+  readonly filesOf: FilesOf
+}
+
+function planningOf(context: Site, request: ResyncRequest, facts: ActionFacts): Planning {
+  const description = latestRelease(facts.releases)?.description
+  const filesOf = request.filesIn(description)
+  return { ...request, ...facts, context, rendered: appliedRendered(facts), description, filesOf }
+}
+
+async function planRebuild(planning: Planning, from: string | ArchiveSource): Promise<RunnablePlan> {
+  const { context, rendered, observation } = planning
+  const node = findNode(planning, planning.node)
+  const { backedUp } = node
+  const last = await lastRestore(planning, node)
+  const open = last?.state === 'restored' ? undefined : last
+  if (open && (open.state === 'undoing' || !isResyncOf(open, node))) throw openRestore(backedUp.component, open)
+  const keeps = await listedFiles(planning, node)
+  const donor = typeof from === 'string' && open?.state !== 'filled' ? findNode(planning, from) : undefined
+  const restore = open?.state === 'filled' ? open : await newResync(planning, { node, donor, from, keeps, last })
+  const isStoppedForCopy = restore.source?.kind === 'sibling' && !restore.source.isSnapshot
+  const stoppedDonor = donor && isStoppedForCopy && stateOf(observation, donor) === 'ready' ? donor : undefined
+  const resync = { backedUp, restore, keeps: { ...keeps, own: restore.files?.own ?? keeps.own } }
+  const plan = planResync({ ...planning, resync, node, stoppedDonor })
+  const preparation = volumesOf(context.target).preparation(rendered, true)
+  return { ...withPreparation(plan, preparation), archiveUrl: typeof from === 'string' ? undefined : from.url }
+}
+
+interface NewResync {
+  readonly node: DataNode
+  readonly donor: DataNode | undefined
+  readonly from: string | ArchiveSource
+  readonly keeps: KeptFiles
+  readonly last: Restore | undefined
+}
+
+async function newResync(planning: Planning, { node, donor, from, keeps, last }: NewResync): Promise<Restore> {
+  const { context, dataPath, toolImage } = planning
+  const source =
+    typeof from === 'string'
+      ? await siblingSource(planning, node, findNode(planning, from))
+      : { ...from, url: publicPart(from.url) }
+  const ofDonor =
+    donor && donor.backedUp.resource !== node.backedUp.resource ? await listedFiles(planning, donor) : keeps
+  const atMs = volumesOf(context.target).nowMs()
+  // If a command was killed while it filled volumes, its id is reused, so that its partial data is deleted.
+  const killed = last?.state === 'filling' ? last : undefined
+  return {
+    version: 2,
+    id: killed?.id ?? atMs.toString(36),
+    startedAtMs: atMs,
+    state: 'filling',
+    isDeployed: true,
+    volumes: [
+      { claim: node.replica.claim, from: 'archive', id: source.kind === 'archive' ? source.url : source.name, atMs },
+    ],
+    previous: killed ? killed.previous : last,
+    node: node.replica.name,
+    source,
+    missedHeight: await missedHeightOf(context, node.replica.name),
+    files: {
+      own: [...new Set([...keeps.own, ...ofDonor.own])],
+      votes: [...new Set([...keeps.votes, ...ofDonor.votes])],
+    },
+    dataPath,
+    toolImage,
+  }
+}
+
+/** The login, the query and the directories of a URL may be secret. */
+function publicPart(url: string): string {
+  const { origin, pathname } = new URL(url)
+  return `${origin}${pathname.replace(/^\/.*\//, '/…/')}`
+}
+
+async function siblingSource(planning: Planning, node: DataNode, donor: DataNode): Promise<DataSource> {
+  const { context, observation, signal } = planning
+  const { name, ordinal, claim } = donor.replica
+  if (claim === node.replica.claim) throw cannotResync(`${name} cannot be its own donor.`, 'Name another node.')
+  const state = stateOf(observation, donor)
+  if (state === 'stopped') refuseOlderData(`The data of ${name}`, await missedHeightOf(context, name))
+  if (state === 'other')
+    throw cannotResync(
+      `${name} is not ready, so its data may be damaged too.`,
+      `Name another node. To use this one anyway, run \`windlass stop ${name}\` first.`,
+    )
+  const isSnapshot = state === 'ready' && (await volumesOf(context.target).canSnapshot?.({ claim, signal })) === true
+  const observed = observation.resources.find(({ id }) => id === donor.backedUp.resource)
+  if (!isSnapshot && observed?.replicas.some((one) => one.name === name && one.digest !== observed.digest))
+    throw cannotResync(
+      `${name} would start again with the revision of an unfinished release.`,
+      'Deploy again or roll back first.',
+    )
+  return { kind: 'sibling', component: donor.backedUp.component, name, ordinal, claim, isSnapshot }
+}
+
+async function planReturn(planning: Planning, earlier: KeptFiles | undefined): Promise<RunnablePlan> {
+  const node = findNode(planning, planning.node)
+  const restore = await lastRestore(planning, node)
+  if (restore === undefined || !isResyncOf(restore, node)) throw noRestore(node.replica.name)
+  const { target } = planning.context
+  if (restore.state === 'restored') requireReplaced(restore, await deletedVolumes(restore, { ...planning, target }))
+  // The return after a failed or unfinished resync only restores the state before it.
+  if (restore.state === 'restored' && earlier === undefined) {
+    const height =
+      restore.missedHeight ?? (await upgradedSince(planning.context, node.backedUp.component, restore.startedAtMs))
+    refuseOlderData(`The old data of ${node.replica.name}`, height)
+  }
+  const { keeps } = await keptBy(planning, node)
+  const needsVote = keeps.needsVote || earlier?.needsVote === true
+  return planUndo({ ...planning, restores: [{ backedUp: node.backedUp, restore, keeps: { ...keeps, needsVote } }] })
+}
+
+function lastRestore({ context, signal }: Planning, { backedUp: { component } }: DataNode) {
+  return readRestore({ records: context.target.records, purpose: 'restore', component, signal })
+}
+
+function isResyncOf({ node }: Restore, { replica }: DataNode): boolean {
+  return node === replica.name
+}
+
+function keptBy(planning: Planning, { backedUp: { resource, component } }: DataNode) {
+  const files = planning.filesOf(component) ?? { own: [], votes: [] }
+  return keptFilesOf(planning.context, { ...planning, wanted: planning }, { resource, files })
+}
+
+/** Without a list of its own files, a signer would lose its key, or give it away. */
+async function listedFiles(planning: Planning, node: DataNode): Promise<KeptFiles> {
+  const { keeps, mayHaveKey } = await keptBy(planning, node)
+  if (!mayHaveKey || planning.filesOf(node.backedUp.component)?.isListed) return keeps
+  throw cannotResync(
+    `${node.replica.name} may sign, and nothing says which of its files are its keys.`,
+    'List them under `ownFiles` or with --keep. If no node has a key, set `signs: false`.',
+  )
+}
+
+/** Names come from the release, because an exchange that was cut short may have left no replica to observe. */
+function findNode({ context, rendered, filesOf }: Planning, wanted: string): DataNode {
+  const chains = volumesOf(context.target)
+    .withData(rendered)
+    .filter(({ component }) => filesOf(component))
+  const nodes = chains.flatMap((backedUp) => backedUp.replicas.map((replica) => ({ backedUp, replica })))
+  const namings: readonly ((node: DataNode) => string)[] = [
+    ({ replica }) => replica.name,
+    ({ backedUp, replica }) => `${backedUp.component}-${replica.ordinal}`,
+    ({ replica }) => replica.name.replace(/-\d+$/, ''),
+    ({ backedUp }) => backedUp.component,
+  ]
+  for (const nameOf of namings) {
+    const [only, other] = nodes.filter((node) => nameOf(node) === wanted)
+    if (only !== undefined && other === undefined) return only
+  }
+  const names = nodes.map(({ replica }) => replica.name).join(', ')
+  throw cannotResync(
+    `${wanted} is not one node of a chain.`,
+    names ? `Name one of ${names}.` : 'The release has no chain whose nodes have one volume for their data.',
+  )
+}

@@ -1,0 +1,203 @@
+import type { Observation } from '@windlass/target/observation'
+import type { Rendered, Resource } from '@windlass/target/resource'
+import type { RecordStore } from '@windlass/target/target'
+import { type ChangeOptions, change } from '../change/change.ts'
+import { headingOf, holdSites } from '../change/hold-sites.ts'
+import type { Intent } from '../change/intent.ts'
+import { rehearse } from '../change/plan-and-check.ts'
+import type { Site } from '../change/site.ts'
+import { afterOrdinaryStarts } from '../check/migration-rule.ts'
+import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
+import { chainGateOf } from '../plan/chain-gate.ts'
+import { noConsents } from '../plan/consent.ts'
+import { restoreIdOf } from '../plan/open-change.ts'
+import type { Plan } from '../plan/plan.ts'
+import { operationOn } from '../plan/plan-context.ts'
+import { hasRestores, readRestore } from '../plan/restore-record.ts'
+import { currentRelease, expectedRelease, latestRelease, readUsableReleases } from '../records/history.ts'
+import type { Release } from '../records/release.ts'
+import { backupsFor } from '../records/release-backups.ts'
+import { readStandingChange } from '../records/standing-change.ts'
+import { chooseBackedUp } from '../run/choose-backups.ts'
+import { volumesOf } from '../run/volume-operations.ts'
+import { isJob } from '../verdict/new-replicas.ts'
+import { type ActionFacts, type ActionResult, actionIntent } from './action-intent.ts'
+import { appliedRendered } from './applied-rendered.ts'
+import type { FilesOf } from './kept-files.ts'
+import type { DeployResult, DescriptionReader, ReleaseEnd } from './release/release-context.ts'
+import { verifyRelease } from './release/verify-release.ts'
+import { planRestores } from './restore-volumes.ts'
+
+export interface DataRollback {
+  /** The number of the release to return to. */
+  readonly to: number
+  readonly destination: Rendered
+  /** Makes the intent that returns the programs, once these resources have their data. */
+  readonly programs: (restored: readonly string[]) => Intent<Plan, ReleaseEnd>
+  readonly reader: DescriptionReader & { filesOf(description: unknown): FilesOf }
+
+  /** Receives what the planning waits for. */
+  readonly report: (wait: string) => void
+}
+
+export interface DataRollbackResult {
+  readonly data: ActionResult
+  /** This is omitted if the data was not restored. */
+  readonly programs?: DeployResult
+}
+
+/**
+ * Returns programs and data to an earlier release, as one change. Both parts are checked first, and all volumes are filled
+ * before any is exchanged. Once one is, the change stays open until the programs are back too, and the same call continues it.
+ */
+export async function rollBackWithData(
+  site: Site,
+  rollback: DataRollback,
+  options: ChangeOptions,
+): Promise<DataRollbackResult> {
+  const { consents = noConsents } = options
+  const stored = { records: site.target.records, signal: site.signal }
+  const heading = { ...headingOf('rollback', rollback.to, '--restore'), isIndivisible: true, supersedes: true }
+  if (options.isDryRun) {
+    const open = await readStandingChange(stored)
+    const id = restoreIdOf(open?.what === heading.what ? open : { startedAtMs: site.clock.nowMs() })
+    const { intent, restored } = await dataIntent(site, rollback, id)
+    const programs = await change(site, rollback.programs(restored), options)
+    return { programs, data: await change(site, intent, options) }
+  }
+
+  return holdSites([site], heading, async (hold) => {
+    const held = { ...site, hold }
+    const { intent, restored } = await dataIntent(site, rollback, restoreIdOf(hold))
+    await afterOrdinaryStarts(held, () => rehearse(held, rollback.programs(restored), consents))
+    const data = await change(held, intent, { consents })
+    if (data.state !== 'done' && data.state !== 'unchanged') {
+      if (!(await hasRestores(hold, { ...stored, signal: hold.lost }))) await hold.close()
+      return { data }
+    }
+    await hold.open()
+    const programs = await change(held, rollback.programs(restored), { consents })
+    if (programs.state !== 'deployed' && programs.state !== 'unchanged') return { data, programs }
+    // After an automatic rollback the programs are back already, but no gate has seen them with this data.
+    const { verdict } = programs.state === 'unchanged' ? await verifyRelease(held) : programs
+    await hold.close()
+    return { data, programs: { ...programs, verdict } }
+  })
+}
+
+/** Makes the intent that restores what the rollback with this `id` has not restored yet. */
+async function dataIntent(site: Site, rollback: DataRollback, id: string) {
+  const { target, signal } = site
+  const { records } = target
+  const { to, destination, reader, report } = rollback
+  const { releases } = await readUsableReleases({ records, signal })
+  const { rendered = destination, description } = latestRelease(releases) ?? {}
+  const all = (await backupsFor(to, records, signal)).flatMap(({ component, sinceMs, atMs }) =>
+    chooseBackedUp(volumesOf(target).backedUp(rendered), reader.nameIn(description, component)).map((backedUp) => ({
+      backedUp,
+      sinceMs,
+      atMs,
+    })),
+  )
+  const restored = all.map(({ backedUp }) => backedUp.resource)
+  const release = {
+    rendered: startedAs(rendered, destination, restored),
+    description,
+    isApplied: expectedRelease(releases) !== undefined,
+  }
+
+  async function plan(facts: ActionFacts): Promise<RunnablePlan> {
+    const parts = []
+    for (const part of all) {
+      const last = await readRestore({
+        records,
+        purpose: 'restore',
+        component: part.backedUp.component,
+        signal: facts.signal,
+      })
+      if (last?.id !== id || last.state !== 'restored') parts.push(part)
+    }
+    const request = {
+      release,
+      parts,
+      mode: 'restore',
+      rollbackId: id,
+      filesOf: reader.filesOf(description),
+      report,
+    } as const
+    const planned = await planRestores(site, request, facts)
+    return withClientsStopped(
+      planned.plan,
+      laterClients({ rendered: appliedRendered(facts), destination, restored }, facts.observation),
+    )
+  }
+  return { restored, intent: actionIntent({ ...headingOf('rollback', to, '--restore'), description, plan }) }
+}
+
+/** The owners of the data start with their earlier program, because the later one would convert it again. */
+function startedAs(running: Rendered, destination: Rendered, restored: readonly string[]): Rendered {
+  const resources = running.resources.map((resource) => {
+    const earlier = destination.resources.find(({ id }) => id === resource.id && restored.includes(id))
+    return earlier ? { ...earlier, component: resource.component } : resource
+  })
+  return { ...running, resources }
+}
+
+/** Returns the later versions of services that use the data. Adopted objects and stopped replicas cannot be removed and recreated. */
+function laterClients(
+  {
+    rendered,
+    destination,
+    restored,
+  }: Pick<DataRollback, 'destination'> & { readonly rendered: Rendered; readonly restored: readonly string[] },
+  observation: Observation,
+): readonly Resource[] {
+  const isChain = (id: string) => rendered.workloads.some((one) => one.resource === id && chainGateOf(one))
+  const stores = restored.filter((id) => !isChain(id))
+  return rendered.resources.filter(({ id, needs, isGuest }) => {
+    const seen = observation.resources.find((one) => one.id === id)
+    if (!seen?.replicas.length || seen.stopped || seen.isAdopted || isGuest) return false
+    const isService = !isChain(id) && !isJob(rendered, id) && !restored.includes(id)
+    const isLater = !destination.resources.some((one) => one.id === id && one.digest === seen.digest)
+    return isService && isLater && needs.some((need) => stores.includes(need))
+  })
+}
+
+/** Clients end after all volumes are filled and before any is exchanged, so that they never migrate or write the restored data. */
+function withClientsStopped(plan: RunnablePlan, clients: readonly Resource[]): RunnablePlan {
+  const first = plan.operations.findIndex(({ kind }) => kind === 'exchange-volumes')
+  if (first === -1) return plan
+  const fills = plan.operations.slice(0, first)
+  const stops = clients.map(
+    (client): AnyOperation => ({
+      id: `remove:${client.id}`,
+      kind: 'remove',
+      ...operationOn(
+        client,
+        fills.map(({ id }) => id),
+      ),
+      reason: `${client.component} stops until its earlier version is back`,
+      volumes: 'keep',
+    }),
+  )
+  const rest = plan.operations
+    .slice(first)
+    .map((one) => ({ ...one, after: [...one.after, ...stops.map(({ id }) => id)] }))
+  return { ...plan, operations: [...fills, ...stops, ...rest] }
+}
+
+/**
+ * Returns the release that a rollback with data means unless it names one: that of an unfinished one, or else the running release if
+ * an automatic rollback has returned its programs, but not its data.
+ */
+export async function releaseToRepair(
+  releases: readonly Release[],
+  records: RecordStore,
+  signal: AbortSignal,
+): Promise<number | undefined> {
+  const open = await readStandingChange({ records, signal })
+  if (open?.isIndivisible) return Number(open.command?.arguments[0])
+  const running = releases.at(-1)?.status === 'rolled-back' ? currentRelease(releases) : undefined
+  if (running === undefined) return undefined
+  return (await backupsFor(running.number, records, signal)).length > 0 ? running.number : undefined
+}

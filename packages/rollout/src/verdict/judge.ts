@@ -1,0 +1,69 @@
+import type { Observation } from '@windlass/target/observation'
+import type { Evidence } from '../findings/collect-evidence.ts'
+import type { Diagnosis, DiagnosisInput } from '../findings/diagnose-failure.ts'
+import { partsOfFinding } from '../findings/paragraph.ts'
+import { serves } from '../plan/replica-state.ts'
+import type { Unverified } from '../plan/unverified.ts'
+import { type Verdict, verified, withDoubts } from '../records/verdict-schema.ts'
+import type { Failure, RolloutEvent } from '../run/rollout-event.ts'
+import type { RunResult } from '../run/run-plan.ts'
+import { finishedReasons } from './new-replicas.ts'
+
+/** A trace is everything that was seen while a plan ran. */
+export interface Trace {
+  readonly ran: RunResult
+  readonly unverified: readonly Unverified[]
+  readonly events: readonly RolloutEvent[]
+  /** The diagnosis of a failure. `record` names the stored evidence. */
+  readonly explained?: {
+    readonly evidence: Evidence
+    readonly input: DiagnosisInput
+    readonly record: string | undefined
+  }
+}
+
+/** These facts become known after the run, for example through a rollback. */
+export interface Aftereffects extends Partial<Pick<Verdict, 'left' | 'stays' | 'unverified'>> {
+  /** Says why the change has failed although its plan has completed. */
+  readonly fault?: string | undefined
+}
+
+const keptLogLines = 20
+const keptLineLength = 400
+
+/** Decides the outcome of a change. Pure. `after` is the state at its end, if that could be read. */
+export function judge(trace: Trace, effects: Aftereffects, after: Observation | undefined): Verdict {
+  const { fault, stays = [], unverified = [] } = effects
+  const { ran } = trace
+  const seen = withDoubts({ ...verified, serving: after && servingIn(after), stays }, [
+    ...trace.unverified,
+    ...unverified,
+  ])
+  const left = effects.left ?? (isTouched(trace) ? 'partial' : 'unchanged')
+  if (ran.state === 'failed') return { ...seen, outcome: 'failed', left, ...causeOf(ran.failure, trace) }
+  if (ran.state === 'interrupted') return { ...seen, outcome: 'not-verified', left }
+  return fault === undefined ? seen : { ...seen, outcome: 'failed', left, cause: { kind: 'gate-failed', what: fault } }
+}
+
+/** Whether anything but a gate has begun. */
+export function isTouched({ events }: Pick<Trace, 'events'>): boolean {
+  return events.some((event) => event.type === 'operation-started' && event.kind !== 'gate')
+}
+
+function causeOf({ cause, component, detail }: Failure, { explained }: Trace): Pick<Verdict, 'cause' | 'logLines'> {
+  const diagnosis: Diagnosis = explained?.evidence.diagnosis ?? { cause, finding: detail }
+  const { what, lines } = partsOfFinding(diagnosis)
+  return {
+    cause: { kind: diagnosis.cause, component, replica: diagnosis.replica, what },
+    logLines: [...lines, ...(diagnosis.errors?.lines ?? [])]
+      .slice(-keptLogLines)
+      .map((line) => line.slice(0, keptLineLength)),
+  }
+}
+
+function servingIn({ resources }: Observation): Verdict['serving'] {
+  const serving = resources.flatMap(({ component, replicas }) =>
+    replicas.filter((one) => serves(one) && !finishedReasons.test(one.readiness.reason)).map(() => component),
+  )
+  return [...Map.groupBy(serving, String)].map(([component, all]) => ({ component, replicas: all.length }))
+}

@@ -1,0 +1,47 @@
+import type { Observation, ObservedResource } from '@windlass/target/observation'
+import { adoptedWorkloads } from '../findings/adopted-workloads.ts'
+import { probeTwice } from '../gates/probe-twice.ts'
+import type { TargetContext } from '../plan/clock.ts'
+import type { Unverified } from '../plan/unverified.ts'
+import type { Release } from '../records/release.ts'
+
+/**
+ * Probes the ready replicas of these resources once more, and names those that give no good answer. Readiness alone may be
+ * outdated: it outlasts the interval of a probe and some failures. The user has allowed these, so the plan does not fail for them.
+ */
+export async function lastProbes(
+  context: TargetContext,
+  resources: readonly ObservedResource[],
+): Promise<readonly Unverified[]> {
+  const asked = resources.flatMap(({ id, replicas }) =>
+    replicas.filter(({ readiness }) => readiness.state === 'ready').map(({ name }) => lastProbe(context, id, name)),
+  )
+  return (await Promise.all(asked)).flat()
+}
+
+/** Probes the Services of manifests and charts that a release has changed. Their pods are ready even if no request reaches them. */
+export async function serviceProbes(
+  context: TargetContext,
+  { rendered, operations }: Release,
+  observation: Observation,
+): Promise<readonly Unverified[]> {
+  const adopted = new Set(adoptedWorkloads(rendered, observation).map(({ component }) => component))
+  const names = operations
+    .filter((one) => one.kind === 'apply' && adopted.has(one.component) && !(one.joins && one.difference.length === 0))
+    .flatMap(({ resource }) => /^v1\/Service\/(.+)$/.exec(resource)?.[1] ?? [])
+  const asked = names.map(async (name) => {
+    const answer = await probeTwice(context, () => context.target.probeService?.(name, context.signal))
+    if (answer === undefined || answer.state === 'pass') return []
+    return [{ what: `Service ${name} was not seen to reach its pods: ${answer.detail}`, command: 'windlass verify' }]
+  })
+  return (await Promise.all(asked)).flat()
+}
+
+async function lastProbe(context: TargetContext, id: string, name: string): Promise<Unverified[]> {
+  const { target, signal } = context
+  const answer = await probeTwice(context, () => target.probeReplica?.({ id, name, signal }))
+  if (answer === undefined || answer.state === 'pass') return []
+  const finding =
+    answer.state === 'fail' ? 'still counts as ready, but fails its probe' : 'was not seen to pass its probe'
+  return [{ what: `${name} ${finding}: ${answer.detail}`, command: 'windlass verify' }]
+}
