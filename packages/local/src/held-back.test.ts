@@ -32,6 +32,18 @@ test('a stopped replica stays stopped over a new revision and a reboot, and then
   expect(await suite.revisions(next, [0, 1])).toEqual(['b', 'b'])
 })
 
+test('a restarted replica that was held back from a new revision is up to date when the old one returns', async () => {
+  await using place = await makeLocalPlace()
+  const { suite, target } = place
+  const resource = await fixtureResource({ component: 'node' })
+  await suite.run(resource)
+  await target.restartReplica({ id: resource.id, ordinal: 0, signal })
+  await suite.ready(resource)
+  await suite.apply(await fixtureResource({ component: 'node', revision: 'b' }), 'hold')
+  await suite.apply(resource, 'hold')
+  expect((await target.observe({ signal })).resources).toMatchObject([{ replicas: [{ digest: resource.digest }] }])
+})
+
 test('vanished data blocks a boot, a deploy warns, and a lost vote blocks that too', async () => {
   await using place = await makeLocalPlace()
   const { suite, target, home } = place

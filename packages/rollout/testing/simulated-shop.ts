@@ -1,10 +1,14 @@
+import type { ObservedResource } from '@windlass/target/observation'
 import type { Resource, Workload } from '@windlass/target/resource'
 import { change } from '../src/change/change.ts'
 import type { Site } from '../src/change/site.ts'
+import type { ActionResult } from '../src/intent/action-intent.ts'
 import { backupFirst } from '../src/intent/backup-first.ts'
+import type { DeployResult } from '../src/intent/release/release-context.ts'
 import type { WantedRelease } from '../src/intent/release/roll-out.ts'
 import { releaseIntent, returnTo } from '../src/intent/release-intent.ts'
 import { restartIntent } from '../src/intent/replica-intents.ts'
+import { restoreVolumes } from '../src/intent/restore-volumes.ts'
 import { rollBackWithData } from '../src/intent/roll-back-data.ts'
 import type { Clock } from '../src/plan/clock.ts'
 import type { Command } from '../src/plan/command.ts'
@@ -89,8 +93,16 @@ export class SimulatedShop {
     await this.simulation.pause()
     const target = new SimulatedTarget(world, (call) => (call === killAt ? 'kill-after' : undefined))
     const apply = target.apply.bind(target)
+    let migration: Resource | undefined
     target.apply = (request) => {
-      if (request.resource.id === 'sim/migrate' && !request.hasRun) this.#migrate(request.resource)
+      if (request.resource.id === 'sim/migrate') {
+        migration = request.hasRun ? undefined : request.resource
+        if (migration) this.#migrate(migration)
+      }
+      const isDone = ({ id, digest, readiness }: ObservedResource) =>
+        id === migration?.id && digest === migration.digest && readiness.state === 'ready'
+      if (request.resource.id === 'sim/api' && migration && !world.observe().resources.some(isDone))
+        this.harms.add('The API did not wait for its migration.')
       return apply(request)
     }
     const ended = new AbortController()
@@ -137,6 +149,15 @@ export class SimulatedShop {
           { consents },
         )
       ).verdict
+    if (command.name === 'restore') {
+      const release = { ...releaseOf(this.file), isApplied: true }
+      const { result } = await restoreVolumes(site, {
+        release,
+        mode: subject === '--undo' ? 'undo' : 'restore',
+        report() {},
+      })
+      return verdictIn(result)
+    }
     const to = rollbackDestination({ releases: await this.simulation.releases(), number: Number(subject) })
     const programs = (restored?: readonly string[]) => releaseIntent(returnTo(to), { command, reader, restored })
     if (flag !== '--restore') return (await change(site, programs(), { consents })).verdict
@@ -145,8 +166,11 @@ export class SimulatedShop {
       { to: to.number, destination: to.rendered, programs, reader, report() {} },
       { consents },
     )
-    const last = ended.programs ?? ended.data
-    if (last.state === 'planned') throw new Error('The operator makes no dry runs.')
-    return last.verdict
+    return verdictIn(ended.programs ?? ended.data)
   }
+}
+
+function verdictIn(result: ActionResult | DeployResult): Verdict {
+  if (result.state === 'planned') throw new Error('The operator makes no dry runs.')
+  return result.verdict
 }

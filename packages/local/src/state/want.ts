@@ -119,11 +119,13 @@ function orderOf({ needs, phase }: Resource): DesiredSet['order'] {
   return { needs: [...needs], phase }
 }
 
-/** Applying the same again does not undo a restart. */
+/** Applying the same again does not undo a restart, also if the replica was held back from another version in between. */
 function keepRestarts(applied: readonly DesiredReplica[], before: DesiredSet | undefined): readonly DesiredReplica[] {
   return applied.map((next) => {
-    const present = before?.applied.find(({ ordinal }) => ordinal === next.ordinal)
-    return present?.revision.startsWith(`${next.revision}+`) ? { ...next, revision: present.revision } : next
+    const restarted = [...(before?.applied ?? []), ...(before?.replicas ?? [])].find(
+      ({ ordinal, revision }) => ordinal === next.ordinal && revision.startsWith(`${next.revision}+`),
+    )
+    return restarted ? { ...next, revision: restarted.revision } : next
   })
 }
 

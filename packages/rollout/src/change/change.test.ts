@@ -71,7 +71,33 @@ describe('a change that is killed at any call', () => {
   })
 })
 
+it('a restore that is killed and continued can still be undone', async () => {
+  const undone = new Set<string>()
+  for (let killAt = 0; ; killAt++) {
+    const shop = await shopAfter({ version: 2 })
+    if ((await shop.type(commandOf('restore'), killAt)) !== 'killed') break
+    const command = (await shop.simulation.health()).openChange?.command
+    if (command === undefined) continue
+    await shop.type(command)
+    await shop.type(commandOf('restore', '--undo'))
+    undone.add(shop.schemas.join())
+  }
+  expect([...undone]).toEqual(['2,2'])
+})
+
 describe('a failed migration', () => {
+  it('of a stopped database asks for its start, and its rollback does not answer for the API', async () => {
+    const shop = await shopAfter()
+    shop.simulation.world.keepStopped('sim/orders', [0])
+    shop.simulation.world.breakReplica('sim/api', 0)
+    shop.file = { version: 2, broken: 'migrate' }
+    expect(await shop.type(deploy)).toMatchObject({
+      left: 'rolled-back',
+      unverified: [{ what: expect.stringContaining('api has a problem') }],
+      next: [{ task: expect.stringContaining('windlass start orders') }],
+    })
+  })
+
   it.each(['api', 'migrate'] as const)('with a broken %s stays, and the advice restores the data', async (broken) => {
     const shop = await shopAfter()
     shop.file = { version: 2, broken }
@@ -118,6 +144,15 @@ describe('a rollback with data', () => {
       expect([...shop.harms], `call ${killAt}`).toEqual([])
     }
     expect(ends).toEqual(new Set(['schemas 2,2', 'ROLLOUT_RESTORE_OPEN']))
+  })
+
+  it('is not repeated once it has completed, but after the next migration', async () => {
+    const shop = await shopAfter({ version: 2 })
+    await shop.type(withData)
+    await expect(shop.type(withData)).rejects.toThrow('has completed already')
+    await shop.type(deploy)
+    await shop.type(withData)
+    expect(shop.schemas).toEqual([1, 1])
   })
 
   it('is followed by the migration when the later release returns', async () => {

@@ -47,7 +47,9 @@ async function whileRecorded<Result>(locked: Locked, task: (hold: Hold) => Promi
   const { sites, heading, lost } = locked
   const { what, command, isIndivisible = false } = heading
   const places = await placesOfRecord(locked)
-  const continued = places.find(({ earlier }) => earlier?.what === what)?.earlier
+  const continued = places.find(
+    ({ earlier }) => earlier?.what === what && earlier.command?.arguments.join() === command?.arguments.join(),
+  )?.earlier
   const startedAtMs = continued?.startedAtMs ?? Math.max(...sites.map(({ clock }) => clock.nowMs()))
   let isOpen = false
 

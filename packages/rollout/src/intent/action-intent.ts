@@ -3,7 +3,7 @@ import type { Changed } from '../change/change.ts'
 import { lookCloser } from '../change/checked-advice.ts'
 import type { ChangeHeading } from '../change/hold-sites.ts'
 import type { Begun, Intent, ProposedStep } from '../change/intent.ts'
-import type { HeldSite, Site } from '../change/site.ts'
+import type { HeldSite, Hold, Site } from '../change/site.ts'
 import type { Rule } from '../check/apply-rules.ts'
 import { readSituation } from '../check/read-situation.ts'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
@@ -24,6 +24,8 @@ export interface ActionFacts {
   readonly observation: Observation
   readonly signal: AbortSignal
   readonly isDryRun: boolean
+  /** A dry run has no hold. */
+  readonly hold: Hold | undefined
 }
 
 export interface WantedAction extends Pick<ChangeHeading, 'what' | 'command' | 'lock'> {
@@ -60,7 +62,7 @@ export function actionIntent(wanted: WantedAction): ActionIntent {
     lock,
     advise: async (_site, { result }) => (result.state === 'failed' ? [adviceOn(result.action.failure)] : undefined),
     async draft(site, { isDryRun }) {
-      const facts = { ...(await readFacts(site)), isDryRun }
+      const facts = { ...(await readFacts(site)), isDryRun, hold: site.hold }
       const release = expectedRelease(facts.releases)
       if (wanted.release !== undefined && wanted.release !== release?.number)
         throw busyError(
@@ -157,7 +159,7 @@ function withoutVersion(operation: AnyOperation): AnyOperation {
   return rest
 }
 
-async function readFacts({ target, signal }: Site): Promise<Omit<ActionFacts, 'isDryRun'>> {
+async function readFacts({ target, signal }: Site): Promise<Omit<ActionFacts, 'isDryRun' | 'hold'>> {
   // A damaged record must not stand in the way of a recovery.
   const { releases } = await readUsableReleases({ records: target.records, signal })
   return { releases, observation: await target.observe({ signal }), signal }

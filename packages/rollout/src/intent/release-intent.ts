@@ -2,8 +2,10 @@ import { correction, repetition } from '../change/checked-advice.ts'
 import type { ChangeHeading } from '../change/hold-sites.ts'
 import type { Ending, Intent, ProposedStep } from '../change/intent.ts'
 import type { Site } from '../change/site.ts'
+import type { Evidence } from '../findings/collect-evidence.ts'
 import { commandOf, commandText } from '../plan/command.ts'
 import { type Plan, refuseObstacles } from '../plan/plan.ts'
+import { isAllStopped } from '../plan/replica-state.ts'
 import { currentRelease, readHistory } from '../records/history.ts'
 import type { Release } from '../records/release.ts'
 import type { ReleaseEnd } from './release/release-context.ts'
@@ -34,12 +36,21 @@ export function returnTo({ number, rendered, description, environment }: Release
 
 async function adviseAfter(
   { target: { records }, signal }: Site,
-  { result: { state }, left, stays = [] }: Ending<ReleaseEnd>,
+  { result: { state, evidence }, left, stays = [] }: Ending<ReleaseEnd>,
   { wanted, options }: { readonly wanted: WantedRelease; readonly options: ReleaseOptions },
 ): Promise<readonly ProposedStep[]> {
   const hasNewerData = stays.some(({ kind }) => kind === 'data')
   if ((state === 'deployed' || state === 'applied') && !hasNewerData) return []
   const intent = releaseIntent(wanted, options)
+  const stopped = left === 'migrating' ? undefined : stoppedNeed(wanted, evidence)
+  if (stopped)
+    return [
+      {
+        kind: 'person',
+        task: `it needs ${stopped}, which is stopped: start that with \`windlass start ${stopped}\``,
+        afterwards: intent.command,
+      },
+    ]
   const { releases } = await readHistory({ records, signal })
   const purpose = wanted.intent
   const good =
@@ -51,9 +62,18 @@ async function adviseAfter(
   if (state === 'deployed') return withData
   if (left === 'migrating')
     return [repetition(intent, 'go on waiting'), ...back('give the migration up, which can ruin the data')]
+  if (state === 'interrupted' && evidence) return [...back('finish the rollback'), correction(intent)]
   if (state === 'interrupted') return [repetition(intent, 'continue'), ...back('go back')]
   if (state === 'rollback-failed') return [...withData, correction(intent)]
   return [correction(intent), ...(state === 'failed' ? back('go back') : []), ...withData]
+}
+
+/** Returns a component that the failed one needs, and that a user has stopped. No rollback starts it. */
+function stoppedNeed({ rendered }: WantedRelease, evidence: Evidence | undefined): string | undefined {
+  const needed = new Set(rendered.resources.find(({ id }) => id === evidence?.failure.resource)?.needs)
+  for (const need of needed)
+    for (const next of rendered.resources.find(({ id }) => id === need)?.needs ?? []) needed.add(next)
+  return evidence?.observation?.resources.find((one) => needed.has(one.id) && isAllStopped(one))?.component
 }
 
 function rollbackTo(release: Release, { rulesOf, keepRules }: ReleaseOptions, restored?: readonly string[]) {

@@ -66,7 +66,7 @@ export async function restoreVolumes(
   context: Site,
   request: RestoreRequest,
 ): Promise<{ readonly result: ActionResult; readonly restores: readonly ComponentRestore[] }> {
-  const { target, signal } = context
+  const { target } = context
   const { release, name, mode, agrees } = request
   const parts = chooseBackedUp(volumesOf(target).backedUp(release.rendered), name).map((backedUp) => ({ backedUp }))
   let restores: readonly ComponentRestore[] = []
@@ -77,21 +77,24 @@ export async function restoreVolumes(
     release: release.number,
     description: release.description,
     agrees: agrees && (({ warnings }) => agrees(restores, warnings)),
-    afterwards: mode === 'undo' ? closeIfUndone : undefined,
+    async afterwards({ signal }) {
+      if (mode === 'undo') return closeIfUndone({ target, signal })
+      const recorded = restores.map(async ({ backedUp, restore }) => {
+        const record = { records: target.records, purpose: mode, component: backedUp.component, signal }
+        return { backedUp, restore: (await readRestore(record)) ?? restore }
+      })
+      restores = await Promise.all(recorded)
+    },
     async plan(facts) {
       const planned = await planRestores(context, { ...request, parts }, facts)
-      restores = planned.restores
+      // The rehearsal of advice plans once more.
+      if (facts.isDryRun === (request.isDryRun ?? false)) restores = planned.restores
       return planned.plan
     },
   })
   const result = await change(context, intent, { isDryRun: request.isDryRun, consents: consentsOf(request) })
 
-  if (result.state !== 'done' || mode === 'undo') return { result, restores }
-  const recorded = restores.map(async ({ backedUp, restore }) => {
-    const record = { records: target.records, purpose: mode, component: backedUp.component, signal }
-    return { backedUp, restore: (await readRestore(record)) ?? restore }
-  })
-  return { result, restores: await Promise.all(recorded) }
+  return { result, restores }
 }
 
 function choiceArguments({ atMs, from, formerName }: BackupChoice): readonly string[] {
@@ -123,8 +126,9 @@ export async function planRestores(
   } = request
   const restores: ComponentRestore[] = []
   const warnings: string[] = []
+  const id = request.rollbackId ?? restoreIdOf(facts.hold ?? { startedAtMs: context.clock.nowMs() })
   for (const part of request.parts) {
-    const step = { ...request, ...part, target, warnings, signal: facts.signal, isDryRun: facts.isDryRun }
+    const step = { ...request, ...part, id, target, warnings, signal: facts.signal, isDryRun: facts.isDryRun }
     const [found] = await (mode === 'undo' ? restoreToUndo(step) : restoreToMake(step))
     if (found === undefined && mode === 'undo') continue
     const keeps = await keptBySigners(context, step, facts)
@@ -133,7 +137,8 @@ export async function planRestores(
     if (found) warnings.push(...(await releaseWarnings(step, found)))
   }
   if (mode === 'undo' && restores.length === 0) throw noRestore(name ?? 'the release')
-  const options = { ...request, rendered, observation: facts.observation, restores, isBeside: mode === 'beside' }
+  const open = restores.filter(({ restore }) => mode === 'undo' || restore.state !== 'restored')
+  const options = { ...request, rendered, observation: facts.observation, restores: open, isBeside: mode === 'beside' }
   const planned = mode === 'undo' ? planUndo(options) : planRestore(options)
   return {
     plan: { ...withPreparation(planned, volumesOf(target).preparation(rendered, isApplied)), warnings },
@@ -142,6 +147,8 @@ export async function planRestores(
 }
 
 interface ComponentStep extends RestoreRequest {
+  /** The ID of the restores that this change makes. */
+  readonly id: string
   readonly target: Target
   /** The component, limited to the chosen replicas. */
   readonly backedUp: BackedUpComponent
@@ -242,6 +249,8 @@ async function restoreToMake(step: ComponentStep): Promise<readonly ComponentRes
   const purpose = mode === 'beside' ? mode : 'restore'
   const last = await readRestore({ records: target.records, purpose, component, signal })
   if (last?.state === 'undoing' || (last?.node && last.state !== 'restored')) throw openRestore(component, last)
+  // A change that is continued must not replace its own result, which would take the way back.
+  if (last?.id === step.id && last.state === 'restored') return [{ backedUp: whole(step), restore: last }]
   const whose = last && last.id !== step.rollbackId && (await changeOf(last, { records: target.records, signal }))
   if (whose) throw unfinishedChange(whose)
   if (last !== undefined && last.state !== 'restored') {
@@ -269,7 +278,7 @@ async function restoreToMake(step: ComponentStep): Promise<readonly ComponentRes
   const startedAtMs = volumes.nowMs()
   const restore = {
     version: 2 as const,
-    id: step.rollbackId ?? restoreIdOf({ startedAtMs }),
+    id: step.id,
     startedAtMs,
     state: 'filling' as const,
     isDeployed: release.isApplied,

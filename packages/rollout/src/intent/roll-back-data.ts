@@ -1,3 +1,4 @@
+import { CodedError } from '@windlass/errors/coded-error'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered, Resource } from '@windlass/target/resource'
 import type { RecordStore } from '@windlass/target/target'
@@ -10,11 +11,12 @@ import { afterOrdinaryStarts } from '../check/migration-rule.ts'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import { noConsents } from '../plan/consent.ts'
-import { restoreIdOf } from '../plan/open-change.ts'
+import { restoreIdOf, type StoredRecords } from '../plan/open-change.ts'
 import type { Plan } from '../plan/plan.ts'
 import { operationOn } from '../plan/plan-context.ts'
-import { hasRestores, readRestore } from '../plan/restore-record.ts'
-import { currentRelease, expectedRelease, latestRelease, readUsableReleases } from '../records/history.ts'
+import { hasRestores } from '../plan/restore-record.ts'
+import { readActions } from '../records/action-history.ts'
+import { currentRelease, expectedRelease, latestRelease, readHistory, readUsableReleases } from '../records/history.ts'
 import type { Release } from '../records/release.ts'
 import { backupsFor } from '../records/release-backups.ts'
 import { readStandingChange } from '../records/standing-change.ts'
@@ -58,8 +60,9 @@ export async function rollBackWithData(
   const { consents = noConsents } = options
   const stored = { records: site.target.records, signal: site.signal }
   const heading = { ...headingOf('rollback', rollback.to, '--restore'), isIndivisible: true, supersedes: true }
+  const open = await readStandingChange(stored)
+  if (open?.what !== heading.what) await refuseRepetition(heading.what, rollback.to, stored)
   if (options.isDryRun) {
-    const open = await readStandingChange(stored)
     const id = restoreIdOf(open?.what === heading.what ? open : { startedAtMs: site.clock.nowMs() })
     const { intent, restored } = await dataIntent(site, rollback, id)
     const programs = await change(site, rollback.programs(restored), options)
@@ -85,6 +88,20 @@ export async function rollBackWithData(
   })
 }
 
+/** A second run of a rollback that has completed would only take away what was written since. */
+async function refuseRepetition(what: string, to: number, stored: StoredRecords): Promise<void> {
+  const last = (await readActions(stored)).findLast(({ operations }) =>
+    operations.some(({ kind }) => kind === 'exchange-volumes'),
+  )
+  if (last?.what !== what || last.status !== 'done') return
+  const { releases } = await readHistory(stored)
+  const since = releases.filter(({ createdAtMs }) => createdAtMs >= last.createdAtMs)
+  if (!since.every(({ intent }) => intent.kind === 'rollback' && intent.to === to)) return
+  throw new CodedError('ROLLOUT_NO_DESTINATION', `\`${what}\` has completed already, and nothing was deployed since.`, {
+    hint: 'Nothing was changed. To give up what was written since, choose a backup from `windlass backup list`, and run `windlass restore NAME --at TIME`.',
+  })
+}
+
 /** Makes the intent that restores what the rollback with this `id` has not restored yet. */
 async function dataIntent(site: Site, rollback: DataRollback, id: string) {
   const { target, signal } = site
@@ -92,14 +109,14 @@ async function dataIntent(site: Site, rollback: DataRollback, id: string) {
   const { to, destination, reader, report } = rollback
   const { releases } = await readUsableReleases({ records, signal })
   const { rendered = destination, description } = latestRelease(releases) ?? {}
-  const all = (await backupsFor(to, records, signal)).flatMap(({ component, sinceMs, atMs }) =>
+  const parts = (await backupsFor(to, records, signal)).flatMap(({ component, sinceMs, atMs }) =>
     chooseBackedUp(volumesOf(target).backedUp(rendered), reader.nameIn(description, component)).map((backedUp) => ({
       backedUp,
       sinceMs,
       atMs,
     })),
   )
-  const restored = all.map(({ backedUp }) => backedUp.resource)
+  const restored = parts.map(({ backedUp }) => backedUp.resource)
   const release = {
     rendered: startedAs(rendered, destination, restored),
     description,
@@ -107,16 +124,6 @@ async function dataIntent(site: Site, rollback: DataRollback, id: string) {
   }
 
   async function plan(facts: ActionFacts): Promise<RunnablePlan> {
-    const parts = []
-    for (const part of all) {
-      const last = await readRestore({
-        records,
-        purpose: 'restore',
-        component: part.backedUp.component,
-        signal: facts.signal,
-      })
-      if (last?.id !== id || last.state !== 'restored') parts.push(part)
-    }
     const request = {
       release,
       parts,

@@ -8,13 +8,16 @@ import type { Unverified } from './unverified.ts'
 
 /**
  * Finds the resources whose trouble must not fail a release, because it neither changes them nor anything that they use. A
- * release that changes nothing is a repair or a verification, and answers for everything. No job fails a rollback.
+ * release that changes nothing is a repair or a verification, and answers for everything. Only a migration that is due can
+ * fail a rollback; other jobs cannot.
  */
 export function bystandersOf(context: PlanContext, operations: readonly Operation[]): ReadonlySet<string> {
   const { rendered, intent } = context
   const concerned = concernedComponents(context, operations)
   const isBystander = ({ id, component }: Resource) =>
-    (intent.kind === 'rollback' && isJobWorkload(rendered, id)) || concerned?.has(component) === false
+    (intent.kind === 'rollback' && isJobWorkload(rendered, id) && !context.dueJobs.has(id)) ||
+    (context.unwellBefore.has(id) && !context.unproven.has(id)) ||
+    concerned?.has(component) === false
   return new Set(rendered.resources.filter(isBystander).map(({ id }) => id))
 }
 

@@ -42,6 +42,10 @@ interface EarlierReleases {
   readonly failedBefore?: FailedBefore
   /** Ids of resources that count as changed although their revision is the same, because they have not passed their gates since. */
   readonly unproven?: ReadonlySet<string>
+  /** Ids of resources that were not ready before a failed release began. Its rollback answers for them only if they were touched. */
+  readonly unwellBefore?: ReadonlySet<string>
+  /** Ids of the jobs that a rollback waits for, because a restore has taken their work away. */
+  readonly dueJobs?: ReadonlySet<string>
   /** Ids of the jobs that are put back without running again. */
   readonly sparedJobs?: ReadonlySet<string>
 }
@@ -85,6 +89,8 @@ export function planContext({ earlier = {}, policy, ...options }: PlanReleaseOpt
     adopted: new Set(),
     keptIds: new Set(),
     unproven: new Set(),
+    unwellBefore: new Set(),
+    dueJobs: new Set(),
     sparedJobs: new Set(),
     gates: 'changed',
     consents: noConsents,

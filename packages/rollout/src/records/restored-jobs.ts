@@ -3,6 +3,7 @@ import { isJobWorkload, type Rendered, type Resource } from '@windlass/target/re
 import type { TargetContext } from '../plan/clock.ts'
 import { type Migrator, migratorsOf } from '../plan/may-migrate.ts'
 import { readRestore } from '../plan/restore-record.ts'
+import { releaseAt } from './data-release.ts'
 import { lastDeployed, readHistory } from './history.ts'
 import type { Release } from './release.ts'
 
@@ -42,9 +43,11 @@ export function missedJobWarnings(
     dataMs,
     releases.filter(({ status }) => status === 'deployed'),
   )
-  return rendered.resources.flatMap(({ id: job, component, needs }) => {
+  return rendered.resources.flatMap((resource) => {
+    const { id: job, component, needs } = resource
     const run = needs.includes(id) && runs.findLast((one) => one.job === job)
-    if (!run) return []
+    const writer = releaseAt(releases, dataMs)
+    if (!run || (writer && runsRevision(writer, resource))) return []
     return `This data may lack what ${component} wrote in release ${run.release}. To run that job again afterwards: \`windlass restart ${component}\`.`
   })
 }
@@ -60,20 +63,6 @@ function jobRunsSince(sinceMs: number, releases: readonly Release[]) {
 }
 
 type JobContext = Pick<TargetContext, 'target' | 'signal'>
-
-/** Returns the ids of the jobs that a rollback to `release` must not run, because they may migrate data that they have run on. */
-export async function sparedJobsOf(
-  context: JobContext,
-  release: DescribedRelease,
-  recent: readonly Release[],
-): Promise<ReadonlySet<string>> {
-  const undone = await undoneJobs(context, release, recent)
-  return new Set(
-    migratingJobs(release)
-      .map(({ resource }) => resource.id)
-      .filter((id) => !undone.includes(id)),
-  )
-}
 
 /** Returns the ids of the jobs of `release` that may migrate, and whose work a restore has taken away. */
 export async function undoneJobs(

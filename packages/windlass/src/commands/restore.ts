@@ -4,8 +4,9 @@ import { readHistory } from '@windlass/rollout/history'
 import { type ComponentRestore, replicasOf } from '@windlass/rollout/plan-restore'
 import { type Restore, replacedName, restoredName } from '@windlass/rollout/restore-record'
 import { restoreVolumes } from '@windlass/rollout/restore-volumes'
+import { verified, withDoubts } from '@windlass/rollout/verdict-schema'
 import { nodeFilesOf } from '@windlass/stack/node-files'
-import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
+import { type CommandContext, type CommandResult, done, exitCode, usageError } from '../command.ts'
 import { throwFailure, undoneResult } from '../release/action-result.ts'
 import { agrees } from '../release/agrees.ts'
 import { commandWords } from '../release/command-words.ts'
@@ -48,7 +49,8 @@ export async function restore(options: RestoreFlags, context: CommandContext): P
   const signal = context.interruption.drain
   const chosen = options.beside ? [] : chooseBackedUp(volumes.backedUp(opened.release.rendered), name)
   const { releases } = await readHistory({ records: target.records, signal })
-  if (!options.undo) sayWarningLines(restoreWarnings(opened, chosen, releases), context)
+  const wholes = chosen.filter(({ component }) => (name ?? component) === component)
+  if (!options.undo) sayWarningLines(restoreWarnings(opened, wholes, releases), context)
   using reporter = stepReporter(context)
   const mode = options.undo ? 'undo' : options.beside ? 'beside' : 'restore'
   const { result, restores } = await restoreVolumes(procedureOf('restore', target, context, reporter), {
@@ -140,7 +142,12 @@ async function finished(
   ]
   const ended = !release.isApplied
     ? done({ state: 'restored', restores }, ['the data is restored; deploy the stack now'])
-    : await verifyRunning(target, context)
+    : await verifyRunning(target, context).catch((error: unknown): CommandResult => {
+        // The usual advice to repeat an interrupted command would replace the data once more.
+        if (!context.interruption.drain.aborted) throw error
+        const verdict = withDoubts(verified, [{ what: 'no gate was awaited', command: 'windlass verify' }])
+        return { exitCode: exitCode.interrupted, data: { state: 'interrupted', restores }, lines: [], verdict }
+      })
   const exchanged = ended.exitCode === 0 ? [] : ['the data was exchanged; the verification after that reports:']
   return { ...ended, lines: [...exchanged, ...ended.lines, ...(kept.length > 0 ? keptLines : [])] }
 }

@@ -19,7 +19,7 @@ import { failedBefore, hasJustEnded, notReadyBefore, serves } from '../../plan/r
 import { withUnverified } from '../../plan/unverified.ts'
 import { adoptedIn, writeRelease } from '../../records/history.ts'
 import type { Journal } from '../../records/journal.ts'
-import { keptReason, type Release } from '../../records/release.ts'
+import { changedBy, keptReason, type Release } from '../../records/release.ts'
 import { migratingJobs } from '../../records/restored-jobs.ts'
 import type { RolloutEvent } from '../../run/rollout-event.ts'
 import type { Trace } from '../../verdict/judge.ts'
@@ -225,6 +225,7 @@ function planRollBack(run: FailedRun, restorable: RestorableRelease | undefined,
   if (!restorable) return planRemoval({ ids, observation, known, volumes: 'keep', adopted })
   const kept = restorable.kept.map(({ component }) => component)
   const intent = { kind: 'rollback', to: restorable.release.number } as const
+  const unwell = notReadyBefore(restorable.release.rendered, run.before)
   return planRelease({
     rendered: restorable.release.rendered,
     observation,
@@ -235,12 +236,10 @@ function planRollBack(run: FailedRun, restorable: RestorableRelease | undefined,
       leftovers: known,
       adopted,
       keptIds,
-      unproven: new Set([...startedApplies(run), release.failure?.resource ?? []].flat()),
+      unwellBefore: new Set(unwell.keys()),
+      unproven: new Set([...startedApplies(run), ...changedBy(unfinished), release.failure?.resource ?? []].flat()),
       sparedJobs: new Set(migratingJobs(restorable.release).map(({ resource }) => resource.id)),
-      failedBefore: new Map([
-        ...notReadyBefore(restorable.release.rendered, run.before),
-        ...failedBefore(restorable.release.rendered, observation),
-      ]),
+      failedBefore: new Map([...unwell, ...failedBefore(restorable.release.rendered, observation)]),
     },
     policy: { gates: 'all', consents, owned: 'yield' },
   })

@@ -26,7 +26,7 @@ import {
   unfinishedReleases,
 } from '../../records/history.ts'
 import { changedBy, type Release } from '../../records/release.ts'
-import { forgetRestoredJobs, sparedJobsOf } from '../../records/restored-jobs.ts'
+import { forgetRestoredJobs, migratingJobs, undoneJobs } from '../../records/restored-jobs.ts'
 import { verified, withDoubts } from '../../records/verdict-schema.ts'
 import { readVerdicts } from '../../records/verdicts.ts'
 import { returnWarnings } from './abandoned-trial.ts'
@@ -241,6 +241,8 @@ async function planFromState(
     intent.kind === 'rollback' &&
     current !== undefined &&
     (runsAhead(rendered, current, observation) || (restored.length > 0 && current.number !== intent.to))
+  const migrations = intent.kind === 'rollback' ? migratingJobs(wanted).map(({ resource }) => resource.id) : []
+  const dueJobs = new Set(migrations.length > 0 ? await undoneJobs(context, wanted, releases) : [])
   const planned = planRelease({
     rendered,
     collisions: findHandovers(situation),
@@ -255,7 +257,8 @@ async function planFromState(
       ]),
       failedBefore: failedBefore((recovered ?? currentRelease(releases))?.rendered, observation),
       unproven: new Set([...restored, ...changedBy(unfinished)]),
-      sparedJobs: intent.kind === 'rollback' ? await sparedJobsOf(context, wanted, releases) : new Set(),
+      dueJobs,
+      sparedJobs: new Set(migrations.filter((id) => !dueJobs.has(id))),
     },
     policy: {
       gates: options.until === 'applied' ? 'none' : unfinished.length > 0 || isBegun ? 'all' : 'changed',
