@@ -694,7 +694,8 @@ volumes: { rows: {} }`,
 
   describe('rmdir /rows/one; exit 1')
   const failed = await place.run(['deploy'])
-  expect(failed.stdout).toContain('migrate-0 has run with sql/2.sql')
+  expect(failed.stdout).toMatch(/migrate has run, and its changes.* stay/)
+  expect(failed.stdout).not.toContain('has run with sql/2.sql')
   expect(failed.stdout).toContain('rollback 2 --restore')
   expect(rows()).toEqual(['two'])
   expect((await place.run(['restore', 'my_store', '--at', '2020-01-01', '--dry-run'])).stderr).toContain(

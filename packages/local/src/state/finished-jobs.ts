@@ -1,4 +1,4 @@
-import { existsSync, statSync } from 'node:fs'
+import { existsSync, statSync, utimesSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { deleteOwn } from '@windlass/contract/own-files'
 import type { Resource } from '@windlass/target/resource'
@@ -27,7 +27,10 @@ export function recordFinished(home: Home, replica: string, finished: z.infer<ty
 export function countAsFinished(home: Home, replica: DesiredReplica, { id, needs }: Resource): void {
   if (hasFinished(home, replica)) return
   leaveOutputsToRelease(replica.launch)
+  const ranAtMs = finishedAtMs(home, replica.name)
   recordFinished(home, replica.name, { id, revision: replica.revision, needs: [...needs] })
+  // The time of the record is that of the last real run.
+  if (ranAtMs !== undefined) utimesSync(recordOf(home, replica.name), ranAtMs / 1000, ranAtMs / 1000)
 }
 
 /** Keeps a job finished that differs from the one that has completed only in the path of its home or its project. */

@@ -6,7 +6,7 @@ import type { Evidence } from '../findings/collect-evidence.ts'
 import { commandOf, commandText } from '../plan/command.ts'
 import { type Plan, refuseObstacles } from '../plan/plan.ts'
 import { isAllStopped } from '../plan/replica-state.ts'
-import { currentRelease, readHistory } from '../records/history.ts'
+import { currentRelease, isHalfway, lastDeployed, readHistory } from '../records/history.ts'
 import type { Release } from '../records/release.ts'
 import type { ReleaseEnd } from './release/release-context.ts'
 import { draftRelease, type RollOutOptions, type WantedRelease } from './release/roll-out.ts'
@@ -64,6 +64,12 @@ async function adviseAfter(
     return [repetition(intent, 'go on waiting'), ...back('give the migration up, which can ruin the data')]
   if (state === 'interrupted' && evidence) return [...back('finish the rollback'), correction(intent)]
   if (state === 'interrupted') return [repetition(intent, 'continue'), ...back('go back')]
+  if (purpose.kind === 'rollback' && options.restored === undefined) {
+    // A release may never have run, because its component was stopped.
+    const older = lastDeployed(releases.filter((one) => one.number < purpose.to && !isHalfway(one, releases)))
+    const further = older ? [repetition(rollbackTo(older, options), 'try the release before it')] : []
+    return [...withData, ...further, correction(intent)]
+  }
   if (state === 'rollback-failed') return [...withData, correction(intent)]
   return [correction(intent), ...(state === 'failed' ? back('go back') : []), ...withData]
 }

@@ -110,7 +110,7 @@ export async function rollBackTarget(options: RollbackFlags, context: CommandCon
   const undo = [...forward, ...names.map((name) => `restore ${name} --undo`)].map(windlass).join(' && ')
   const lines = [
     ...(state === 'unchanged'
-      ? [verdict.cause?.what ?? `release ${destination.number} runs on ${target.description}`]
+      ? [verdict.cause?.what ?? `release ${destination.number} runs on ${target.description}: all gates passed`]
       : ofPrograms.lines),
     `the backup of ${names.join(', ')} is restored, and the replaced volumes are kept; to return to them: ${undo}`,
     ...warnings,

@@ -1,3 +1,4 @@
+import type { Evidence } from '../../findings/collect-evidence.ts'
 import { listed } from '../../findings/finding.ts'
 import { changedMigrators, type Migrator } from '../../plan/may-migrate.ts'
 import { objectName } from '../../plan/plan-context.ts'
@@ -75,4 +76,15 @@ function migrationOf({ resource: { id, component, isGuest }, others, kind }: Mig
 
 function newerData(backup: SuitedBackup): LastingEffect {
   return { kind: 'data', component: backup.component, what: newerDataNote(backup) }
+}
+
+/** A job that fails is started again, and each attempt may have changed data before it ended. */
+export function withAttempts(effect: LastingEffect, { observation }: Evidence): LastingEffect {
+  const own = observation?.resources.filter(({ component }) => component === effect.component) ?? []
+  const restarts = own.length === 1 ? (own[0]?.replicas[0]?.restarts ?? 0) : 0
+  if (effect.kind !== 'migration' || restarts === 0) return effect
+  return {
+    ...effect,
+    what: `${effect.what} It was started ${restarts + 1} times, and each attempt may have changed data.`,
+  }
 }

@@ -16,7 +16,7 @@ import { Migrations } from '../../run/migrations.ts'
 import { type RunPlanOptions, runPlan } from '../../run/run-plan.ts'
 import { isTouched, type Trace } from '../../verdict/judge.ts'
 import { completeAdoption } from './complete-adoption.ts'
-import { lastingEffects } from './lasting-effects.ts'
+import { lastingEffects, withAttempts } from './lasting-effects.ts'
 import { outlastMigrations } from './outlast-migrations.ts'
 import { finishRelease } from './record-release.ts'
 import type { ReleaseEnd, ReleaseRun } from './release-context.ts'
@@ -169,7 +169,7 @@ async function recover(
   const stays =
     end.aftermath.kind === 'nothing-changed' || end.aftermath.kind === 'migrating' || !run.fallback
       ? []
-      : await lastingEffects(run, run.fallback.release.number, run.events)
+      : (await lastingEffects(run, run.fallback.release.number, run.events)).map((one) => withAttempts(one, evidence))
   const aftermath = { ...end.aftermath, keepsData: stays.length > 0 }
   const unverified = (aftermath.kind === 'rolled-back' && aftermath.unverified) || []
   const summary = failureParagraph({
