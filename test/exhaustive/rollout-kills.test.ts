@@ -1,4 +1,4 @@
-import { rollbackDestination } from '@windlass/rollout/history'
+import { rollbackDestination } from '@windlass/rollout/rollback-destination'
 import type { Rendered } from '@windlass/target/resource'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'

@@ -11,13 +11,13 @@ import {
   readHistory,
   readRecentReleases,
   readRelease,
-  rollbackDestination,
   shownStatus,
   unfinishedReleases,
   writeRelease,
 } from './history.ts'
 import { Journal } from './journal.ts'
 import type { Release, ReleaseStatus } from './release.ts'
+import { rollbackDestination } from './rollback-destination.ts'
 import { withLock } from './with-lock.ts'
 
 const signal = new AbortController().signal

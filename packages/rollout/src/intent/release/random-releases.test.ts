@@ -12,7 +12,8 @@ import { rollOutWith } from '../../../testing/simulation.ts'
 import { healthOf } from '../../findings/health.ts'
 import type { Operation } from '../../plan/plan.ts'
 import { planRelease } from '../../plan/plan-release.ts'
-import { currentRelease, readHistory, rollbackDestination } from '../../records/history.ts'
+import { currentRelease, readHistory } from '../../records/history.ts'
+import { rollbackDestination } from '../../records/rollback-destination.ts'
 import type { RolloutEvent } from '../../run/rollout-event.ts'
 
 const signal = new AbortController().signal
