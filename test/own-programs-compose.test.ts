@@ -684,7 +684,7 @@ volumes: { rows: {} }`,
   await place.done(['logs', 'my_store', 'api'])
   expect(JSON.parse((await place.run(['diagnose', 'my_store', '--json'])).stdout)).toHaveProperty('symptoms')
 
-  describe('touch /rows/two')
+  describe('mkdir /rows/two')
   await place.done(['deploy'])
   expect(rows()).toEqual(['one', 'two'])
   expect((await place.done(['history'])).stdout).toContain('migrate: variables.STEP')
@@ -695,7 +695,9 @@ volumes: { rows: {} }`,
   describe('rmdir /rows/one; exit 1')
   const failed = await place.run(['deploy'])
   expect(failed.stdout).toMatch(/migrate has run, and its changes.* stay/)
-  expect(failed.stdout).not.toContain('has run with sql/2.sql')
+  expect(failed.stdout).toContain('migrate-0 has run with sql/2.sql')
+  // The earlier version would fail if it ran again.
+  expect(failed.stdout).not.toContain('has a problem')
   expect(failed.stdout).toContain('rollback 2 --restore')
   expect(rows()).toEqual(['two'])
   expect((await place.run(['restore', 'my_store', '--at', '2020-01-01', '--dry-run'])).stderr).toContain(

@@ -12,12 +12,12 @@ test('a program is verified only after it has stayed up', async () => {
     healthPath: '/',
     pod: { drainSeconds: 1 },
   }
-  const environments = { local: { target: 'local', timeouts: { observeSeconds: 120 } } }
+  const environments = { local: { target: 'local', timeouts: { observeSeconds: 40 } } }
   place.write('windlass.yaml', JSON.stringify({ name: 'late', components: { api }, environments }))
   place.write('api.cjs', lateServer(''))
   const first = await place.done(['up', '--detach'])
   expect(first.stdout).toMatch(
-    /^not verified: a first deploy does not wait .* 120 s; run `windlass --home \S+ verify`$/m,
+    /^not verified: a first deploy does not wait .* 40 s; run `windlass --home \S+ verify`$/m,
   )
   expect((await place.done(['history'])).stdout).toContain('deployed, not verified')
   expect((await place.run(['deploy', '--strict'])).exitCode).toBe(1)

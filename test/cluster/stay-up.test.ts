@@ -12,7 +12,7 @@ const commandOf = (program: string) => ['/usr/local/bin/node', '-e', program]
 const faults = Object.entries(lateFaults)
 
 async function expectRolledBack(place: CommandPlace): Promise<void> {
-  const { stdout } = await place.ends(3, 'deploy', '--observe', '300')
+  const { stdout } = await place.ends(3, 'deploy', '--observe', '90')
   expect(stdout).toMatch(/It was ready at first/)
 }
 
@@ -160,7 +160,7 @@ describe('an adopted workload', () => {
 
   test('shows a panic above a long dump of goroutines', { tags: 'rare' }, async () => {
     writeTree(goPanic, 'welcome')
-    expect((await place.ends(3, 'deploy', '--observe', '300')).stdout).toContain('panic: no such store')
+    expect((await place.ends(3, 'deploy', '--observe', '90')).stdout).toContain('panic: no such store')
   })
 
   test('gets a new pod when the ConfigMap with which it crashes is rolled back', { tags: 'rare' }, async () => {

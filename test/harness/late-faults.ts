@@ -26,7 +26,7 @@ export async function expectLateFaultsRolledBack(place: Place): Promise<void> {
   await place.done(['up', '--detach'])
   for (const fault of Object.values(lateFaults)) {
     place.write('api.cjs', lateServer(fault, 4_000))
-    const { exitCode, stdout } = await place.run(['deploy', '--observe', '120'])
+    const { exitCode, stdout } = await place.run(['deploy', '--observe', '40'])
     expect([exitCode, stdout]).toEqual([3, expect.stringContaining('It was ready at first')])
     expect(await (await fetch(`http://127.0.0.1:${place.ports.api}`)).text()).toBe('well')
   }
