@@ -262,6 +262,7 @@ export interface ActionRow {
   readonly status: 'running' | 'done' | 'failed' | 'interrupted'
   /** The command in words: `restart node-1`. */
   readonly what: string
+  readonly isDrill?: boolean
   readonly by: string
   readonly createdAtMs: number
   readonly tookMs?: number | undefined

@@ -42,7 +42,7 @@ export async function observeHome(home: Home, signal: AbortSignal): Promise<Obse
   if (supervisor !== undefined || resources.length === 0)
     return { atMs: nowMs, resources, warnings: [], engineOutageAtMs: engineOutageAtMs(home) }
   const runs = resources.some(({ replicas }) => replicas.some(({ readiness }) => readiness.reason === 'Unsupervised'))
-  return { atMs: nowMs, resources, warnings: [runs ? unsupervised : allStopped] }
+  return { atMs: nowMs, resources, warnings: [runs ? unsupervised : allStopped], isAllStopped: !runs }
 }
 
 const allStopped = 'Everything has stopped, as after a reboot: run `windlass up`.'

@@ -1,13 +1,11 @@
 import type { ChosenReplicas, ReplicasToStop } from '@windlass/target/target'
 import type { BackupContext } from './backups/backup-context.ts'
-import { blockStart } from './compose/blocked-start.ts'
 import type { Takeover } from './compose/takeover.ts'
 import { wantTakeover } from './compose/want-project.ts'
-import { askRuntimeLater } from './processes/container-runtime.ts'
 import { type DesiredReplica, readDesiredSet } from './state/desired-set.ts'
 import { forgetDoppelganger, hasFoundDoppelganger } from './state/doppelgangers.ts'
 import type { ReplicaStatus } from './state/set-status.ts'
-import { forgetStop, isStopped, recordStop } from './state/stops.ts'
+import { forgetStop, isStopped, isStoppedForKey, recordStop } from './state/stops.ts'
 import { wantReplaced } from './state/want.ts'
 
 type Context = Pick<BackupContext, 'home' | 'until'>
@@ -15,17 +13,10 @@ type Context = Pick<BackupContext, 'home' | 'until'>
 /** Stops replicas until {@link startReplicas}, and waits until they have ended. */
 export async function stopReplicas(context: Context, choice: ReplicasToStop): Promise<void> {
   const replicas = await chosenReplicas(context, choice)
-  for (const { name } of replicas) recordStop(context.home, name, choice.guardsKey ? 'key-guard' : 'windlass')
+  for (const { name } of replicas)
+    recordStop(context.home, name, choice.guardsKey || isStoppedForKey(context.home, name) ? 'key-guard' : 'windlass')
   // A restart ends the process, and the record keeps its successor from starting.
   await restart(context, choice, replicas)
-  if (choice.guardsKey) await Promise.all(replicas.map(blockEndedContainer))
-}
-
-/** Makes `docker start` fail for a compose service, until the supervisor starts it. */
-async function blockEndedContainer({ launch: { container } }: DesiredReplica): Promise<void> {
-  if (container?.compose === undefined) return
-  const id = await askRuntimeLater(container.runtime, ['container', 'inspect', '--format={{.Id}}', container.name])
-  if (id) await blockStart(container.runtime, id)
 }
 
 /** Lets stopped replicas start. From now on they are observed as pending. */

@@ -4,6 +4,7 @@ import type { ComposeContainer } from '@windlass/contract/container-settings'
 import type { Target } from '@windlass/target/target'
 import { changesToUndo } from './code/changes-to-undo.ts'
 import { entriesOf, fileAt, hashFile, ifReadable } from './code/file-facts.ts'
+import { describesProject } from './code/file-kinds.ts'
 import { type Manifest, manifestPath, readManifestAt } from './code/manifest.ts'
 import { readCode } from './code/read-code.ts'
 import { readRunState } from './code/run-directory.ts'
@@ -147,7 +148,6 @@ async function notRolledBack(home: Home, component: string, manifest: Manifest):
   const kept = present.changes.filter((change) => !undone.includes(change)).map(({ path }) => path)
   if (manifest.packages !== present.manifest.packages) kept.unshift('the installed packages')
   if (kept.length === 0) return []
-  return [
-    { what: `the rollback of ${component} leaves these as they are now: ${listed(kept)}`, command: 'windlass verify' },
-  ]
+  const what = `the rollback of ${component} leaves these as they are now: ${listed(kept)}`
+  return [{ what, command: 'windlass verify', kind: kept.every(describesProject) ? 'kept-documents' : undefined }]
 }

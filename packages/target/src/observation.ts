@@ -8,6 +8,8 @@ export interface Observation {
   readonly warnings: readonly string[]
   /** The warnings about nodes which do not answer. */
   readonly lostNodes?: readonly string[] | undefined
+  /** Whether nothing runs on the one machine of the stack, as after a reboot. A warning says so. */
+  readonly isAllStopped?: boolean | undefined
   /** When the Docker engine of the machine was last found to be down, or to have restarted. */
   readonly engineOutageAtMs?: number | undefined
   /** Conditions that machines of the release report: `node3 has DiskPressure: …`. The replicas there may still serve. */

@@ -122,7 +122,9 @@ export interface Target extends Caller {
   unverifiedFiles?(options: {
     /** If a rollback has just run, this is when its release began. */
     readonly rollbackSinceMs?: number | undefined
-  }): Promise<readonly { readonly what: string; readonly command: string }[]>
+  }): Promise<
+    readonly { readonly what: string; readonly command: string; readonly kind?: 'kept-documents' | undefined }[]
+  >
 
   /** Ends the adoption of these resources, whose release has succeeded: they can no longer be restored. */
   completeAdoption?(options: { readonly ids: ReadonlySet<string>; readonly signal: AbortSignal }): Promise<void>

@@ -190,7 +190,7 @@ export interface VolumeOperations<Restored> {
    * `CLUSTER_BACKUP_POD_FAILED` if the backup cannot be read.
    */
   fill(request: VolumeRequest & { readonly backup: FoundBackup; readonly claim: string }): Promise<FilledVolume>
-  /** Fills a volume with the data of a sibling or of an archive. It begins anew each time. */
+  /** Fills a volume with the data of a sibling or of an archive. It starts over each time. */
   fillFrom(request: SourceRequest): Promise<FetchedVolume>
   /** Runs a task of the data tool on the data of a node. Returns `undefined` if it has none, or none that can be read now. */
   workOnData?(request: NodeDataRequest & { readonly task: NodeDataTask }): Promise<DataResult | undefined>

@@ -87,7 +87,12 @@ export class Machine implements AsyncDisposable {
   }
 
   async docker(command: string, service: Service): Promise<void> {
-    await this.#run('docker', [command, `${basename(this.directory).toLowerCase()}-${service}-1`])
+    await this.#run('docker', [command, this.#containerOf(service)])
+  }
+
+  async runs(service: Service): Promise<boolean> {
+    const { stdout } = await this.#run('docker', ['ps', '--quiet', `--filter=name=${this.#containerOf(service)}`])
+    return stdout !== ''
   }
 
   async compose(...words: string[]): Promise<void> {
@@ -99,6 +104,10 @@ export class Machine implements AsyncDisposable {
     for (const pid of processesIn(this.directory)) process.kill(pid, 'SIGKILL')
     await this.compose('down')
     rmSync(this.directory, { recursive: true, force: true })
+  }
+
+  #containerOf(service: Service): string {
+    return `${basename(this.directory).toLowerCase()}-${service}-1`
   }
 
   #run(file: string, words: readonly string[], killedAfterLines = Number.POSITIVE_INFINITY) {

@@ -62,7 +62,12 @@ export const moves = {
   },
   async 'copied-key'(operator) {
     operator.machine.write('node/key', validatorKey)
-    await operator.run(['restart', 'node'])
+    const { verdict } = await operator.run(['restart', 'node'])
+    if (verdict?.cause?.kind !== 'key-shared' || !operator.stopped.has('node')) return
+    // The operator tries the usual ways to bring it back.
+    await operator.machine.docker('start', 'node')
+    await operator.machine.compose('up', '--detach', '--no-deps', 'node')
+    if (await operator.machine.runs('node')) operator.findings.push('Docker has started a node with a copied key')
   },
   async stop(operator) {
     const name = operator.pick(['api', ...services])

@@ -51,6 +51,7 @@ export class ActionReader {
       number,
       status,
       what,
+      isDrill: operations.some(({ kind }) => kind === 'drill'),
       by,
       createdAtMs,
       tookMs: finishedAtMs && finishedAtMs - createdAtMs,

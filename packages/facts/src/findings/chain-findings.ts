@@ -230,10 +230,9 @@ function forkFinding({ component, spec }: ObservedChain, conflict: RuleConflict)
   )
   const hashes = nodes.filter(({ hashes }) => hashes[height] !== undefined)
   const names = (side: typeof minority) => listed(side.map(({ name }) => name))
-  const facts = [
-    `${names(minority)} ${minority.length === 1 ? 'has' : 'have'} different rules than ${names(majority)} and left the chain at height ${height}${isUpgrade ? ', where rules change' : ''}:`,
-    `${refusedBy.name} rejects block ${refusal.hash} (${refusal.reason}: ${refusal.detail})`,
-  ].join(' ')
+  const departure = `${names(minority)} ${minority.length === 1 ? 'has' : 'have'} different rules than ${names(majority)} and left the chain at height ${height}${isUpgrade ? ', where rules change' : ''}`
+  const rejection = `${refusedBy.name} rejects block ${refusal.hash} (${refusal.reason}: ${refusal.detail})`
+  const facts = `${departure}: ${rejection}`
   const compared = hashes.map((node) => `${node.name} ${node.hashes[height]}`).join(', ')
   const [first] = minority
   return {
@@ -242,6 +241,7 @@ function forkFinding({ component, spec }: ObservedChain, conflict: RuleConflict)
     component,
     replica: first?.name,
     facts: shortHashes(hashes.length > 1 ? `${facts}. At that height: ${compared}` : facts),
+    parts: { summary: `${departure}.`, quote: shortHashes(`${rejection}.`) },
   }
 }
 

@@ -16,6 +16,8 @@ export interface FindingOf<Name extends string> {
   readonly subject?: string
   /** The observed facts, as a sentence without its full stop; log lines may follow on lines of their own. */
   readonly facts: string
+  /** If the facts quote a program, this has a short sentence and the quoted line apart. */
+  readonly parts?: { readonly summary: string; readonly quote: string } | undefined
   /** Replaces the likely reason of the cause if the facts tell more. */
   readonly likely?: string | undefined
   /**

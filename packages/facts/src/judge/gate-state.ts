@@ -70,6 +70,17 @@ export function worstVerdict(verdicts: readonly GateState[]): GateState {
   return { state, reason: [...new Set(reasons)].join('; '), condition }
 }
 
+export const doubtKinds = [
+  'first-start',
+  'killed-without-data',
+  'kept-documents',
+  'outside-stop',
+  'route',
+  'unread-settings',
+] as const
+
+export type DoubtKind = (typeof doubtKinds)[number]
+
 /** A part that a release or an action has neither seen to work nor seen to fail. */
 export interface Unverified {
   /** One clause that says what was not seen, and why. */
@@ -78,4 +89,6 @@ export interface Unverified {
   readonly command: string
   /** A doubt has a topic if the words change from look to look, as the figures of a sync do. */
   readonly topic?: string
+  /** A doubt has a kind if some code treats it differently from the others. */
+  readonly kind?: DoubtKind | undefined
 }

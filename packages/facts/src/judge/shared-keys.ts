@@ -6,6 +6,8 @@ import type { AskedChain } from './voting-power.ts'
 /** The condition of a gate that has failed because two nodes have one validator key. */
 export const sharedKeyCondition = 'KeyShared'
 
+export const sharedKeyRisk = 'has shared its key with another node and can sign twice unless each has its own by now'
+
 export interface KeyedNode extends Pick<AnsweringNode, 'name' | 'status'> {
   readonly spec: ChainGateSpec
 }

@@ -57,8 +57,8 @@ export function isMigration(relativePath: string): boolean {
 }
 
 /** Whether a file describes its project to people, so that no running program is its author. */
-export function isReadme(path: string): boolean {
-  return /^readme(\.(md|rst|txt))?$/i.test(basename(path))
+export function describesProject(path: string): boolean {
+  return /^(readme|changelog|contributing|license)(\.(md|rst|txt))?$/i.test(basename(path))
 }
 
 /** Whether a path leads through a directory that compilers usually write. */

@@ -3,7 +3,7 @@ import { dirname, join, relative, resolve } from 'node:path'
 import type { Home } from '../files/home.ts'
 import type { Launch } from '../state/desired-set.ts'
 import { entriesOf, fileAt, ifReadable, isExecutable, isInside, upFrom } from './file-facts.ts'
-import { isBuildOutput, isDocument, isMigration, isReadme, isSource } from './file-kinds.ts'
+import { describesProject, isBuildOutput, isDocument, isMigration, isSource } from './file-kinds.ts'
 import { codeLimits, mayBeCode } from './list-code.ts'
 import { codeDirectory, type Manifest } from './manifest.ts'
 import { isInstalledProgram, namedFiles } from './named-files.ts'
@@ -49,7 +49,7 @@ export function markWritten(options: {
     [...new Set([...code, ...migrations].map(dirname)), ...manifests.map(({ rule }) => rule.directory)].flatMap(upFrom),
   )
   const isAllowed = mayBeCode(home, { excluded: manifests.flatMap(({ rule }) => rule.excluded) })
-  const candidates = new Map(found.filter(([path]) => !migrations.has(path) && !isReadme(path)))
+  const candidates = new Map(found.filter(([path]) => !migrations.has(path) && !describesProject(path)))
   const sinceMs = Math.min(...windows.map(({ fromMs }) => fromMs)) - clockSlackMs
   const isNewData = (path: string) => !isDocument(path) && !isSource(path) && (fileAt(path)?.mtimeMs ?? 0) >= sinceMs
   let isExplained: boolean | undefined

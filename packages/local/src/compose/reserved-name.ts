@@ -1,14 +1,16 @@
 import { setTimeout } from 'node:timers/promises'
 import type { ComposeContainer } from '@windlass/contract/container-settings'
+import type { Home } from '../files/home.ts'
 import { askRuntimeLater } from '../processes/container-runtime.ts'
 import { type Container, ownerLabel, removeContainer } from '../processes/containers.ts'
 import type { DesiredReplica } from '../state/desired-set.ts'
+import { isStoppedForKey } from '../state/stops.ts'
 import { readVolumeRecord } from './compose-volumes.ts'
 import { composeLabels } from './engine-containers.ts'
 import { revokePermit } from './start-permit.ts'
 
 /*
- * Docker and compose start containers without asking Windlass. So each name under which they could start a service with `lastVote`
+ * Docker and compose start containers without asking Windlass. So each name under which they could start a guarded node
  * belongs to a reservation: a container that cannot start, and that compose does not see.
  *
  * - Before compose replaces a container, it creates the new one as `ID_NAME`. A reservation has that name.
@@ -29,8 +31,8 @@ interface GuardedNode extends Container {
 }
 
 /** Keeps compose from replacing the container of a node, or one that was kept after the takeover. */
-export async function reserveReplacements(replica: DesiredReplica): Promise<void> {
-  const node = guardedNodeOf(replica)
+export async function reserveReplacements(home: Home, replica: DesiredReplica): Promise<void> {
+  const node = guardedNodeOf(home, replica)
   if (node?.runtime !== 'docker') return
   const { project, service, number } = node.compose
   const reserved = (await listOwn(node)).map(({ reserves }) => reserves)
@@ -47,8 +49,8 @@ export async function reserveReplacements(replica: DesiredReplica): Promise<void
 }
 
 /** Replaces the ended container of a node by its reservation. The next start removes that. */
-export async function reserveName(replica: DesiredReplica): Promise<void> {
-  const node = guardedNodeOf(replica)
+export async function reserveName(home: Home, replica: DesiredReplica): Promise<void> {
+  const node = guardedNodeOf(home, replica)
   if (node === undefined) return
   revokePermit(replica.launch)
   const own = await listOwn(node)
@@ -58,7 +60,7 @@ export async function reserveName(replica: DesiredReplica): Promise<void> {
   const id = reservation?.id ?? (await createReservation(node, node.name, ended?.id))
   if (ended) await askRuntimeLater(node.runtime, ['rm', '--force', ended.id])
   if (id && !(await takeName(node, id))) return removeContainer(node, 'for good')
-  await reserveReplacements(replica)
+  await reserveReplacements(home, replica)
 }
 
 /** Takes the name of a node as soon as `docker compose down` has freed it, because `up` may follow at once. */
@@ -67,8 +69,11 @@ export async function reserveNameOnceFree(container: Container, signal: AbortSig
   while (reservation && !signal.aborted && !(await takeName(container, reservation.id))) await setTimeout(renameRetryMs)
 }
 
-function guardedNodeOf({ launch: { container, dataDirectory }, care }: DesiredReplica): GuardedNode | undefined {
-  if (container?.compose === undefined || care.lastVote === undefined) return undefined
+/** A node is guarded if it has `lastVote`, and while it is stopped for the key of another. */
+function guardedNodeOf(home: Home, { name, launch, care }: DesiredReplica): GuardedNode | undefined {
+  const { container, dataDirectory } = launch
+  if (container?.compose === undefined) return undefined
+  if (care.lastVote === undefined && !isStoppedForKey(home, name)) return undefined
   return { ...container, compose: container.compose, dataDirectory }
 }
 

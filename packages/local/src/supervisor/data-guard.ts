@@ -18,7 +18,7 @@ const retryMs = 5_000
 /** Records the data and the last vote of a replica, with which its next start is compared. Returns why it must stop. */
 export async function rememberData({ home, log }: RunnerContext, replica: DesiredReplica): Promise<string | undefined> {
   try {
-    await reserveReplacements(replica)
+    await reserveReplacements(home, replica)
     await revokeUsedPermit(replica.launch)
     const danger = await rememberVote(home, replica)
     if (danger !== undefined) return danger

@@ -66,5 +66,5 @@ export async function followOutsideStart(home: Home, replica: DesiredReplica): P
   if (running && (await drainContainer(container, care.stopGraceMs)) && !isStoppedForKey(home, name))
     forgetStop(home, name)
   // `docker container prune` removes the reservation.
-  if (running === '') await reserveName(replica)
+  if (running === '') await reserveName(home, replica)
 }

@@ -212,7 +212,7 @@ export class ReplicaRunner {
       if (lostVote !== undefined) {
         this.#place.close()
         if (!launch.container?.compose) stopContainer(home, name)
-        await reserveName(wanted)
+        await reserveName(home, wanted)
         return this.#holdBack(lostVote)
       }
       forgetFinished(home, name)
@@ -315,7 +315,7 @@ export class ReplicaRunner {
     if (run.wanted) await rememberData(this.#context, run.wanted)
     // A container that runs after a stop through Docker was started by a user, and `findHold` follows that start.
     if (this.#wanted === undefined || !isStoppedOutside(home, name)) stopContainer(home, name)
-    if (run.wanted) await reserveName(run.wanted)
+    if (run.wanted) await reserveName(home, run.wanted)
     writes.ended(name)
     this.#place.close()
     this.#draining = false

@@ -1,4 +1,5 @@
 import { describeError } from '@windlass/errors/describe-error'
+import type { KeyedNode } from '@windlass/facts/shared-keys'
 import { afterOrdinaryStarts } from '../check/migration-rule.ts'
 import { askVersions } from '../findings/client-versions.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
@@ -74,8 +75,8 @@ export async function change<Plan extends RunnablePlan, Result>(
     const awaitMoment =
       waits && interruptions.length > 0 ? awaitingProposals(held, interruptions, mostWaitMs) : undefined
     const { release } = begun.settings
-    const onSharedKey = (detail: string) =>
-      stopSecondSigners(held, { rendered: plan.rendered, release, before, detail })
+    const onSharedKey = (sharers: readonly KeyedNode[]) =>
+      stopSecondSigners(held, { rendered: plan.rendered, release, before, sharers })
     const trace = await traceRun(held, { plan, before, disputed, onSharedKey, awaitMoment, ...begun.settings })
     const ending = await begun.end(trace)
     return { plan, ...ending.result, verdict: await conclude(held, intent, { plan, trace, ending }) }

@@ -1,4 +1,4 @@
-import { hadKeyIn, whySharingKey } from '@windlass/facts/shared-keys'
+import { hadKeyIn, type KeyedNode, whySharingKey } from '@windlass/facts/shared-keys'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
 import { readSituation } from '../check/read-situation.ts'
@@ -17,8 +17,8 @@ export interface KeySharingChange {
   readonly rendered: Rendered
   readonly release: Release | undefined
   readonly before: Observation
-  /** The sentence of the gate, which names both nodes. */
-  readonly detail: string
+  /** These nodes have reported that key to the gate. */
+  readonly sharers: readonly KeyedNode[]
 }
 
 type Stop = AnyOperationOf<'stop-replicas'>
@@ -49,8 +49,12 @@ export function secondSignersIntent(failed: KeySharingChange): Intent<RunnablePl
         begin: async () => ({
           settings: { stage: 'action', release, onFailure: 'go-on' },
           async end({ ran }) {
+            // If the user has to stop one, `signs: false` must not let it start unasked.
+            const denying = failed.sharers.filter(({ spec }) => spec.custom?.signs === false).map(({ name }) => name)
             await updateBaseline(site.target.records, site.signal, ({ stoppedForKey = [] }) => ({
-              stoppedForKey: [...new Set([...stoppedForKey, ...namesIn(operations)])],
+              stoppedForKey: [
+                ...new Set([...stoppedForKey, ...(operations.length > 0 ? namesIn(operations) : denying)]),
+              ],
             }))
             return { result: { hint: hintAfter(ran, operations) } }
           },
@@ -91,7 +95,7 @@ async function stopsOf(site: Site, failed: KeySharingChange): Promise<Stop[]> {
     ),
   )
   const confirmed = nodes.filter((node, index) => node.isNew && reasons[index])
-  const second: readonly SecondSigner[] = confirmed.length > 0 ? confirmed : await startedAndNamed(site, failed)
+  const second: readonly SecondSigner[] = confirmed.length > 0 ? confirmed : await startedSharers(site, failed)
   return rendered.resources.flatMap((resource) => {
     const own = second.filter((node) => node.resource === resource.id)
     if (own.length === 0) return []
@@ -107,15 +111,14 @@ async function stopsOf(site: Site, failed: KeySharingChange): Promise<Stop[]> {
 }
 
 /** Finds the started nodes of a pair that does not answer again. A node that has crashed would come back with the same key. */
-async function startedAndNamed(
+async function startedSharers(
   { target, signal }: Site,
-  { before, detail }: KeySharingChange,
+  { before, sharers }: KeySharingChange,
 ): Promise<SecondSigner[]> {
-  const named = detail.split(/[^\w-]+/)
   const { resources } = await target.observe({ isQuick: true, signal })
   return resources.flatMap(({ id, replicas }) =>
     replicas
-      .filter((replica) => named.includes(replica.name) && !ranAt(before, replica))
+      .filter((replica) => sharers.some(({ name }) => name === replica.name) && !ranAt(before, replica))
       .map(({ name, ordinal }) => ({ resource: id, name, ordinal })),
   )
 }

@@ -1,5 +1,5 @@
 import { describeError } from '@windlass/errors/describe-error'
-import { sharedKeyCondition } from '@windlass/facts/shared-keys'
+import { type KeyedNode, sharedKeyCondition } from '@windlass/facts/shared-keys'
 import type { Observation } from '@windlass/target/observation'
 import { collectEvidence, type Evidence } from '../findings/collect-evidence.ts'
 import type { AnyOperation } from '../plan/action-operation.ts'
@@ -31,7 +31,7 @@ interface TracedRun extends RunSettings, Pick<RunPlanOptions, 'awaitMoment'> {
   readonly before: Observation
   readonly disputed: Set<string>
   /** Is called at once if a gate finds two nodes with one key, and returns the hint of that failure. */
-  onSharedKey(detail: string): Promise<string>
+  onSharedKey(sharers: readonly KeyedNode[]): Promise<string>
 }
 
 /** Runs a checked plan, observes and confirms its result, and saves the evidence of a failure before anything else changes. */
@@ -43,15 +43,14 @@ export async function traceRun(site: HeldSite, run: TracedRun): Promise<Trace> {
     events.push(event)
     site.emit(event)
   }
-  const timed = { ...site, emit, disputed, timeoutMs, timedFromMs: clock.nowMs() }
+  const keySharers: KeyedNode[] = []
+  const timed = { ...site, emit, disputed, keySharers, timeoutMs, timedFromMs: clock.nowMs() }
   const plan = { ...run.plan, operations: run.plan.operations.filter((one) => !postponed.includes(one)) }
   const seen = await runVerified({ ...timed, ...run, plan })
   lost.throwIfAborted()
   const { ran: ended, unverified: doubts } = confirms ? await confirm(timed, confirms, seen) : seen
   const sharesKey = ended.state === 'failed' && ended.failure.condition === sharedKeyCondition
-  const ran = sharesKey
-    ? { ...ended, failure: { ...ended.failure, hint: await run.onSharedKey(ended.failure.detail) } }
-    : ended
+  const ran = sharesKey ? { ...ended, failure: { ...ended.failure, hint: await run.onSharedKey(keySharers) } } : ended
   const unverified = withoutRepeats(doubts)
   if (ran.state !== 'failed' || run.evidence === undefined) return { ran, unverified, events }
 

@@ -1,9 +1,9 @@
 import { maySign } from '@windlass/contract/signing'
+import { sharedKeyRisk } from '@windlass/facts/shared-keys'
 import type { Holder } from '@windlass/target/claim'
 import { readBaseline, updateBaseline } from '../gates/baseline-record.ts'
 import type { TargetContext } from '../plan/target-context.ts'
 import { missedHeightOf } from '../records/missed-halts.ts'
-import { hasSharedKey, sharedKeyRisk } from '../records/shared-key-history.ts'
 import { keySources, type Situation } from './situation.ts'
 
 /**
@@ -20,7 +20,7 @@ export async function unnamedStarts(
     for (const { name, lostData } of stopped) {
       const holders = [...wanted, ...present, ...deployed].filter((one) => one.resource === id && hasReplica(one, name))
       if (holders.some((holder) => mayHoldKey(context, holder))) held.set(name, 'it may sign')
-      else if (holders.some(({ mayHavePower }) => mayHavePower) && (await hasSharedKey(context, name)))
+      else if (holders.some(({ mayHavePower }) => mayHavePower) && (await hadToStopForKey(context, name)))
         held.set(name, `it ${sharedKeyRisk}`)
       else if (lostData) held.set(name, 'its data is gone')
       else if ((await missedHeightOf(context, name)) !== undefined) held.set(name, 'it has missed an upgrade')
@@ -38,24 +38,25 @@ export async function rememberStops(
   { observation, present }: Situation,
   volumes: 'keep' | 'delete',
 ): Promise<void> {
-  const { target, signal } = context
-  const known = await readBaseline(target.records, signal)
   const isGone = (id: string) => !present.some((holder) => holder.id === id)
-  const second = new Set(known.secondSigners?.filter(isGone))
-  const undeclared = new Set(known.undeclaredSigners?.filter(isGone))
-  for (const holder of present) {
-    const { stopped = [] } = observation.resources.find(({ id }) => id === holder.resource) ?? {}
-    for (const { name } of stopped.filter((replica) => hasReplica(holder, replica.name))) {
-      if (known.stoppedForKey?.includes(name) || (await hasSharedKey(context, name))) second.add(holder.id)
-      if (holder.signs === 'undeclared' && mayHoldKey(context, holder)) undeclared.add(holder.id)
-    }
-  }
   const kept = (ids: ReadonlySet<string>) => (volumes === 'keep' && ids.size > 0 ? [...ids] : undefined)
-  await updateBaseline(target.records, signal, () => ({
-    stoppedForKey: undefined,
-    secondSigners: kept(second),
-    undeclaredSigners: kept(undeclared),
-  }))
+  await updateBaseline(context.target.records, context.signal, (known) => {
+    const second = new Set(known.secondSigners?.filter(isGone))
+    const undeclared = new Set(known.undeclaredSigners?.filter(isGone))
+    for (const holder of present) {
+      const { stopped = [] } = observation.resources.find(({ id }) => id === holder.resource) ?? {}
+      for (const { name } of stopped.filter((replica) => hasReplica(holder, replica.name))) {
+        if (known.stoppedForKey?.includes(name)) second.add(holder.id)
+        if (holder.signs === 'undeclared' && mayHoldKey(context, holder)) undeclared.add(holder.id)
+      }
+    }
+    return { stoppedForKey: undefined, secondSigners: kept(second), undeclaredSigners: kept(undeclared) }
+  })
+}
+
+async function hadToStopForKey({ target, signal }: TargetContext, replica: string): Promise<boolean> {
+  const { stoppedForKey = [] } = await readBaseline(target.records, signal)
+  return stoppedForKey.includes(replica)
 }
 
 function hasReplica({ addresses }: Holder, replica: string): boolean {

@@ -5,7 +5,7 @@ import { hadKeyIn, keyedNodes, whySharingKey, whyUsingStoppedKey } from '@windla
 import { holdersOf } from '@windlass/target/holders-of'
 import type { Observation } from '@windlass/target/observation'
 import type { Survey } from '@windlass/target/survey'
-import { type Baseline, baselineRecord, readBaseline } from '../gates/baseline-record.ts'
+import { type Baseline, updateBaseline } from '../gates/baseline-record.ts'
 import { stoppedNames } from '../gates/reported-keys.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import type { TargetContext } from '../plan/target-context.ts'
@@ -73,19 +73,14 @@ export async function recordBaseline(
   const workloads = release.rendered.workloads.filter((workload) => chainGateOf(workload)?.custom)
   const hasData = holdersOf(release).some(({ id, declaresData }) => declaresData || id.startsWith('compose/'))
   if (workloads.length === 0 && (!hasData || kind === 'unchanged')) return
-  const known = await readBaseline(target.records, signal)
   const observation = workloads.length > 0 ? await target.observe({ isQuick: true, signal }) : undefined
   const rendered = { ...release.rendered, workloads }
   const chains = observation ? await observeChains({ target, clock, signal, rendered, observation }) : []
-  const nodes = nodeBaselines(kind === 'first' ? {} : known.nodes, { chains, observation }, 'release')
   const task = (limited: AbortSignal) => target.survey({ parts: ['volumes'], signal: limited })
   const survey = kind === 'unchanged' ? undefined : await withDeadline({ clock, ms: surveyMs, signal, task })
-  const value = {
-    ...known,
+  await updateBaseline(target.records, signal, (known) => ({
     firstAtMs: kind === 'first' ? release.createdAtMs : known.firstAtMs,
-    nodes,
+    nodes: nodeBaselines(kind === 'first' ? {} : known.nodes, { chains, observation }, 'release'),
     disks: survey?.state === 'done' ? diskBaselines(survey.value) : known.disks,
-  }
-  if (JSON.stringify(value) !== JSON.stringify(known))
-    await target.records.write({ name: baselineRecord, value, signal })
+  }))
 }

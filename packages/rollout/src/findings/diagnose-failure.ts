@@ -25,7 +25,7 @@ export interface DiagnosisInput {
 }
 
 /** The cause of a failure, as one word for programs and as sentences for people. */
-export interface Diagnosis {
+export interface Diagnosis extends Pick<Finding, 'parts'> {
   readonly cause: Cause | Failure['cause']
   /** The replica at fault, if there is one. */
   readonly replica?: string | undefined
@@ -37,7 +37,7 @@ export interface Diagnosis {
   readonly runbook?: string | undefined
 }
 
-type Explanation = Pick<Finding, 'cause' | 'facts' | 'replica'>
+type Explanation = Pick<Finding, 'cause' | 'facts' | 'replica' | 'parts'>
 
 /**
  * Names the finding that explains a failure best; if there is none, returns the detail of the failed operation.
@@ -47,8 +47,8 @@ export function diagnoseFailure(input: DiagnosisInput): Diagnosis {
   const found = refusal(failure) ?? stall(input) ?? explanationIn(input)
   if (found === undefined)
     return { cause: failure.cause, finding: `${failure.component ?? 'The release'}: ${failure.detail}.` }
-  const { cause, replica, facts } = found
-  return { cause, replica, finding: facts, runbook: runbookOf(cause) }
+  const { cause, replica, facts, parts } = found
+  return { cause, replica, finding: facts, parts, runbook: runbookOf(cause) }
 }
 
 /** Causes for which a cluster could not apply an object, by error code. */

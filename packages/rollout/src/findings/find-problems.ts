@@ -54,10 +54,13 @@ function findingsIn(snapshot: ReleaseSnapshot): readonly Finding[] {
   const { rendered, status } = expected
   const isUnfinished = brokenOffRelease(releases) !== undefined
   const keepsFormer = status === 'applied' && !isUnfinished
+  const ofResources = observation ? resourceFindings({ rendered, observation, isUnfinished, keepsFormer }) : []
+  // A release that is in progress starts the supervisor itself.
+  const isStarting = isUnfinished && typeof snapshot.holder === 'object'
   return [
     ...gaps,
     ...releaseFindings(snapshot),
-    ...(observation ? resourceFindings({ rendered, observation, isUnfinished, keepsFormer }) : []),
+    ...ofResources.filter(({ cause }) => !(isStarting && cause === 'stopped')),
     ...(observation ? crashFindings(observation) : []),
     ...chains.map((chain) => ({ before: snapshot.baseline?.nodes, ...chain })).flatMap(chainFindings),
     ...sharedKeyFindings(chains, snapshot.baseline?.nodes),

@@ -1,5 +1,6 @@
 import { omitEmpty } from '@windlass/contract/omit-empty'
 import type { ObservedChain } from '@windlass/facts/ask-chains'
+import { sharedKeyRisk } from '@windlass/facts/shared-keys'
 import type { ValidatorKey } from '@windlass/facts/validator-key'
 import { isJobWorkload } from '@windlass/target/resource'
 import type { Survey } from '@windlass/target/survey'
@@ -8,7 +9,6 @@ import type { OpenChange } from '../plan/open-change.ts'
 import { stoppedNotes } from '../plan/replica-state.ts'
 import { expectedRelease, readUsableReleases } from '../records/history.ts'
 import type { Release, ReleaseStatus } from '../records/release.ts'
-import { hasSharedKey, sharedKeyRisk } from '../records/shared-key-history.ts'
 import { type AreaHealth, areasOf } from './areas.ts'
 import { isEffectOf } from './essential-findings.ts'
 import { findProblems, unseenParts } from './find-problems.ts'
@@ -77,7 +77,7 @@ export async function healthOf(options: Omit<SnapshotOptions, 'depth'>): Promise
   const notes = [...health.notes]
   // The note of a stop advises `start`, so the risk of that must stand beside it.
   for (const name of stoppedNames(snapshot.observation))
-    if (await hasSharedKey(options, name).catch(() => false)) notes.push(`${name} ${sharedKeyRisk}.`)
+    if (snapshot.baseline?.stoppedForKey?.includes(name)) notes.push(`${name} ${sharedKeyRisk}.`)
   return { ...health, notes }
 }
 

@@ -2,7 +2,6 @@ import type { ObservedChain } from '@windlass/facts/ask-chains'
 import { answeringNodes } from '@windlass/facts/chain-facts'
 import { headAgeMs } from '@windlass/facts/chain-problems'
 import { isBlockOverdue } from '@windlass/facts/voting-power'
-import { isOutsideStopDoubt } from '../plan/outside-stops.ts'
 import type { TargetContext } from '../plan/target-context.ts'
 import { brokenOffRelease, expectedRelease, latestRelease } from '../records/history.ts'
 import type { Release } from '../records/release.ts'
@@ -59,7 +58,7 @@ export async function overviewOf(context: TargetContext & Pick<SnapshotOptions, 
     ...status,
     release,
     // A stop that still lasts is among the problems.
-    verdict: verdict && { ...verdict, unverified: verdict.unverified.filter((doubt) => !isOutsideStopDoubt(doubt)) },
+    verdict: verdict && { ...verdict, unverified: verdict.unverified.filter(({ kind }) => kind !== 'outside-stop') },
     isStopped: isEmpty && newest?.status === 'removed' && expectedRelease(releases) === undefined,
     rolledBack: lastRolledBack(releases),
     problems,

@@ -82,8 +82,9 @@ export function failureParagraph(options: {
 }
 
 /** Divides a finding into one sentence, which ends with the decisive line of the log, and the lines that it quotes. */
-export function partsOfFinding(diagnosis: Pick<Diagnosis, 'finding'>): {
+export function partsOfFinding(diagnosis: Pick<Diagnosis, 'finding' | 'parts'>): {
   readonly what: string
+  readonly parts: Diagnosis['parts']
   readonly lines: readonly string[]
 } {
   const [found = '', ...lines] = diagnosis.finding.trim().split(/\s*\n/)
@@ -91,6 +92,7 @@ export function partsOfFinding(diagnosis: Pick<Diagnosis, 'finding'>): {
   const decisive = errorLine(lines.map((line) => line.trim()))
   return {
     what: sentence(decisive === undefined ? reason : `${reason}: ${decisive}`),
+    parts: decisive === undefined ? diagnosis.parts : { summary: sentence(reason), quote: decisive },
     lines: withoutCommonIndent(lines),
   }
 }

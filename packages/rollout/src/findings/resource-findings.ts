@@ -26,7 +26,7 @@ export function resourceFindings(release: ObservedRelease): readonly Finding[] {
   const leftOver = keepsFormer ? [] : resources.filter(({ id }) => !isWanted.has(id))
   return [
     ...warnings.map((facts): Finding => {
-      if (facts.startsWith('Everything has stopped')) return { cause: 'stopped', state: 'degraded', facts }
+      if (observation.isAllStopped) return { cause: 'stopped', state: 'degraded', facts }
       return { cause: lostNodes.includes(facts) ? 'node-lost' : 'unknown', state: 'degraded', facts }
     }),
     ...machineProblems.map((facts): Finding => ({ cause: 'machine-pressure', state: 'healthy', facts })),

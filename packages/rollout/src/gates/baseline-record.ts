@@ -13,7 +13,7 @@ export const baselineSchema = z.object({
   firstAtMs: z.number().optional(),
   /** The keys are the names of the replicas. */
   nodes: z.record(z.string(), nodeBaselineSchema).default({}),
-  /** Windlass has stopped these replicas for the key of another node, and no user has started them since. */
+  /** These replicas had to stop for the key of another node, and no user has started them since. */
   stoppedForKey: z.array(z.string()).optional(),
   /** These holders were stopped for the key of another node when the stack was removed, which makes a target forget stops. */
   secondSigners: z.array(z.string()).optional(),
@@ -23,8 +23,6 @@ export const baselineSchema = z.object({
   answeredRoutes: z.array(z.string()).optional(),
   /** The URLs of the routes that failed before the last release too, so that it is not to blame. */
   excusedRoutes: z.array(z.string()).optional(),
-  /** The doubts about routes in the verdict of the last release. A later look at the routes replaces them. */
-  routeDoubts: z.array(z.string()).optional(),
   /** The URLs of the routes that began to hang with the last release. */
   silencedRoutes: z.array(z.string()).optional(),
   /** The keys are the names of the volumes or file systems. */

@@ -2,6 +2,7 @@ import type { GateSpec } from '@windlass/contract/gate-spec'
 import type { GateReport } from '@windlass/facts/gate-state'
 import type { EarlierNodes } from '@windlass/facts/node-baseline'
 import { callReplica, type ReplicaReply } from '@windlass/facts/replica-call'
+import type { KeyedNode } from '@windlass/facts/shared-keys'
 import type { Rendered, Workload } from '@windlass/target/resource'
 import type { OperationOf } from '../plan/plan.ts'
 import type { TargetContext } from '../plan/target-context.ts'
@@ -13,6 +14,8 @@ export interface GateContext<Spec extends GateSpec = GateSpec> extends TargetCon
   readonly earlier?: EarlierNodes | undefined
   /** Holds the ids of the chains whose disagreement with their references is not the fault of the plan. Gates add to it. */
   readonly disputed?: Set<string> | undefined
+  /** A gate that fails for a shared validator key adds the nodes that report it. */
+  readonly keySharers?: KeyedNode[] | undefined
   readonly operation: OperationOf<'gate'> & { readonly gate: Spec }
 }
 

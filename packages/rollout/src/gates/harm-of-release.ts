@@ -1,7 +1,14 @@
 import type { ChainGateSpec } from '@windlass/contract/gate-spec'
 import type { ChainFacts } from '@windlass/facts/chain-facts'
 import type { GateState } from '@windlass/facts/gate-state'
-import { hadKeyIn, keyedNodes, namesKeys, sharedKeyCondition, whySharingKey } from '@windlass/facts/shared-keys'
+import {
+  hadKeyIn,
+  keyedNodes,
+  namesKeys,
+  sharedKeyCondition,
+  twinsOf,
+  whySharingKey,
+} from '@windlass/facts/shared-keys'
 import type { Baseline } from './baseline-record.ts'
 import { harmCondition, whyOtherHistory, whyOtherKey } from './earlier-nodes.ts'
 import type { GateContext } from './gate.ts'
@@ -20,12 +27,16 @@ export async function harmOfRelease(
   const nodes = all.filter(({ ordinal }) => subjects.includes(ordinal))
   const others = context.rendered.workloads.filter(({ resource }) => resource !== context.operation.resource)
   const elsewhere = namesKeys(spec) && nodes.length > 0 ? await askKeys(context, others).catch(() => undefined) : []
+  const everywhere = [...all, ...(elsewhere ?? [])]
   for (const node of nodes) {
     const keepsKey = context.earlier === undefined || earlier.get(node.ordinal)?.id === node.status.custom?.id
     const shared =
-      whySharingKey(node, [...all, ...(elsewhere ?? [])], hadKeyIn(context.recorded, keepsKey)) ??
+      whySharingKey(node, everywhere, hadKeyIn(context.recorded, keepsKey)) ??
       (await whyKeyOfStopped(context, node, context.recorded))
-    if (shared !== undefined) return { state: 'fail', reason: shared, condition: sharedKeyCondition }
+    if (shared !== undefined) {
+      context.keySharers?.push(node, ...twinsOf(node, everywhere))
+      return { state: 'fail', reason: shared, condition: sharedKeyCondition }
+    }
     // Without a name for its key, a node that still syncs looks like one that has lost its power.
     const isKeyKnown = node.status.custom?.id !== undefined || state === 'pass'
     const harm =

@@ -20,11 +20,8 @@ export function outsideStopDoubts(resources: readonly ObservedResource[]): reado
   return outsideStops(resources).map(({ name }) => ({
     what: `${name} ${stillStopped}`,
     command: `windlass start ${name}`,
+    kind: 'outside-stop',
   }))
-}
-
-export function isOutsideStopDoubt({ what }: Unverified): boolean {
-  return what.endsWith(stillStopped)
 }
 
 /** Shows the named stopped replicas as failed ones, so that a plan repairs them with all of its rules and gates. */

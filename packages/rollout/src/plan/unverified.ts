@@ -1,8 +1,8 @@
-import type { Unverified } from '@windlass/facts/gate-state'
+import type { DoubtKind, Unverified } from '@windlass/facts/gate-state'
 
 /** Keeps only the last entry of each topic. */
 export function withoutRepeats(found: readonly Unverified[]): readonly Unverified[] {
-  return [...new Map(found.map(({ what, command, topic = what }) => [topic, { what, command }])).values()]
+  return [...new Map(found.map(({ topic, ...doubt }) => [topic ?? doubt.what, doubt])).values()]
 }
 
 export type Outcome = 'verified' | 'failed' | 'not-verified'
@@ -22,37 +22,33 @@ export function withUnverified(paragraph: string | undefined, unverified: readon
   return [...others, ...new Set(unverified.map(unverifiedLine))].join('\n').trim() || undefined
 }
 
+/** Up to format 5, only these words held the kind of a doubt. */
+const formerWords: readonly (readonly [DoubtKind, RegExp])[] = [
+  ['first-start', /^a first deploy does not wait/],
+  ['unread-settings', / has changed since the start of /],
+]
+
 /** Reads the list that {@link withUnverified} has stored. */
 export function unverifiedIn(paragraph: string | undefined): readonly Unverified[] {
   return (paragraph?.split('\n') ?? []).flatMap((line) => {
     const [, what, command] = linePattern.exec(line) ?? []
-    return what === undefined || command === undefined ? [] : [{ what, command }]
+    if (what === undefined || command === undefined) return []
+    const [kind] = formerWords.find(([, words]) => words.test(what)) ?? []
+    return { what, command, ...(kind && { kind }) }
   })
 }
 
-const documentName = /(^|\/)(README|CHANGELOG|CONTRIBUTING|LICENSE)(\.(md|rst|txt))?$/i
+const harmlessRemarks: Partial<Record<DoubtKind, string>> = {
+  'first-start': 'Everything is ready. On a fresh start, Windlass does not wait to observe whether it stays up.',
+  'killed-without-data': 'Old pods without volumes did not stop in time, and were killed.',
+  'kept-documents': 'Only documents, such as the README, were not rolled back.',
+}
 
-/**
- * Returns a plain remark for an entry that is no risk on which a user could act, and `undefined` for all others. Entries are known
- * by their words, because stored releases have nothing else.
- */
-export function harmlessRemark(unverified: Unverified): string | undefined {
-  const { what } = unverified
-  if (isFirstStart(unverified))
-    return 'Everything is ready. On a fresh start, Windlass does not wait to observe whether it stays up.'
-  if (what.endsWith('was killed; it has no volume'))
-    return 'Old pods without volumes did not stop in time, and were killed.'
-  const [, files] = /^the rollback of \S+ leaves these as they are now: (.*)$/.exec(what) ?? []
-  return files?.split(', ').every((file) => documentName.test(file))
-    ? `Only documents were not rolled back: ${files}.`
-    : undefined
+/** Returns a plain remark for an entry that is no risk on which a user could act, and `undefined` for all others. */
+export function harmlessRemark({ kind }: Unverified): string | undefined {
+  return kind && harmlessRemarks[kind]
 }
 
 export function isRisk(unverified: Unverified): boolean {
   return harmlessRemark(unverified) === undefined
-}
-
-/** Whether the entry says that a new or stopped stack was not observed after its gates. */
-export function isFirstStart({ what }: Unverified): boolean {
-  return what.startsWith('a first deploy does not wait')
 }

@@ -303,6 +303,7 @@ export function adoptedResources(
 export interface ReleaseSummary extends ReleaseDetails {
   readonly number: number
   readonly status: string
+  readonly kind: Release['intent']['kind']
   readonly what: string
   /** Lists what it changed: `node: image 1.4 → 1.5`. */
   readonly changes?: readonly string[]
@@ -324,6 +325,7 @@ export function releaseSummary(
   const summary = {
     number,
     status: shownStatus(release, releases),
+    kind: release.intent.kind,
     what: intentText(release),
     changes,
     by,

@@ -1,4 +1,4 @@
-import type { Unverified } from '@windlass/facts/gate-state'
+import { doubtKinds, type Unverified } from '@windlass/facts/gate-state'
 import { z } from 'zod'
 import { commandSchema, commandText } from '../plan/command.ts'
 import { unverifiedLine, withoutRepeats } from '../plan/unverified.ts'
@@ -22,14 +22,28 @@ const lastingEffectSchema = z.object({
 const nodeVersionsSchema = z.object({ replica: z.string(), clients: z.array(z.string()) })
 export type NodeVersions = z.infer<typeof nodeVersionsSchema>
 
+/** A kind that a later version has added counts as none, and so as a risk. */
+const doubtSchema = z.object({
+  what: z.string(),
+  command: z.string(),
+  kind: z.enum(doubtKinds).optional().catch(undefined),
+})
+
+const causeSchema = z.object({
+  kind: z.string(),
+  component: z.string().optional(),
+  replica: z.string().optional(),
+  what: z.string(),
+  /** If `what` quotes a program, this has the sentence and the quoted line apart. */
+  parts: z.object({ summary: z.string(), quote: z.string() }).optional(),
+})
+
 /** The end of a change, as data. */
 export const verdictSchema = z.object({
   outcome: z.enum(['verified', 'not-verified', 'failed']),
-  unverified: z.array(z.object({ what: z.string(), command: z.string() })).readonly(),
+  unverified: z.array(doubtSchema).readonly(),
   /** The reason for a failure. */
-  cause: z
-    .object({ kind: z.string(), component: z.string().optional(), replica: z.string().optional(), what: z.string() })
-    .optional(),
+  cause: causeSchema.optional(),
   /** These lines of a log show why it has failed. */
   logLines: z.array(z.string()).readonly(),
   /** The state in which a change that did not complete has left the system. */

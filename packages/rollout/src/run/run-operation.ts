@@ -2,6 +2,7 @@ import type { Clock } from '@windlass/facts/clock'
 import type { GateReport, GateState, Unverified } from '@windlass/facts/gate-state'
 import type { EarlierNodes } from '@windlass/facts/node-baseline'
 import { whyNeeded } from '@windlass/facts/quorum'
+import type { KeyedNode } from '@windlass/facts/shared-keys'
 import type { Resource } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import { askEarlierNodes } from '../gates/earlier-nodes.ts'
@@ -25,6 +26,7 @@ export interface OperationContext {
   /** The nodes of custom chains before the run changed them, by resource; omitted if gates do not compare with them. */
   readonly earlierNodes?: Map<string, EarlierNodes> | undefined
   readonly disputed?: Set<string> | undefined
+  readonly keySharers?: KeyedNode[] | undefined
   readonly migrations?: Migrations | undefined
   /** Time limit for the whole plan. */
   readonly timeoutMs?: number | undefined
@@ -306,9 +308,9 @@ async function passGate(
   context: OperationContext,
   repeats = 3,
 ): Promise<OperationResult> {
-  const { target, clock, plan, numbers, disputed, stopSignal: signal } = context
+  const { target, clock, plan, numbers, disputed, keySharers, stopSignal: signal } = context
   const earlier = context.earlierNodes?.get(operation.resource)
-  const gate = { target, clock, signal, numbers, earlier, disputed, rendered: plan.rendered, operation }
+  const gate = { target, clock, signal, numbers, earlier, disputed, keySharers, rendered: plan.rendered, operation }
   const wait = migrationWaitOf(context)
   const judged = runAnyGate(gate)
   const reports = wait?.migrations.concerns(operation) ? awaitingMigrations(judged, { ...wait, operation }) : judged

@@ -2,7 +2,7 @@ import { describeError } from '@windlass/errors/describe-error'
 import { type Clock, withDeadline } from '@windlass/facts/clock'
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { EarlierNodes } from '@windlass/facts/node-baseline'
-import { sharedKeyCondition } from '@windlass/facts/shared-keys'
+import { type KeyedNode, sharedKeyCondition } from '@windlass/facts/shared-keys'
 import type { Deadlines } from '@windlass/target/deadlines'
 import type { Target } from '@windlass/target/target'
 import type { AnyOperation } from '../plan/action-operation.ts'
@@ -50,6 +50,8 @@ export interface RunPlanOptions {
   readonly migrations?: Migrations | undefined
   /** Holds the ids of the chains whose disagreement with their references is not the fault of the plan. Gates add to it. */
   readonly disputed?: Set<string> | undefined
+  /** A gate that fails for a shared validator key adds the nodes that report it. */
+  readonly keySharers?: KeyedNode[] | undefined
   readonly journal?: OperationJournal
   /** Delays an operation. Its time limit starts afterwards. */
   readonly delay?: (operation: AnyOperation, signal: AbortSignal) => Promise<void>

@@ -50,7 +50,7 @@ function hasEntry({ resources }: Rendered): boolean {
 export function routeDoubts(routes: readonly AskedRoute[]): readonly Unverified[] {
   return routes
     .filter(({ state }) => !['answers', 'silent', 'unseen', 'unserved'].includes(state))
-    .map(({ facts }) => ({ what: facts, command: 'windlass verify' }))
+    .map(({ facts }) => ({ what: facts, command: 'windlass verify', kind: 'route' }))
 }
 
 async function judgeEntry(run: EntryRun, earlier: readonly AskedRoute[] | undefined): Promise<EntryOutcome> {
@@ -96,16 +96,19 @@ async function judgeEntry(run: EntryRun, earlier: readonly AskedRoute[] | undefi
       ? { ...asked, facts: `${asked.facts}, but ${asked.url} did not answer before this release either` }
       : asked
   const judged = routes.filter((asked) => !fellSilent(asked) && (stage !== 'action' || isConcerned(asked)))
-  const silences = routes
-    .filter(fellSilent)
-    .map(({ facts }) => ({ what: `${facts}, but it answered before this release`, command: 'windlass health' }))
+  const silences = routes.filter(fellSilent).map(
+    ({ facts }): Unverified => ({
+      what: `${facts}, but it answered before this release`,
+      command: 'windlass health',
+      kind: 'route',
+    }),
+  )
   const unverified = [...routeDoubts(judged.map(withExcuse)), ...silences]
   if (stage === 'release')
     await updateBaseline(run.target.records, run.signal, ({ answeredRoutes = [] }) => ({
       answeredRoutes: urlsOf(routes.filter((asked) => hasAnswered(asked, earlier ?? routes, answeredRoutes))),
       excusedRoutes: urlsOf(routes.filter(isExcused)),
       silencedRoutes: urlsOf(routes.filter(fellSilent)),
-      routeDoubts: unverified.map(({ what }) => what),
     })).catch(() => run.signal.throwIfAborted())
   return { unverified }
 }

@@ -54,11 +54,11 @@ export function isTouched({ events }: Pick<Trace, 'events'>): boolean {
 
 function causeOf({ cause, component, detail }: Failure, { explained }: Trace): Pick<Verdict, 'cause' | 'logLines'> {
   const diagnosis: Diagnosis = explained?.evidence.diagnosis ?? { cause, finding: detail }
-  const { what, lines } = partsOfFinding(diagnosis)
+  const { what, parts, lines } = partsOfFinding(diagnosis)
   const quoted = [...lines, ...(diagnosis.errors?.lines ?? [])]
   const log = quoted.length === 0 && explained ? logOfUnready(explained.evidence) : quoted
   return {
-    cause: { kind: diagnosis.cause, component, replica: diagnosis.replica, what },
+    cause: { kind: diagnosis.cause, component, replica: diagnosis.replica, what, parts },
     logLines: log.slice(-keptLogLines).map((line) => line.slice(0, keptLineLength)),
   }
 }

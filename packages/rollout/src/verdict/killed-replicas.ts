@@ -52,5 +52,6 @@ function killed(
   return {
     what: `${replica} did not stop within \`${stopLimitOf(rendered, id)}\` and was killed${effect}`,
     command: `windlass logs ${logged}`,
+    kind: hasNoData ? 'killed-without-data' : undefined,
   }
 }

@@ -157,7 +157,7 @@ test('a first deploy says that it does not wait, and `verify` completes it', asy
   const { deploy, clock, target, releases } = simulate()
   const startedMs = clock.nowMs()
   expect(unverifiedIn(paragraphOf(await deploy(services(1), { observe })))).toEqual([
-    { what: expect.stringContaining('a first deploy does not wait'), command: 'windlass verify' },
+    { what: expect.stringContaining('a first deploy does not wait'), command: 'windlass verify', kind: 'first-start' },
   ])
   expect(clock.nowMs() - startedMs).toBeLessThan(5_000)
   await verifyRelease({ target, clock, signal, observe, holder: 'a test', emit: () => undefined })

@@ -164,7 +164,8 @@ function unobserved(options: VerifiedRunOptions, after: Observation): readonly U
   const replicas = new NewReplicas(plan.rendered, before, observeMs)
   for (const operation of plan.operations) if (operation.kind === 'gate') replicas.add(operation, after, clock.nowMs())
   const what = `${urgent} does not wait to see that its replicas stay up for ${observeMs / 1000} s`
-  return replicas.all.length > 0 ? [{ what, command: 'windlass verify' }] : []
+  const kind = options.observe?.urgent === undefined ? 'first-start' : undefined
+  return replicas.all.length > 0 ? [{ what, command: 'windlass verify', kind }] : []
 }
 
 /** Lists the changes of a release that no replica runs. A verification checks the changes of the running release. */

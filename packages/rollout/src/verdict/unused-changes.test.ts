@@ -14,7 +14,10 @@ test('pods from before the releases that a rollback takes back have its settings
   expect(await rolledBackFromMs(rollback, context)).toBe(second.createdAtMs)
   expect(await rolledBackFromMs({ ...second, operations }, context)).toBe(Number.NEGATIVE_INFINITY)
 
-  const release = { ...first, paragraph: 'not verified: ConfigMap settings has changed since the start of api-0' }
+  const release = {
+    ...first,
+    paragraph: 'not verified: ConfigMap settings has changed since the start of api-0; run `windlass restart api`',
+  }
   await writeRelease({ records: context.target.records, signal: context.signal, release })
   expect(await rolledBackFromMs(rollback, context)).toBe(Number.NEGATIVE_INFINITY)
 })

@@ -11,6 +11,7 @@ import { isAllStopped } from '../plan/replica-state.ts'
 import type { TargetContext } from '../plan/target-context.ts'
 import { readHistory } from '../records/history.ts'
 import type { Release } from '../records/release.ts'
+import { readVerdicts } from '../records/verdicts.ts'
 import { isJob } from './new-replicas.ts'
 
 /**
@@ -107,8 +108,6 @@ function stillFailing({ rendered, observation }: Changes): readonly Unverified[]
     }))
 }
 
-const changedSinceStart = 'has changed since the start of'
-
 /**
  * Returns when the releases began that a rollback takes back. Pods that were ready by then still run the settings that return,
  * unless they had missed an earlier change too. In that case, and for other releases, no pod is as old as the result.
@@ -120,8 +119,9 @@ export async function rolledBackFromMs(
   const never = Number.NEGATIVE_INFINITY
   if (intent.kind !== 'rollback' || !operations.some(changesValues)) return never
   const { releases } = await readHistory({ records: target.records, signal })
-  if (releases.some(({ number, paragraph }) => number <= intent.to && paragraph?.includes(changedSinceStart)))
-    return never
+  const verdictOf = await readVerdicts({ records: target.records, signal })
+  const doubts = releases.filter(({ number }) => number <= intent.to).flatMap((one) => verdictOf(one)?.unverified ?? [])
+  if (doubts.some(({ kind }) => kind === 'unread-settings')) return never
   return releases.find(({ number }) => number === intent.to + 1)?.createdAtMs ?? never
 }
 
@@ -135,8 +135,9 @@ function unreadSettings(operation: AnyOperation, { rendered, observation, isOlde
   return readers.flatMap(({ id, component }) => {
     const pods = observation.resources.find((resource) => resource.id === id)?.replicas.filter(isOlder) ?? []
     if (pods.length === 0) return []
-    const what = `${kind} ${name} ${changedSinceStart} ${pods.map((pod) => pod.name).join(', ')}`
-    return [{ what, command: `windlass restart ${commandNameOf({ id, component }, rendered.resources)}` }]
+    const what = `${kind} ${name} has changed since the start of ${pods.map((pod) => pod.name).join(', ')}`
+    const command = `windlass restart ${commandNameOf({ id, component }, rendered.resources)}`
+    return [{ what, command, kind: 'unread-settings' }]
   })
 }
 

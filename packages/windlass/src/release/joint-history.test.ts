@@ -13,6 +13,7 @@ function historiesOf(...commands: readonly (readonly [string, Readonly<Record<st
       releases.push({
         number: releases.length + 1,
         status,
+        kind: what.split(' ')[0],
         what,
         by: `process ${index}`,
         createdAtMs,

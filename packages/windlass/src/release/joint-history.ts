@@ -54,7 +54,7 @@ export function clustersToRollBack(
   const runsIn = (name: string) => (release: JointRelease) =>
     (release.clusters.get(name)?.status ?? 'rolled-back') !== 'rolled-back'
   const change = joined.findLast(
-    (release) => !release.first.what.startsWith('rollback') && names.some((name) => runsIn(name)(release)),
+    (release) => release.first.kind !== 'rollback' && names.some((name) => runsIn(name)(release)),
   )
   const holders = (release: JointRelease | undefined) =>
     names.filter((name) => release !== undefined && joined.findLast(runsIn(name)) === release)

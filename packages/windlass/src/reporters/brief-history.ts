@@ -6,7 +6,7 @@ import { roughDurationText } from './duration-text.ts'
 import { tableWithNotes } from './text-layout.ts'
 
 /** A release or an action. */
-type Entry = Omit<ReleaseSummary, 'unverified'> & { readonly verdict: Verdict | undefined }
+type Entry = Omit<ReleaseSummary, 'kind' | 'unverified'> & { readonly verdict: Verdict | undefined }
 
 /** Lists the releases with their commits and changes, and then the actions. */
 export function briefHistoryLines(

@@ -44,7 +44,8 @@ test('trouble that does not fail the release is not called a failure with --verb
 
 test('the log gives way to notes, but keeps its decisive line', () => {
   const logLines = ['one', 'two', 'Error: no key', '  at main']
-  const verdict = { ...failed, cause: { kind: 'crash', what: 'api-0 crashes: Error: no key.' }, logLines }
+  const parts = { summary: 'api-0 crashes.', quote: 'Error: no key' }
+  const verdict = { ...failed, cause: { kind: 'crash', what: 'api-0 crashes: Error: no key.', parts }, logLines }
   const notes = Array.from({ length: 12 }, (_, index) => `Volume ${index} is kept.`)
   expect(failureLines('Release 2', verdict, { notes })).toEqual([
     'Release 2 failed: api-0 crashes.',
@@ -55,12 +56,11 @@ test('the log gives way to notes, but keeps its decisive line', () => {
 })
 
 test.each([
-  'the rollback of api leaves these as they are now: README.md, key.json',
-  'the rollback of api leaves these as they are now: README.md and 2 more',
-  'something of a new kind was not seen',
-])('this is a risk: %s', (what) => {
-  const verdict = withDoubts(verified, [{ what, command: 'windlass verify' }])
-  expect(successLines('Release 2', verdict, { tookMs: 1_000 })).toEqual([
-    'Release 2 is complete, but not verified (1 s).',
-  ])
+  [undefined, 'is complete, but not verified'],
+  ['route', 'is complete, but not verified'],
+  ['first-start', 'has passed its gates'],
+  ['kept-documents', 'is otherwise verified'],
+] as const)('with a doubt of the kind %s, a release %s', (kind, words) => {
+  const verdict = withDoubts(verified, [{ what: 'something was not seen', command: 'windlass verify', kind }])
+  expect(successLines('Release 2', verdict, { tookMs: 1_000 }).at(-1)).toBe(`Release 2 ${words} (1 s).`)
 })

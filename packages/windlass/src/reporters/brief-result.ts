@@ -1,4 +1,4 @@
-import { harmlessRemark, isFirstStart, isRisk } from '@windlass/rollout/unverified'
+import { harmlessRemark, isRisk } from '@windlass/rollout/unverified'
 import { type Verdict, verdictLines } from '@windlass/rollout/verdict-schema'
 import { roughDurationText } from './duration-text.ts'
 
@@ -21,7 +21,7 @@ export function successLines(
 function successInWords(unverified: Verdict['unverified']): string {
   if (unverified.length === 0) return 'is verified'
   if (unverified.some(isRisk)) return 'is complete, but not verified'
-  return unverified.some(isFirstStart) ? 'has passed its gates' : 'is otherwise verified'
+  return unverified.some(({ kind }) => kind === 'first-start') ? 'has passed its gates' : 'is otherwise verified'
 }
 
 /** Tells a failure once: its cause, the log that shows it, how it was `handled`, and what serves. The next steps follow later. */
@@ -35,24 +35,21 @@ export function failureLines(
   // The first line and the one that names the details come on top of these.
   const room = mostFailureLines - 2 - after.length - verdictLines(verdict, String).length
   const count = Math.max(1, Math.min(mostLogLines, room))
-  // The cause ends with the decisive line of the log, if there is one.
-  const quoteOf = (line: string) => [`: ${line.trim()}`, `: ${line.trim()}.`].find((end) => what.endsWith(end))
-  const decisive = log.findLastIndex(quoteOf)
-  const quote = quoteOf(log[decisive] ?? '')
-  const shown = (quote ? log.slice(0, decisive + 1) : log).slice(-count)
+  const shown = log.slice(-count)
   return [
-    `${subject} failed: ${quote ? `${what.slice(0, -quote.length)}.` : what}`,
+    `${subject} failed: ${what}`,
     ...shown.map((line) => `  ${line.length > longestLogLine ? `${line.slice(0, longestLogLine)} …` : line}`),
     ...after,
   ]
 }
 
-/** The rejected block shows why a node has forked, so it takes the place of the log. The history has the hashes of all nodes. */
+/** If the cause quotes a program, the log ends with that line instead. */
 function causeAndLog({ cause, logLines }: Verdict): { readonly what: string; readonly log: readonly string[] } {
-  const what = cause?.what ?? 'the cause is unknown.'
-  const [, fork, rejection] = /^(.* left the chain [^:]*): (.*?)(?: At that height: .*)?$/.exec(what) ?? []
-  if (fork && rejection) return { what: `${fork}.`, log: [rejection] }
-  return { what, log: logLines.filter((line) => line.trim() !== '') }
+  const log = logLines.filter((line) => line.trim() !== '')
+  if (cause?.parts === undefined) return { what: cause?.what ?? 'the cause is unknown.', log }
+  const { summary, quote } = cause.parts
+  const decisive = log.findLastIndex((line) => line.trim() === quote)
+  return { what: summary, log: decisive < 0 ? [quote] : log.slice(0, decisive + 1) }
 }
 
 /** Names the command that starts a stopped stack. */

@@ -23,7 +23,7 @@ export function failedRelease({ reasons }: Overview, rollout: Rollout | null | u
 function stateHeadline({ state: { overview, rollout, chains = [], actions = [] }, heardAtMs = 0 }: Live): Headline {
   if (overview === undefined) return { tone: 'busy', sentence: 'Loading.' }
   // A drill leaves what runs alone, so it must not hide a problem.
-  const action = actions.find(({ status, what }) => status === 'running' && !what.startsWith('drill'))
+  const action = actions.find(({ status, isDrill }) => status === 'running' && !isDrill)
   if (action) return { tone: 'busy', sentence: `In progress: ${action.what}.` }
   const headline = releaseHeadline(overview, rollout)
   if (headline.tone !== 'good') return headline

@@ -3,7 +3,7 @@ import type { Resource, Trial, Workload } from '@windlass/target/resource'
 import type { RecordStore } from '@windlass/target/target'
 import type { RunnablePlan } from '../../plan/action-operation.ts'
 import { operationOn } from '../../plan/plan-context.ts'
-import { type Action, readActions } from '../../records/action-history.ts'
+import { readActions } from '../../records/action-history.ts'
 import { brokenOffRelease, currentRelease } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
 
@@ -53,11 +53,9 @@ export function planReturn({ release, workload: { component }, route }: OpenTria
   return { rendered: release.rendered, operations: [operation], warnings: [] }
 }
 
-const returnStart = 'send all requests back'
-
 /** The name of that action in the history. */
-export function returnText({ release, workload }: OpenTrial): string {
-  return `${returnStart} from ${workload.component} of release ${release.number}`
+export function returnText({ release, workload }: { readonly release: Release; readonly workload: Workload }): string {
+  return `send all requests back from ${workload.component} of release ${release.number}`
 }
 
 /** Says that the requests of an unfinished release were sent back; empty if they were not. */
@@ -67,10 +65,9 @@ export async function returnWarnings(
 ): Promise<readonly string[]> {
   const release = brokenOffRelease(releases)
   if (!release?.rendered.workloads.some(({ trial }) => trial)) return []
-  const isReturn = ({ what, status }: Action) =>
-    status === 'done' && what.startsWith(returnStart) && what.endsWith(` of release ${release.number}`)
+  const names = release.rendered.workloads.map((workload) => returnText({ release, workload }))
   return (await readActions(stored))
-    .filter(isReturn)
+    .filter(({ what, status }) => status === 'done' && names.includes(what))
     .map(
       ({ createdAtMs, number }) =>
         `Release ${release.number} was abandoned, and the watcher sent all requests back at ${new Date(createdAtMs).toISOString()} (action ${number}). A new version begins again at its first step.`,

@@ -9,9 +9,8 @@ import { readSituation } from '../../check/read-situation.ts'
 import type { Situation } from '../../check/situation.ts'
 import { recordBaseline } from '../../findings/baseline.ts'
 import { observeChains } from '../../findings/observe-chains.ts'
-import { readBaseline } from '../../gates/baseline-record.ts'
 import { askRoutes } from '../../gates/entry-routes.ts'
-import { isOutsideStopDoubt, outsideStopDoubts, withResumed } from '../../plan/outside-stops.ts'
+import { outsideStopDoubts, withResumed } from '../../plan/outside-stops.ts'
 import type { Operation, Plan } from '../../plan/plan.ts'
 import { planRelease } from '../../plan/plan-release.ts'
 import { removalPhase } from '../../plan/plan-removal.ts'
@@ -191,12 +190,9 @@ async function unchanged(
   const warnings = [...plan.warnings, (await completeAdoption(target, release, signal)) ?? []].flat()
   await recordBaseline({ ...context, signal }, release, 'unchanged').catch(() => undefined)
   const verdictOf = await readVerdicts({ records: target.records, signal })
-  const { routeDoubts: outdated = [] } = await readBaseline(target.records, signal)
   // A file that no release holds may have changed, although the plan is empty.
   const doubts = [
-    ...(verdictOf(release)?.unverified ?? []).filter(
-      (doubt) => !isOutsideStopDoubt(doubt) && !outdated.includes(doubt.what),
-    ),
+    ...(verdictOf(release)?.unverified ?? []).filter(({ kind }) => kind !== 'outside-stop' && kind !== 'route'),
     ...outsideStopDoubts(observation.resources),
     ...routeDoubts(await askRoutes({ ...context, signal }, observation)),
     ...((await target.unverifiedFiles?.({})) ?? []),
