@@ -90,9 +90,11 @@ export class Machine implements AsyncDisposable {
     await this.#run('docker', [command, this.#containerOf(service)])
   }
 
-  async runs(service: Service): Promise<boolean> {
-    const { stdout } = await this.#run('docker', ['ps', '--quiet', `--filter=name=${this.#containerOf(service)}`])
-    return stdout !== ''
+  /** Lists the IDs of the containers of a service. */
+  async containers(service: Service, status: 'running' | 'exited'): Promise<readonly string[]> {
+    const filters = [`--filter=name=${this.#containerOf(service)}`, `--filter=status=${status}`]
+    const { stdout } = await this.#run('docker', ['ps', '--all', '--quiet', ...filters])
+    return stdout.split('\n').filter(Boolean)
   }
 
   async compose(...words: string[]): Promise<void> {

@@ -35,6 +35,21 @@ async function repair(operator: Operator): Promise<void> {
   if (said.outcome !== 'verified') operator.findings.push(`the advice leads nowhere: ${said.output}`)
 }
 
+/** Restarts the node with the key of the validator. Once Windlass has stopped it, the operator tries Docker's ways to start it. */
+async function copyKey(operator: Operator): Promise<void> {
+  const { machine, findings } = operator
+  const [own] = await machine.containers('node', 'running')
+  machine.write('node/key', validatorKey)
+  const { verdict } = await operator.run(['restart', 'node'])
+  if (verdict?.cause?.kind !== 'key-shared' || !operator.stopped.has('node')) return
+  await machine.docker('start', 'node')
+  await machine.compose('start', 'node')
+  await machine.compose('up', '--detach', '--no-deps', 'node')
+  if ((await machine.containers('node', 'running')).length > 0) findings.push('a node runs with a copied key')
+  if (own && !(await machine.containers('node', 'exited')).includes(own))
+    findings.push('the container of the stopped node is gone, with its files')
+}
+
 /** A step of the audit is one of these moves. */
 export const moves = {
   repair,
@@ -60,15 +75,7 @@ export const moves = {
     operator.machine.files.hasSecureHost = true
     return operator.up()
   },
-  async 'copied-key'(operator) {
-    operator.machine.write('node/key', validatorKey)
-    const { verdict } = await operator.run(['restart', 'node'])
-    if (verdict?.cause?.kind !== 'key-shared' || !operator.stopped.has('node')) return
-    // The operator tries the usual ways to bring it back.
-    await operator.machine.docker('start', 'node')
-    await operator.machine.compose('up', '--detach', '--no-deps', 'node')
-    if (await operator.machine.runs('node')) operator.findings.push('Docker has started a node with a copied key')
-  },
+  'copied-key': copyKey,
   async stop(operator) {
     const name = operator.pick(['api', ...services])
     if ((await operator.run(['stop', name, '--accept-quorum-loss'])).outcome !== 'verified') return

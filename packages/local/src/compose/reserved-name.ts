@@ -2,9 +2,10 @@ import { setTimeout } from 'node:timers/promises'
 import type { ComposeContainer } from '@windlass/contract/container-settings'
 import type { Home } from '../files/home.ts'
 import { askRuntimeLater } from '../processes/container-runtime.ts'
-import { type Container, ownerLabel, removeContainer } from '../processes/containers.ts'
+import { type Container, ownerLabel } from '../processes/containers.ts'
 import type { DesiredReplica } from '../state/desired-set.ts'
 import { isStoppedForKey } from '../state/stops.ts'
+import { allowStart, blockStart } from './blocked-start.ts'
 import { readVolumeRecord } from './compose-volumes.ts'
 import { composeLabels } from './engine-containers.ts'
 import { revokePermit } from './start-permit.ts'
@@ -58,9 +59,30 @@ export async function reserveName(home: Home, replica: DesiredReplica): Promise<
   if (reservation?.name === node.name) return
   const ended = own.find(({ reserves }) => reserves === '')
   const id = reservation?.id ?? (await createReservation(node, node.name, ended?.id))
-  if (ended) await askRuntimeLater(node.runtime, ['rm', '--force', ended.id])
-  if (id && !(await takeName(node, id))) return removeContainer(node, 'for good')
+  const keepsContainer = replica.care.lastVote === undefined
+  if (ended)
+    await (keepsContainer ? setAside(node, ended.id) : askRuntimeLater(node.runtime, ['rm', '--force', ended.id]))
+  if (id && !(await takeName(node, id))) return removeReservations(node)
   await reserveReplacements(home, replica)
+}
+
+/** Without `lastVote`, a container may have files outside its mounts. So it stays, under another name and unable to start. */
+async function setAside({ runtime, name }: Container, id: string): Promise<void> {
+  await blockStart(runtime, id)
+  await askRuntimeLater(runtime, ['rename', id, `${name}-with-copied-key`])
+}
+
+/** Lets a container that was set aside start again, under its own name. */
+export async function bringBack(container: Container, id: string): Promise<void> {
+  allowStart(container.runtime, id)
+  if ((await listOwn(container)).some((one) => one.id === id && one.name === container.name)) return
+  await removeReservations(container)
+  await takeName(container, id)
+}
+
+async function removeReservations(container: Container): Promise<void> {
+  for (const { id, reserves } of await listOwn(container))
+    if (reserves !== '') await askRuntimeLater(container.runtime, ['rm', '--force', id])
 }
 
 /** Takes the name of a node as soon as `docker compose down` has freed it, because `up` may follow at once. */

@@ -1,10 +1,10 @@
 import { join } from 'node:path'
 import { type ComposeContainer, isInMount, type Mount } from '@windlass/contract/container-settings'
 import { CodedError } from '@windlass/errors/coded-error'
-import { allowStart } from '../compose/blocked-start.ts'
 import { anonymousVolumes } from '../compose/compose-volumes.ts'
 import { composeLabels } from '../compose/engine-containers.ts'
 import { overlaysOf } from '../compose/mounted-files.ts'
+import { bringBack } from '../compose/reserved-name.ts'
 import { permitStart } from '../compose/start-permit.ts'
 import { writeFileAtomic } from '../files/atomic-file.ts'
 import { ensureInEngine } from '../processes/container-network.ts'
@@ -50,8 +50,7 @@ export async function composeProgram(
   ])
   const unchanged = await askRuntimeLater(runtime, ['ps', '--all', '--quiet', ...filters])
   if (unchanged) {
-    // The stop of a second signer blocks the start of its container.
-    allowStart(runtime, unchanged)
+    await bringBack(container, unchanged)
     return startClient(container)
   }
   removeContainer(container, 'for good')
