@@ -23,7 +23,7 @@ export const externalChainSchema = z
       .record(z.string().regex(/^\w[\w.-]*$/, 'expected a name of letters, digits, dots and dashes'), nodeSchema)
       .describe('By name: a URL, the variable or file with a secret one, or several as {rpc: …, beacon: …}'),
     publicKeys: z
-      .array(z.string())
+      .array(z.string().overwrite(inUsualCase))
       .min(1)
       .optional()
       .describe('Keys of validators to watch: public keys of Ethereum, or consensus addresses of CometBFT in hex'),
@@ -42,8 +42,8 @@ export const externalChainSchema = z
       refuse(
         'publicKeys',
         ports.has('beacon')
-          ? 'expected 0x and 96 hex digits in lower case'
-          : 'expected 40 hex digits in upper case, like the `address` in priv_validator_key.json',
+          ? 'expected 0x and 96 hex digits'
+          : 'expected 40 hex digits, like the `address` in priv_validator_key.json',
       )
     const seen = new Map<string, string>()
     for (const { name, addresses } of all) {
@@ -73,4 +73,9 @@ export function loginsOfChain({ nodes, reference, facts }: ExternalChain) {
   const addresses = Object.values(nodes).flatMap((node) => Object.values(addressesOf(node)))
   const auth = typeof facts === 'object' ? facts.auth : undefined
   return [...addresses, reference, auth].flat().filter((source) => typeof source === 'object')
+}
+
+/** A beacon node writes its keys in lower case, and CometBFT its addresses in upper case. */
+function inUsualCase(key: string): string {
+  return /^0x/i.test(key) ? key.toLowerCase() : key.toUpperCase()
 }

@@ -35,6 +35,10 @@ test('a folder gives a validator its keys, and a list keeps its meaning', async 
   })
 })
 
+test('a stray copy of a keystore changes nothing', async () => {
+  expect(await load({}, { ...folder, 'keystore-0 copy.json': keystore(second) })).toEqual(await load({}))
+})
+
 test('a keystore in a subfolder does not sign, and is named unless it is a copy', async () => {
   const files = {
     'keystore.json': keystore(first),

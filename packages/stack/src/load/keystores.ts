@@ -64,7 +64,10 @@ export function withKeystores(written: Fields, directory: string, read: ReadJson
   return { components, findings }
 }
 
-/** The deposit tool writes its `deposit_data` into the same folder. Of two copies, the one that is named after the key counts. */
+/**
+ * The deposit tool writes its `deposit_data` into the same folder. Of two copies, the one that is named after the key counts, and
+ * otherwise the shorter name, so that a stray `… copy.json` restarts nothing.
+ */
 function keystoresIn(texts: Readonly<Record<string, string>>) {
   const files = new Map<string, string>()
   const broken: string[] = []
@@ -77,7 +80,9 @@ function keystoresIn(texts: Readonly<Record<string, string>>) {
       if (isKeystore) below.set(key, file)
       continue
     }
-    if (isKeystore && (!files.has(key) || file === `${key}.json`)) files.set(key, file)
+    const other = files.get(key)
+    const isShorter = other === undefined || (other !== `${key}.json` && file.length < other.length)
+    if (isKeystore && (isShorter || file === `${key}.json`)) files.set(key, file)
     if (!isKeystore && (crypto !== undefined || /^(keystore|0x)/.test(file))) broken.push(file)
   }
   return { files, broken, nested: [...below].filter(([key]) => !files.has(key)).map(([, file]) => file) }
