@@ -1,7 +1,11 @@
 import type { ChosenReplicas, ReplicasToStop } from '@windlass/target/target'
 import type { BackupContext } from './backups/backup-context.ts'
+import { hasEnded } from './compose/engine-containers.ts'
+import { foreignContainers, isCopyOf } from './compose/predecessors.ts'
 import type { Takeover } from './compose/takeover.ts'
 import { wantTakeover } from './compose/want-project.ts'
+import type { Home } from './files/home.ts'
+import { drainContainer } from './processes/containers.ts'
 import { type DesiredReplica, readDesiredSet } from './state/desired-set.ts'
 import { forgetDoppelganger, hasFoundDoppelganger } from './state/doppelgangers.ts'
 import type { ReplicaStatus } from './state/set-status.ts'
@@ -17,6 +21,16 @@ export async function stopReplicas(context: Context, choice: ReplicasToStop): Pr
     recordStop(context.home, name, choice.guardsKey || isStoppedForKey(context.home, name) ? 'key-guard' : 'windlass')
   // A restart ends the process, and the record keeps its successor from starting.
   await restart(context, choice, replicas)
+  if (choice.guardsKey) for (const replica of replicas) await stopInstancesOfCompose(context.home, replica)
+}
+
+/** The key may have been reported by a container that compose runs in the place of the replica. */
+async function stopInstancesOfCompose(home: Home, { launch: { container }, care }: DesiredReplica): Promise<void> {
+  if (container?.compose === undefined) return
+  const { runtime, compose } = container
+  for (const found of foreignContainers(home, runtime, compose.project))
+    if (!hasEnded(found) && isCopyOf(found, compose, Number.POSITIVE_INFINITY))
+      await drainContainer({ runtime, name: found.Id }, care.stopGraceMs)
 }
 
 /** Lets stopped replicas start. From now on they are observed as pending. */

@@ -76,6 +76,16 @@ export const moves = {
     return operator.up()
   },
   'copied-key': copyKey,
+  /** Compose starts a node that Windlass has stopped, after it has got the key of the validator. */
+  async 'copied-key-under-compose'(operator) {
+    if ((await operator.run(['stop', 'node', '--accept-quorum-loss'])).outcome !== 'verified') return
+    operator.stopped.add('node')
+    operator.machine.write('node/key', validatorKey)
+    await operator.machine.compose('up', '--detach', '--no-deps', 'node')
+    await operator.up()
+    await operator.checkHealth()
+    await operator.run(['start', 'node'])
+  },
   async stop(operator) {
     const name = operator.pick(['api', ...services])
     if ((await operator.run(['stop', name, '--accept-quorum-loss'])).outcome !== 'verified') return

@@ -74,7 +74,7 @@ export const doubtKinds = [
   'first-start',
   'killed-without-data',
   'kept-documents',
-  'outside-stop',
+  'outside-change',
   'route',
   'unread-settings',
 ] as const

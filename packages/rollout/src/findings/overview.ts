@@ -58,7 +58,7 @@ export async function overviewOf(context: TargetContext & Pick<SnapshotOptions, 
     ...status,
     release,
     // A stop that still lasts is among the problems.
-    verdict: verdict && { ...verdict, unverified: verdict.unverified.filter(({ kind }) => kind !== 'outside-stop') },
+    verdict: verdict && { ...verdict, unverified: verdict.unverified.filter(({ kind }) => kind !== 'outside-change') },
     isStopped: isEmpty && newest?.status === 'removed' && expectedRelease(releases) === undefined,
     rolledBack: lastRolledBack(releases),
     problems,

@@ -1,27 +1,52 @@
 import { maySign } from '@windlass/contract/signing'
+import type { Unverified } from '@windlass/facts/gate-state'
 import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
+import type { Observation } from '@windlass/target/observation'
 import type { Target } from '@windlass/target/target'
+import { outsideStopDoubts } from '../plan/outside-stops.ts'
 import type { Finding } from './finding.ts'
 
-/** Finds the containers that somebody has started beside a signer, as `docker compose run` does. */
+/**
+ * Finds the containers that compose runs beside a signer, as `docker compose run` does, or in the place of a stopped node. A stopped
+ * node is not asked for its key, so `signs: false` proves nothing there.
+ */
 export function secondInstanceFindings(
-  target: Pick<Target, 'secondInstances'>,
+  { secondInstances }: Pick<Target, 'secondInstances'>,
   release: DescribedRelease,
+  observation: Observation | undefined,
 ): readonly Finding[] {
-  const { secondInstances } = target
   if (secondInstances === undefined) return []
-  const signers = holdersOf(release).filter(({ id, signs }) => maySign(signs) && id.startsWith('compose/'))
-  return (signers.length > 0 ? secondInstances() : []).flatMap(({ service, container }): readonly Finding[] => {
-    const signer = signers.find(({ name }) => name === service)
-    if (signer === undefined) return []
+  const stopped = new Set(observation?.resources.flatMap(({ id, stopped }) => (stopped?.length ? id : [])))
+  const nodes = holdersOf(release)
+    .filter(({ id }) => id.startsWith('compose/'))
+    .filter(({ signs, mayHavePower, resource }) => maySign(signs) || (mayHavePower && stopped.has(resource)))
+  return (nodes.length > 0 ? secondInstances() : []).flatMap(({ service, container }): readonly Finding[] => {
+    const node = nodes.find(({ name }) => name === service)
+    if (node === undefined) return []
     return [
       {
         cause: 'key-shared',
-        state: signer.signs === 'yes' ? 'unhealthy' : 'degraded',
-        component: signer.component,
-        facts: `the container ${container} runs outside Windlass with the keys of ${service}, so they may sign twice`,
+        state: node.signs === 'yes' ? 'unhealthy' : 'degraded',
+        component: node.component,
+        facts: maySign(node.signs)
+          ? `the container ${container} runs outside Windlass with the keys of ${service}, so they may sign twice`
+          : `the container ${container} runs the stopped ${service} outside Windlass, so its key is not checked`,
         likely: 'It was started with compose. Stop it, and use `windlass exec --new` for one-off commands.',
+        suspects: maySign(node.signs) ? undefined : [],
       },
     ]
   })
+}
+
+/** No release is verified while Docker's commands keep a part of it stopped, or run one of its nodes. */
+export function outsideDoubts(
+  target: Pick<Target, 'secondInstances'>,
+  release: DescribedRelease | undefined,
+  observation: Observation,
+): readonly Unverified[] {
+  const instances = release ? secondInstanceFindings(target, release, observation) : []
+  return [
+    ...outsideStopDoubts(observation.resources),
+    ...instances.map(({ facts }) => ({ what: facts, command: 'windlass diagnose', kind: 'outside-change' }) as const),
+  ]
 }

@@ -204,7 +204,8 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
   const expected = releases && expectedRelease(releases)
   return {
     atMs: clock.nowMs(),
-    secondInstances: expected?.status === 'running' ? undefined : expected && secondInstanceFindings(target, expected),
+    secondInstances:
+      expected?.status === 'running' ? undefined : expected && secondInstanceFindings(target, expected, observation),
     upgrades,
     releases,
     observation,

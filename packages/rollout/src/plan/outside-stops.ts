@@ -20,7 +20,7 @@ export function outsideStopDoubts(resources: readonly ObservedResource[]): reado
   return outsideStops(resources).map(({ name }) => ({
     what: `${name} ${stillStopped}`,
     command: `windlass start ${name}`,
-    kind: 'outside-stop',
+    kind: 'outside-change',
   }))
 }
 

@@ -8,9 +8,9 @@ import {
 } from '@windlass/target/observation'
 import { z } from 'zod'
 import { externalProblems } from '../findings/external-problems.ts'
+import { outsideDoubts } from '../findings/second-instances.ts'
 import type { AnyOperation } from '../plan/action-operation.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
-import { outsideStopDoubts } from '../plan/outside-stops.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { Release } from '../records/release.ts'
 import { type RunPlanOptions, type RunResult, runPlan } from '../run/run-plan.ts'
@@ -100,7 +100,7 @@ async function lastLook(options: VerifiedRunOptions, killed: KilledReplicas): Pr
     ...ofPlan,
     ...(await unverifiedExternalNodes(options)),
     ...(options.release && isObserved(options) ? await serviceProbes(options, options.release, after) : []),
-    ...outsideStopDoubts(after.resources),
+    ...outsideDoubts(target, options.release, after),
     ...warningSigns(before, after),
     ...(await unusedIn(options, after)),
     ...((await target.unverifiedFiles?.({ rollbackSinceMs: isRollback ? options.release?.createdAtMs : undefined })) ??

@@ -9,8 +9,9 @@ import { readSituation } from '../../check/read-situation.ts'
 import type { Situation } from '../../check/situation.ts'
 import { recordBaseline } from '../../findings/baseline.ts'
 import { observeChains } from '../../findings/observe-chains.ts'
+import { outsideDoubts } from '../../findings/second-instances.ts'
 import { askRoutes } from '../../gates/entry-routes.ts'
-import { outsideStopDoubts, withResumed } from '../../plan/outside-stops.ts'
+import { withResumed } from '../../plan/outside-stops.ts'
 import type { Operation, Plan } from '../../plan/plan.ts'
 import { planRelease } from '../../plan/plan-release.ts'
 import { removalPhase } from '../../plan/plan-removal.ts'
@@ -192,8 +193,8 @@ async function unchanged(
   const verdictOf = await readVerdicts({ records: target.records, signal })
   // A file that no release holds may have changed, although the plan is empty.
   const doubts = [
-    ...(verdictOf(release)?.unverified ?? []).filter(({ kind }) => kind !== 'outside-stop' && kind !== 'route'),
-    ...outsideStopDoubts(observation.resources),
+    ...(verdictOf(release)?.unverified ?? []).filter(({ kind }) => kind !== 'outside-change' && kind !== 'route'),
+    ...outsideDoubts(target, release, observation),
     ...routeDoubts(await askRoutes({ ...context, signal }, observation)),
     ...((await target.unverifiedFiles?.({})) ?? []),
   ]
