@@ -58,7 +58,7 @@ export function isMigration(relativePath: string): boolean {
 
 /** Whether a file describes its project to people, so that no running program is its author. */
 export function describesProject(path: string): boolean {
-  return /^(readme|changelog|contributing|license)(\.(md|rst|txt))?$/i.test(basename(path))
+  return /^readme(\.(md|rst|txt))?$|^(changelog|contributing|license)\.md$/i.test(basename(path))
 }
 
 /** Whether a path leads through a directory that compilers usually write. */

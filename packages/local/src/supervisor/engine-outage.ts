@@ -22,7 +22,7 @@ export async function recordEngineOutage(
   sinceMs: number,
 ): Promise<void> {
   if (launch?.container?.runtime !== 'docker') return
-  // Under systemd, a question waits for the next engine instead of failing. That engine creates its default network anew.
+  // Under systemd, a question waits for the next engine instead of failing. That engine creates its default network again.
   const created = await askRuntimeLater('docker', ['network', 'inspect', 'bridge', '--format={{json .Created}}'])
   const isOutage =
     created === undefined

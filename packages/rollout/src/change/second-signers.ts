@@ -51,10 +51,9 @@ export function secondSignersIntent(failed: KeySharingChange): Intent<RunnablePl
           async end({ ran }) {
             // If the user has to stop one, `signs: false` must not let it start unasked.
             const denying = failed.sharers.filter(({ spec }) => spec.custom?.signs === false).map(({ name }) => name)
+            const suspects = operations.length > 0 ? namesIn(operations) : denying
             await updateBaseline(site.target.records, site.signal, ({ stoppedForKey = [] }) => ({
-              stoppedForKey: [
-                ...new Set([...stoppedForKey, ...(operations.length > 0 ? namesIn(operations) : denying)]),
-              ],
+              stoppedForKey: [...new Set([...stoppedForKey, ...suspects])],
             }))
             return { result: { hint: hintAfter(ran, operations) } }
           },

@@ -36,7 +36,7 @@ export interface Situation {
   readonly undeclaredSigners?: readonly string[] | undefined
   /** The validators of other stacks. */
   readonly strangers: readonly Signer[]
-  /** The pods of all deployers. They are listed only if a signer is about to start anew. */
+  /** The pods of all deployers. They are listed only if a signer is about to start. */
   readonly pods: readonly RunningPod[]
   /** The state of the data of each claim, by claim id. */
   readonly data: ReadonlyMap<string, DataState>
