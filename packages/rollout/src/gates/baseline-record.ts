@@ -31,7 +31,7 @@ export const baselineSchema = z.object({
 
 export type Baseline = z.infer<typeof baselineSchema>
 
-export const baselineRecord = 'baseline'
+const baselineRecord = 'baseline'
 
 /** Returns an empty baseline if there is none, or if it is damaged. The next release writes it again. */
 export async function readBaseline(records: RecordStore, signal: AbortSignal): Promise<Baseline> {

@@ -34,7 +34,7 @@ export function unverifiedIn(paragraph: string | undefined): readonly Unverified
     const [, what, command] = linePattern.exec(line) ?? []
     if (what === undefined || command === undefined) return []
     const [kind] = formerWords.find(([, words]) => words.test(what)) ?? []
-    return { what, command, ...(kind && { kind }) }
+    return { what, command, kind }
   })
 }
 
