@@ -18,7 +18,8 @@ const nodeTests = ['packages/chain/src/**/*.test.ts']
 const detectorTests = ['packages/detect/src/**/*.test.ts', 'test/detector-{delivery,provider-faults}.test.ts']
 const renderTests = ['packages/render/src/**/*.test.ts', 'test/settings-have-effect.test.ts']
 const browserTests = ['packages/dashboard/src/page.test.ts', 'test/dashboard.test.ts']
-const outsideNpmTest = [...nodeTests, ...detectorTests, ...renderTests, ...browserTests]
+const changeTests = ['test/command-changes.test.ts', 'packages/local/src/program-code.test.ts']
+const outsideNpmTest = [...nodeTests, ...detectorTests, ...renderTests, ...browserTests, ...changeTests]
 /** Tests of the whole product run it as installed, which takes half the time. */
 const bundled = 'test/harness/bundled-product.ts'
 const onCluster = {
@@ -98,6 +99,7 @@ export default defineConfig({
       { test: { name: 'render', ...ofPackages(renderTests) } },
       { test: { name: 'whole', include: ['test/*.test.ts'], exclude: outsideNpmTest, ...withCommand } },
       { test: { name: 'browser', include: browserTests, ...withCommand } },
+      { test: { name: 'changes', include: changeTests, ...withCommand } },
       {
         test: {
           name: 'exhaustive',

@@ -6,7 +6,7 @@ import { reachedTests } from './reached-tests.ts'
 
 const root = join(import.meta.dirname, '..')
 /** The tests of these projects need no server, and none of them is long. */
-const projects = ['packages', 'whole', 'node', 'detector', 'render', 'browser']
+const projects = ['packages', 'whole', 'node', 'detector', 'render', 'browser', 'changes']
 
 const [commit = 'HEAD'] = process.argv.slice(2)
 const changed = changedFiles(root, commit)

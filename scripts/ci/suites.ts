@@ -59,6 +59,12 @@ export const suites: readonly Suite[] = [
     tests: ['packages/dashboard/src/page', 'test/dashboard'],
   },
   {
+    name: 'changes',
+    minutes: 1,
+    requiredBy: ['windlass'],
+    tests: ['test/command-changes', 'packages/local/src/program-code'],
+  },
+  {
     name: 'conformance',
     minutes: 2,
     sources: ['packages/chain/src/{crypto,evm,ledger,rpc,trie}'],
