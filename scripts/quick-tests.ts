@@ -1,5 +1,5 @@
 /** quick-tests.ts [COMMIT]: runs the tests that the changes since a commit reach. The default is the last commit. */
-import { execFileSync, spawnSync } from 'node:child_process'
+import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { changedFiles } from './ci/checkout.ts'
 import { reachedTests } from './reached-tests.ts'
@@ -14,12 +14,14 @@ if (changed === undefined) {
   process.stderr.write(`Git does not know the commit "${commit}". Name one of this clone, such as main.\n`)
   process.exit(2)
 }
-const added = execFileSync('git', ['ls-files', '--others', '--exclude-standard', '-z'], { cwd: root, encoding: 'utf8' })
-const tests = reachedTests([...changed, ...added.split('\0')])
+const tests = reachedTests(changed)
 
-if (tests.length === 0) process.stdout.write(`No change since ${commit} reaches a test.\n`)
+if (tests.length === 0)
+  process.stdout.write(`No test ran, because none names a file that has changed since ${commit}.\n`)
 else {
   const words = ['run', '--passWithNoTests', ...projects.map((name) => `--project=${name}`), ...tests]
   const vitest = join(root, 'node_modules/vitest/vitest.mjs')
   process.exitCode = spawnSync(process.execPath, [vitest, ...words], { cwd: root, stdio: 'inherit' }).status ?? 1
 }
+
+process.stdout.write('Long suites did not run. `.ci/run --list` names those whose sources or tests have changed.\n')

@@ -112,6 +112,15 @@ describe('the table in scripts/ci/suites.ts', () => {
     expect(tooLong.map(({ name }) => name)).toEqual([])
   })
 
+  test('runs the closest suite even if a change requires all that it can', () => {
+    const crowdedOut = suites.filter((suite) => {
+      const files = ['package-lock.json', ...find(testPatterns(suite))]
+      const change = { files, imports: {}, turn: suite.name }
+      return !running(selectByChange(suites, change, runMinutes - checkMinutes)).includes(suite.name)
+    })
+    expect(crowdedOut.map(({ name }) => name)).toEqual([])
+  })
+
   test('needs exactly the preparations that .ci/run can make', () => {
     const made = readFileSync(join(root, '.ci/run'), 'utf8').match(/(?<=^prepare_)\w+/gm)
     expect(new Set(made)).toEqual(new Set(suites.flatMap((suite) => suite.needs ?? [])))
@@ -136,6 +145,8 @@ test('a moved file has changed in both places, and a missing commit is told from
   const before = git('write-tree').trim()
   expect(changedFiles(folder.path, before)).toEqual([])
   git('mv', 'old.ts', 'new.ts')
+  expect(changedFiles(folder.path, before)).toEqual(['new.ts', 'old.ts'])
+  git('rm', '--cached', 'new.ts')
   expect(changedFiles(folder.path, before)).toEqual(['new.ts', 'old.ts'])
   expect(changedFiles(folder.path, '0123abcd')).toBeUndefined()
   expect(allFiles(folder.path)).toEqual(['new.ts'])

@@ -2,11 +2,13 @@ import { spawnSync } from 'node:child_process'
 import { globSync, readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 
-/** Lists the tracked files that differ from a commit; a moved file has both paths. Returns undefined if Git lacks the commit. */
+/** Lists the files that differ from a commit, also untracked ones; a moved file has both paths. Returns undefined if Git lacks the commit. */
 export function changedFiles(root: string, commit: string): string[] | undefined {
-  const args = ['diff', '--name-only', '--no-renames', '-z', commit, '--']
-  const { status, stdout } = spawnSync('git', args, { cwd: root, encoding: 'utf8' })
-  return status === 0 ? stdout.split('\0').filter((file) => file !== '') : undefined
+  const git = (...words: string[]) => spawnSync('git', words, { cwd: root, encoding: 'utf8' })
+  const tracked = git('diff', '--name-only', '--no-renames', '-z', '--end-of-options', commit, '--')
+  if (tracked.status !== 0) return undefined
+  const untracked = git('ls-files', '--others', '--exclude-standard', '-z')
+  return `${untracked.stdout}${tracked.stdout}`.split('\0').filter((file) => file !== '')
 }
 
 /** Lists the paths of a checkout without the help of Git, and without what is installed or built. */

@@ -3,6 +3,8 @@ import { preparationMinutes, type Suite, testPatterns } from './suite.ts'
 
 /** A usual run takes at most this long. */
 export const runMinutes = 45
+/** The closest suite may make a run this much longer, so that the required suites never crowd it out. */
+const overrunMinutes = 12
 /** The estimate for the installation, the README's commands, the linter, the types and dead code. */
 export const checkMinutes = 14
 
@@ -88,12 +90,14 @@ export function selectByChange(suites: readonly Suite[], change: Change, minutes
   const first = indexOfSuite(suites, change.turn, 'The turn in .ci/checked.json')
   const inTurn = [...suites.slice(first), ...suites.slice(0, first)]
   const byCloseness = Map.groupBy(inTurn, (suite): string => closenessOf(suite, change))
+  const [closest] = byCloseness.get('subject') ?? []
   const selected: Suite[] = []
   const decisions: Decision[] = []
   for (const [closeness, reason] of Object.entries(reasons)) {
     const isRequired = closeness === 'always' || closeness === 'required'
     for (const suite of byCloseness.get(closeness) ?? []) {
-      if (isRequired || estimateMinutes([...selected, suite]) <= minutes) {
+      const limitMinutes = suite === closest ? minutes + overrunMinutes : minutes
+      if (isRequired || estimateMinutes([...selected, suite]) <= limitMinutes) {
         selected.push(suite)
         decisions.push({ suite, choice: isRequired ? 'required' : 'optional', reason })
       } else {

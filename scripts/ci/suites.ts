@@ -173,7 +173,7 @@ export const suites: readonly Suite[] = [
   {
     name: 'docker',
     minutes: 11,
-    sources: ['packages/local/src/{compose,images,launch}', 'packages/stack/src/compose'],
+    sources: ['packages/local/src/{compose,images,launch}', 'packages/stack/src/compose', 'scripts/with-docker'],
     tests: ['test/own-programs*', 'packages/local/src/own-programs'],
     needs: ['cluster', 'podman'],
     place: 'docker',
@@ -205,7 +205,7 @@ export const suites: readonly Suite[] = [
   {
     name: 'cluster-copies',
     minutes: 7,
-    sources: ['packages/cluster/src/backups', 'packages/render/src/scripts'],
+    sources: ['packages/cluster/src/backups', 'packages/render/src/scripts', 'test/cluster/backup-tools.Containerfile'],
     tests: ['test/cluster/exhaustive/{backups-*,volume-expansion}'],
     needs: ['cluster', 'addons'],
     place: 'cluster',
