@@ -8,13 +8,22 @@ const root = join(import.meta.dirname, '..')
 /** The tests of these projects need no server, and none of them is long. */
 const projects = ['packages', 'whole', 'node', 'detector', 'render', 'browser', 'changes']
 
-const [commit = 'HEAD'] = process.argv.slice(2)
+/** These tests read all sources, without naming one. */
+const structureTests = ['ci-suites', 'error-docs', 'layers'].map((name) => `test/${name}.test.ts`)
+
+const [commit = 'HEAD', ...others] = process.argv.slice(2)
+if (others.length > 0) {
+  process.stderr.write(
+    `test:quick takes one commit and nothing else. For "${others.join(' ')}", use \`npx vitest run\`.\n`,
+  )
+  process.exit(2)
+}
 const changed = changedFiles(root, commit)
 if (changed === undefined) {
   process.stderr.write(`Git does not know the commit "${commit}". Name one of this clone, such as main.\n`)
   process.exit(2)
 }
-const tests = reachedTests(changed)
+const tests = [...reachedTests(changed), ...(changed.some((file) => /\.tsx?$/.test(file)) ? structureTests : [])]
 
 if (tests.length === 0)
   process.stdout.write(`No test ran, because none names a file that has changed since ${commit}.\n`)

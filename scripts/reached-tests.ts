@@ -23,8 +23,12 @@ export function reachedTests(changed: readonly string[]): string[] {
   const uses = modules.flatMap((module) => filesNamedIn(module).map((file) => ({ file, module })))
   const usesOf = Map.groupBy(uses, ({ file }) => file)
 
-  const reached = new Set([...changed, ...readersOf(changed, modules)])
+  const unnamed = changed.filter((file) => file.endsWith('.md') || !usesOf.has(file))
+  const reached = new Set([...changed, ...readersOf(unnamed, modules)])
   for (const file of reached) for (const { module } of usesOf.get(file) ?? []) reached.add(module)
+  const setUp = filesNamedIn('vitest.config.ts').filter((file) => file.startsWith('test/harness/'))
+  // The bundle names every source, so only a change of the harness counts here.
+  if (changed.some((file) => file.startsWith('test/harness/')) && setUp.some((file) => reached.has(file))) return tests
   const packages = [...reached]
     .filter((file) => !usesOf.has(file) && !file.endsWith('.test.ts'))
     .flatMap((file) => /^packages\/[^/]+\//.exec(file) ?? [])
@@ -43,11 +47,11 @@ function readersOf(changed: readonly string[], modules: readonly string[]): stri
     })
 }
 
-/** The mark is the extension of a page, the top folder of data outside the packages, and otherwise the name of the file. */
+/** The mark is the extension of a page, the name of a fixture or a file of a package, and otherwise the top folder. */
 function markOf(file: string): string {
   if (file.endsWith('.md')) return '.md'
   const [folder = '', ...rest] = file.replace(/^test\//, '').split('/')
-  return folder === 'packages' || rest.length === 0 ? basename(file) : folder
+  return folder === 'packages' || rest.length === 0 || rest[0] === 'fixtures' ? basename(file) : folder
 }
 
 function filesNamedIn(module: string): string[] {

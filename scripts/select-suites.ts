@@ -18,6 +18,7 @@ import {
 } from './ci/selection.ts'
 import { testPatterns } from './ci/suite.ts'
 import { suites } from './ci/suites.ts'
+import { reachedTests } from './reached-tests.ts'
 
 const root = join(import.meta.dirname, '..')
 
@@ -28,7 +29,9 @@ function selectForCheckout(): Decision[] {
       ? `This checkout lacks the commit ${checked.commit} of .ci/checked.json, so all files count as changed.\n`
       : `${files.length} files have changed since ${checked.commit}.\n`,
   )
-  const change = { files: files ?? allFiles(root), imports: packageImports(root), turn: checked.turn }
+  // A test has changed too if its harness or a fixture has.
+  const tests = reachedTests(files?.filter((file) => /^(test|packages\/[^/]+\/testing)\//.test(file)) ?? [])
+  const change = { files: [...(files ?? allFiles(root)), ...tests], imports: packageImports(root), turn: checked.turn }
   return selectByChange(suites, change, runMinutes - checkMinutes)
 }
 

@@ -11,6 +11,7 @@ test.each([
   ['docs/reference/commands.md', 'test/command-docs.test.ts'],
   ['docs/errors.md', 'test/error-docs.test.ts'],
   ['test/golden-output/local/new.txt', 'test/golden-output.test.ts'],
+  ['test/harness/patient-polls.ts', 'packages/stack/src/finding.test.ts'],
   ['package-lock.json', 'packages/chain/src/node.test.ts'],
 ])('%s reaches %s', (file, reader) => {
   expect(reachedTests([file])).toContain(reader)

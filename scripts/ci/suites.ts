@@ -197,7 +197,11 @@ export const suites: readonly Suite[] = [
   {
     name: 'cluster-backups',
     minutes: 10,
-    sources: ['packages/cluster/src/backups', 'packages/data/src/data-tool', 'packages/rollout/src/intent/*.ts'],
+    sources: [
+      'packages/{cluster,render,rollout,windlass}/src/**/*{backup,restore}*',
+      'packages/data/src/data-tool',
+      'packages/rollout/src/intent/*.ts',
+    ],
     tests: ['test/cluster/{backups*,resync}'],
     needs: ['cluster', 'addons'],
     place: 'cluster',
