@@ -25,7 +25,11 @@ if (changed === undefined) {
 }
 const tests = [...reachedTests(changed), ...(changed.some((file) => /\.tsx?$/.test(file)) ? structureTests : [])]
 
-if (tests.length === 0)
+if (changed.length === 0)
+  process.stdout.write(
+    `No test ran, because nothing has changed since ${commit}. For committed changes, name an earlier commit.\n`,
+  )
+else if (tests.length === 0)
   process.stdout.write(`No test ran, because none names a file that has changed since ${commit}.\n`)
 else {
   const words = ['run', '--passWithNoTests', ...projects.map((name) => `--project=${name}`), ...tests]

@@ -16,8 +16,8 @@ const reasons = {
   always: 'every run includes it',
   required: 'a change requires it',
   subject: 'its sources or tests have changed',
-  nearby: 'its packages have changed',
-  untouched: 'no change is near it',
+  nearby: 'its packages or their foundations have changed',
+  untouched: 'the table leads no change to it',
 } as const
 type Closeness = keyof typeof reasons
 
@@ -57,7 +57,7 @@ function closenessOf(suite: Suite, change: Change): Closeness {
   const packages = Object.keys(change.imports).filter((name) =>
     sources.some((source) => posix.matchesGlob(`packages/${name}`, source.split('/', 2).join('/'))),
   )
-  return touchesPackages(change, packages) ? 'nearby' : 'untouched'
+  return touchesPackages(change, packages) || touches(change, foundations) ? 'nearby' : 'untouched'
 }
 
 function indexOfSuite(suites: readonly Suite[], name: string, place: string): number {

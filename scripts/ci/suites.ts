@@ -114,7 +114,11 @@ export const suites: readonly Suite[] = [
   {
     name: 'external-nodes',
     minutes: 6,
-    sources: ['packages/chain/src/rpc', 'packages/{facts,windlass}/src/external', 'packages/render/src/scripts'],
+    sources: [
+      'packages/chain/src/rpc',
+      'packages/{facts,windlass}/src/external',
+      'packages/render/src/scripts/!(*backup*|*restore*|cop*)',
+    ],
     tests: ['test/exhaustive/{ethereum,geth}-*', 'test/chains/external-*', 'packages/chain/src/**/*.exhaustive'],
     needs: ['ansible', 'cometbft'],
   },
