@@ -73,6 +73,12 @@ export class Machine implements AsyncDisposable {
     writeFileSync(join(this.directory, file), text)
   }
 
+  /** Counts the starts of a service, and the runs that still last or were killed. */
+  runsOf(service: Service): { readonly started: number; readonly unended: number } {
+    const { started = [], ended = [] } = Object.groupBy(this.read(`${service}/runs`).split('\n'), (event) => event)
+    return { started: started.length, unended: started.length - ended.length }
+  }
+
   /** Writes the files and runs the command. It is killed once it has printed `killedAfterLines` lines of progress. */
   async windlass(words: readonly string[], killedAfterLines?: number): Promise<Said> {
     this.write('compose.yaml', JSON.stringify(this.#project()))

@@ -44,10 +44,11 @@ async function copyKey(operator: Operator): Promise<void> {
   if (verdict?.cause?.kind !== 'key-shared' || !operator.stopped.has('node')) return
   await machine.docker('start', 'node')
   await machine.compose('start', 'node')
-  await machine.compose('up', '--detach', '--no-deps', 'node')
-  if ((await machine.containers('node', 'running')).length > 0) findings.push('a node runs with a copied key')
   if (own && !(await machine.containers('node', 'exited')).includes(own))
     findings.push('the container of the stopped node is gone, with its files')
+  // Compose may remove that container now, as it replaces every other one.
+  await machine.compose('up', '--detach', '--no-deps', 'node')
+  if ((await machine.containers('node', 'running')).length > 0) findings.push('a node runs with a copied key')
 }
 
 /** A step of the audit is one of these moves. */
@@ -105,6 +106,25 @@ export const moves = {
     operator.kills.push(name)
     await operator.machine.docker('kill', name)
     await operator.awaitRecovery(problems)
+  },
+  /** Windlass restarts the service once more, with its checks. It must not kill it. */
+  async 'docker-restart'(operator) {
+    const { machine, findings } = operator
+    const name = operator.pick(services)
+    const { problems } = await operator.look()
+    if (problems.length > 0 || operator.stopped.has(name)) return
+    const before = machine.runsOf(name)
+    await machine.docker('restart', name)
+    await operator.awaitThat(() => machine.runsOf(name).started >= before.started + 2)
+    await operator.awaitRecovery(problems)
+    if (machine.runsOf(name).unended !== before.unended)
+      findings.push(`${name} was killed or left down after its restart`)
+  },
+  async 'docker-pause'(operator) {
+    const name = operator.pick(services)
+    await operator.machine.docker('pause', name)
+    await operator.checkHealth()
+    await operator.machine.docker('unpause', name)
   },
   async 'docker-stop'(operator) {
     const name = operator.pick(services)

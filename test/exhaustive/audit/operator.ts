@@ -48,10 +48,15 @@ export class Operator {
   }
 
   /** Waits until no more than the `earlier` problems are left, so that the next move does not depend on the speed of the machine. */
-  async awaitRecovery(earlier: readonly string[]): Promise<void> {
+  awaitRecovery(earlier: readonly string[]): Promise<void> {
+    return this.awaitThat(async () => (await this.look()).problems.every((problem) => earlier.includes(problem)))
+  }
+
+  /** Waits for a condition, at most for as long as the supervisor has to notice something. */
+  async awaitThat(holds: () => boolean | Promise<boolean>): Promise<void> {
     const endMs = Date.now() + noticeMs
     do await delay(lookMs)
-    while (Date.now() < endMs && (await this.look()).problems.some((problem) => !earlier.includes(problem)))
+    while (Date.now() < endMs && !(await holds()))
   }
 
   /** Notes that a part was stopped. From now on, a validator must not sign until it is started by name. */

@@ -12,13 +12,23 @@ require('http').createServer(({ url, socket }, reply) => {
 }).listen(WINDLASS_HTTP_PORT, '127.0.0.1')
 `
 
+/** A service notes its start and its orderly end. */
+const notedRun = `
+const note = (event) => require('fs').appendFileSync('/data/runs', event + '\\n')
+process.on('SIGTERM', () => {
+  note('ended')
+  process.exit()
+})
+note('started')
+`
+
 /** The store migrates its data when it starts, and refuses data with a newer schema. */
 export const storeProgram = `
 const { readFileSync, writeFileSync } = require('fs')
 const { VERSION, SCHEMA, FAULT } = process.env
 if (FAULT === 'crash' || Number(readFileSync('/data/schema', 'utf8')) > Number(SCHEMA)) process.exit(1)
 writeFileSync('/data/schema', SCHEMA)
-process.on('SIGTERM', () => process.exit())
+${notedRun}
 require('http').createServer((_, reply) => {
   reply.end(JSON.stringify({ version: Number(VERSION), schema: Number(SCHEMA) }))
 }).listen(8080)
@@ -34,7 +44,7 @@ const key = readFileSync('/data/key', 'utf8')
 const power = key === '${validatorKey}' ? 10 : 0
 const head = () => Math.floor(Date.now() / ${blockMs})
 if (power > 0) setInterval(() => appendFileSync('/data/signed', head() + '\\n'), ${blockMs})
-process.on('SIGTERM', () => process.exit())
+${notedRun}
 require('http').createServer(({ url }, reply) => {
   const height = Number(url.slice(1)) || head()
   reply.end(JSON.stringify({ height, hash: 'block-' + height, network: 'audit', key, power, total: 100 }))

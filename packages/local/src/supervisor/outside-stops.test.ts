@@ -6,7 +6,7 @@ import { ensureHome, type Home, homeAt } from '../files/home.ts'
 import type { DesiredReplica } from '../state/desired-set.ts'
 import type { ReplicaStatus } from '../state/set-status.ts'
 import { isStopped, recordStop } from '../state/stops.ts'
-import { followOutsideStart, recordOutsideStop } from './outside-stops.ts'
+import { followOutsideEnd, followOutsideStart } from './outside-stops.ts'
 import type { RunnerContext } from './runner-context.ts'
 
 const container = { runtime: 'docker', name: 'node', owner: 'owner', compose: {} }
@@ -39,17 +39,17 @@ test.each([
 })
 
 test.each([
-  ['', true],
-  ['restart', false],
-])('with the late event "%s", the end of a container is a stop: %s', async (event, isStop) => {
+  ['start stop', '', 'stop'],
+  ['start stop', 'restart', 'restart'],
+  ['start stop start', '', 'restart'],
+  ['start', '', undefined],
+])('after the events "%s" and the late event "%s", the end of a container counts as %s', async (events, late, end) => {
   const home = homeWithDocker(`case "$*" in
-    *event=restart) grep -q inspect calls && echo ${event};;
-    events*) echo stop;;
+    *event=restart) grep -q inspect calls && echo ${late};;
+    events*) printf '%s\\n' ${events};;
   esac`)
-  await recordOutsideStop(
-    { home } as RunnerContext,
-    { name: replica.name, startedAtMs: 0 } as ReplicaStatus,
-    replica.launch,
-  )
-  expect(isStopped(home, replica.name)).toBe(isStop)
+  const status = { name: replica.name, startedAtMs: 0, stopGraceMs: 1_000 } as ReplicaStatus
+  expect(await followOutsideEnd({ home } as RunnerContext, status, replica.launch)).toBe(end)
+  expect(isStopped(home, replica.name)).toBe(end === 'stop')
+  expect(readFileSync(join(home.root, 'calls'), 'utf8').includes('stop -t 1 node')).toBe(end !== 'stop')
 })

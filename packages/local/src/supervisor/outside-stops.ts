@@ -15,39 +15,43 @@ import type { RunnerContext } from './runner-context.ts'
 const reportMs = 2_000
 
 /**
- * Records a stop if the container of a compose service has ended by `docker stop` or `docker compose stop`. An engine that
- * shuts down answers no more and forgets its events, so that is no stop.
+ * Finds out whether a user has ended the container of a compose service, and records a stop. An engine that shuts down answers no
+ * more and forgets its events, so that is no stop. A restarted container is drained, to start again with all checks.
  */
-export async function recordOutsideStop(
+export async function followOutsideEnd(
   { home, log }: RunnerContext,
-  { name, startedAtMs }: ReplicaStatus,
+  { name, startedAtMs, stopGraceMs }: ReplicaStatus,
   launch: Launch | undefined,
-): Promise<void> {
+): Promise<'stop' | 'restart' | undefined> {
   const container = launch?.container
-  if (container?.compose === undefined || container.runtime !== 'docker' || startedAtMs === null) return
-  const lastEvent = async (kinds: readonly string[], untilMs: number) => {
+  if (!launch || container?.compose === undefined || container.runtime !== 'docker' || startedAtMs === null)
+    return undefined
+  const eventsOf = async (kinds: readonly string[], untilMs = Date.now()) => {
     const filters = [`label=${ownerLabel}=${container.owner}`, ...kinds.map((kind) => `event=${kind}`)]
     const span = [`--since=${new Date(startedAtMs).toISOString()}`, `--until=${new Date(untilMs).toISOString()}`]
     const words = ['events', '--format={{.Action}}', ...span, ...filters.map((filter) => `--filter=${filter}`)]
-    return (await askRuntimeLater(container.runtime, words))?.split('\n').at(-1)
+    const lines = await askRuntimeLater(container.runtime, words)
+    return lines ? lines.split('\n') : []
   }
   // A crash is not made to wait.
-  if (!(await lastEvent(['kill', 'stop'], Date.now()))) return
-  const [outcome] = await Promise.all([
-    lastEvent(['stop', 'start'], Date.now() + reportMs),
+  if ((await eventsOf(['kill', 'stop'])).length === 0) return undefined
+  const [events] = await Promise.all([
+    eventsOf(['stop', 'start'], Date.now() + reportMs),
     reserveNameOnceFree(container, AbortSignal.timeout(reportMs)),
   ])
-  if (outcome !== 'stop') return
-  // The user wants it to run, so the supervisor starts it with its checks.
-  if (launch && (await wasStartRefused(launch))) return
-  // The engine answers the question above only after a slow start, so this one comes last.
-  // After `docker restart`, the last stop may be that of the supervisor itself.
-  if (await lastEvent(['restart'], Date.now())) return
+  // The engine answers the question for a refusal only after a slow start, so the one for a restart comes last.
+  const isStop =
+    events.at(-1) === 'stop' && !(await wasStartRefused(launch)) && (await eventsOf(['restart'])).length === 0
+  if (!isStop) {
+    await drainContainer(container, stopGraceMs)
+    return events.includes('stop') ? 'restart' : undefined
+  }
   try {
     if (!isStopped(home, name)) recordStop(home, name, 'engine')
   } catch (error) {
     log('cannot record stop', { replica: name, error: describeError(error) })
   }
+  return 'stop'
 }
 
 /**

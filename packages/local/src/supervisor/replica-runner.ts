@@ -20,7 +20,7 @@ import { recordEngineOutage } from './engine-outage.ts'
 import { completed, judgeEnd, restsForGood } from './judge-end.ts'
 import { withLastLines } from './last-lines.ts'
 import { hasCrashedWithoutNeed } from './needs-return.ts'
-import { recordOutsideStop } from './outside-stops.ts'
+import { followOutsideEnd } from './outside-stops.ts'
 import { networkNames, prepareProgram } from './prepare-program.ts'
 import { ProgramPlace } from './program-place.ts'
 import {
@@ -311,7 +311,7 @@ export class ReplicaRunner {
     this.#find({ state: 'progressing', reason: 'Draining', detail })
     if (cause === 'exited') void recordEngineOutage(this.#context, run.launch, this.#status.startedAtMs ?? Date.now())
     const end = await drainReplica({ ...run, dataDirectory: join(home.data, name), graceMs, stopSignal })
-    if (cause === 'exited') await recordOutsideStop(this.#context, this.#status, run.launch)
+    const byUser = cause === 'exited' ? await followOutsideEnd(this.#context, this.#status, run.launch) : undefined
     if (run.wanted) await rememberData(this.#context, run.wanted)
     // A container that runs after a stop through Docker was started by a user, and `findHold` follows that start.
     if (this.#wanted === undefined || !isStoppedOutside(home, name)) stopContainer(home, name)
@@ -319,7 +319,7 @@ export class ReplicaRunner {
     writes.ended(name)
     this.#place.close()
     this.#draining = false
-    this.#conclude(run, end, cause)
+    this.#conclude(run, end, byUser === 'restart' ? 'stopped' : cause)
   }
 
   #conclude(run: Run, end: EndOfProcess, cause: ProcessExit['cause']): void {
