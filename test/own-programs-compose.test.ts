@@ -357,7 +357,9 @@ test('a paused container, exchanged data, a copied home and a volume in use are 
 
   docker('pause', app)
   const paused = await place.run(['status'])
+  const diagnosed = await place.run(['diagnose', '--json'])
   docker('unpause', app)
+  expect(JSON.parse(diagnosed.stdout).symptoms).toMatchObject([{ cause: 'container-paused' }])
   expect(paused.stdout).toContain('its container is paused')
 
   write('db:/data')

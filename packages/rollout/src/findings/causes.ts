@@ -75,6 +75,9 @@ export const causes = {
     ['Start it again, unless it signs and its key runs elsewhere.', 'windlass start {replica}'],
     ['Or confirm the stop.', 'windlass stop {replica}'],
   ),
+  'container-paused': advice(null, 'Someone ran `docker pause` or `docker compose pause`.', [
+    'Run `docker unpause` for its container, unless it signs and its key runs elsewhere.',
+  ]),
   missing: advice(null, 'It was deleted.', ['Deploy again to recreate it.', 'windlass deploy']),
   unschedulable: advice(
     'pod-not-ready',

@@ -25,6 +25,7 @@ const reasons: Readonly<Record<string, KnownReason>> = {
   Detached: { cause: 'missing' },
   Evicted: { cause: 'evicted', since: 'it was evicted from its machine' },
   FailedCreate: { cause: 'refused', since: 'its replicas are refused' },
+  Frozen: { cause: 'container-paused', does: 'does not run' },
   ImageDenied: { cause: 'image-denied', since: 'the registry refuses its image to this cluster' },
   ImageMissing: cannotStart,
   ImageNotFound: { cause: 'image-not-found', since: 'its image is not in the registry' },
