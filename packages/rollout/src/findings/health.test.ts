@@ -4,6 +4,7 @@ import { chainRelease } from '../../testing/simulated-release.ts'
 import { SimulatedTarget } from '../../testing/simulated-target.ts'
 import { simulate } from '../../testing/simulation.ts'
 import { healthOf, judgeHealth } from './health.ts'
+import { type ReleaseSnapshot, takeSnapshot } from './snapshot.ts'
 import { statusOf } from './status.ts'
 
 const signal = new AbortController().signal
@@ -45,6 +46,18 @@ describe('health', () => {
       'old-0 is progressing (Starting): is starting',
       'node-2 does not answer: connection refused',
     ])
+  })
+
+  it('says that everything has stopped, unless a release is about to start it', async () => {
+    const { world, clock, target, deploy } = await running()
+    const killed = new SimulatedTarget(world, (_, method) => (method === 'apply' ? 'kill-after' : undefined))
+    await Promise.race([deploy(chainRelease({ app: { version: 2 } }), { target: killed }), killed.killed])
+    const snapshot = await takeSnapshot({ target, clock, signal, depth: 'everything' })
+    const observation = { ...(await target.observe({ signal })), warnings: ['all has stopped'], isAllStopped: true }
+    const reasonsWith = (holder: ReleaseSnapshot['holder']) =>
+      judgeHealth({ ...snapshot, observation, holder }).reasons.map(({ reason }) => reason)
+    expect(reasonsWith('free')).toContain('all has stopped')
+    expect(reasonsWith({ holder: 'windlass up', acquiredAtMs: 0, expiresAtMs: 1 })).not.toContain('all has stopped')
   })
 
   it('lists existing and failed objects if no release runs', () => {
