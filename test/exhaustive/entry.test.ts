@@ -9,10 +9,10 @@ import { Place } from '../harness/place.ts'
 /** The program's probe redirects, or fails while the file `unready` is in its data. `/busy` looks like an error of Caddy. */
 const program = `
 const { WINDLASS_DATA_DIR: data, WINDLASS_HTTP_PORT: port, DEAF } = process.env
-require('http').createServer(({ url, socket }, reply) => {
+require('http').createServer(({ url, socket, headers }, reply) => {
   if (url === '/ready') reply.writeHead(require('fs').existsSync(data + '/unready') ? 500 : 302, { location: '/' }).end()
   else if (DEAF) socket.destroy()
-  else if (url === '/busy') reply.writeHead(503).end()
+  else if (url === '/busy' || (url === '/busy-for-clients' && headers.via)) reply.writeHead(503).end()
   else reply.writeHead(401).end(data.at(-1))
 }).listen(port, '127.0.0.1')
 `
@@ -20,7 +20,7 @@ require('http').createServer(({ url, socket }, reply) => {
 function writeStack(place: Place, changes: { web?: object; entry?: object; watcher?: object } = {}): void {
   const { rpc, api, trafficMetrics } = place.ports
   const run = [process.execPath, '-e', program]
-  const routes = ['/', '/busy'].map((path) => ({ path, component: 'web', port: 'http' }))
+  const routes = ['/', '/busy', '/busy-for-clients'].map((path) => ({ path, component: 'web', port: 'http' }))
   const listen = { address: '127.0.0.1', http: api, https: trafficMetrics }
   const components = {
     web: { kind: 'service', run, replicas: 2, ports: { http: rpc }, healthPath: '/ready', ...changes.web },

@@ -1,6 +1,6 @@
 import { jsonIn } from '@windlass/contract/json-text'
 import { configFileVariable } from '@windlass/contract/process-environment'
-import { type EntryRoute, type IssuerError, servedName } from '@windlass/target/entry-route'
+import { type EntryRoute, type IssuerError, type RouteAnswer, servedName } from '@windlass/target/entry-route'
 import { z } from 'zod'
 import { readFileIfPresent } from './files/atomic-file.ts'
 import { type Home, homeAt } from './files/home.ts'
@@ -45,7 +45,7 @@ export function caddyRoutes(root: string): readonly EntryRoute[] {
             backends: sets.filter((other) => listensOn(other, ports)).map(({ component }) => component),
             address: addressOf(listen[0]),
             isLocal: true,
-            resemblesOwnError: ({ status, body }) => [502, 503, 504].includes(status) && body === '',
+            resemblesOwnError,
             askReplicas: (signal) => askPorts(ports, request, signal),
             issuerError: (signal) => issuerError(home, { component: set.component, host }, signal),
           },
@@ -59,6 +59,11 @@ function serversOf({ replicas: [replica] }: DesiredSet): Readonly<Record<string,
   const file = replica?.launch.entry === 'caddy' ? replica.launch.environment[configFileVariable] : undefined
   if (file === undefined) return {}
   return configSchema.safeParse(jsonIn(readFileIfPresent(file) ?? '')).data?.apps.http.servers ?? {}
+}
+
+/** Caddy's own errors are empty. Since version 2.10, it also marks each answer of an application with `Via`. */
+function resemblesOwnError({ status, body, via }: RouteAnswer): boolean {
+  return [502, 503, 504].includes(status) && body === '' && via === undefined
 }
 
 function listensOn({ replicas }: DesiredSet, ports: readonly number[]): boolean {

@@ -31,6 +31,8 @@ export interface RouteAnswer {
   readonly status: number
   /** The beginning of the body, if the status is that of an error. */
   readonly body: string
+  /** The header `Via`, in which proxies name themselves when they pass an answer on. */
+  readonly via?: string | undefined
 }
 
 /** A client gets one of these replies. An entry is `silent` if it takes the connection and does not answer in time. */

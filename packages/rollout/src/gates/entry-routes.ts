@@ -1,5 +1,5 @@
 import { withDeadline } from '@windlass/facts/clock'
-import type { EntryRoute, RouteReply } from '@windlass/target/entry-route'
+import type { EntryRoute, RouteAnswer, RouteReply } from '@windlass/target/entry-route'
 import type { Observation, ObservedResource } from '@windlass/target/observation'
 import { serves } from '../plan/replica-state.ts'
 import type { TargetContext } from '../plan/target-context.ts'
@@ -96,21 +96,21 @@ async function judgeRoute(context: RouteContext, route: EntryRoute, entry: Obser
       return { state: isOfEntry ? 'fails' : 'silent', facts: `${url} gives ${reply.detail}` }
     }
     case 'answer':
-      return (await isOwnError(context, route, reply))
-        ? { state: 'fails', facts: `the entry answers ${url} with its own error ${reply.status}` }
-        : { state: 'answers', facts: `${url} answers` }
+      return judgeAnswer(context, route, reply)
   }
 }
 
-async function isOwnError(
-  context: RouteContext,
-  route: EntryRoute,
-  reply: Extract<RouteReply, { kind: 'answer' }>,
-): Promise<boolean> {
-  if (!route.resemblesOwnError(reply)) return false
-  const direct = (await ifAnswered(context, route.askReplicas)) ?? []
+async function judgeAnswer(context: RouteContext, route: EntryRoute, answer: RouteAnswer): Promise<Judgement> {
+  const { callMs = defaultCallMs } = context
+  const { status } = answer
+  const url = urlOf(route)
+  const ofApplication: Judgement = { state: 'answers', facts: `${url} answers` }
+  if (!route.resemblesOwnError(answer)) return ofApplication
+  // The application gets as much time for this error as it had through the entry.
+  const direct = (await ifAnswered({ ...context, callMs: 2 * callMs }, route.askReplicas)) ?? []
   // Every server that is written in Go has the 404 of Traefik, so that one counts only if a replica contradicts it.
-  return direct.length === 0 ? reply.status !== 404 : !direct.includes(reply.status)
+  if (direct.includes(status) || (direct.length === 0 && status === 404)) return ofApplication
+  return { state: 'fails', facts: `the entry answers ${url} with its own error ${status}` }
 }
 
 async function judgeCertificate(

@@ -46,6 +46,7 @@ async function behindEntry(replyOf: (version: number) => RouteReply, differences
     first: await deploy(releaseOf(1)),
     upgrade: (entryDigest?: string) => deploy(releaseOf(2, entryDigest)),
     health,
+    clock,
   }
 }
 
@@ -65,6 +66,15 @@ test.each<[string, string, string, RouteReply, Partial<EntryRoute>]>([
   const { first, health } = await behindEntry(() => reply, differences)
   expect(first).toMatchObject({ state: 'deployed', verdict: { outcome } })
   expect(await health()).toMatchObject({ state })
+})
+
+test('a slow error of the application does not count as one of the entry', async () => {
+  let status = 200
+  const { clock, health } = await behindEntry(() => answer(status), {
+    askReplicas: (signal) => clock.sleep({ ms: 6_000, signal }).then(() => [status]),
+  })
+  status = 502
+  expect(await health()).toMatchObject({ state: 'healthy' })
 })
 
 test('a release that breaks a route is rolled back', async () => {

@@ -81,5 +81,5 @@ async function get(socket: Socket, { host, path }: EntryRoute, signal: AbortSign
     body += chunk
     if (body.length >= keptBodyLength) break
   }
-  return { kind: 'answer', status, body }
+  return { kind: 'answer', status, body, via: reply.headers.via }
 }
