@@ -38,6 +38,16 @@ test.each([
   expect(isStopped(home, replica.name)).toBe(lasts)
 })
 
+test('a container that has missed its stop signal while it started gets a second one', async () => {
+  // The first stop lasts until the second one has come.
+  const home = homeWithDocker(`case "$1" in
+    stop) if mkfifo ended; then cat ended; else echo >ended; fi;;
+    *) echo id;;
+  esac`)
+  await followOutsideStart(home, replica)
+  expect(readFileSync(join(home.root, 'calls'), 'utf8').match(/^stop /gm)).toHaveLength(2)
+})
+
 test.each([
   ['start stop', '', 'stop'],
   ['start stop', 'restart', 'restart'],

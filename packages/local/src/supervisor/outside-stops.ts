@@ -3,7 +3,7 @@ import { reserveName, reserveNameOnceFree } from '../compose/reserved-name.ts'
 import { wasStartRefused } from '../compose/start-permit.ts'
 import type { Home } from '../files/home.ts'
 import { askRuntimeLater } from '../processes/container-runtime.ts'
-import { drainContainer, ownerLabel } from '../processes/containers.ts'
+import { type Container, drainContainer, ownerLabel } from '../processes/containers.ts'
 import type { DesiredReplica, Launch } from '../state/desired-set.ts'
 import type { ReplicaStatus } from '../state/set-status.ts'
 import { forgetStop, isStopped, isStoppedForKey, recordStop } from '../state/stops.ts'
@@ -43,7 +43,7 @@ export async function followOutsideEnd(
   const isStop =
     events.at(-1) === 'stop' && !(await wasStartRefused(launch)) && (await eventsOf(['restart'])).length === 0
   if (!isStop) {
-    await drainContainer(container, stopGraceMs)
+    await drainJustStarted(container, stopGraceMs)
     return events.includes('stop') ? 'restart' : undefined
   }
   try {
@@ -67,8 +67,21 @@ export async function followOutsideStart(home: Home, replica: DesiredReplica): P
     '--quiet',
     `--filter=label=${ownerLabel}=${container.owner}`,
   ])
-  if (running && (await drainContainer(container, care.stopGraceMs)) && !isStoppedForKey(home, name))
+  if (running && (await drainJustStarted(container, care.stopGraceMs)) && !isStoppedForKey(home, name))
     forgetStop(home, name)
   // `docker container prune` removes the reservation.
   if (running === '') await reserveName(home, replica)
+}
+
+/** The first process of a container ignores a signal until it has a handler, so it gets a second one halfway to the kill. */
+async function drainJustStarted(container: Container, graceMs: number): Promise<boolean> {
+  let second: Promise<boolean> | undefined
+  const timer = setTimeout(() => {
+    second = drainContainer(container, graceMs)
+  }, graceMs / 2)
+  const isDrained = await drainContainer(container, graceMs)
+  clearTimeout(timer)
+  // A late stop must not hit the next run.
+  await second
+  return isDrained
 }
