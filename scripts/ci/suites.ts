@@ -162,7 +162,7 @@ export const suites: readonly Suite[] = [
     name: 'podman',
     minutes: 4,
     sources: ['packages/local/src/{images,launch}', 'packages/windlass/src/images'],
-    tests: ['test/own-programs{,-stay-up}', 'packages/local/src/own-programs'],
+    tests: ['test/own-programs{,-stay-up,-copied-key}', 'packages/local/src/own-programs'],
     needs: ['cluster', 'podman'],
     place: 'podman',
   },

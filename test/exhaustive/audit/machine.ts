@@ -3,12 +3,11 @@ import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSy
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { processesIn } from '../../harness/home-processes.ts'
-import { apiProgram, blockMs, nodeProgram, storeProgram, validatorKey } from './programs.ts'
+import { apiProgram, nodeChain, nodeKey, nodeProgram, storeProgram, validatorKey } from './programs.ts'
 
 export const image = 'docker.io/library/node:24-bookworm-slim'
 export const services = ['store', 'validator', 'node'] as const
 export type Service = (typeof services)[number]
-export const nodeKey = 'B2'.repeat(20)
 
 interface Advised {
   readonly name: string
@@ -148,17 +147,9 @@ export class Machine implements AsyncDisposable {
 
   #stack(): object {
     const { ports, files } = this
-    const facts = {
-      head: { get: '/', height: 'height', hash: 'hash' },
-      hash: { get: '/{height}', value: 'hash' },
-      network: { get: '/', value: 'network' },
-      validators: { get: '/', value: 'total' },
-      power: { get: '/', value: 'power', id: 'key' },
-    }
-    const chain = { facts, port: 8080, blockSeconds: blockMs / 1_000, observeBlocks: 1, quorum: 'none' }
     const chains = {
-      validator: { ...chain, services: ['validator'], signs: true },
-      node: { ...chain, services: ['node'], signs: false },
+      validator: { ...nodeChain, services: ['validator'], signs: true },
+      node: { ...nodeChain, services: ['node'], signs: false },
     }
     const toApi = { component: 'api', port: 'http' }
     const toStore = { path: '/store', component: 'project', service: 'store', port: 8080 }

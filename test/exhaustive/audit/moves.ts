@@ -1,6 +1,6 @@
-import { nodeKey, services } from './machine.ts'
+import { services } from './machine.ts'
 import type { Operator } from './operator.ts'
-import { validatorKey } from './programs.ts'
+import { nodeKey, validatorKey } from './programs.ts'
 
 type Move = (operator: Operator) => Promise<unknown>
 

@@ -35,7 +35,8 @@ require('http').createServer((_, reply) => {
 `
 
 export const validatorKey = 'A1'.repeat(20)
-export const blockMs = 500
+export const nodeKey = 'B2'.repeat(20)
+const blockMs = 500
 
 /** The node's height follows the clock. With the key of the validator, it notes a signature for each block. */
 export const nodeProgram = `
@@ -50,3 +51,14 @@ require('http').createServer(({ url }, reply) => {
   reply.end(JSON.stringify({ height, hash: 'block-' + height, network: 'audit', key, power, total: 100 }))
 }).listen(8080)
 `
+
+const facts = {
+  head: { get: '/', height: 'height', hash: 'hash' },
+  hash: { get: '/{height}', value: 'hash' },
+  network: { get: '/', value: 'network' },
+  validators: { get: '/', value: 'total' },
+  power: { get: '/', value: 'power', id: 'key' },
+}
+
+/** A stack file describes the chain of these nodes so. */
+export const nodeChain = { facts, port: 8080, blockSeconds: blockMs / 1_000, observeBlocks: 1, quorum: 'none' }

@@ -34,7 +34,7 @@ test.each([
   const home = homeWithDocker('echo id')
   recordStop(home, replica.name, by)
   await followOutsideStart(home, replica)
-  expect(readFileSync(join(home.root, 'calls'), 'utf8')).toContain('stop -t 1 node')
+  expect(readFileSync(join(home.root, 'calls'), 'utf8')).toContain('stop -t 1 id')
   expect(isStopped(home, replica.name)).toBe(lasts)
 })
 

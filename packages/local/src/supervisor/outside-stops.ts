@@ -67,8 +67,9 @@ export async function followOutsideStart(home: Home, replica: DesiredReplica): P
     '--quiet',
     `--filter=label=${ownerLabel}=${container.owner}`,
   ])
-  if (running && (await drainJustStarted(container, care.stopGraceMs)) && !isStoppedForKey(home, name))
-    forgetStop(home, name)
+  // A container that was set aside has another name, so its ID is used.
+  const isDrained = running && (await drainJustStarted({ ...container, name: running }, care.stopGraceMs))
+  if (isDrained && !isStoppedForKey(home, name)) forgetStop(home, name)
   // `docker container prune` removes the reservation.
   if (running === '') await reserveName(home, replica)
 }
