@@ -1,4 +1,4 @@
-import { services } from './machine.ts'
+import { type Service, services } from './machine.ts'
 import type { Operator } from './operator.ts'
 import { nodeKey, validatorKey } from './programs.ts'
 
@@ -120,8 +120,9 @@ export const moves = {
     if (machine.runsOf(name).unended !== before.unended)
       findings.push(`${name} was killed or left down after its restart`)
   },
+  /** The store is left out: Docker 20.10 can hang for good if it pauses a container while a health check starts in it. */
   async 'docker-pause'(operator) {
-    const name = operator.pick(services)
+    const name = operator.pick<Service>(['validator', 'node'])
     await operator.machine.docker('pause', name)
     await operator.checkHealth()
     await operator.machine.docker('unpause', name)
