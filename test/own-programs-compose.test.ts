@@ -349,8 +349,10 @@ test('a paused container, exchanged data, a copied home and a volume in use are 
   await using place = await Place.make({ ownProcess: true })
   await using copy = await Place.make({ ownProcess: true })
   const { project, docker } = engineOf(place)
+  // Docker 20.10 can hang for good if it pauses a container while a health check starts in it.
+  const service = `image: "${image}", init: true, command: sleep 600`
   const write = (mount: string) =>
-    place.write('compose.yaml', `services:\n  app: { ${sleeper(image)}, volumes: ["${mount}"] }\nvolumes: { db: {} }`)
+    place.write('compose.yaml', `services:\n  app: { ${service}, volumes: ["${mount}"] }\nvolumes: { db: {} }`)
   const app = `${project}-app-1`
   write('/data')
   await place.done(['up', '--detach'])

@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from 'node:child_process'
-import { mkdirSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { expect, test } from 'vitest'
 import { findContainerRuntime } from '../packages/local/src/processes/container-runtime.ts'
@@ -7,7 +7,7 @@ import { runnableImage } from '../packages/local/testing/containers.ts'
 import { nodeChain, nodeKey, nodeProgram, validatorKey } from './exhaustive/audit/programs.ts'
 import { Place } from './harness/place.ts'
 
-test('the engine cannot keep a node with a copied key running, and the node returns with its files', async (context) => {
+test('a silent engine is noted, a node with a copied key stays stopped, and it returns with its files', async (context) => {
   const image = runnableImage(context, ['docker.io/library/node:24-bookworm-slim'])
   const runtime = findContainerRuntime('The test runs a container')
   const engine = (...words: string[]) => execFileSync(runtime, words, { encoding: 'utf8' }).trim()
@@ -29,6 +29,13 @@ test('the engine cannot keep a node with a copied key running, and the node retu
   const running = () => engine('ps', '--quiet', `--filter=name=${name}`)
   const id = running()
   engine('exec', id, 'touch', '/outside-the-mounts')
+
+  mkdirSync(join(place.directory, 'broken'))
+  writeFileSync(join(place.directory, 'broken', runtime), '#!/bin/sh\nexit 1\n', { mode: 0o755 })
+  const environment = { PATH: `${join(place.directory, 'broken')}:${process.env['PATH']}` }
+  expect((await place.done(['health'], { environment })).stdout).toContain(
+    'a second instance of a node would not be seen',
+  )
 
   place.write('node/key', validatorKey)
   const { verdict } = JSON.parse((await place.run(['restart', 'node', '--json'])).stdout)

@@ -7,7 +7,7 @@ import type { Target } from '@windlass/target/target'
 import type { NodeSnapshots } from './backups/backup-context.ts'
 import { localVolumes } from './backups/local-volumes.ts'
 import { callProcess } from './call-process.ts'
-import { hashFile } from './code/file-facts.ts'
+import { hashFile, ifReadable } from './code/file-facts.ts'
 import { findKeys, findVoters } from './code/find-keys.ts'
 import { originalOf } from './code/former-homes.ts'
 import type { EditNotes } from './code-advice.ts'
@@ -240,7 +240,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
     findKeys,
     findVoters: (claim) => findVoters(home, claim),
     unseenVotes: () => unseenVotes(home),
-    secondInstances: () => secondInstances(home),
+    secondInstances: () => ifReadable(() => secondInstances(home)),
     signers: async () => findSigners(home.root),
 
     survey: (request) => surveyHome(home, cpu, request),

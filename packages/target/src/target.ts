@@ -58,8 +58,8 @@ export interface Target extends Caller {
   /** The lasting pods of the namespace, also those of other deployers. */
   runningPods?(signal: AbortSignal): Promise<readonly RunningPod[]>
 
-  /** The running containers of the compose services of the release that Windlass has not started. */
-  secondInstances?: () => readonly { readonly service: string; readonly container: string }[]
+  /** The running containers of the compose services of the release that Windlass has not started; `undefined` if unknown. */
+  secondInstances?: () => readonly { readonly service: string; readonly container: string }[] | undefined
 
   /** The replicas whose `lastVote` guards nothing. Omitted by targets whose files cannot be read from here. */
   unseenVotes?(): readonly UnseenVote[]

@@ -50,7 +50,7 @@ export function secondInstances(home: Home): readonly { readonly service: string
   )
   const projects = new Map(containers.flatMap(({ runtime, compose }) => (compose ? [[compose.project, runtime]] : [])))
   return [...projects].flatMap(([project, runtime]) =>
-    (ifReadable(() => [...foreignContainers(home, runtime), ...runningOneOffs(runtime, project)]) ?? [])
+    [...foreignContainers(home, runtime), ...runningOneOffs(runtime, project)]
       .filter((found) => !hasEnded(found) && labelOf(found, composeLabels.project) === project)
       .filter((found) => labelOf(found, excludesLabel) === undefined)
       .map((found) => ({ service: labelOf(found, composeLabels.service) ?? '', container: found.Name })),

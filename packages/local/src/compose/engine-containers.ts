@@ -1,7 +1,7 @@
 import { jsonIn } from '@windlass/contract/json-text'
 import { CodedError } from '@windlass/errors/coded-error'
 import { z } from 'zod'
-import { askRuntime, type ContainerRuntime } from '../processes/container-runtime.ts'
+import { answerMs, askRuntime, type ContainerRuntime } from '../processes/container-runtime.ts'
 
 export const composeLabels = {
   project: 'com.docker.compose.project',
@@ -44,16 +44,17 @@ export type EngineContainer = z.infer<typeof inspectedSchema>
 /** The containers that match all filters, stopped ones too. Throws `LOCAL_NO_CONTAINERS` if the engine does not say. */
 export function listContainers(runtime: ContainerRuntime, filters: readonly string[]): readonly EngineContainer[] {
   const words = ['ps', '--all', '--quiet', '--no-trunc', ...filters.flatMap((filter) => ['--filter', filter])]
+  const endMs = Date.now() + answerMs
   // One that is removed between the two questions fails the second.
-  for (let tries = 0; tries < 3; tries++) {
-    const ids = askRuntime(runtime, words)
+  for (let tries = 0; tries < 3 && Date.now() < endMs; tries++) {
+    const ids = askRuntime(runtime, words, answerMs)
     if (ids === '') return []
-    const answer = ids && askRuntime(runtime, ['container', 'inspect', ...ids.split('\n')])
+    const answer = ids && askRuntime(runtime, ['container', 'inspect', ...ids.split('\n')], answerMs)
     const found = z.array(inspectedSchema).safeParse(jsonIn(answer ?? '')).data
     if (found !== undefined) return found
   }
   throw new CodedError('LOCAL_NO_CONTAINERS', `${runtime} does not list its containers.`, {
-    hint: `See why \`${runtime} ps --all\` fails.`,
+    hint: `See why \`${runtime} inspect $(${runtime} ps --all --quiet)\` fails or hangs.`,
   })
 }
 

@@ -7,7 +7,8 @@ export const containerRuntimeSchema = z.enum(['docker', 'podman'])
 
 export type ContainerRuntime = z.infer<typeof containerRuntimeSchema>
 
-const answerMs = 30_000
+/** An engine that takes longer for a mere question hangs. */
+export const answerMs = 30_000
 /** A removal that is killed would leave rules behind, by which the ports of the next container lead nowhere. */
 const commandMs = 120_000
 
@@ -40,8 +41,12 @@ export function findContainerRuntime(purpose: string): ContainerRuntime {
 }
 
 /** Runs a command of the runtime to its end; returns its output, or `undefined` if it fails. */
-export function askRuntime(runtime: ContainerRuntime, words: readonly string[]): string | undefined {
-  const { status, stdout } = spawnSync(runtime, [...words], { encoding: 'utf8', timeout: commandMs })
+export function askRuntime(
+  runtime: ContainerRuntime,
+  words: readonly string[],
+  timeoutMs = commandMs,
+): string | undefined {
+  const { status, stdout } = spawnSync(runtime, [...words], { encoding: 'utf8', timeout: timeoutMs })
   return status === 0 ? stdout.trim() : undefined
 }
 

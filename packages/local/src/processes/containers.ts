@@ -27,12 +27,15 @@ const programs = new Map<number, number>()
  */
 const askedAtMs = new Map<number, number>()
 const askAgainMs = 30_000
+/** The question for a process blocks the observation, which has a time limit of its own. */
+const processAnswerMs = 5_000
 
 /** The process that uses memory and CPU time: of a container, its program and not its client. */
 export function measuredProcess(client: number, container?: Container): number {
   if (container === undefined || programs.has(client)) return programs.get(client) ?? client
   if (Date.now() - (askedAtMs.get(client) ?? 0) < askAgainMs) return client
-  const pid = Number(askRuntime(container.runtime, ['inspect', '--format', '{{.State.Pid}}', container.name]) ?? 0)
+  const words = ['inspect', '--format', '{{.State.Pid}}', container.name]
+  const pid = Number(askRuntime(container.runtime, words, processAnswerMs) ?? 0)
   if (pid > 0) programs.set(client, pid)
   else askedAtMs.set(client, Date.now())
   return pid || client

@@ -20,7 +20,12 @@ export function secondInstanceFindings(
   const nodes = holdersOf(release)
     .filter(({ id }) => id.startsWith('compose/'))
     .filter(({ signs, mayHavePower, resource }) => maySign(signs) || (mayHavePower && stopped.has(resource)))
-  return (nodes.length > 0 ? secondInstances() : []).flatMap(({ service, container }): readonly Finding[] => {
+  const instances = nodes.length > 0 ? secondInstances() : []
+  if (instances === undefined) {
+    const facts = 'a second instance of a node would not be seen, because the engine does not list its containers'
+    return [{ cause: 'not-seen', state: 'healthy', facts }]
+  }
+  return instances.flatMap(({ service, container }): readonly Finding[] => {
     const node = nodes.find(({ name }) => name === service)
     if (node === undefined) return []
     return [
@@ -44,7 +49,8 @@ export function outsideDoubts(
   release: DescribedRelease | undefined,
   observation: Observation,
 ): readonly Unverified[] {
-  const instances = release ? secondInstanceFindings(target, release, observation) : []
+  const findings = release ? secondInstanceFindings(target, release, observation) : []
+  const instances = findings.filter(({ cause }) => cause === 'key-shared')
   return [
     ...outsideStopDoubts(observation.resources),
     ...instances.map(({ facts }) => ({ what: facts, command: 'windlass diagnose', kind: 'outside-change' }) as const),
