@@ -54,7 +54,7 @@ export function listContainers(runtime: ContainerRuntime, filters: readonly stri
     if (found !== undefined) return found
   }
   throw new CodedError('LOCAL_NO_CONTAINERS', `${runtime} does not list its containers.`, {
-    hint: `See why \`${runtime} inspect $(${runtime} ps --all --quiet)\` fails or hangs.`,
+    hint: `See why \`${runtime} inspect --format '{{.Name}}' $(${runtime} ps --all --quiet)\` fails or hangs.`,
   })
 }
 

@@ -57,9 +57,10 @@ test.each([
   const home = homeWithDocker(`case "$*" in
     *event=restart) grep -q inspect calls && echo ${late};;
     events*) printf '%s\\n' ${events};;
+    ps*) echo id;;
   esac`)
   const status = { name: replica.name, startedAtMs: 0, stopGraceMs: 1_000 } as ReplicaStatus
   expect(await followOutsideEnd({ home } as RunnerContext, status, replica.launch)).toBe(end)
   expect(isStopped(home, replica.name)).toBe(end === 'stop')
-  expect(readFileSync(join(home.root, 'calls'), 'utf8').includes('stop -t 1 node')).toBe(end !== 'stop')
+  expect(readFileSync(join(home.root, 'calls'), 'utf8').includes('stop -t 1 id')).toBe(end !== 'stop')
 })

@@ -43,7 +43,8 @@ export async function followOutsideEnd(
   const isStop =
     events.at(-1) === 'stop' && !(await wasStartRefused(launch)) && (await eventsOf(['restart'])).length === 0
   if (!isStop) {
-    await drainJustStarted(container, stopGraceMs)
+    const running = await runningIdOf(container)
+    if (running) await drainJustStarted({ ...container, name: running }, stopGraceMs)
     return events.includes('stop') ? 'restart' : undefined
   }
   try {
@@ -62,16 +63,16 @@ export async function followOutsideStart(home: Home, replica: DesiredReplica): P
   const { name, launch, care } = replica
   const { container } = launch
   if (container?.compose === undefined) return
-  const running = await askRuntimeLater(container.runtime, [
-    'ps',
-    '--quiet',
-    `--filter=label=${ownerLabel}=${container.owner}`,
-  ])
-  // A container that was set aside has another name, so its ID is used.
+  const running = await runningIdOf(container)
   const isDrained = running && (await drainJustStarted({ ...container, name: running }, care.stopGraceMs))
   if (isDrained && !isStoppedForKey(home, name)) forgetStop(home, name)
   // `docker container prune` removes the reservation.
   if (running === '') await reserveName(home, replica)
+}
+
+/** The ID is empty if the service does not run. Its name may belong to a reservation by now, or to a container of compose. */
+function runningIdOf({ runtime, owner }: Container): Promise<string | undefined> {
+  return askRuntimeLater(runtime, ['ps', '--quiet', `--filter=label=${ownerLabel}=${owner}`])
 }
 
 /** The first process of a container ignores a signal until it has a handler, so it gets a second one halfway to the kill. */
