@@ -25,7 +25,7 @@ export const preflightSchema = z
     minNodeMemoryGi: z.number().min(0).default(8).describe('For each machine'),
     minFreeStorageGi: z.number().min(0).default(200).describe('For each machine'),
   })
-  .describe('Minimum size of the cluster, checked before anything is applied')
+  .describe('Minimum size of the cluster for `windlass preflight`, which only warns without this setting')
 
 /** How strict the checks are: a warning in a test environment is an error in production. */
 export const tierSchema = z.enum(['production', 'staging', 'test'])

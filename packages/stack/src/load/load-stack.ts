@@ -43,7 +43,7 @@ export interface LoadOptions {
 }
 
 export type LoadedStack =
-  | { readonly ok: true; readonly stack: Stack; readonly warnings: readonly Problem[] }
+  | { readonly ok: true; readonly stack: Stack; readonly warnings: readonly Problem[]; readonly setsPreflight?: true }
   | { readonly ok: false; readonly problems: readonly Problem[] }
 
 export type LoadedStacks =
@@ -70,7 +70,11 @@ export async function loadStack(
   const unnamed = options.unnamed === 'first' ? environmentNames(source.value)[0] : undefined
   const environment = options.environment ?? unnamed ?? defaultEnvironment
   const { stack, problems } = assemble(source, environment, options)
-  return stack === undefined ? { ok: false, problems } : { ok: true, stack, warnings: problems }
+  if (stack === undefined) return { ok: false, problems }
+  const loaded = { ok: true, stack, warnings: problems } as const
+  return valueAt(source.value, ['environments', stack.environment, 'preflight'])
+    ? { ...loaded, setsPreflight: true }
+    : loaded
 }
 
 /**

@@ -32,11 +32,11 @@ export async function preflight(options: PreflightFlags, context: CommandContext
   const source = await requiredSource(options.file, context)
   // Without a stack file, the last release may decide which compose files are read, as it does for a deploy.
   const file = options.file ?? stackFileHere(context)
-  const { stack, warnings } = await loadWanted(options, context)
+  const { stack, warnings, setsPreflight } = await loadWanted(options, context)
   const mirrors = (options.mirror ?? []).map(mirrorOf)
   const { description, checks } = await (stack.target === 'local' ? onServer : onCluster)(
     stack,
-    mirrors,
+    { mirrors, thresholds: { ...stack.preflight, areDefaults: !setsPreflight } },
     context,
     (target) => {
       sayTarget(target, context, 'preflight', ...(file === undefined ? [] : [source.name]))
@@ -52,12 +52,12 @@ export async function preflight(options: PreflightFlags, context: CommandContext
 
 type RunChecks = (
   stack: Stack,
-  mirrors: PreflightOptions['mirrors'],
+  options: Pick<PreflightOptions, 'mirrors' | 'thresholds'>,
   context: CommandContext,
   onOpened: (target: OpenedTarget) => void,
 ) => Promise<{ readonly description: string; readonly checks: readonly CheckResult[] }>
 
-const onCluster: RunChecks = async (described, mirrors, context, onOpened) => {
+const onCluster: RunChecks = async (described, { mirrors, thresholds }, context, onOpened) => {
   await using target = await openClusterOf(described, context)
   onOpened(target)
   const signal = context.interruption.drain
@@ -72,7 +72,7 @@ const onCluster: RunChecks = async (described, mirrors, context, onOpened) => {
   const checks = await target.place.preflight({
     running: expectedRelease(releases)?.rendered,
     rendered,
-    thresholds: stack.preflight,
+    thresholds,
     tier: stack.tier,
     keptData: keptData(stack, rendered),
     secrets: secretPlaces(context),

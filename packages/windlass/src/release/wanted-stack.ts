@@ -22,6 +22,7 @@ import { stackFiles } from './text-file.ts'
 interface WantedStack {
   readonly stack: Stack
   readonly warnings: readonly Problem[]
+  readonly setsPreflight?: boolean | undefined
 }
 
 interface WantedFlags extends ComposeFlags {

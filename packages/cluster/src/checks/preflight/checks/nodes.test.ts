@@ -22,3 +22,9 @@ test('tainted machines count only if pods of the release tolerate their taints',
   expect(judged({ containers: [] })).toBe('fail')
   expect(judged({ containers: [], tolerations: [{ key: 'spot', operator: 'Exists' }] })).toBe('pass')
 })
+
+test('a small cluster fails only the thresholds that the stack file sets', () => {
+  const judged = (areDefaults: boolean) =>
+    judgeNodes({ nodes, pods: [], freeStorageBytes: new Map(), thresholds: { ...thresholds, areDefaults } }).state
+  expect([judged(false), judged(true)]).toEqual(['fail', 'warn'])
+})

@@ -9,6 +9,8 @@ import { podGroups } from '../rendered-pods.ts'
 
 /** The minimum size of the cluster, from the description. */
 export interface PreflightThresholds {
+  /** Whether the stack file sets none. A deploy accepts a smaller cluster, so the defaults only warn. */
+  readonly areDefaults?: boolean | undefined
   readonly minNodes: number
   readonly minNodeCpus: number
   readonly minNodeMemoryGi: number
@@ -88,16 +90,17 @@ export function judgeNodes(options: {
   const findings: Problem[] = nodes
     .filter((node) => !isReady(node))
     .map(({ metadata }) => warns(`${metadata.name} is not ready.`, 'Repair it, or remove it from the cluster.'))
-  const wanted = `the stack needs ${minNodes}`
+  const report = thresholds.areDefaults ? warns : fails
+  const wanted = thresholds.areDefaults ? `${minNodes} are recommended` : `the stack needs ${minNodes}`
   const remedy = 'Add machines, or lower `preflight` of the environment if less is enough.'
-  if (usable.length < minNodes) findings.push(fails(`${usable.length} machines accept pods: ${wanted}.`, remedy))
+  if (usable.length < minNodes) findings.push(report(`${usable.length} machines accept pods: ${wanted}.`, remedy))
   else if (large.length < minNodes) {
     const size = `${minNodeCpus} CPUs and ${minNodeMemoryGi}Gi`
-    findings.push(fails(`${large.length} machines have ${size} or more: ${wanted}.`, remedy))
+    findings.push(report(`${large.length} machines have ${size} or more: ${wanted}.`, remedy))
   }
   if (roomy.length < Math.min(minNodes, usable.length)) {
     const detail = `${roomy.length} machines have ${minFreeStorageGi}Gi of free storage or more: ${wanted}.`
-    findings.push(fails(detail, remedy))
+    findings.push(report(detail, remedy))
   }
   return checkOf(id, findings, `${usable.length} machines accept pods, ${large.length} of them large enough.`)
 }
