@@ -95,8 +95,18 @@ export function isSecretObject(body: unknown): boolean {
 
 /** Returns the keys of a Secret that get their values at a deploy, or `undefined` if it does not name them. */
 export function secretNamesOf(body: unknown): readonly string[] | undefined {
+  const sources = secretSourcesOf(body)
+  return sources && Object.keys(sources)
+}
+
+/** Returns the files from which a deploy reads the values of a Secret. */
+export function secretFilesOf(body: unknown): readonly string[] {
+  return Object.values(secretSourcesOf(body) ?? {}).flatMap((source) => /^file (.+)$/s.exec(source)?.[1] ?? [])
+}
+
+function secretSourcesOf(body: unknown): Readonly<Record<string, string>> | undefined {
   const sources: unknown = Object(body).metadata?.annotations?.[secretSourcesAnnotation]
-  return typeof sources === 'string' ? Object.keys(JSON.parse(sources)) : undefined
+  return typeof sources === 'string' ? JSON.parse(sources) : undefined
 }
 
 /** Fields of a Kubernetes Secret that hold its values, whatever these are called. */

@@ -1,12 +1,13 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { type Rendered, secretSourcesAnnotation } from '@windlass/target/resource'
 import { expect, onTestFinished, test } from 'vitest'
 import { recordedTerminal } from '../../testing/recorded-terminal.ts'
 import type { CommandContext } from '../command.ts'
 import { withImageTags } from '../images/with-images.ts'
 import { readSources } from './adopt/read-sources.ts'
-import { editedContexts, editedObjects } from './edited-sources.ts'
+import { editedContexts, editedObjects, editedSecrets } from './edited-sources.ts'
 import { routeLines } from './service-addresses.ts'
 import { loadWanted } from './wanted-stack.ts'
 
@@ -65,4 +66,21 @@ test('the addresses on a cluster are those of the entry', async () => {
     routes: [{ path: '/api', component: 'web', port: 'http' }],
   }
   expect(routeLines((await project({ web, entry })).wanted)).toEqual(['web: http://shop.example.com/api'])
+})
+
+test('a touched secret file counts as an edit only if it gives another Secret', async () => {
+  const sources = JSON.stringify({ TOKEN: 'file /keys/token', PASSWORD: 'env PASSWORD' })
+  const body = { metadata: { annotations: { [secretSourcesAnnotation]: sources } } }
+  const withSecret = (name: string): Rendered => ({
+    resources: [{ id: `v1/Secret/${name}`, component: 'api', digest: name, phase: 'core', needs: [], body }],
+    workloads: [],
+  })
+  const editsFor = (name: string) =>
+    editedSecrets(
+      withSecret('api-1'),
+      () => true,
+      async () => withSecret(name),
+    )
+  expect(await editsFor('api-1')).toEqual([])
+  expect(await editsFor('api-2')).toEqual(['/keys/token'])
 })

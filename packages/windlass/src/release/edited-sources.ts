@@ -4,6 +4,8 @@ import type { Component } from '@windlass/stack/component'
 import { valueAt } from '@windlass/stack/path'
 import type { Stack } from '@windlass/stack/stack'
 import { canonicalJson } from '@windlass/target/canonical-json'
+import { secretFilesOf } from '@windlass/target/object-traits'
+import type { Rendered } from '@windlass/target/resource'
 import type { CommandContext } from '../command.ts'
 import { sourceReader } from '../images/image-recipe.ts'
 
@@ -44,6 +46,23 @@ export async function editedObjects(
   const objectsOf = ({ components }: Stack, name: string) =>
     canonicalJson(valueAt(components, [name, 'objects']) ?? null)
   return touched.filter(({ name }) => objectsOf(rendered, name) !== objectsOf(running, name)).map(({ path }) => path)
+}
+
+/** Lists the secret files that give other Secrets than those that run. `render` is called only if a file `isTouched`. */
+export async function editedSecrets(
+  running: Rendered,
+  isTouched: (path: string) => boolean,
+  render: () => Promise<Rendered>,
+): Promise<readonly string[]> {
+  const touched = running.resources.flatMap(({ id, body }) =>
+    secretFilesOf(body)
+      .filter(isTouched)
+      .map((path) => ({ id, path })),
+  )
+  if (touched.length === 0) return []
+  // A Secret is named after its values.
+  const desiredIds = new Set((await render()).resources.map(({ id }) => id))
+  return touched.filter(({ id }) => !desiredIds.has(id)).map(({ path }) => path)
 }
 
 function sourcesOf(component: Component): readonly string[] {

@@ -15,7 +15,8 @@ import { loadWanted } from './wanted-stack.ts'
 
 /**
  * Lists the files whose edits the running release lacks: the stack file; on this machine code, compose files and mounted files;
- * on a cluster build contexts, manifests and charts. It is much cheaper than a plan. What cannot be read is left out.
+ * on a cluster build contexts, manifests, charts and secret files. It is much cheaper than a plan.
+ * What cannot be read is left out.
  */
 export async function undeployedEdits(
   flags: RunningFlags,
@@ -49,12 +50,17 @@ async function editedSources(
   context: CommandContext,
 ): Promise<readonly string[]> {
   if (file === undefined || file === '-') return []
-  const { editedContexts, editedObjects } = await import('./edited-sources.ts')
+  const { editedContexts, editedObjects, editedSecrets } = await import('./edited-sources.ts')
   const { stack: wanted } = await loadWanted({ file, env, isSourceOptional: true }, context)
   const compared = { wanted, running: parseStack(release.description) }
   const drain = AbortSignal.any([context.interruption.drain, AbortSignal.timeout(sourcesMs)])
   const render = async (stack: Stack) => (await import('./adopt/read-sources.ts')).readSourcesAt(stack, target, drain)
+  const renderWithSecrets = async () => {
+    const { renderStack } = await import('@windlass/render/render-stack')
+    return target.prepare(await renderStack(compared.running), { missing: 'keep', signal: drain })
+  }
   return foundBy([
+    editedSecrets(release.rendered, (path) => mayBeNewer(path, release), renderWithSecrets),
     editedContexts(compared, { ...context, interruption: { ...context.interruption, drain } }),
     editedObjects(compared, (path) => mayBeNewer(path, release), render),
   ])
