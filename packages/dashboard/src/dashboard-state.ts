@@ -51,6 +51,7 @@ export interface Overview {
 export interface Reason {
   readonly state: 'degraded' | 'unhealthy' | 'unknown'
   readonly component?: string | undefined
+  /** The problem without its log lines, which the row of the replica shows. */
   readonly reason: string
   /** Whether it only says that the last release has failed. */
   readonly isFailedRelease?: boolean | undefined

@@ -3,6 +3,8 @@ export type Condition =
   /** A health check may fail several times before a replica loses its readiness. Only a CronJob has `lastSuccessMs`. */
   | { readonly kind: 'ready'; readonly hasFailedLastCheck?: true; readonly lastSuccessMs?: number }
   | { readonly kind: 'starting' }
+  /** Others deploy the node, so its process is unknown. */
+  | { readonly kind: 'external' }
   /** The process runs, but no supervisor has probed it. */
   | { readonly kind: 'unsupervised' }
   /** `wasReady` is set if the target knows that this run has passed its probe before. */
@@ -66,6 +68,7 @@ export function blocked(by: Blocker): Condition {
 const conditionsByReason: Readonly<Record<string, Condition>> = {
   Ready: { kind: 'ready' },
   Starting: { kind: 'starting' },
+  External: { kind: 'external' },
   Adopted: { kind: 'unsupervised' },
   Unsupervised: { kind: 'unsupervised' },
   NotReady: { kind: 'probe-fails' },

@@ -1,3 +1,4 @@
+import { firstLine } from '@windlass/contract/log-text'
 import { systemClock } from '@windlass/facts/clock'
 import { expectedRelease } from '@windlass/rollout/history'
 import type { Release } from '@windlass/rollout/release'
@@ -84,7 +85,9 @@ function overviewOf(
     isChanging: isChanging || undefined,
     state: status?.health.state ?? 'reading',
     reasons: (status?.problems ?? []).flatMap(({ state, component, cause, facts: reason }) =>
-      state === 'healthy' ? [] : { state, component, reason, isFailedRelease: cause === 'release-failed' },
+      state === 'healthy'
+        ? []
+        : { state, component, reason: firstLine(reason), isFailedRelease: cause === 'release-failed' },
     ),
     notes: status?.health.notes ?? [],
     checks: (status?.health.areas ?? []).flatMap(({ area: name, state, detail }) =>

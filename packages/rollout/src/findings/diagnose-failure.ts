@@ -7,6 +7,7 @@ import { decodeReason } from '@windlass/target/condition'
 import type { Observation, ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import { isJobWorkload, type Rendered } from '@windlass/target/resource'
 import { harmCondition } from '../gates/earlier-nodes.ts'
+import { serves } from '../plan/replica-state.ts'
 import { drifted } from '../plan/resource-change.ts'
 import type { Failure } from '../run/rollout-event.ts'
 import { runbookOf } from './advice.ts'
@@ -127,9 +128,11 @@ function conditionIn(
 ): Explanation | undefined {
   const { condition: reason, component = 'the release' } = failure
   if (reason === undefined || explainCondition(decodeReason(reason)) === undefined) return undefined
+  // A replica that has crashed may be running again by now.
+  const hasCrashed = decodeReason(reason).kind === 'crashed'
   const replica =
-    replicas.find(({ name }) => failure.detail.includes(`${name} is `)) ??
-    replicas.find(({ readiness }) => readiness.reason === reason)
+    replicas.find(({ readiness }) => readiness.reason === reason) ??
+    replicas.find((one) => (hasCrashed ? one.restarts > 0 : !serves(one) && observed?.readiness.reason !== reason))
   const seen = [replica, observed].find((candidate) => candidate?.readiness.reason === reason)
   const { detail, condition } = seen?.readiness ?? { detail: failure.detail, condition: decodeReason(reason) }
   const isJob = observed !== undefined && isJobWorkload(rendered, observed.id)

@@ -161,8 +161,9 @@ function whyNoBlocks(chain: ObservedChain): string | undefined {
 
 /** Returns the remedy that the failed step suggests, unless that is a rollback past a halt height. */
 export function hintSentence(aftermath: Aftermath | undefined, input: DiagnosisInput): string {
-  const { hint = '' } = input.failure
-  return hint.includes('roll back') && aftermath?.kind === 'left' && hasHalt(input) ? '' : hint
+  const { hint = '', code } = input.failure
+  const advisesRollback = code === 'LOCAL_REPLICA_NOT_STARTED' || code === 'CLUSTER_REPLICA_NOT_STARTED'
+  return advisesRollback && aftermath?.kind === 'left' && hasHalt(input) ? '' : hint
 }
 
 function hasHalt({ rendered }: DiagnosisInput): boolean {

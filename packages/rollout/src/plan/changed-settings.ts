@@ -1,7 +1,6 @@
 import { isValueField } from '@windlass/target/object-fields'
 import { storedValuesAnnotation } from '@windlass/target/resource'
 import type { AnyOperation } from './action-operation.ts'
-import { revokedValuesNote } from './secrets.ts'
 
 /** Whether an operation changes the values of a ConfigMap or Secret under the same name. */
 export function changesValues(operation: AnyOperation): boolean {
@@ -15,14 +14,4 @@ export function changesValues(operation: AnyOperation): boolean {
 export function changedKeys({ difference }: AnyOperation): readonly string[] | undefined {
   const keys = difference.filter(({ path }) => isValueField(path)).map(({ path }) => /^\w+\.([\w.-]+)/.exec(path)?.[1])
   return keys.length > 0 && keys.every((key) => key !== undefined) ? [...new Set(keys)] : undefined
-}
-
-/** Names the keys of adopted Secrets that the operations of a rollback to `release` revert. */
-export function revertedKeyWarnings(operations: readonly AnyOperation[], release: number): readonly string[] {
-  return operations
-    .filter((one) => one.resource.startsWith('v1/Secret/') && changesValues(one))
-    .map((one) => {
-      const keys = changedKeys(one)?.join(', ') ?? 'all of them'
-      return `Secret ${one.resource.split('/').at(-1)} gets the values of release ${release} again: ${keys}. ${revokedValuesNote}`
-    })
 }

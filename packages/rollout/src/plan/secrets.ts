@@ -1,7 +1,6 @@
 import { isRecord, jsonIn } from '@windlass/contract/json-text'
 import { looksSecret, passwordOfAddress } from '@windlass/contract/secret-names'
-import { holdsSecrets, isSecretObject, secretNamesOf } from '@windlass/target/object-traits'
-import type { Rendered } from '@windlass/target/resource'
+import { holdsSecrets } from '@windlass/target/object-traits'
 
 /** Parses a text that is a JSON object or array; returns `undefined` for any other text. */
 export function jsonDocument(text: string): object | undefined {
@@ -76,26 +75,6 @@ function firstSecret(line: string): { readonly name: string; readonly start: num
     if (between) return { name, start: end + between[0].length }
   }
   return undefined
-}
-
-/** This sentence ends every warning about secrets that a rollback reverts. */
-export const revokedValuesNote = 'Values that were revoked since do not work.'
-
-/**
- * Warns that a rollback puts back former values of secrets: one that was replaced since is often revoked. A Secret is
- * named after its content, so that another name means another value.
- */
-export function returningSecretWarnings(
-  rendered: Rendered,
-  previous: Rendered | undefined,
-  release: number,
-): readonly string[] {
-  const present = new Map(previous?.resources.map(({ id }) => [withoutContentHash(id), id]))
-  return rendered.resources.flatMap(({ id, component, body }) => {
-    const now = present.get(withoutContentHash(id))
-    if (!isSecretObject(body) || now === undefined || now === id) return []
-    return `${component} gets the secrets of release ${release} again: ${secretNamesOf(body)?.join(', ') ?? 'all of them'}. ${revokedValuesNote}`
-  })
 }
 
 /** The id of an object without the digest that ends its name. */

@@ -83,6 +83,6 @@ describe('a change that takes longer than a moment', () => {
     const observation = simulation.world.observe()
     const plan = planRemoval({ ids: ['sim/n'], observation, known, volumes: 'keep', adopted: new Set() })
     const { said } = await waitsIn(simulation, plan)
-    expect(said['remove:sim/n']).toContain('n-0 is progressing (Draining): drains, and 2 more')
+    expect(said['remove:sim/n']).toContain('n-0 is stopping: drains, and 2 more')
   })
 })

@@ -79,7 +79,7 @@ function endingOf(id: string, observed: ObservedResource | undefined): string {
 }
 
 function stateOf(name: string, { readiness }: Pick<ObservedReplica, 'readiness'>): string {
-  const { state, reason, detail } = readiness
+  const { state, reason, detail, condition } = readiness
   const finding = firstLine(detail)
-  return `${name} is ${state} (${reason})${finding === '' ? '' : `: ${finding}`}`
+  return `${name} is ${condition.kind === 'draining' ? 'stopping' : `${state} (${reason})`}${finding === '' ? '' : `: ${finding}`}`
 }

@@ -44,19 +44,18 @@ export interface Worsening {
   readonly grade: 'certain' | 'suspicious'
   /** `were answered with 404` */
   readonly what: string
+  readonly isServerError?: boolean
   readonly next: Failures
   readonly old: Failures
 }
 
-function worsenings(next: RequestCounts, old: RequestCounts, kinds: readonly (readonly [string, number, number])[]) {
-  return kinds.flatMap(([what, nextFailed, oldFailed]): Worsening[] => {
-    const sides = {
-      next: { requests: next.requests, failed: nextFailed },
-      old: { requests: old.requests, failed: oldFailed },
-    }
-    const grade = gradeOf(sides.next, sides.old)
-    return grade === undefined ? [] : [{ grade, what, ...sides }]
-  })
+function worsening(next: RequestCounts, old: RequestCounts, [nextFailed, oldFailed]: readonly [number, number]) {
+  const sides = {
+    next: { requests: next.requests, failed: nextFailed },
+    old: { requests: old.requests, failed: oldFailed },
+  }
+  const grade = gradeOf(sides.next, sides.old)
+  return grade && { grade, ...sides }
 }
 
 /** Traefik's status for a request whose client left before the answer. */
@@ -64,15 +63,13 @@ const abandoned = '499'
 
 /** Each status is also compared by itself: the usual 404s would hide a few abandoned requests. */
 export function moreFailures(next: RequestCounts, old: RequestCounts): readonly Worsening[] {
-  const statuses = Object.entries(next.statuses).map(
-    ([status, count]) =>
-      [
-        status === abandoned ? 'were abandoned by their client' : `had status ${status}`,
-        count,
-        old.statuses[status] ?? 0,
-      ] as const,
-  )
-  return worsenings(next, old, [...statuses, ['failed', next.failed, old.failed]])
+  const byStatus = Object.entries(next.statuses).flatMap(([status, count]) => {
+    const what = status === abandoned ? 'were abandoned by their client' : `had status ${status}`
+    const found = worsening(next, old, [count, old.statuses[status] ?? 0])
+    return found ? { ...found, what, isServerError: status.startsWith('5') } : []
+  })
+  const inTotal = worsening(next, old, [next.failed, old.failed])
+  return inTotal ? [...byStatus, { ...inTotal, what: 'failed', isServerError: true }] : byStatus
 }
 
 /** A tail of fewer slow answers is that of a process that has just started. */
@@ -84,16 +81,13 @@ const leastTailShare = 0.01
  */
 export function slowerTail(next: RequestCounts, old: RequestCounts): readonly Worsening[] {
   const bounds = Object.keys(next.slowerThan).toSorted((one, other) => Number(one) - Number(other))
-  const kinds = bounds.slice(1).flatMap((bound, index) => {
+  const tails = bounds.slice(1).flatMap((bound, index) => {
     const [slow = 0, usual = 0] = [next.slowerThan[bound], old.slowerThan[bounds[index] ?? '']]
-    return slow < leastTailShare * next.requests ? [] : [[`took more than ${bound} s`, slow, usual, bound] as const]
+    const found = slow >= leastTailShare * next.requests && worsening(next, old, [slow, usual])
+    if (!found) return []
+    return { ...found, what: `took more than ${bound} s`, old: { ...found.old, failed: old.slowerThan[bound] ?? 0 } }
   })
-  return kinds.toReversed().flatMap(([what, slow, usual, bound]) =>
-    worsenings(next, old, [[what, slow, usual]]).map((found) => ({
-      ...found,
-      old: { ...found.old, failed: old.slowerThan[bound] ?? 0 },
-    })),
-  )
+  return tails.toReversed()
 }
 
 /** `31 of 1,204` */

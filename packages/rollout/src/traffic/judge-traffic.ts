@@ -54,7 +54,7 @@ export function judgeTraffic(options: {
   if (decision?.answer === 'abort') return report('fail', `stopped by ${decision.by}`)
   if (harm !== undefined) return report('fail', harm)
   // Errors of the server need no explanation if there are no others.
-  const isPlain = /^(failed|had status 5)/.test(failure?.what ?? '') && failure?.next.failed === next.failed
+  const isPlain = failure?.isServerError && failure.next.failed === next.failed
   if (failure) return report('fail', ...(isPlain ? [] : [inWords(failure)]))
   if (lacksMeasure && percent === 100 && enough && 2 * next.failed > next.requests) return report('fail', unmeasured)
   if (decision !== undefined) return report('pass', `promoted by ${decision.by}`)

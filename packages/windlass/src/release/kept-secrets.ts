@@ -1,10 +1,11 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Plan } from '@windlass/rollout/plan'
-import { revokedValuesNote, withoutContentHash } from '@windlass/rollout/secrets'
+import { changesSecretValues, returningSecrets } from '@windlass/rollout/reverted-secrets'
+import { withoutContentHash } from '@windlass/rollout/secrets'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import { isSecretObject, secretNamesOf } from '@windlass/target/object-traits'
-import { type Resource, storedValuesAnnotation } from '@windlass/target/resource'
+import { type Rendered, type Resource, storedValuesAnnotation } from '@windlass/target/resource'
 import { usageError } from '../command.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 
@@ -18,8 +19,8 @@ interface PresentSecrets {
 }
 
 /** Offers `--keep-secrets` if the plan of a rollback reverts secrets. */
-export function keepSecretsAdvice({ warnings }: Plan): readonly string[] {
-  return warnings.some((text) => text.endsWith(revokedValuesNote))
+export function keepSecretsAdvice({ operations, rendered }: Plan, running: Rendered | undefined): readonly string[] {
+  return operations.some(changesSecretValues) || returningSecrets(rendered, running).length > 0
     ? ['This rollback reverts secrets. With --keep-secrets, keys that still exist keep their present values.']
     : []
 }

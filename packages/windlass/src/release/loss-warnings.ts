@@ -41,7 +41,9 @@ export function lossWarnings(stack: Stack, warn: (text: string) => void): Prepar
     const warnings = [
       ...(latest ? replacedOutputs(stack, latest, (job) => runsJob(plan, job, releases)) : []),
       ...backupWarnings(stack).filter((text) => !known.includes(text)),
-      ...(plan.intent.kind === 'rollback' ? keepSecretsAdvice(plan) : replacedSecrets(stack, applied, running)),
+      ...(plan.intent.kind === 'rollback'
+        ? keepSecretsAdvice(plan, current?.rendered)
+        : replacedSecrets(stack, applied, running)),
       ...changedGenesisFiles({ rendered, observation }),
       ...unguardedVotes(running, rendered.resources),
       ...uncheckedVotes(running, rendered.resources),

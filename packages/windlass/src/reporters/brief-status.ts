@@ -23,14 +23,16 @@ export function briefStatusLines(overview: Overview, words: CommandWords): reado
     const start = startLine(words.windlass, words.kubectl !== undefined)
     return [`${name} is stopped: release ${release.number} ran last`, start]
   }
+  // Stopped replicas have rows of their own.
+  const stopped = new Set(replicas.filter((one) => stateOf(one) === 'stopped').map(({ component }) => component))
   const rows = [
     ...replicas.map((replica) => replicaCells(replica, replicas)),
     ...workloads
-      .filter(({ kind }) => kind === 'CronJob')
-      .map(({ name, readiness }) => [
-        name,
-        readiness?.state === 'ready' ? 'scheduled' : (readiness?.state ?? 'missing'),
-      ]),
+      .filter(({ kind, component, pods }) => kind === 'CronJob' || (pods.length === 0 && !stopped.has(component)))
+      .map(({ name, kind, readiness }) => {
+        const idle = kind === 'CronJob' ? 'scheduled' : 'no replicas'
+        return [name, readiness?.state === 'ready' ? idle : (readiness?.state ?? 'missing')]
+      }),
   ]
   const state = health.isStopped ? 'stopped' : health.state === 'unknown' ? 'in an unknown state' : health.state
   const unverified = typeof health.release === 'object' ? (verdict?.unverified.filter(isRisk) ?? []) : []
@@ -84,7 +86,7 @@ function replicaCells(replica: ReplicaStatus, all: readonly ReplicaStatus[]): re
     height !== undefined && `height ${height}`,
     peers !== undefined && `peers ${peers}`,
   ]
-  const ofProcess = readiness.reason === 'External' ? ['-', '-'] : [roughDurationText(ageMs), String(restarts)]
+  const ofProcess = readiness.condition.kind === 'external' ? ['-', '-'] : [roughDurationText(ageMs), String(restarts)]
   return [name, state, ...ofProcess, facts.filter(Boolean).join(', ')]
 }
 

@@ -1,3 +1,4 @@
+import type { GateFacts } from '@windlass/facts/gate-state'
 import type { RolloutEvent } from '@windlass/rollout/rollout-event'
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import { ofNode } from '../../testing/of-node.ts'
@@ -17,11 +18,12 @@ function linesOf(events: readonly RolloutEvent[]): readonly string[] {
 }
 
 const started: RolloutEvent = { type: 'operation-started', ...ofNode, reason: 'node must be ready' }
-const waiting = (atMs: number, reason: string): RolloutEvent => ({
+const waiting = (atMs: number, reason: string, facts?: GateFacts): RolloutEvent => ({
   type: 'operation-progress',
   ...ofNode,
   atMs,
   verdict: { state: 'waiting', reason },
+  facts,
 })
 
 describe('plain lines', () => {
@@ -138,8 +140,13 @@ describe('plain lines', () => {
 
   test('name the failed probes of a new replica only once its start takes long', () => {
     const refused = 'node-0 is progressing (Starting): connection refused'
-    const none = 'no replica of node is ready yet'
-    expect(linesOf([started, waiting(3_000, refused), waiting(6_000, none), waiting(21_000, refused)])).toEqual([
+    const replicas = [{ name: 'node-0', state: 'progressing', reason: 'Starting', current: true }] as const
+    const events = [
+      waiting(3_000, refused, { kind: 'replicas', replicas }),
+      waiting(6_000, 'no replica of node is ready yet', { kind: 'endpoint', ready: 0, answering: 0, wanted: 1 }),
+      waiting(21_000, refused, { kind: 'replicas', replicas }),
+    ]
+    expect(linesOf([started, ...events])).toEqual([
       'core           node: waiting: node-0 is starting',
       `core           node: waiting: ${refused}`,
     ])

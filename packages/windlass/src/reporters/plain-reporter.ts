@@ -1,5 +1,6 @@
 import { firstLine } from '@windlass/contract/log-text'
 import type { RolloutEvent } from '@windlass/rollout/rollout-event'
+import { type Condition, decodeReason } from '@windlass/target/condition'
 import type { Terminal } from '../terminal.ts'
 import { durationText } from './duration-text.ts'
 import { factsText } from './facts-text.ts'
@@ -73,7 +74,7 @@ export function plainReporter(terminal: Terminal): RolloutReporter {
   }
   const sayWaiting = (event: Progress): void => {
     const isEarly = event.atMs - (running.get(event.operation)?.atMs ?? event.atMs) < usualStartMs
-    const reason = isEarly ? withoutUsualStart(event.verdict) : event.verdict.reason
+    const reason = isEarly ? withoutUsualStart(event) : event.verdict.reason
     if (reason === undefined) return
     const shape = reasonShape(reason)
     const last = reported.get(event.operation)
@@ -120,15 +121,19 @@ function runningLine({ phase, component, reason, sinceMs }: RunningOperation, ot
 }
 
 /** A reason without the failed probes of a replica that starts; `undefined` if nothing else is left. */
-function withoutUsualStart({ state, reason }: Progress['verdict']): string | undefined {
-  const starting = [...reason.matchAll(/(\S+) is progressing \((?:Starting|BackOff|NotReady)\)/g)].map(
-    ([, name]) => name,
-  )
+function withoutUsualStart({ verdict, facts }: Progress): string | undefined {
+  const { state, reason } = verdict
+  if (facts?.kind === 'endpoint' && facts.ready < facts.wanted) return undefined
+  if (facts?.kind === 'chain' && state === 'unknown' && facts.nodes.some(({ height }) => height === undefined))
+    return undefined
+  const namesWith = (...kinds: readonly Condition['kind'][]) =>
+    (facts?.kind === 'replicas' ? facts.replicas : [])
+      .filter((replica) => replica.state === 'progressing' && kinds.includes(decodeReason(replica.reason).kind))
+      .map(({ name }) => name)
+  const starting = namesWith('starting', 'probe-fails')
   if (starting.length > 0) return `${starting.join(', ')} ${starting.length === 1 ? 'is' : 'are'} starting`
-  const [, draining] = /(\S+) is progressing \(Draining\)/.exec(reason) ?? []
-  if (draining !== undefined) return `${draining} is stopping`
-  const isSilent = state === 'unknown' && /^\S+ does not answer/.test(reason)
-  return isSilent || /^no replica of \S+ is ready yet$/.test(reason) ? undefined : reason
+  const [draining] = namesWith('draining')
+  return draining === undefined ? reason : `${draining} is stopping`
 }
 
 function failureLine({ phase, component, failure, isExcused }: Failed): string {

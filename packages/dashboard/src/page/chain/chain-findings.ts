@@ -1,7 +1,7 @@
 import type { BlockSummary } from '../../chain-records.ts'
 import type { Chain, ChainNode, Overview } from '../../dashboard-state.ts'
 import type { Headline } from '../parts/mark.tsx'
-import { summaryOf, toneOf } from '../parts/reason.ts'
+import { toneOf } from '../parts/reason.ts'
 import { numberText } from '../words.ts'
 
 /** Returns the findings of `status` about a chain. If there are none, it describes the nodes without judging them. */
@@ -14,7 +14,7 @@ export function chainFindings(
   const own = overview.reasons.filter(({ component }) => component === chain.component)
   const [worst] = own
   if (worst === undefined) return describeNodes(chain)
-  const sentence = own.map(summaryOf).join(' ')
+  const sentence = own.map(({ reason }) => reason).join(' ')
   return { tone: overview.isChanging ? 'busy' : toneOf(worst.state), sentence }
 }
 

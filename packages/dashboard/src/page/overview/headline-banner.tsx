@@ -3,7 +3,7 @@ import { ActionButton } from '../actions/action-dialog.tsx'
 import { useLive } from '../live-state.ts'
 import { CommitLine } from '../parts/commit-line.tsx'
 import { Mark, MarkedItem } from '../parts/mark.tsx'
-import { summaryOf, toneOf } from '../parts/reason.ts'
+import { toneOf } from '../parts/reason.ts'
 import { FailureNotice } from './failure-notice.tsx'
 import { headlineOf } from './headline.ts'
 
@@ -80,7 +80,7 @@ function ReasonList({ reasons }: { readonly reasons: readonly Reason[] }) {
       {reasons.map((one) => (
         <MarkedItem key={`${one.component} ${one.reason}`} tone={toneOf(one.state)} label={one.state}>
           {!one.reason.includes(one.component ?? '') && <strong>{one.component} </strong>}
-          {summaryOf(one)}
+          {one.reason}
         </MarkedItem>
       ))}
     </ul>
