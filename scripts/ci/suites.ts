@@ -14,8 +14,8 @@ export const suites: readonly Suite[] = [
   {
     name: 'stored-data',
     minutes: 5,
-    tests: ['test/released/*'],
-    needs: ['cluster'],
+    tests: ['test/released/{cluster,first-ledger,one-machine}'],
+    needs: ['cluster', 'released'],
     place: 'cluster',
     always: true,
   },
@@ -46,6 +46,7 @@ export const suites: readonly Suite[] = [
     name: 'node',
     minutes: 3,
     requiredBy: ['chain'],
+    needs: ['geth'],
     sources: ['docs/openrpc.json'],
     tests: ['packages/chain/src/**/!(*.conformance|*.exhaustive|*.services)'],
   },
@@ -53,6 +54,7 @@ export const suites: readonly Suite[] = [
     name: 'detector',
     minutes: 3,
     requiredBy: ['detect'],
+    needs: ['geth'],
     sources: ['packages/chain/testing'],
     tests: [
       'packages/detect/src/**/!(*.conformance|*.exhaustive|*.services)',
@@ -64,6 +66,7 @@ export const suites: readonly Suite[] = [
     name: 'render',
     minutes: 2,
     requiredBy: ['render'],
+    needs: ['geth', 'score'],
     sources: ['docs'],
     tests: ['packages/render/src/**/*', 'test/settings-have-effect'],
   },
@@ -101,6 +104,14 @@ export const suites: readonly Suite[] = [
     command: 'npm run --silent check:package',
   },
   {
+    name: 'upgrade',
+    minutes: 6,
+    sources: ['packages/local/src/{code,state,supervisor}', 'packages/render/src/processes'],
+    tests: ['test/released/upgrade'],
+    needs: ['previous', 'cometbft'],
+    place: 'loopback',
+  },
+  {
     name: 'services',
     minutes: 11,
     sources: ['packages/detect/src/{publish,read,store}', 'packages/detect/src/*.ts'],
@@ -135,7 +146,7 @@ export const suites: readonly Suite[] = [
       'packages/render/src/scripts/!(*backup*|*restore*|cop*)',
     ],
     tests: ['test/exhaustive/{ethereum,geth}-*', 'test/chains/external-*', 'packages/chain/src/**/*.exhaustive'],
-    needs: ['ansible', 'cometbft'],
+    needs: ['ansible', 'cometbft', 'geth'],
   },
   {
     name: 'cosmos',
@@ -170,7 +181,7 @@ export const suites: readonly Suite[] = [
     minutes: 10,
     sources: ['packages/facts/src/keys', 'packages/render/src/**/*validator*'],
     tests: ['test/chains/validator-ethereum'],
-    needs: ['lodestar'],
+    needs: ['lodestar', 'geth'],
     place: 'loopback',
   },
   {

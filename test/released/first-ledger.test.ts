@@ -1,32 +1,27 @@
 import { execFile } from 'node:child_process'
-import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { bytesToHex } from '@ethereumjs/util'
+import { bytesToHex } from 'viem'
 import { expect, test } from 'vitest'
-import { temporaryDirectory } from '../../testing/start-test-node.ts'
-import { seal } from '../../testing/test-ledger.ts'
-import { openLedger } from './open-ledger.ts'
+import { openLedger } from '../../packages/chain/src/ledger/open-ledger.ts'
+import { temporaryDirectory } from '../../packages/chain/testing/start-test-node.ts'
+import { seal } from '../../packages/chain/testing/test-ledger.ts'
+import { storedFile } from './stored-releases.ts'
 
-/** Data directory of the first release, stored beside the repository. */
-const archive = join(import.meta.dirname, '../../../../../shared/released/ffe54f8/local.tar.xz')
-const hasArchive = existsSync(archive)
+const archive = storedFile('ffe54f8', 'local.tar.xz')
 
-test.skipIf(!hasArchive)(
-  `continues the chain that the first release stored${hasArchive ? '' : ' (skipped: its data is missing)'}`,
-  async () => {
-    await using directory = await temporaryDirectory()
-    await promisify(execFile)('tar', ['-xJf', archive, '-C', directory.path, './.windlass/data/node-0'])
-    const dataDir = join(directory.path, '.windlass/data/node-0/ledger')
-    await using ledger = await openLedger({ dataDir, clock: Date.now })
-    const { head: parent } = ledger
-    expect(bytesToHex((await ledger.blockByNumber(80n))?.hash() ?? new Uint8Array())).toMatch(/^0x729106b7.*8bc5a$/)
-    const { block } = await ledger.assemble({
-      parent,
-      coinbase: new Uint8Array(20),
-      timestampSeconds: parent.header.timestamp + 2n,
-      transactions: [],
-    })
-    expect(await ledger.importBlock({ block: seal(block), source: 'mined' })).toMatchObject({ headChanged: true })
-  },
-)
+test('continues the chain that the first release stored', async () => {
+  await using directory = await temporaryDirectory()
+  await promisify(execFile)('tar', ['-xJf', archive, '-C', directory.path, './.windlass/data/node-0'])
+  const dataDir = join(directory.path, '.windlass/data/node-0/ledger')
+  await using ledger = await openLedger({ dataDir, clock: Date.now })
+  const { head: parent } = ledger
+  expect(bytesToHex((await ledger.blockByNumber(80n))?.hash() ?? new Uint8Array())).toMatch(/^0x729106b7.*8bc5a$/)
+  const { block } = await ledger.assemble({
+    parent,
+    coinbase: new Uint8Array(20),
+    timestampSeconds: parent.header.timestamp + 2n,
+    transactions: [],
+  })
+  expect(await ledger.importBlock({ block: seal(block), source: 'mined' })).toMatchObject({ headChanged: true })
+})

@@ -1,7 +1,9 @@
 import { readdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 
-const folder = resolve(process.env['RELEASED_DATA'] ?? '../shared/released')
+const variable = process.env['RELEASED_DATA']
+if (variable === undefined) throw new Error('Set RELEASED_DATA to the folder with the stored data of each release.')
+const folder = resolve(variable)
 
 /** Lists the commits of the releases whose stored data is kept for these tests. */
 export function storedReleases(): string[] {

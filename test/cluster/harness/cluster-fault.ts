@@ -10,7 +10,7 @@ import { temporaryNamespace } from './temporary-namespace.ts'
  */
 export const clusterFault = process.env['KUBECONFIG'] && process.env['CLUSTER_FAULT']
 
-/** Causes a fault, such as `api kill` or `node cut 2`: see the README of the kit that provides the command. */
+/** Causes a fault, such as `api kill` or `node cut 2`: see test/servers/README.md. */
 export async function inflict(...what: readonly string[]): Promise<void> {
   const [code] = await once(spawn(clusterFault ?? '', what, { stdio: ['ignore', 'ignore', 'inherit'] }), 'exit')
   if (code !== 0) throw new Error(`${clusterFault} ${what.join(' ')} ended with ${code}`)

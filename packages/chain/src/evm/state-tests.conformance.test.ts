@@ -7,7 +7,8 @@ import { afterAll, expect, test } from 'vitest'
 import { runStateTest, type StateTest } from '../../testing/state-tests.ts'
 
 /** An archive of `GeneralStateTests` from github.com/ethereum/tests; STATE_TESTS is its path. */
-const archive = env['STATE_TESTS'] ?? '../shared/data/state-tests/GeneralStateTests.tar.xz'
+const archive = env['STATE_TESTS']
+if (archive === undefined) throw new Error('Set STATE_TESTS to an archive of GeneralStateTests.')
 const evm = env['STATE_TESTS_EVM'] === 'ethereumjs' ? 'ethereumjs' : 'windlass'
 
 const folder = mkdtempSync(join(tmpdir(), 'state-tests-'))

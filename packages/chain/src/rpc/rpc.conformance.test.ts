@@ -7,7 +7,8 @@ import { type ConformanceChain, openConformanceChain } from '../../testing/confo
  * Runs the public JSON-RPC conformance cases (ethereum/execution-apis, folder `tests`) against their chain.
  * RPC_CONFORMANCE is the path of the folder.
  */
-const folder = env.RPC_CONFORMANCE ?? '../shared/data/rpc-compat'
+const folder = env.RPC_CONFORMANCE
+if (folder === undefined) throw new Error('Set RPC_CONFORMANCE to the folder with the cases.')
 const cases = await readConformanceCases(folder)
 
 let chain: ConformanceChain
