@@ -38,6 +38,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     '.',
     'supervisor',
     'server',
+    'releases',
     'backups',
     'launch',
     'compose',

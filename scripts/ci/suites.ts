@@ -138,6 +138,12 @@ export const suites: readonly Suite[] = [
     tests: ['test/exhaustive/{restored-jobs,rules-after-rollback}'],
   },
   {
+    name: 'releases',
+    minutes: 3,
+    sources: ['packages/local/src/{releases,state,*.ts}', 'packages/rollout/src/{intent/release,plan}'],
+    tests: ['test/exhaustive/programs-*'],
+  },
+  {
     name: 'external-nodes',
     minutes: 6,
     sources: [

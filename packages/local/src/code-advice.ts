@@ -137,7 +137,8 @@ function packagesWarning(component: string, what: string): string {
   return `The installed packages of ${component} have changed and are not stored: ${what} with the present ones.`
 }
 
-function fileChanges(changes: readonly CodeChange[]): readonly FileChange[] {
+/** Converts changes of code into the lines of a plan. */
+export function fileChanges(changes: readonly CodeChange[]): readonly FileChange[] {
   return changes.map(({ path, from, to }) => {
     // A weak password could be guessed from the hash of its file.
     const shown = (hash: string | undefined) => (hash && isDotenv(path) ? '(hidden)' : hash)

@@ -8,7 +8,8 @@ import { fileAt, hashFile } from './files/file-facts.ts'
 import { type Home, homeAt } from './files/home.ts'
 import { appliedVersion } from './prepare-code.ts'
 import { presentWrites } from './present-writes.ts'
-import { type DesiredReplica, type DesiredSet, readDesiredSets } from './state/desired-set.ts'
+import { editedSources } from './releases/read-sources.ts'
+import { appliedRelease, type DesiredReplica, type DesiredSet, readDesiredSets } from './state/desired-set.ts'
 
 /** Returns the absolute paths of the code and the mounted files that differ from what the release in a home holds. */
 export async function editedFiles(root: string): Promise<readonly string[]> {
@@ -22,6 +23,8 @@ export async function editedFiles(root: string): Promise<readonly string[]> {
 }
 
 async function editedCode(home: Home, set: DesiredSet): Promise<readonly string[]> {
+  const release = appliedRelease(home, set)
+  if (release) return editedSources(home, release.sources)
   const version = appliedVersion(set)
   const known = version && readManifestAt(manifestPath(home, version))
   if (known === undefined) return []

@@ -27,6 +27,7 @@ import { inspectData } from './inspect-data.ts'
 import { withInterpreter } from './interpreter.ts'
 import { killHome } from './kill-home.ts'
 import { createLeaseLock } from './lease-lock.ts'
+import { localBuilds } from './local-builds.ts'
 import { keptLogs, readLogs } from './logs/read-logs.ts'
 import { acceptLosses, lostDataWarnings } from './lost-data.ts'
 import { forgottenProcessNotes, notesOf } from './notes.ts'
@@ -39,6 +40,7 @@ import { findContainerRuntime } from './processes/container-runtime.ts'
 import { findSigners } from './processes/stray-processes.ts'
 import { relocateHome } from './relocate-home.ts'
 import { removeHome } from './remove-home.ts'
+import { replaceReplica } from './replace-replica.ts'
 import { replicasToApply, secretsToApply } from './replicas-to-apply.ts'
 import type { AttachedCommand } from './run-program.ts'
 import { checkNeeds } from './server/check-needs.ts'
@@ -53,9 +55,9 @@ import { HiddenValues } from './state/hidden-values.ts'
 import { readOutputs } from './state/job-outputs.ts'
 import { processSetOf } from './state/render-desired.ts'
 import { RevisionRecord } from './state/revision-record.ts'
-import type { ReplicaStatus, SetStatus } from './state/set-status.ts'
+import type { SetStatus } from './state/set-status.ts'
 import type { Supervisor } from './state/supervisor-claim.ts'
-import { forgetSet, wantApplied, wantEntry, wantOrdered, wantRemoved, wantReplaced } from './state/want.ts'
+import { forgetSet, wantApplied, wantEntry, wantOrdered, wantRemoved } from './state/want.ts'
 import { startReplicas, stopReplicas } from './stop-replicas.ts'
 import { createSupervision } from './supervision.ts'
 import { unseenVotes } from './supervisor/last-votes.ts'
@@ -194,16 +196,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
   ) => {
     await takeOver(signal)
     await wantTakeover(home, id, prepared?.projects.takeover)
-    if (!how.restart)
-      await acceptLosses(home, readDesiredSet(home, id)?.replicas.filter((one) => one.ordinal === ordinal) ?? [])
-    const { generation, replica } = wantReplaced(home, id, ordinal, how)
-    const reached = (status: SetStatus) => {
-      const seen = status.replicas.find((one) => one.ordinal === ordinal)
-      if (status.generation < generation || seen?.revision !== replica.revision) return false
-      if (seen.readiness.state === 'failed' && seen.startedAtMs === null) throw notStarted(seen)
-      return seen.startedAtMs !== null
-    }
-    await supervision.until(id, reached, orClosed(signal))
+    await supervision.until(id, await replaceReplica(home, { id, ordinal }, how), orClosed(signal))
   }
 
   const until = async (id: string, reached: (status: SetStatus) => boolean, signal: AbortSignal) => {
@@ -218,6 +211,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
       drillLock,
       () => target,
     ),
+    builds: localBuilds({ ...revisionContext, values }, () => prepared?.builds ?? []),
     description: `local (${options.name ?? shortPath(home)})`,
     records: createFileRecords(home),
     lock: createLeaseLock(home, Date.now),
@@ -390,11 +384,4 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
     },
   }
   return target
-}
-
-function notStarted(seen: ReplicaStatus): CodedError {
-  return new CodedError('LOCAL_REPLICA_NOT_STARTED', `${seen.name} could not be started: ${seen.readiness.detail}`, {
-    hint: 'Correct the cause, or roll back to the previous release.',
-    details: { reason: seen.readiness.reason },
-  })
 }

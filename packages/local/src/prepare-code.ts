@@ -23,6 +23,7 @@ import { fileAt } from './files/file-facts.ts'
 import { fileOfName, type Home } from './files/home.ts'
 import { presentWrites } from './present-writes.ts'
 import { type DesiredSet, readDesiredSet } from './state/desired-set.ts'
+import { runsFromRelease } from './state/release-directories.ts'
 import { processSetOf } from './state/render-desired.ts'
 import type { RevisionRecord } from './state/revision-record.ts'
 import { readSetStatus } from './state/set-status.ts'
@@ -39,6 +40,8 @@ export interface CodeOptions {
   readonly customChains?: readonly string[] | undefined
   /** Absolute paths that are never code: the stack file and secret files. */
   readonly excluded: readonly string[]
+  /** Absolute paths of the secret files of backups, which no release directory gets either. */
+  readonly backupSecrets?: readonly string[] | undefined
   /** The directory of the stack file, against which a relative `build` path is resolved. */
   readonly directory?: string | undefined
   /** The components whose changed code is deployed; all if omitted. The others keep the code that runs. */
@@ -70,6 +73,12 @@ export function appliedVersion({ component, applied: [first] }: DesiredSet): Cod
   return first && { component, content: first.launch.content, digest: first.digest }
 }
 
+/** Returns the applied process set, unless it runs from a release directory. */
+export function runningInPlace(home: Home, id: string): DesiredSet | undefined {
+  const set = readDesiredSet(home, id)
+  return set?.applied.some(({ launch }) => runsFromRelease(launch)) ? undefined : set
+}
+
 /** Reads the code of a program. Unchanged code keeps its `content`, so that nothing restarts. Changes nothing. */
 export async function prepareCode(
   home: Home,
@@ -79,7 +88,7 @@ export async function prepareCode(
   const { id, component } = resource
   const set = processSetOf(resource)
   const rule = ruleOf(set, component, options)
-  const desired = readDesiredSet(home, id)
+  const desired = runningInPlace(home, id)
   const before = (desired && appliedVersion(desired)) ?? latestVersions(home).find((one) => one.component === component)
   const known = before && readManifestAt(manifestPath(home, before))
   let written = new WrittenFiles(home)

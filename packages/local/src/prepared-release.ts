@@ -13,10 +13,13 @@ import { type PreparedProjects, prepareProjects } from './compose/prepare-projec
 import { mountedChanges } from './compose/want-project.ts'
 import type { Home } from './files/home.ts'
 import { readChainPrograms, readInstalledClients } from './installed-clients.ts'
-import { type CodeOptions, prepareCode } from './prepare-code.ts'
+import { interpreterOf } from './interpreter.ts'
+import { type CodeOptions, prepareCode, runningInPlace } from './prepare-code.ts'
 import { buildImage, pullImage } from './processes/container-images.ts'
 import { refuseUnreachableHost } from './processes/container-network.ts'
 import { findContainerRuntime } from './processes/container-runtime.ts'
+import { refuseLeftData, releaseAdvice } from './release-advice.ts'
+import { type PlannedBuild, planBuild } from './releases/plan-build.ts'
 import { type RevisionContext, returningValueWarnings, revisionWarnings, withRevisions } from './revision.ts'
 import { readDesiredSet } from './state/desired-set.ts'
 import type { HiddenValues } from './state/hidden-values.ts'
@@ -35,6 +38,8 @@ export interface PreparedRelease {
   readonly resources: readonly Resource[]
   /** The code of each resource, by the digest of the resource. */
   readonly code: ReadonlyMap<string, ReadCode>
+  /** The inputs of the components with `prepare`. */
+  readonly builds: readonly PlannedBuild[]
   /** Which files are not deployed. */
   readonly remarks: readonly string[]
   /** Warnings about interpreters and secrets. */
@@ -68,6 +73,7 @@ export async function prepareRelease(options: {
   })
   const resources: Resource[] = []
   const codeById = new Map<string, Omit<ReadCode, 'version'>>()
+  const builds: PlannedBuild[] = []
   const manifests = new Map<string, Manifest>()
   const images = new Map<string, ReadonlyMap<string, string>>()
   for (const plain of options.resources) {
@@ -83,11 +89,15 @@ export async function prepareRelease(options: {
     if (replicas.some(({ compose }) => compose)) resources.push(withBody(rendered, { replicas }))
     else if (set.container) resources.push(withImage(home, rendered, build, environment))
     else if (!hasCode(set)) resources.push(rendered)
-    else {
+    else if (set.prepare) {
+      const planned = await readBuild(rendered, options)
+      builds.push(planned)
+      resources.push(withBody(rendered, { content: planned.content }))
+    } else {
       const prepared = await prepareCode(home, rendered, { ...options.code, revisions })
       const { content, manifest } = prepared
       const resource = content === undefined ? rendered : withBody(rendered, { content })
-      const advice = await deployAdvice({ home, component, prepared, running: readDesiredSet(home, id) })
+      const advice = await deployAdvice({ home, component, prepared, running: runningInPlace(home, id) })
       resources.push(resource)
       codeById.set(id, { manifest, advice })
       manifests.set(component, prepared.present.manifest)
@@ -109,9 +119,27 @@ export async function prepareRelease(options: {
     warnings: revised.flatMap((resource) => revisionWarnings(resource, options)),
     projects,
     code,
+    builds,
     remarks: unfollowedRemarks(manifests, new WrittenFiles(home)),
-    seen: { manifests: [...manifests.values()], images },
+    seen: { manifests: [...manifests.values()], images, sources: builds.map(({ sources }) => sources) },
   }
+}
+
+async function readBuild(
+  resource: Resource,
+  context: RevisionContext & { readonly code: CodeOptions },
+): Promise<PlannedBuild> {
+  const { home, environment, code } = context
+  const { id, component } = resource
+  const build = await planBuild(resource, {
+    ...context,
+    excluded: [...code.excluded, ...(code.backupSecrets ?? [])],
+    maySign: code.signers?.includes(component) ?? false,
+    keepsSources: code.changing?.includes(component) === false,
+    interpreter: interpreterOf(processSetOf(resource), readDesiredSet(home, id), environment['PATH'])?.file,
+  })
+  await refuseLeftData(home, build)
+  return build
 }
 
 /**
@@ -188,7 +216,9 @@ export async function adviceOn(
   for (const resource of wanted.filter((one) => hasCode(processSetOf(one)))) {
     const { id, digest } = resource
     const running = readDesiredSet(home, id)
-    const known = prepared?.code.get(digest)?.advice
+    const { prepare, content } = processSetOf(resource)
+    const build = prepared?.builds.find((one) => one.id === id && one.content === content)
+    const known = prepare ? await releaseAdvice(home, resource, build) : prepared?.code.get(digest)?.advice
     if (known === undefined && running?.digest === digest) continue
     const { changes, warnings } = known ?? (await returnAdvice(home, versionOf(resource), running))
     if (changes.length > 0) fileChanges[id] = changes

@@ -9,9 +9,11 @@ import { manifestsOf } from './code/manifest.ts'
 import { listFiles, readFileIfPresent, writeFileAtomic } from './files/atomic-file.ts'
 import { giveUpClaim, readClaim } from './files/fenced-claim.ts'
 import type { Home } from './files/home.ts'
+import { linkSharedPaths } from './releases/shared-paths.ts'
 import { type DesiredReplica, readDesiredSets, revisionOf, writeDesiredSet } from './state/desired-set.ts'
 import { keepFinishedAfterMove } from './state/finished-jobs.ts'
 import { afterMove, inMovedHome, type Move, recordFormerRoot, withTexts } from './state/moves.ts'
+import { listReleasePaths, readBuiltRelease, releaseRecordOf } from './state/release-directories.ts'
 import { isStateFile } from './state/state-files.ts'
 import { reclaimVolumes, recordedRoots } from './state/volumes.ts'
 
@@ -57,6 +59,11 @@ function followMove(home: Home, move: Move): void {
     rewrite(join(manifestsOf(home), name), follow, join(manifestsOf(home), movedName))
   }
   rewrite(join(home.programs, 'latest.json'), follow)
+  for (const path of listReleasePaths(home)) {
+    rewrite(releaseRecordOf(path), follow)
+    const built = readBuiltRelease(path)
+    if (built) linkSharedPaths(built.directory, built.sources.rule)
+  }
   const moved = (replica: DesiredReplica): DesiredReplica => {
     // The containers of a compose project keep their mounts until its files are read again.
     const launch = withTexts(

@@ -10,6 +10,7 @@ import { directoryChanges } from './files/directory-changes.ts'
 import { removeGitMarker } from './files/git-protection.ts'
 import { type Home, ignoreFileOf, setPrefix } from './files/home.ts'
 import { observeHome } from './observe.ts'
+import { deleteReleases } from './releases/prune-releases.ts'
 import { removeUnit } from './server/systemd-unit.ts'
 import { isStateFile } from './state/state-files.ts'
 import { presentSupervisor } from './state/supervisor-claim.ts'
@@ -39,6 +40,7 @@ export async function removeHome(home: Home, signal: AbortSignal): Promise<void>
   for (const replica of replicasInRunDirectories(home))
     closeRunDirectory(home, replica, { written: new WrittenFiles(home) })
   for (const id of listDocuments(home.volumes, setPrefix)) deleteVolumes(home, id)
+  await deleteReleases(home)
   const { root, ...directories } = home
   const clear = (directory: string) => deleteOwn(directory, (path) => path === directory || isStateFile(home, path))
   for (const directory of Object.values(directories)) {

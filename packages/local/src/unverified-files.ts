@@ -5,16 +5,18 @@ import type { Target } from '@windlass/target/target'
 import { changesToUndo } from './code/changes-to-undo.ts'
 import { describesProject } from './code/file-kinds.ts'
 import { type Manifest, manifestPath, readManifestAt } from './code/manifest.ts'
+import { packageIn } from './code/named-files.ts'
 import { readCode } from './code/read-code.ts'
 import { readRunState } from './code/run-directory.ts'
 import { WrittenFiles } from './code/written-files.ts'
 import { listed } from './code-advice.ts'
 import { mountedScripts, overlaysOf, unheldSettings } from './compose/mounted-files.ts'
 import { mountedVersion } from './compose/prepare-project.ts'
-import { entriesOf, fileAt, hashFile, ifReadable } from './files/file-facts.ts'
+import { entriesOf, fileAt, hashFile, ifReadable, isDirectory, isInside, upFrom } from './files/file-facts.ts'
 import { type Home, homeAt } from './files/home.ts'
-import { type DesiredReplica, readDesiredSets } from './state/desired-set.ts'
+import { appliedRelease, type DesiredReplica, readDesiredSets } from './state/desired-set.ts'
 import { finishedAtMs } from './state/finished-jobs.ts'
+import { appOf, type BuiltRelease } from './state/release-directories.ts'
 import { readSetStatus } from './state/set-status.ts'
 
 type Found = Awaited<ReturnType<NonNullable<Target['unverifiedFiles']>>>
@@ -43,7 +45,20 @@ export async function unverifiedFiles(
       found.push(staleBytecode(component, manifest), leavesRunDirectory(home, replica, manifest))
       if (rollbackSinceMs !== undefined) found.push(await notRolledBack(home, component, manifest))
     }
+  for (const set of readDesiredSets(home)) found.push(borrowedPackages(set.component, appliedRelease(home, set)))
   return found.flat()
+}
+
+/** Node.js also looks for packages above a release directory, where it may find those of the user's project. */
+function borrowedPackages(component: string, release: BuiltRelease | undefined): Found {
+  if (release === undefined) return []
+  const borrowed = Object.keys(Object(packageIn(release.directory)['dependencies'])).filter((name) => {
+    const holder = upFrom(release.directory).find((above) => isDirectory(join(above, 'node_modules', name)))
+    return holder !== undefined && !isInside(holder, appOf(release.path))
+  })
+  if (borrowed.length === 0) return []
+  const what = `${component} loads ${listed(borrowed)} from outside its release until \`prepare\` installs its packages`
+  return [{ what, command: 'windlass deploy' }]
 }
 
 function changedSinceStart(name: string, compose: ComposeContainer, startedAtMs: number): Found {

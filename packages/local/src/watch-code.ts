@@ -1,15 +1,17 @@
-import { basename, dirname } from 'node:path'
+import { basename, dirname, resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { createWakeup } from '@windlass/contract/wakeup'
 import { watch } from 'chokidar'
 import { isSkippedName } from './code/file-kinds.ts'
 import { mayBeCode } from './code/list-code.ts'
 import { readCode } from './code/read-code.ts'
+import { walkDirectory } from './code/walk-directory.ts'
 import { imageFiles, type WatchedCode } from './code/watched-code.ts'
 import { WrittenFiles } from './code/written-files.ts'
 import { hashFile, inRealDirectory } from './files/file-facts.ts'
 import type { Home } from './files/home.ts'
 import { presentWrites } from './present-writes.ts'
+import { editedSources } from './releases/read-sources.ts'
 
 /** Editors and checkouts write several files in a row. */
 const settleMs = 150
@@ -66,13 +68,19 @@ async function look(home: Home, seen: WatchedCode): Promise<{ isChanged: boolean
   return found.isChanged ? compare(home, seen, await presentWrites(home, seen.manifests)) : found
 }
 
-async function compare(home: Home, { manifests, images }: WatchedCode, written: WrittenFiles) {
+async function compare(home: Home, { manifests, images, sources = [] }: WatchedCode, written: WrittenFiles) {
   const directories = new Set<string>()
   let isChanged = false
   for (const known of manifests) {
     const present = await readCode({ home, rule: known.rule, known, written })
     isChanged ||= present.changes.length > 0
     for (const directory of [known.rule.directory, ...present.directories]) directories.add(directory)
+  }
+  for (const known of sources) {
+    // The deploy reports sources that cannot be read.
+    isChanged ||= (await editedSources(home, known).catch(() => [])).length > 0
+    for (const name of Object.keys(known.files)) directories.add(dirname(resolve(known.rule.directory, name)))
+    for (const { kind, path } of walkDirectory(known.rule.directory)) if (kind === 'directory') directories.add(path)
   }
   for (const [directory, before] of images) {
     const present = imageFiles(home, directory)

@@ -3,7 +3,7 @@ import { isRecord, type Path } from './path.ts'
 import type { Stack } from './stack.ts'
 
 /** The settings that may use the outputs of jobs. */
-const usingKeys = ['env', 'run', 'args', 'config'] as const
+const usingKeys = ['env', 'run', 'args', 'config', 'prepare'] as const
 
 export interface UsedOutput {
   readonly job: string

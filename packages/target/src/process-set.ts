@@ -47,6 +47,10 @@ export const processSetSchema = z.strictObject({
   directory: z.string().optional(),
   /** The user's choice of the files that are its code. */
   files: z.array(z.string()).optional(),
+  /** The commands that build a release directory. If they are omitted, the program runs in `directory` itself. */
+  prepare: z.array(z.array(z.string())).optional(),
+  /** The paths in `directory` that are linked into each release directory. */
+  shared: z.array(z.string()).optional(),
   /** Digest of the program's files; the local target sets it, so that changed code is a change of the resource. */
   content: z.string().optional(),
   /** Runs `program` in a container. */

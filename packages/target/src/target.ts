@@ -1,4 +1,5 @@
 import type { Caller } from '@windlass/contract/caller'
+import type { Builds } from './builds.ts'
 import type { Claim, DataState, RunningPod } from './claims/claim.ts'
 import type { FieldOwner } from './difference.ts'
 import type { EntryRoute, RouteReply } from './entry-route.ts'
@@ -30,6 +31,8 @@ export interface Target extends Caller, ReleaseQueries {
   readonly lock: LeaseLock
   /** Targets that keep no backups omit the volumes. */
   readonly volumes?: Volumes | undefined
+  /** Only the local target builds release directories. */
+  readonly builds?: Builds | undefined
 
   /**
    * With `wanted`, also reports what applying these resources would change, if the target can tell; with

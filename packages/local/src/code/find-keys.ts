@@ -31,6 +31,11 @@ export function findKeys(path: string): Claim[] {
   return real === path ? [] : [{ kind: 'path', name: real }]
 }
 
+/** Whether a file has the name and the content of a signing key. */
+export function isSigningKey(path: string): boolean {
+  return keyName.test(basename(path)) && keyIn(path) !== undefined
+}
+
 function* candidatesIn(root: string): Iterable<string> {
   const directories = [{ path: root, depth: 1 }]
   for (const { path, depth } of directories)

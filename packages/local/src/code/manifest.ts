@@ -88,9 +88,11 @@ export interface CodeChange {
   readonly to: string | undefined
 }
 
+type FileVersions = Pick<Manifest, 'files' | 'links'> & { readonly rule: Pick<CodeRule, 'directory'> }
+
 /** Lists the differences between two versions, without the files that have turned out to be data. */
-export function codeChanges(from: Manifest, to: Manifest, isData: (path: string) => boolean): CodeChange[] {
-  const versionIn = ({ files, links }: Manifest, path: string) => {
+export function codeChanges(from: FileVersions, to: FileVersions, isData: (path: string) => boolean): CodeChange[] {
+  const versionIn = ({ files, links }: FileVersions, path: string) => {
     const file = Object.hasOwn(files, path) ? files[path] : undefined
     if (file) return `${file.hash.slice(0, 12)}${file.isExecutable ? ', executable' : ''}`
     return Object.hasOwn(links, path) ? `link to ${links[path]}` : undefined

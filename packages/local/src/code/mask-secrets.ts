@@ -4,6 +4,7 @@ import { looksSecret, maskValues } from '@windlass/contract/secret-names'
 import { listFiles, readFileIfPresent } from '../files/atomic-file.ts'
 import { ifReadable } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
+import { appliedRelease, readDesiredSets } from '../state/desired-set.ts'
 import { storedHiddenValues } from '../state/hidden-values.ts'
 import { writtenSecretOutputs } from '../state/job-outputs.ts'
 import { secretOfFile } from '../state/secret-files.ts'
@@ -20,12 +21,24 @@ export function maskSecrets(home: Home, text: string): string {
   ])
 }
 
-/** Any value in a deployed `.env` file may be secret. Only a plain word or number under a harmless name is left readable. */
+/** Returns the secrets in all deployed `.env` files. */
 function dotenvSecrets(home: Home): readonly string[] {
-  return latestManifests(home)
+  const inPlace = latestManifests(home)
     .flatMap(({ files }) => Object.entries(files).filter(([name]) => isDotenv(name)))
-    .flatMap(([, { hash }]) => Object.entries(parseEnv(readFileIfPresent(storedFile(home, hash)) ?? '')))
-    .flatMap(([name, value = '']) => (looksSecret(name) || !plainValue.test(value) ? value : []))
+    .map(([, { hash }]) => storedFile(home, hash))
+  const inReleases = readDesiredSets(home)
+    .flatMap((set) => appliedRelease(home, set) ?? [])
+    .flatMap(({ directory, sources: { files, rule } }) =>
+      [...Object.keys(files), ...rule.shared].filter(isDotenv).map((name) => join(directory, name)),
+    )
+  return [...inPlace, ...inReleases].flatMap(secretsInDotenv)
+}
+
+/** Returns the values of a `.env` file that may be secret: all but plain words and numbers under harmless names. */
+export function secretsInDotenv(path: string): readonly string[] {
+  return Object.entries(parseEnv(readFileIfPresent(path) ?? '')).flatMap(([name, value = '']) =>
+    looksSecret(name) || !plainValue.test(value) ? value : [],
+  )
 }
 
 const shortestMasked = 4

@@ -1,5 +1,6 @@
 import { fileAt, realDirectory } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
+import type { Sources } from '../state/release-directories.ts'
 import { mayBeCode } from './list-code.ts'
 import type { Manifest } from './manifest.ts'
 import { walkDirectory } from './walk-directory.ts'
@@ -7,6 +8,8 @@ import { walkDirectory } from './walk-directory.ts'
 /** The files of a release as they were when it was read. */
 export interface WatchedCode {
   readonly manifests: readonly Manifest[]
+  /** The sources of the components with `prepare`. */
+  readonly sources?: readonly Sources[]
   /** Maps the directory of each image to its files, each with its size and times. */
   readonly images: ReadonlyMap<string, ReadonlyMap<string, string>>
 }

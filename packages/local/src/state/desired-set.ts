@@ -8,6 +8,7 @@ import { listDocuments, readFileIfPresent, writeFileAtomic } from '../files/atom
 import { fileOfName, type Home, setPrefix } from '../files/home.ts'
 import { parseDocument, parserWithMemory } from '../files/json-document.ts'
 import { containerSchema } from '../processes/containers.ts'
+import { type BuiltRelease, readBuiltRelease, releasePath, runsFromRelease } from './release-directories.ts'
 
 /** The properties that define a process: if one changes, the process is replaced. */
 const launchSchema = z.strictObject({
@@ -114,8 +115,15 @@ export type DesiredReplica = z.infer<typeof desiredReplicaSchema>
 export type DesiredSet = z.infer<typeof desiredSetSchema>
 
 /** Whether a process is a program of the user on this machine, which may write among the user's files. */
-export function isOwnProgram({ container, directory, content }: Launch): boolean {
-  return container === undefined && (directory !== undefined || content !== undefined)
+export function isOwnProgram(launch: Launch): boolean {
+  const { container, directory, content } = launch
+  return container === undefined && (directory !== undefined || content !== undefined) && !runsFromRelease(launch)
+}
+
+/** Returns the release directory that was last applied to a process set, if it has one. */
+export function appliedRelease(home: Home, set: DesiredSet | undefined): BuiltRelease | undefined {
+  const launch = set?.applied[0]?.launch
+  return launch && runsFromRelease(launch) ? readBuiltRelease(releasePath(home, set.id, launch.content)) : undefined
 }
 
 const pathOf = (home: Home, id: string) => join(home.desired, fileOfName(id))

@@ -8,6 +8,7 @@ import type { ContainerRuntime } from '../processes/container-runtime.ts'
 import { composeReplica } from './compose-replicas.ts'
 import { containerOf, newContainerName } from './container-records.ts'
 import { type DesiredReplica, type Launch, type Probing, revisionOf } from './desired-set.ts'
+import { appOf, readBuiltRelease, releasePath } from './release-directories.ts'
 import type { ResolvedSecret } from './secret-files.ts'
 
 /** The process set in the body of a resource; throws `LOCAL_BODY_INVALID` for any other body. */
@@ -87,7 +88,7 @@ export function renderReplicas(options: {
       environment,
       ports: replica.ports,
       dataDirectory,
-      directory: container?.build ?? set.directory,
+      directory: container?.build ?? workingDirectory(home, resource.id, set),
       content: set.content,
       container: container && runtime && containerIn(dataDirectory, container, runtime),
       secretVariables: set.secretVariables,
@@ -98,8 +99,18 @@ export function renderReplicas(options: {
   })
 }
 
+/** A program whose release directory is gone must fail to start, and never run the user's present files. */
+function workingDirectory(home: Home, id: string, { prepare, content, directory }: ProcessSet): string | undefined {
+  if (prepare === undefined) return directory
+  const path = releasePath(home, id, content)
+  return readBuiltRelease(path)?.directory ?? appOf(path)
+}
+
 /** Replaces `$(NAME)` in the variables that the user has set, by any other variable, whichever comes first. */
-function expanded(variables: Readonly<Record<string, string>>, own: ReadonlySet<string>): Record<string, string> {
+export function expanded(
+  variables: Readonly<Record<string, string>>,
+  own: ReadonlySet<string>,
+): Record<string, string> {
   const lookUp = (name: string, through: readonly string[]): string | undefined => {
     const value = Object.hasOwn(variables, name) && !through.includes(name) ? variables[name] : undefined
     return value && own.has(name) ? withVariables(value, (other) => lookUp(other, [...through, name])) : value
@@ -108,7 +119,7 @@ function expanded(variables: Readonly<Record<string, string>>, own: ReadonlySet<
 }
 
 /** Replaces `$(NAME)` as Kubernetes does: unknown names stay, and `$$(NAME)` stands for the text `$(NAME)`. */
-function withVariables(word: string, lookUp: (name: string) => string | undefined): string {
+export function withVariables(word: string, lookUp: (name: string) => string | undefined): string {
   return word.replace(/(\$?)\$\((\w+)\)/g, (text, dollar, name) => (dollar ? text.slice(1) : (lookUp(name) ?? text)))
 }
 

@@ -56,7 +56,9 @@ export function programProcesses(name: string, program: Program, { components, p
   )
   const secretOutputs = program.kind === 'job' ? (program.secretOutputs ?? []) : []
   const secretNames = secretOutputs.length > 0 ? { [secretOutputsVariable]: secretOutputs.join(',') } : undefined
-  return { ...set, environment: { ...set.environment, ...outputs, ...secretNames }, secretVariables: secretEnv }
+  const { prepare, shared } = program.kind !== 'database' && program.run && program.prepare ? program : {}
+  const environment = { ...set.environment, ...outputs, ...secretNames }
+  return { ...set, environment, secretVariables: secretEnv, prepare, shared }
 }
 
 type Called = readonly (readonly [string, Component])[]

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { ownProgramFields } from './container.ts'
 import { placementFields } from './placement.ts'
+import { releaseDirectoryFields } from './release-directory.ts'
 import { programFields, resourcesDefault, workloadFields } from './workload.ts'
 
 const outputNamesSchema = z
@@ -12,6 +13,7 @@ export const jobSchema = z
     kind: z.literal('job').describe('A program that runs once per release and succeeds with exit code 0'),
     ...placementFields('application'),
     ...programFields,
+    ...releaseDirectoryFields,
     config: z.record(z.string(), z.unknown()).default({}).describe('Passed to the program as a JSON file'),
     schedule: z
       .string()

@@ -5,6 +5,7 @@ import { backupSchema } from './backup.ts'
 import { servingProgramFields } from './container.ts'
 import { portNameSchema } from './name.ts'
 import { placementFields } from './placement.ts'
+import { releaseDirectoryFields } from './release-directory.ts'
 import { strategySchema } from './strategy.ts'
 import {
   frontSchema,
@@ -24,6 +25,7 @@ export const serviceSchema = z
     ...placementFields('application'),
     replicas: replicasSchema.default(1),
     ...programFields,
+    ...releaseDirectoryFields,
     config: z.record(z.string(), z.unknown()).default({}).describe('Passed to the program as a JSON file'),
     ports: z.record(portNameSchema, tcpPortSchema).default({}).describe('Ports by name'),
     healthPath: healthPathSchema,

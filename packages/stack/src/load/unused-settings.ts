@@ -15,7 +15,7 @@ const ofClusters = paths(
   volumeUsage withdraw repairs.grow repairs.revert network.configMap form class controller connectionsPerClient`,
 )
 const ofThisMachine = paths(
-  'run directory files stopSignal publish listen healthChecks backup.stop beacon.run network.files',
+  'run directory files prepare shared stopSignal publish listen healthChecks backup.stop beacon.run network.files',
 )
 /** On one machine, schedules and backups need a watcher. */
 const ofWatchers = paths('backup schedule')
@@ -40,6 +40,7 @@ export function unusedSettings(
           ...ofClusters.filter(([key]) => key !== 'form' || component.kind !== 'broker'),
           ...(isWatched ? ofBackupPods : ofWatchers),
           ...ofOtherForms(component),
+          ...ofReleaseDirectories(component),
           ...(isEthereum(component) && 'run' in component ? paths('stopSignal') : []),
           ...(isEthereum(component) || (component.kind === 'chain' && component.facts)
             ? []
@@ -65,6 +66,12 @@ function ofOtherForms(component: Component): readonly Path[] {
   if (isBuiltinProgram(image)) return [...paths('directory files stopSignal dataPath pod.user pod.command'), ...calls]
   if (isProgramFile(image)) return [...paths('dataPath pod.user pod.command'), ...calls]
   return paths('directory files stopSignal')
+}
+
+/** Only a program with `run` has release directories, and only those have shared paths. */
+function ofReleaseDirectories(component: Component): readonly Path[] {
+  if (valueAt(component, ['run']) === undefined) return paths('prepare shared')
+  return valueAt(component, ['prepare']) === undefined ? paths('shared') : []
 }
 
 /** In a cluster, the settings that a component shares with others of another kind or form. */

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { parseOutputs, writtenOutputs } from '@windlass/contract/job-outputs'
-import { CodedError } from '@windlass/errors/coded-error'
+import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { expectedRelease, latestRelease, readRecentReleases } from '@windlass/rollout/history'
 import { readJobRuns, runsJob } from '@windlass/rollout/job-runs'
 import type { Release } from '@windlass/rollout/release'
@@ -44,7 +44,13 @@ async function deployInStages(options: DeployOptions): Promise<DeployResult> {
   const deployNext = async (next: Pick<DeployOptions, 'stack' | 'flags'>) => {
     const completes = stages.at(-1)?.release.number
     const intent = completes === undefined ? options.intent : ({ kind: 'deploy', completes } as const)
-    return withStages(await deployStack({ ...options, ...next, intent }), stages)
+    const result = await deployStack({ ...options, ...next, intent }).catch((error: unknown) => {
+      const stays = earlierStages(stages)
+      if (stays === undefined || !isCodedError(error)) throw error
+      const { code, message, hint, details, cause } = error
+      throw new CodedError(code, message, { hint: `${hint} ${stays}`, details, cause })
+    })
+    return withStages(result, stages)
   }
   const deployLast = async () => {
     const result = await deployNext({ stack: checked({ ...stack, outputs }), flags })
@@ -114,12 +120,17 @@ function recordedOutputs(stack: Stack, releases: readonly Release[]): Outputs {
 
 /** Adds to a failure what the earlier releases of the same deploy have changed: they stay. */
 function withStages(result: DeployResult, stages: readonly Deployed[]): DeployResult {
+  const stays = earlierStages(stages)
+  if (result.state !== 'rolled-back' || stays === undefined) return result
+  return { ...result, remarks: [...(result.remarks ?? []), stays], verdict: { ...result.verdict, left: 'partial' } }
+}
+
+function earlierStages(stages: readonly Deployed[]): string | undefined {
   const last = stages.at(-1)
-  if (result.state !== 'rolled-back' || last === undefined) return result
+  if (last === undefined) return undefined
   const changes = stages.flatMap(({ plan }) => plan.operations).filter(({ kind }) => kind !== 'gate')
   const changed = [...new Set(changes.map(({ component }) => component))].join(', ')
-  const stays = `Release ${last.release.number} is the first part of this deploy, so its changes to ${changed} stay. \`windlass history\` lists the releases before it.`
-  return { ...result, remarks: [...(result.remarks ?? []), stays], verdict: { ...result.verdict, left: 'partial' } }
+  return `Release ${last.release.number} is the first part of this deploy, so its changes to ${changed} stay. \`windlass history\` lists the releases before it.`
 }
 
 /** Returns the release of the jobs if their outputs stayed the same, so that no further release was needed. */

@@ -4,6 +4,7 @@ import { type Rule, withFacts } from '../apply-rules.ts'
 import { switchOutlasts } from '../client-switch.ts'
 import { addressRule } from './address-rule.ts'
 import { backupsCanRun } from './backup-rule.ts'
+import { buildsExist } from './build-rule.ts'
 import { entryClassRule, kindRule, permissionRule } from './cluster-rules.ts'
 import { consensusRule } from './consensus-rule.ts'
 import { networkRule, passwordRule, recipientRule } from './ethereum-rules.ts'
@@ -41,6 +42,7 @@ const stackRules: readonly StackRule[] = [
 ]
 
 const targetRules: readonly ReleaseRule[] = [
+  buildsExist,
   kindRule,
   entryClassRule,
   permissionRule,

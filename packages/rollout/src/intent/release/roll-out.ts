@@ -42,6 +42,7 @@ import { readVerdicts } from '../../records/verdicts.ts'
 import { unverifiedRoutes } from '../../verdict/entry-gate.ts'
 import { stoppedValidators } from '../../verdict/unused-changes.ts'
 import { returnWarnings } from './abandoned-canary.ts'
+import { buildFirst } from './build-first.ts'
 import { completeAdoption } from './complete-adoption.ts'
 import { fallbackRelease, recoverRelease, runsWhole, stoppedFallback } from './fallback-release.ts'
 import { awaitHaltHeights } from './halt-height.ts'
@@ -132,7 +133,7 @@ export async function draftRelease(
       const { consents, isDryRun, preparations = [] } = options
       const say = (line: string) => (isDryRun ? void notes.push(line) : options.say?.(line))
       if (plan.obstacles.length > 0) return notes
-      for (const preparation of dueUpgrade ? preparations : [awaitHaltHeights, ...preparations])
+      for (const preparation of dueUpgrade ? preparations : [buildFirst, awaitHaltHeights, ...preparations])
         await preparation({ ...facts, changeContext: at, plan, consents, isDryRun, say })
       return notes
     },

@@ -1,0 +1,61 @@
+import { lstatSync } from 'node:fs'
+import { join, relative } from 'node:path'
+import { setImmediate as yieldToTimers } from 'node:timers/promises'
+import { z } from 'zod'
+import { writeFileAtomic } from '../files/atomic-file.ts'
+import { entriesOf } from '../files/file-facts.ts'
+import { readDocument } from '../files/json-document.ts'
+import { appOf, type BuiltRelease } from '../state/release-directories.ts'
+
+const inventorySchema = z.object({ version: z.literal(1), stamps: z.record(z.string(), z.string()) })
+
+const inventoryOf = (release: string) => join(release, 'inventory.json')
+
+/** Interpreters and bundlers create these again. */
+const cachePath = /(^|\/)(__pycache__|\.next\/cache|node_modules\/\.(cache|vite[^/]*))\//
+
+/** Records every file that the build has left. */
+export async function writeInventory(release: string): Promise<void> {
+  const app = appOf(release)
+  const stamps = (await filesBelow(app)).map((path) => [path.slice(app.length + 1), stampAt(path)])
+  const text = JSON.stringify({ version: 1, stamps: Object.fromEntries(stamps) })
+  writeFileAtomic(inventoryOf(release), text, { durable: true })
+}
+
+/** Returns a test for the files that a program has created or changed in a release. No program has run in an incomplete one. */
+export function writtenIn(release: string): (path: string) => boolean {
+  const inventory = readDocument(inventoryOf(release), inventorySchema)
+  const prefixLength = appOf(release).length + 1
+  return (path) => {
+    const name = path.slice(prefixLength)
+    if (inventory === undefined || cachePath.test(name)) return false
+    const stamp = stampAt(path)
+    return stamp !== undefined && stamp !== inventory.stamps[name]
+  }
+}
+
+/** Lists what a program has written in its release outside `node_modules`, relative to its working directory. */
+export async function listWritten({ path, directory }: BuiltRelease): Promise<readonly string[]> {
+  const files = await filesBelow(appOf(path), 'node_modules')
+  return files.filter(writtenIn(path)).map((file) => relative(directory, file))
+}
+
+/** Links and sockets hold no data, and have no stamp. The inode's change time is left out, because pnpm and uv add hard links. */
+function stampAt(path: string): string | undefined {
+  const stats = lstatSync(path, { throwIfNoEntry: false })
+  return stats?.isFile() ? `${stats.size} ${stats.mtimeMs}` : undefined
+}
+
+async function filesBelow(root: string, skippedName?: string): Promise<readonly string[]> {
+  const files: string[] = []
+  const directories = [root]
+  for (const directory of directories) {
+    for (const entry of entriesOf(directory)) {
+      if (entry.isFile()) files.push(`${directory}/${entry.name}`)
+      else if (entry.isDirectory() && entry.name !== skippedName) directories.push(`${directory}/${entry.name}`)
+    }
+    // The lock of the release must be renewed meanwhile.
+    await yieldToTimers()
+  }
+  return files
+}

@@ -1,0 +1,24 @@
+import { lstatSync, mkdirSync, symlinkSync } from 'node:fs'
+import { dirname, extname, resolve } from 'node:path'
+import { deleteOwnEntry } from '@windlass/data/own-files'
+import { isInside } from '../files/file-facts.ts'
+import type { SourceRule } from '../state/release-directories.ts'
+
+/**
+ * Links the shared paths of a release to those in the user's directory. A missing one is created as a directory, unless its name has
+ * an extension: a program can create a file through a link, but not a directory.
+ */
+export function linkSharedPaths(releaseDirectory: string, { directory, shared }: SourceRule): void {
+  const targets = shared.map((name) => resolve(directory, name))
+  for (const name of shared) {
+    const [link, target] = [resolve(releaseDirectory, name), resolve(directory, name)]
+    const isFile = extname(name) !== '' && !name.endsWith('/')
+    if (!lstatSync(target, { throwIfNoEntry: false })) mkdirSync(isFile ? dirname(target) : target, { recursive: true })
+    if (targets.some((other) => other !== target && isInside(target, other))) continue
+    // A program may have replaced the link with its data.
+    if (lstatSync(link, { throwIfNoEntry: false })?.isSymbolicLink() === false) continue
+    deleteOwnEntry(link)
+    mkdirSync(dirname(link), { recursive: true })
+    symlinkSync(target, link)
+  }
+}

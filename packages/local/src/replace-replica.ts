@@ -1,0 +1,30 @@
+import { CodedError } from '@windlass/errors/coded-error'
+import type { Home } from './files/home.ts'
+import { acceptLosses } from './lost-data.ts'
+import { readDesiredSet } from './state/desired-set.ts'
+import type { ReplicaStatus, SetStatus } from './state/set-status.ts'
+import { wantReplaced } from './state/want.ts'
+
+/** Asks the supervisor to replace a replica. Returns a test of whether its successor has started, which throws if it cannot. */
+export async function replaceReplica(
+  home: Home,
+  { id, ordinal }: { readonly id: string; readonly ordinal: number },
+  how: { readonly restart: boolean },
+): Promise<(status: SetStatus) => boolean> {
+  if (!how.restart)
+    await acceptLosses(home, readDesiredSet(home, id)?.replicas.filter((one) => one.ordinal === ordinal) ?? [])
+  const { generation, replica } = wantReplaced(home, id, ordinal, how)
+  return (status) => {
+    const seen = status.replicas.find((one) => one.ordinal === ordinal)
+    if (status.generation < generation || seen?.revision !== replica.revision) return false
+    if (seen.readiness.state === 'failed' && seen.startedAtMs === null) throw notStarted(seen)
+    return seen.startedAtMs !== null
+  }
+}
+
+function notStarted(seen: ReplicaStatus): CodedError {
+  return new CodedError('LOCAL_REPLICA_NOT_STARTED', `${seen.name} could not be started: ${seen.readiness.detail}`, {
+    hint: 'Correct the cause, or roll back to the previous release.',
+    details: { reason: seen.readiness.reason },
+  })
+}

@@ -1,0 +1,97 @@
+import { dirname, join } from 'node:path'
+import { z } from 'zod'
+import { listFiles, readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
+import { entriesOf, isInside } from '../files/file-facts.ts'
+import { type Home, homeAt, setNameOf } from '../files/home.ts'
+import { parseDocument, parserWithMemory } from '../files/json-document.ts'
+
+/*
+ * A component with `prepare` has one directory for each build, `programs/releases/<set>/<content>/`:
+ *
+ * | path | content |
+ * |---|---|
+ * | `app/` | the sources, packages and build output |
+ * | `scratch/` | the data directory of the build, while it runs |
+ * | `inventory.json` | all that `app/` held after the build, which tells it from what the program wrote later |
+ * | `release.json` | the record below; it is written last and deleted first, so it marks a complete directory |
+ */
+
+/** Selects the sources of a component. */
+const sourceRuleSchema = z.object({
+  /** The user's directory: absolute, and without links. */
+  directory: z.string(),
+  files: z.array(z.string()).optional(),
+  /** The paths that stay in the user's directory, relative to it. */
+  shared: z.array(z.string()),
+  /** Absolute paths that are never copied: the stack file, secret files and keys. */
+  excluded: z.array(z.string()),
+})
+
+const sourceFileSchema = z.object({ hash: z.string(), isExecutable: z.boolean(), stamp: z.string() })
+
+/** One version of the sources. Paths are relative to the directory of the rule. */
+const sourcesSchema = z.object({
+  rule: sourceRuleSchema,
+  files: z.record(z.string(), sourceFileSchema),
+  /** Symbolic links, with their relative targets. */
+  links: z.record(z.string(), z.string()),
+  /** The working directory within `app/`. It is empty unless `files` or `shared` reach above the user's directory. */
+  subdirectory: z.string(),
+})
+
+const recordSchema = z.object({ version: z.literal(1), builtAtMs: z.number(), sources: sourcesSchema })
+
+export type SourceRule = z.infer<typeof sourceRuleSchema>
+export type SourceFile = z.infer<typeof sourceFileSchema>
+export type Sources = z.infer<typeof sourcesSchema>
+
+/** A complete release directory. */
+export interface BuiltRelease extends z.infer<typeof recordSchema> {
+  readonly path: string
+  /** The working directory of the program. */
+  readonly directory: string
+}
+
+/** A short name keeps the first lines of scripts in a virtual environment within their limit. */
+const nameLength = 16
+
+export const releasesOf = (home: Home) => join(home.programs, 'releases')
+export const appOf = (release: string) => join(release, 'app')
+export const releaseRecordOf = (release: string) => join(release, 'release.json')
+
+/** Returns the path of the release directory for one `content` of a process set. */
+export function releasePath(home: Home, id: string, content = ''): string {
+  return join(releasesOf(home), setNameOf(id), content.slice(0, nameLength))
+}
+
+/** Lists the release directories of all components, including incomplete ones. Links are left out. */
+export function listReleasePaths(home: Home): readonly string[] {
+  return entriesOf(releasesOf(home))
+    .filter((set) => set.isDirectory())
+    .flatMap((set) => entriesOf(join(set.parentPath, set.name)))
+    .filter((entry) => entry.isDirectory() && entry.name.length === nameLength && /^[0-9a-f]+$/.test(entry.name))
+    .map(({ parentPath, name }) => join(parentPath, name))
+}
+
+const parseRecord = parserWithMemory((text, place) => parseDocument(text, recordSchema, place))
+
+/** Reads a release directory. Returns `undefined` if it is missing or incomplete. */
+export function readBuiltRelease(path: string): BuiltRelease | undefined {
+  const text = readFileIfPresent(releaseRecordOf(path))
+  if (text === undefined || !listFiles(path).includes('app')) return undefined
+  const record = parseRecord(text, releaseRecordOf(path))
+  return { ...record, path, directory: join(appOf(path), record.sources.subdirectory) }
+}
+
+export function recordBuiltRelease(path: string, sources: Sources, builtAtMs: number): void {
+  writeFileAtomic(releaseRecordOf(path), JSON.stringify({ version: 1, builtAtMs, sources }), { durable: true })
+}
+
+/** Whether a process runs in a release directory, and not among the user's files. */
+export function runsFromRelease(launch: {
+  readonly directory?: string | undefined
+  readonly dataDirectory: string
+}): boolean {
+  const home = homeAt(dirname(dirname(launch.dataDirectory)))
+  return launch.directory !== undefined && isInside(launch.directory, releasesOf(home))
+}

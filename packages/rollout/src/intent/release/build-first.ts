@@ -1,0 +1,39 @@
+import { CodedError } from '@windlass/errors/coded-error'
+import type { Resource } from '@windlass/target/resource'
+import { currentRelease, isHalfway, readHistory } from '../../records/history.ts'
+import type { Preparation, PreparationFacts } from './release-context.ts'
+
+/** Builds the release directories while the old version serves, and prunes old ones. Throws `ROLLOUT_BUILD_TIMEOUT`. */
+export const buildFirst: Preparation = async (facts) => {
+  const { changeContext, plan, isDryRun, timeoutMs, say: report } = facts
+  const { builds } = changeContext.target
+  if (builds === undefined || plan.intent.kind === 'rollback') return
+  const { resources } = plan.rendered
+  const missing = () => builds.missing(resources).map(({ component }) => component)
+  if (isDryRun) {
+    if (missing().length > 0) report(`A new release directory is prepared first for ${missing().join(', ')}.`)
+    return
+  }
+  const deadline = timeoutMs === undefined ? undefined : AbortSignal.timeout(timeoutMs)
+  const signal = deadline ? AbortSignal.any([changeContext.signal, deadline]) : changeContext.signal
+  await builds.build({ resources, report, signal }).catch((error: unknown) => {
+    if (!deadline?.aborted) throw error
+    throw new CodedError(
+      'ROLLOUT_BUILD_TIMEOUT',
+      `${missing()[0]} was not prepared in time, so nothing was replaced.`,
+      {
+        hint: 'Pass a longer --timeout. Every command under `prepare` must end by itself.',
+      },
+    )
+  })
+  if (plan.operations.length > 0)
+    await builds.prune({ spared: async () => [...resources, ...(await rollbackTargets(facts))], report })
+}
+
+/** Returns the resources to which a rollback may lead, whether this release succeeds or fails. */
+async function rollbackTargets({ changeContext, releases: known }: PreparationFacts): Promise<readonly Resource[]> {
+  const { target, signal } = changeContext
+  const { releases } = await readHistory({ records: target.records, signal, known })
+  const good = releases.filter((release) => release.status === 'deployed' && !isHalfway(release, releases))
+  return [currentRelease(releases), ...good.slice(-2)].flatMap((release) => release?.rendered.resources ?? [])
+}

@@ -1,0 +1,20 @@
+import type { Resource } from './resource.ts'
+
+/** The release directories of components with `prepare`. Call `build` and `prune` under the lock of the release. */
+export interface Builds {
+  /** Lists the components without a directory. Only those whose sources this command has read can be built. */
+  missing(resources: readonly Resource[]): readonly { readonly component: string; readonly canBuild: boolean }[]
+
+  /** Creates the missing directories, and changes nothing that runs. */
+  build(options: {
+    readonly resources: readonly Resource[]
+    readonly report: (line: string) => void
+    readonly signal: AbortSignal
+  }): Promise<void>
+
+  /** Deletes old directories, except for those that run and those of the `spared` resources. A failure is only reported. */
+  prune(options: {
+    readonly spared: () => Promise<readonly Resource[]>
+    readonly report: (line: string) => void
+  }): Promise<void>
+}

@@ -1,0 +1,144 @@
+import { execFileSync } from 'node:child_process'
+import { existsSync, globSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { identifyProcess } from '../../packages/local/src/processes/process-identity.ts'
+import { Place } from '../harness/place.ts'
+import { programProject, serverAnswering } from '../harness/program-project.ts'
+
+const prepare = [['sh', 'build.sh']]
+
+/** Writes a site whose build adds a line to builds.log, and whose server reads the result for each request. */
+function site(place: Place) {
+  const build = `echo >>${place.directory}/builds.log; mkdir dist; cp page dist`
+  place.write('api/.gitignore', 'dist\n.env\n')
+  place.write('api/build.sh', build)
+  place.write('api/main.js', serverAnswering("fs.readFileSync('dist/page')"))
+  place.write('api/page', 'one')
+  return { ...programProject(place), build, builds: () => place.read('builds.log').length }
+}
+
+test('a release is built once, and a rollback starts it as it was', async () => {
+  await using place = await Place.make()
+  const { describe, windlass, get, builds } = site(place)
+  describe({ prepare })
+  place.write('api/.env', 'KEPT=same\nTOKEN=first-value\n')
+  expect(await windlass('plan')).toContain('prepared first for api')
+  expect(await windlass('deploy')).toMatch(/^0 /)
+  expect(await windlass('deploy')).toContain('nothing to do')
+  expect([await get(), builds(), existsSync(join(place.directory, 'api/dist'))]).toEqual(['one', 1, false])
+
+  place.write('api/page', 'two')
+  place.write('api/.env', 'KEPT=same\nTOKEN=second-value\n')
+  expect(await windlass('status')).toContain('api/page')
+  expect(await windlass('deploy')).toMatch(/^0 .*api: .env, page/s)
+  expect(await get()).toBe('two')
+  const rollback = await windlass('rollback')
+  expect(rollback).toMatch(/^0 .*\.env of api go back: TOKEN\..*is verified/s)
+  expect(rollback).not.toContain('-value')
+  expect([await get(), builds()]).toEqual(['one', 2])
+
+  expect(await windlass('set config api colour=red')).toMatch(/^0 /)
+  expect([await get(), builds()]).toEqual(['one', 3])
+})
+
+test('a build that fails, times out or is killed replaces nothing', async () => {
+  await using place = await Place.make()
+  const { describe, windlass, get, build } = site(place)
+  describe({ prepare })
+  await windlass('deploy')
+  place.write('api/page', 'two')
+  place.write('api/.env', 'TOKEN=hidden-value\n')
+  place.write('api/build.sh', 'cat .env; echo no such module >&2; exit 7')
+  expect(await windlass('deploy')).toMatch(/^1 .*exited with code 7.*TOKEN=\*\*\*.*no such module/s)
+
+  const [hold, pid] = [join(place.directory, 'hold'), join(place.directory, 'pid')]
+  place.write('hold', '')
+  place.write('api/build.sh', `set -e; ${build}; echo $$ >${pid}; while [ -e ${hold} ]; do sleep 1; done`)
+  expect(await windlass('deploy --timeout 1')).toMatch(/^1 .*api was not prepared in time/s)
+  for (const signal of ['SIGINT', 'SIGKILL'] as const) {
+    place.write('pid', '')
+    const deploy = place.start(['deploy'])
+    await expect.poll(() => place.read('pid')).not.toBe('')
+    expect(await get()).toBe('one')
+    deploy.signal(signal)
+    await deploy.ended
+    await expect.poll(() => identifyProcess(Number(place.read('pid')))).toBeUndefined()
+  }
+  expect(await get()).toBe('one')
+  rmSync(hold)
+  expect(await windlass('deploy')).toMatch(/^0 /)
+  expect(await get()).toBe('two')
+})
+
+test('a build gets the sources, but no secret file, key or data', async () => {
+  await using place = await Place.make()
+  const { describe, windlass, get } = site(place)
+  for (const name of ['.env', 'password', 'dist/old', 'dist/forced', 'uploads/photo', '../common/a.js'])
+    place.write(`api/${name}`, 'x')
+  place.write('api/wallet.json', JSON.stringify({ address: 'ab', crypto: {} }))
+  place.write('home/data/api-0/rows', 'x')
+  symlinkSync('password', join(place.directory, 'api/alias'))
+  execFileSync('sh', ['-c', 'git init -q && git add -f api/dist/forced'], { cwd: place.directory })
+  place.write('api/build.sh', 'found=$(find -L . ../common "$WINDLASS_DATA_DIR" -type f); echo $found >dist/page')
+  const secrets = { password: { from: 'file', path: 'api/password' } }
+  describe({ prepare, secrets, shared: ['uploads'], files: ['.', '.env', 'password', '../common', '!page'] })
+  expect(await windlass('deploy')).toMatch(/^0 .*does not get wallet.json/s)
+  expect((await get()).trim().split(' ').toSorted().join(' ')).toBe(
+    '../common/a.js ./.env ./.gitignore ./build.sh ./dist/forced ./main.js',
+  )
+
+  describe({ prepare, run: ['node', join(place.directory, 'api/main.js')] })
+  expect(await windlass('plan')).toMatch(/^1 .*would use your working files/s)
+  describe({ prepare })
+  symlinkSync('../common', join(place.directory, 'api/common'))
+  expect(await windlass('plan')).toMatch(/^1 .*outside the sources/s)
+})
+
+test('the first release directory is refused until the data of the program is shared', async () => {
+  await using place = await Place.make()
+  const { describe, windlass, get } = programProject(place)
+  const setup = "for (const name of ['starts.txt', 'app.db']) fs.appendFileSync(name, 'x')"
+  place.write('api/main.js', serverAnswering("fs.readFileSync('starts.txt') + fs.readFileSync('app.db')", setup))
+  describe()
+  await windlass('deploy')
+  describe({ prepare: [] })
+  expect(await windlass('deploy')).toMatch(/^1 .*leave behind.*starts.txt, app.db/s)
+  describe({ prepare: [], shared: ['starts.txt', 'app.db'] })
+  expect(await windlass('deploy')).toMatch(/^0 /)
+  expect(await get()).toBe('xxxx')
+  expect(await windlass('rollback')).toMatch(/^0 /)
+  expect(await get()).toBe('xxxxxx')
+})
+
+test('pruning spares the rollback target, shared paths and what a program wrote', async () => {
+  await using place = await Place.make()
+  const { describe, windlass, get } = programProject(place)
+  const deploy = (program: string, flags = '') => {
+    place.write('api/main.js', program)
+    return windlass(`deploy${flags}`)
+  }
+  describe({ prepare: [], shared: ['uploads'] })
+  await deploy(serverAnswering('1', "fs.writeFileSync('orders', 'one'); fs.writeFileSync('uploads/photo', 'x')"))
+  expect(await deploy(serverAnswering('2'))).toContain('api has written orders')
+  await deploy(serverAnswering('3'))
+  for (const attempt of [1, 2, 3, 4, 5]) expect(await deploy(`process.exit(${attempt})`)).toMatch(/^3 /)
+
+  expect(await windlass('rollback 1')).toMatch(/^1 .*Nothing was changed.*pruned for api/s)
+  expect(await get()).toBe('3')
+  expect(await windlass('rollback')).toMatch(/^0 .*programs\/kept/s)
+  expect([await get(), place.read('api/uploads/photo')]).toEqual(['2', 'x'])
+  const kept = join(place.home, 'programs/kept')
+  expect(globSync(`${kept}/*/*`).map((path) => readFileSync(path, 'utf8'))).toEqual(['one'])
+  rmSync(kept, { recursive: true })
+})
+
+test('a release that loads the packages of the project is not verified', async () => {
+  await using place = await Place.make()
+  const { describe, windlass } = programProject(place)
+  place.write('node_modules/greeting/index.js', "module.exports = 'hello'")
+  place.write('api/package.json', '{ "dependencies": { "greeting": "1" } }')
+  place.write('api/main.js', serverAnswering("require('greeting')"))
+  describe({ prepare: [] })
+  expect(await windlass('deploy')).toContain('not verified: api loads greeting from outside its release')
+})
