@@ -1,22 +1,16 @@
-import { type ChildProcess, execFile, spawn } from 'node:child_process'
+import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { promisify } from 'node:util'
 import { expect, onTestFinished } from 'vitest'
 import { freePortRange } from '../../packages/contract/testing/free-ports.ts'
+import { chainId, createHomes, keyring, type NodeName, runMinid } from './cosmos-homes.ts'
 import type { Place } from './place.ts'
-
-/** The stake of each node. `others` stands for all other operators, and makes blocks alone. */
-const stakes = { others: 900, 'validator-0': 50, 'sentry-0': 0, 'sentry-1': 0, tombstoned: 0 }
-type NodeName = keyof typeof stakes
 
 /** Versions of `minid`, which takes its behaviour from variables. `v2` has the handler of the upgrade, and adds a store. */
 export const versions = { v1: [], v2: ['MINID_HANDLERS=v2', 'MINID_NEW_STORE=v2'] } as const
 
-const keyring = ['--keyring-backend', 'test']
-const chainId = ['--chain-id', 'mini']
 /** The account of the module x/gov. */
 const governance = 'cosmos10d07y265gmmuvt4z0w9aw880jnsr700j6zn9kn'
 const startScript = `[ -d "$WINDLASS_DATA_DIR/config" ] || cp -r "$HOMES/$WINDLASS_NAME/." "$WINDLASS_DATA_DIR"
@@ -34,13 +28,13 @@ export class CosmosNetwork implements AsyncDisposable {
   /** The RPC of the other operators. */
   readonly reference: string
   readonly #p2pPort: number
-  readonly #ids = new Map<NodeName, string>()
+  #ids: ReadonlyMap<NodeName, string> = new Map()
   #others: ChildProcess | undefined
 
   /** A validator that misses half of `slashingBlocks` is jailed for a second. */
   static async start({ votingSeconds = 10, slashingBlocks = 10_000 } = {}): Promise<CosmosNetwork> {
     const network = new CosmosNetwork(await freePortRange(2))
-    await network.#createHomes(votingSeconds, slashingBlocks)
+    network.#ids = await createHomes(network.homes, votingSeconds, slashingBlocks)
     await network.startOthers(versions.v1)
     return network
   }
@@ -97,7 +91,8 @@ export class CosmosNetwork implements AsyncDisposable {
     const listen = [`--p2p.laddr=tcp://127.0.0.1:${this.#p2pPort}`, `--rpc.laddr=tcp://127.0.0.1:${this.#p2pPort + 1}`]
     const command = [...variables, 'minid', 'start', '--home', join(this.homes, 'others'), ...listen]
     this.#others = spawn('env', command, { stdio: 'ignore' })
-    await expect.poll(() => this.height()).toBeGreaterThan(0)
+    // A node that is killed while it commits its first block cannot start again.
+    await expect.poll(() => this.height()).toBeGreaterThan(1)
   }
 
   /** Runs the home of the validator outside Windlass, as another machine would, and waits for its votes. */
@@ -181,7 +176,7 @@ export class CosmosNetwork implements AsyncDisposable {
   /** Sends a transaction, and returns the attributes of its events once it is in a block. */
   async #send(words: readonly string[], sender: NodeName = 'others') {
     const flags = [...keyring, ...chainId, '--from=operator', `--node=${this.reference}`, '--gas=400000', '--yes']
-    const { txhash } = JSON.parse(await this.#minid(sender, ['tx', ...words, ...flags, '--output=json']))
+    const { txhash } = JSON.parse(await runMinid(this.homes, sender, ['tx', ...words, ...flags, '--output=json']))
     type Included = { tx_result: { code: number; events: { attributes: { key: string; value: string }[] }[] } }
     const included = () => this.#ask<Included>(`/tx?hash=0x${txhash}`)
     await expect.poll(included).toBeDefined()
@@ -189,56 +184,4 @@ export class CosmosNetwork implements AsyncDisposable {
     expect(result).toMatchObject({ code: 0 })
     return result.events.flatMap(({ attributes }) => attributes)
   }
-
-  async #minid(name: NodeName, words: readonly string[]): Promise<string> {
-    return (await promisify(execFile)('minid', [...words, '--home', join(this.homes, name)])).stdout.trim()
-  }
-
-  async #createHomes(votingSeconds: number, slashingBlocks: number): Promise<void> {
-    const names = Object.keys(stakes) as NodeName[]
-    for (const name of names) {
-      await this.#minid(name, ['init', name, ...chainId])
-      this.#ids.set(name, await this.#minid(name, ['comet', 'show-node-id']))
-      if (stakes[name] > 0) await this.#addValidator(name)
-    }
-    await this.#minid('others', ['genesis', 'collect-gentxs'])
-    const file = join(this.homes, 'genesis.json')
-    const genesis = JSON.parse(readFileSync(join(this.homes, 'others/config/genesis.json'), 'utf8'))
-    Object.assign(genesis.app_state.gov.params, { voting_period: `${votingSeconds}s`, expedited_voting_period: '5s' })
-    const { slashing } = genesis.app_state
-    Object.assign(slashing.params, { signed_blocks_window: String(slashingBlocks), downtime_jail_duration: '1s' })
-    const address = await this.#minid('tombstoned', ['comet', 'show-address'])
-    slashing.signing_infos = [{ address, validator_signing_info: { address, tombstoned: true } }]
-    writeFileSync(file, JSON.stringify(genesis))
-    for (const name of names) {
-      const config = join(this.homes, name, 'config')
-      cpSync(file, join(config, 'genesis.json'))
-      setInToml(join(config, 'app.toml'), { enable: false })
-      setInToml(join(config, 'config.toml'), {
-        timeout_commit: '1s',
-        allow_duplicate_ip: true,
-        addr_book_strict: false,
-        pex: false,
-        pprof_laddr: '',
-        persistent_peers: '',
-      })
-    }
-  }
-
-  async #addValidator(name: NodeName): Promise<void> {
-    const { address } = JSON.parse(await this.#minid(name, ['keys', 'add', 'operator', ...keyring, '--output=json']))
-    for (const home of new Set<NodeName>([name, 'others']))
-      await this.#minid(home, ['genesis', 'add-genesis-account', address, '10000000000stake'])
-    const collected = join(this.homes, 'others/config/gentx')
-    mkdirSync(collected, { recursive: true })
-    const flags = [...keyring, ...chainId, '--ip=127.0.0.1', `--output-document=${collected}/${name}.json`]
-    await this.#minid(name, ['genesis', 'gentx', 'operator', `${stakes[name]}000000stake`, ...flags])
-  }
-}
-
-/** Sets each key in every section that has it. */
-export function setInToml(file: string, settings: Readonly<Record<string, string | boolean>>): void {
-  const withSetting = (line: string, key: string) =>
-    key in settings ? `${key} = ${JSON.stringify(settings[key])}` : line
-  writeFileSync(file, readFileSync(file, 'utf8').replaceAll(/^(\w+) = .*/gm, withSetting))
 }
