@@ -1,6 +1,8 @@
+import { stackSchema } from '@windlass/stack/stack'
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import type { Resource, Workload } from '@windlass/target/resource'
 import { goodBody, type SimulatedBody, simulatedResource } from './simulated-body.ts'
+import { stackOf } from './simulated-release.ts'
 import { votersGate } from './simulated-voters.ts'
 
 /** A workload as an operator describes it. */
@@ -29,14 +31,30 @@ export function signingStack(programs: readonly Program[]): DescribedRelease {
     ...simulatedResource({ id: `v1/Secret/${name}`, body: { ...goodBody, readyAfterMs: 0 }, phase: 'infrastructure' }),
     component: 'secrets',
   }))
-  const components = programs.map(({ name, key, described }) => [
-    name,
-    { kind: 'service', signs: key === undefined ? undefined : true, ...described },
-  ])
+  const description = stackOf(Object.fromEntries(programs.map((program) => [program.name, componentOf(program)])))
+  // The rules about settings apply only to a valid stack.
+  stackSchema.parse(description)
   return {
-    description: { components: Object.fromEntries(components) },
+    description,
     rendered: { resources: [...secrets, ...programs.map(statefulSet)], workloads: programs.map(workloadOf) },
   }
+}
+
+const validatorSettings = {
+  image: 'client',
+  network: 'hoodi',
+  beaconNodes: ['http://beacon.example'],
+  feeRecipient: `0x${'11'.repeat(20)}`,
+  keys: { from: 'existing', name: 'keystores', key: 'keys' },
+  password: { from: 'existing', name: 'keystores', key: 'password' },
+}
+
+function componentOf({ key, described = {} }: Program): object {
+  const kind = 'kind' in described ? described.kind : 'service'
+  if (kind === 'chart') return { chart: '/chart', ...described }
+  if (kind === 'validator') return { ...validatorSettings, ...described }
+  const signing = key === undefined ? {} : { signs: true }
+  return { kind, image: 'program', ports: { main: 8080 }, ...signing, ...described }
 }
 
 export function statefulSet(program: Program): Resource {

@@ -27,7 +27,7 @@ export type RiskKind = keyof typeof rules | keyof typeof stopRules
 
 const signer: Program = { name: 'a', key: 'key1', volume: 'data-a-0' }
 const second: Program = { ...signer, name: 'c', volume: 'data-c-0' }
-const ofEthereum = { kind: 'validator', client: 'lodestar', publicKeys: ['0xab'] }
+const ofEthereum = { kind: 'validator', client: 'lodestar', publicKeys: [`0x${'ab'.repeat(48)}`] }
 const validator: Program = { ...signer, secret: '', described: ofEthereum }
 const findsItsKey = { secret: '', described: { run: ['sign'] } }
 

@@ -52,3 +52,8 @@ test.each([
   expect(await verifyRelease(changeContext)).toMatchObject({ release: { status: 'deployed' } })
   expect(world.observe().resources).toHaveLength(left)
 })
+
+test('a release whose stack cannot be read is not verified', async () => {
+  const { verdict } = await simulate().deploy(first, { description: { ...stackOf({}), ofLaterVersion: true } })
+  expect(verdict.unverified).toMatchObject([{ what: expect.stringContaining('could not check the settings') }])
+})

@@ -55,16 +55,25 @@ const targetRules: readonly ReleaseRule[] = [
   backupsCanRun,
 ]
 
+/** Reports that the `stackRules` could not run. A refusal would block the rollback to a release of a newer Windlass. */
+const unreadableStack: Rule<Plan> = {
+  riskOf() {
+    const what = 'Windlass could not check the settings of this release, because it cannot read its stored stack file'
+    return { unverified: [{ what, command: 'windlass deploy' }] }
+  },
+}
+
 /** Returns the rules that a release must pass, in the order of their refusals. */
 export function releaseRules(facts: Omit<ReleaseFacts, 'plan'>, { kind }: ReleasePurpose): readonly Rule<Plan>[] {
   const forward = facts.dueUpgrade ? 'halt' : 'deploy'
   const occasion: Occasion = kind === 'rollback' ? kind : forward
   const applies = ({ exempts }: StackRule) => !exempts?.includes(occasion)
-  // A release that was recovered from the running state has no stack.
   const stack = stackSchema.safeParse(facts.description).data
+  // A release that was recovered from the running state has no settings to check.
+  const withoutStack = facts.description === null ? [] : [unreadableStack]
   return [
     ...withFacts(scheduleRules.filter(applies), facts),
-    ...(stack ? withFacts(stackRules.filter(applies), { ...facts, stack }) : []),
+    ...(stack ? withFacts(stackRules.filter(applies), { ...facts, stack }) : withoutStack),
     ...withFacts(targetRules.filter(applies), facts),
   ]
 }

@@ -37,7 +37,7 @@ describe('deploying', () => {
 
   it('warns that an older copy of the description takes back a newer release', async () => {
     const { deploy } = simulate()
-    const web = (image: string, colour: string) => ({ components: { web: { image, colour } } })
+    const web = (image: string, colour: string) => stackOf({ web: { kind: 'service', image, args: [colour] } })
     await deploy(chainRelease({}), { description: web('web:1', 'red') })
     await deploy(chainRelease({}), {
       description: web('web:2', 'red'),
