@@ -10,6 +10,7 @@ import { phaseOf } from '../judge/node-phase.ts'
 import { askBeaconKeys, hasDuties, type ReadEpochs } from '../keys/beacon-keys.ts'
 import { askCommits, isBlockAfter, newestVoteHeight } from '../keys/commits.ts'
 import { askCosmosKey } from '../keys/cosmos-keys.ts'
+import { askDuplicateVotes } from '../keys/duplicate-votes.ts'
 import type { ValidatorKey } from '../keys/validator-key.ts'
 import type { ObservedChain } from './ask-chains.ts'
 
@@ -117,7 +118,9 @@ async function cosmosKeys(asked: Asked, chain: ObservedChain): Promise<KeysSeen>
     const isValidator = standing.state !== 'unknown' || spec.custom?.signs || publicKeys.includes(id)
     return isValidator ? [{ component, id, replica, ...standing }] : []
   })
-  const keys = (await Promise.all(answers)).flat()
+  const found = (await Promise.all(answers)).flat()
+  const duplicates = found.length > 0 ? await askDuplicateVotes(node) : undefined
+  const keys = found.map((key) => ({ ...key, duplicateVoteHeight: duplicates?.get(key.id) }))
   const isSeen =
     validators.every(([id]) => keys.some((key) => key.id === id)) &&
     publicKeys.every((id) => keys.some((key) => key.id === id && (key.duties || key.state !== 'active')))

@@ -50,6 +50,7 @@ export function withKeyFindings<Other extends FindingOf<string>>(
   ]
   return [
     ...states,
+    ...keys.flatMap(duplicateVotes),
     ...ofNodes.filter((one) => !isExplained(one)),
     ...missed.map((one) =>
       specOf(one.component ?? '')?.external ? { ...one, isDeployedByOthers: true, suspects: [] } : one,
@@ -59,6 +60,13 @@ export function withKeyFindings<Other extends FindingOf<string>>(
       return { cause: 'not-seen', state: 'healthy', component, facts }
     }),
   ]
+}
+
+/** Reports evidence against a key that the chain has not punished for it. */
+function duplicateVotes(key: ValidatorKey): readonly NodeFinding[] {
+  const { component, replica, state, duplicateVoteHeight } = key
+  if (!duplicateVoteHeight || state !== 'active') return []
+  return [{ cause: 'key-slashed', state: 'unhealthy', component, replica, facts: groupInWords([key]), suspects: [] }]
 }
 
 /** Notes a key that has moved. That is how a spare takes over, so it is no fault. */

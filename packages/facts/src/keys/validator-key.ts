@@ -23,6 +23,8 @@ export interface ValidatorKey {
   readonly isStopped?: boolean | undefined
   /** Whether the chain gets votes of the key although its node is stopped. */
   readonly votesElsewhere?: boolean | undefined
+  /** The height at which the key has voted twice, if a recent block has evidence of that. */
+  readonly duplicateVoteHeight?: number | undefined
   readonly state: KeyState
   readonly jailedUntilMs?: number | undefined
   /** Whether the newest block is past that time. */
@@ -49,7 +51,14 @@ export function isPunished({ state }: Pick<ValidatorKey, 'state'>): boolean {
 }
 
 /** `jailed until 2027-03-01 13:21 UTC` */
-export function stateInWords({ state, jailedUntilMs, canUnjail, votesElsewhere }: ValidatorKey): string {
+export function stateInWords({
+  state,
+  jailedUntilMs,
+  canUnjail,
+  votesElsewhere,
+  duplicateVoteHeight,
+}: ValidatorKey): string {
+  if (duplicateVoteHeight && state === 'active') return `active, and has voted twice at height ${duplicateVoteHeight}`
   if (votesElsewhere && state === 'active') return 'active, and votes elsewhere'
   if (state === 'unknown') return 'unknown to the chain'
   if (state === 'inactive') return 'outside the active set'

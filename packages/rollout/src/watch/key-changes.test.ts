@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { epochMs, SimulatedBeacon } from '../../testing/simulated-beacon.ts'
 import { simulate } from '../../testing/simulation.ts'
 import { judgeHealth, stateWithoutExternal } from '../findings/health.ts'
+import { keyChanges } from './key-changes.ts'
 import { Watch } from './watch.ts'
 import { watchStateSchema } from './watch-state.ts'
 
@@ -91,4 +92,13 @@ test('a thousand keys need as many requests as one', async () => {
   await one.look()
   expect((await many.look()).validators.keys.filter(({ duties }) => duties?.done)).toHaveLength(1_000)
   expect(many.beacon.requests).toBe(one.beacon.requests)
+})
+
+test('evidence of a duplicate vote pages once, and its expiry is no news', () => {
+  const known = {}
+  const severities = [undefined, 7, 9, undefined].map((duplicateVoteHeight) => {
+    const key = { component: 'validator', id: 'AA', state: 'active', duplicateVoteHeight } as const
+    return keyChanges(known, [key], { windlass: String }).map(({ severity }) => severity)
+  })
+  expect(severities).toEqual([[], ['critical'], [], []])
 })

@@ -13,13 +13,13 @@ export function keyChanges(
   words: CommandWords,
 ): readonly Omit<WatchEvent, 'id' | 'atMs'>[] {
   const nameOf = ({ component, id }: ValidatorKey) => `${component} ${id.slice(0, 18)}`
-  const stateOf = ({ state, votesElsewhere }: ValidatorKey) =>
-    votesElsewhere && state === 'active' ? 'elsewhere' : state
   const changed = keys.filter((key) => {
     const before = known[nameOf(key)]
     if (before === stateOf(key)) return false
+    // Evidence that has left the recent blocks is no all-clear.
+    if (before === 'voted-twice' && stateOf(key) === 'active') return false
     return (
-      isPunished(key) ||
+      hasSignedTwice(key) ||
       stateOf(key) === 'elsewhere' ||
       (before !== undefined && before !== 'jailed' && key.state !== 'jailed')
     )
@@ -29,11 +29,21 @@ export function keyChanges(
     const [key] = group
     const title = `${groupInWords(group).replace('the', 'The')}.`
     const text = `Likely cause: ${chainCauses['key-slashed'].likely}\nNext: ${words.windlass('diagnose')}`
-    if (isPunished(key)) return { type: 'problem', severity: 'critical', title, text }
+    if (hasSignedTwice(key)) return { type: 'problem', severity: 'critical', title, text }
     if (key.votesElsewhere)
       return { type: 'watcher', severity: 'warning', title, text: `Stop that signer before you start ${key.replica}.` }
     // The thief of a key can exit it.
     const isLoss = key.state === 'exiting' || key.state === 'inactive'
     return { type: 'watcher', severity: isLoss ? 'warning' : 'info', title, text: '' }
   })
+}
+
+function stateOf({ state, votesElsewhere, duplicateVoteHeight }: ValidatorKey): string {
+  if (state !== 'active') return state
+  if (duplicateVoteHeight) return 'voted-twice'
+  return votesElsewhere ? 'elsewhere' : state
+}
+
+function hasSignedTwice(key: ValidatorKey): boolean {
+  return isPunished(key) || stateOf(key) === 'voted-twice'
 }
