@@ -170,7 +170,7 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'second-signer',
-    minutes: 7,
+    minutes: 10,
     sources: ['packages/facts/src/keys', 'packages/rollout/src/check', 'packages/local/src/supervisor'],
     tests: ['test/chains/second-signer'],
     needs: ['minid'],

@@ -8,7 +8,7 @@ import { findStrays } from '../../packages/local/src/processes/stray-processes.t
 import { presentSupervisor } from '../../packages/local/src/state/supervisor-claim.ts'
 import { CosmosNetwork } from '../harness/cosmos-network.ts'
 import { messageReceiver } from '../harness/message-receiver.ts'
-import { needsNode, outcomeOf } from '../harness/other-chains.ts'
+import { healthText, needsNode, outcomeOf } from '../harness/other-chains.ts'
 import { Place } from '../harness/place.ts'
 
 const refusal = [1, expect.stringContaining('has just signed with')]
@@ -76,6 +76,72 @@ test('no start doubles the votes of a spare', { timeout: 900_000 }, async (conte
   await expect.poll(messages).toMatch(/critical: .*validator-0 has found a doppelganger/)
   expect(await outcomeOf(place, ['start', 'validator'])).toEqual(refusal)
   expect(await network.doubleVotes()).toEqual([])
+})
+
+test('after down, a sentry starts first and is asked about the key', { timeout: 900_000 }, async (context) => {
+  needsNode(context, 'minid')
+  await using network = await CosmosNetwork.start()
+  await using place = await Place.make()
+  const { sentry, validator } = network.components(place)
+  const up = (reference?: string) => {
+    const common = { reference, replicas: 1, needs: [], observeBlocks: 1 }
+    const components = { sentry: { ...sentry, ...common }, validator: { ...validator, ...common } }
+    place.write('windlass.yaml', JSON.stringify({ name: 'cosmos', components }))
+    return outcomeOf(place, ['up', '--detach'])
+  }
+  const lastVote = () => place.read('home/data/validator-0/data/priv_validator_state.json')
+  copyHome(network, place, 'validator-0')
+  expect(await up(network.reference)).toEqual([0, expect.any(String)])
+  await place.done(['down', '--yes'])
+  const voteAtDown = lastVote()
+  {
+    await using _ = await network.startSpare()
+    for (const reference of [undefined, `http://127.0.0.1:${place.ports.metrics}`]) {
+      expect(await up(reference)).toEqual(refusal)
+      await place.done(['down', '--yes'])
+    }
+  }
+  expect(lastVote()).toBe(voteAtDown)
+  await expect.poll(() => network.hasVoteOf('validator-0')).toBe(false)
+  expect(await up()).toEqual([0, expect.not.stringContaining('not verified: Windlass could not check')])
+  expect(await network.doubleVotes()).toEqual([])
+})
+
+test('a duplicate vote is reported, although the chain does not punish it', { timeout: 900_000 }, async (context) => {
+  needsNode(context, 'minid')
+  await using network = await CosmosNetwork.start()
+  await using place = await Place.make()
+  copyHome(network, place, 'validator-0')
+  const { sentry, validator } = network.components(place)
+  const components = { validator: { ...validator, needs: [], env: sentry.env, observeBlocks: 1 } }
+  place.write('windlass.yaml', JSON.stringify({ name: 'cosmos', components }))
+  await place.done(['up', '--detach'])
+  await using _ = await network.startSpare()
+  // The two nodes can only disagree when their key proposes a block.
+  await expect
+    .poll(() => healthText(place), { timeout: 600_000, interval: 3_000 })
+    .toMatch(/\bunhealthy:.*has voted twice at height/)
+})
+
+test('a whole network with a sentry returns after down', { timeout: 900_000 }, async (context) => {
+  needsNode(context, 'minid')
+  await using network = await CosmosNetwork.start()
+  await network.stopOthers()
+  await using place = await Place.make()
+  copyHome(network, place, 'others', 'validator-0')
+  const { sentry, validator } = network.components(place)
+  const common = { reference: undefined, replicas: 1, needs: [], observeBlocks: 1 }
+  const components = { sentry: { ...sentry, ...common }, validator: { ...validator, ...common } }
+  place.write('windlass.yaml', JSON.stringify({ name: 'cosmos', components }))
+  await place.done(['up', '--detach'])
+  await place.done(['down', '--yes'])
+  await place.done(['up', '--detach'])
+
+  // The sentry had no peer, so it could not tell a halt from being cut off.
+  expect(await outcomeOf(place, ['verify'])).toEqual([0, expect.stringContaining('stop validator-0')])
+  await place.done(['stop', 'validator-0', '--accept-quorum-loss'])
+  await place.done(['start', 'validator-0'])
+  expect(await outcomeOf(place, ['verify'])).toEqual([0, expect.not.stringContaining('could not check')])
 })
 
 test('twenty ordinary stops and starts meet no refusal', { timeout: 1_200_000 }, async (context) => {

@@ -52,6 +52,12 @@ test('a validator that misses a share of the blocks is announced, jailed and unj
   const metrics = await (await fetch(`http://127.0.0.1:${place.ports.rpc}/metrics`)).text()
   expect(metrics).toMatch(/^windlass_key_state\{component="validator",key="\w+",state="jailed"\} 1$/m)
 
+  await place.done(['stop', 'validator'])
+  expect(await outcomeOf(place, ['start', 'validator'])).toEqual([
+    0,
+    expect.stringMatching(/does not vote: .* is jailed/),
+  ])
+
   await network.unjail()
   await expect.poll(() => receiver.incidents().at(-1)?.type, overBlocks).toBe('over')
   await expect.poll(() => healthText(place)).toMatch(/\bhealthy:/)

@@ -1,11 +1,11 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import { CodedError } from '@windlass/errors/coded-error'
-import type { Signer } from '@windlass/target/ethereum-operations'
+import type { SignerSearch } from '@windlass/target/ethereum-operations'
 import type { PodChoice, Rendered, Resource } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import type { IPod } from 'kubernetes-models/v1'
-import { absentClassOf, entryRoutes } from './access/entry-routes.ts'
+import { entryRoutes, lacksClassOf } from './access/entry-routes.ts'
 import { evidenceOf } from './access/evidence/evidence-of.ts'
 import { type ExistingObjects, existingObjects } from './access/existing-objects.ts'
 import { type ForwardEvent, type ForwardOptions, forwardPort } from './access/forward/forward-port.ts'
@@ -87,7 +87,7 @@ export interface ClusterTarget extends Target, Disposable {
   readonly shared: Readonly<Record<'summary' | 'repairs', SharedRecords>>
   /** Deletes what is left after everything was removed with its data: the history and the inventory of kinds. */
   forget(options: { readonly signal: AbortSignal }): Promise<void>
-  signers(signal: AbortSignal): Promise<readonly Signer[]>
+  signers(signal: AbortSignal): Promise<SignerSearch>
   /** Forwards a port of this host to a port of a ready replica; see `forwardPort`. */
   forward(options: ForwardOptions): AsyncIterable<ForwardEvent>
 }
@@ -171,7 +171,7 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
     watch: ({ signal }) => mirror.watch(signal),
     probeService: (name, signal) => probeService(scope, name, signal),
     entryRoutes: (observation, signal) => entryRoutes(scope, observation, signal),
-    absentClassOf: (object, signal) => absentClassOf(scope, object, signal),
+    lacksClassOf: (object, signal) => lacksClassOf(scope, object, signal),
     probeReplica: (replica) => probePod(scope, caller, replica),
     watchKills: (signal) => killedPods(scope, informers, signal),
     apply,

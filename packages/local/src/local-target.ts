@@ -42,6 +42,7 @@ import { relocateHome } from './relocate-home.ts'
 import { removeHome } from './remove-home.ts'
 import { replaceReplica } from './replace-replica.ts'
 import { replicasToApply, secretsToApply } from './replicas-to-apply.ts'
+import { differOnlyInPrograms } from './revision.ts'
 import type { AttachedCommand } from './run-program.ts'
 import { checkNeeds } from './server/check-needs.ts'
 import { type ServerFacts, serverFacts } from './server/server-facts.ts'
@@ -234,7 +235,8 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
     findVoters: (claim) => findVoters(home, claim),
     unseenVotes: () => unseenVotes(home),
     secondInstances: () => ifReadable(() => secondInstances(home)),
-    signers: async () => findSigners(home.root),
+    signers: async () => ({ signers: findSigners(home.root) }),
+    differOnlyInPrograms,
 
     survey: (request) => surveyHome(home, cpu, request),
 

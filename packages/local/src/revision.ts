@@ -222,6 +222,16 @@ function otherClients(resource: Resource, { home, revisions }: RevisionContext):
     .map(([name]) => decodeURIComponent(name.slice(clientPrefix.length)))
 }
 
+/** Whether two revisions of a resource differ in their installed clients, and in nothing else. */
+export function differOnlyInPrograms(one: Resource, other: Resource): boolean {
+  const digestWithoutClients = (resource: Resource) => {
+    const set = resource.body as ProcessSet
+    const parts = Object.entries(partsIn(set.environment)).filter(([name]) => !name.startsWith(clientPrefix))
+    return digestOf({ ...set, environment: { ...set.environment, [revisionVariable]: parts } })
+  }
+  return one.digest !== other.digest && digestWithoutClients(one) === digestWithoutClients(other)
+}
+
 /** Warns if a resource of the history has values of secrets, or installed clients, that were replaced since. */
 export function returningValueWarnings(resource: Resource, context: RevisionContext): readonly string[] {
   const running = readDesiredSet(context.home, resource.id)

@@ -1,11 +1,13 @@
 import type { CallReply, CallRequest } from '@windlass/contract/caller'
 import type { ChainGateSpec } from '@windlass/contract/gate-spec'
 import { isCodedError } from '@windlass/errors/coded-error'
+import type { Claim } from '@windlass/target/claim'
 import type { VoterFile } from '@windlass/target/voter-file'
 import { change } from '../src/change/change.ts'
 import type { ActionIntent } from '../src/intent/action-intent.ts'
 import { removeRelease } from '../src/intent/release/remove-release.ts'
 import { restartIntent, startIntent, stopIntent } from '../src/intent/replica-intents.ts'
+import type { Consent } from '../src/plan/consent.ts'
 import type { Verdict } from '../src/records/verdict-schema.ts'
 import { signingStack } from './signing-stack.ts'
 import { chainGate } from './simulated-release.ts'
@@ -30,6 +32,9 @@ export class SimulatedCosmos {
   readonly faults: Record<string, (typeof witnessFaults)[number]> = {}
   /** The key files in the node's home. */
   files: readonly VoterFile[] = [{ id: 'KEY', isConfigured: true, network: 'main' }]
+  references: string[] | undefined = ['first', 'second']
+  /** If set, the stack has a sentry, which syncs for this long after each start. */
+  sentrySyncMs: number | undefined
   hasSignedTwice = false
   /** When the node last began to run. */
   startedAtMs = 0
@@ -41,11 +46,12 @@ export class SimulatedCosmos {
 
   constructor() {
     const { world, target } = this.simulation
-    world.call = ({ request }) => this.#respond(request.path)
+    world.call = ({ component, request }) =>
+      component === 'sentry' ? this.#respondAsSentry(request.path) : this.#respond(request.path)
     world.storage.write('data-a-0', 1)
     world.changes.on('change', () => this.#followNode())
     Object.assign(target, {
-      findVoters: ({ kind }: { readonly kind: string }) => (kind === 'directory' ? this.files : []),
+      findVoters: ({ kind, name }: Claim) => (kind === 'directory' && !name.startsWith('sentry') ? this.files : []),
       callReference: async (name: string, { path }: CallRequest) => this.#respondAs(name, path),
     })
   }
@@ -63,22 +69,27 @@ export class SimulatedCosmos {
 
   /** Returns the outcome of a deploy, or the code of its refusal. */
   up(custom: object = {}): Promise<string> {
-    const { description, rendered } = signingStack([{ name: 'a', key: 'key', volume: 'data-a-0' }])
+    const sentries = this.sentrySyncMs === undefined ? [] : [{ name: 'sentry', described: { signs: false } }]
+    const { description, rendered } = signingStack([{ name: 'a', key: 'key', volume: 'data-a-0' }, ...sentries])
     const gate: ChainGateSpec = {
       ...chainGate,
       minPeers: 0,
       quorum: 1,
-      reference: ['first', 'second'],
+      reference: this.references,
       custom: { quorum: 'none', requests, ...custom },
     }
-    const workloads = rendered.workloads.map((one) => ({ ...one, gates: [...one.gates, gate] }))
+    const sentryGate: ChainGateSpec = { ...gate, custom: { quorum: 'none', requests, signs: false } }
+    const workloads = rendered.workloads.map((one) => ({
+      ...one,
+      gates: [...one.gates, one.component === 'sentry' ? sentryGate : gate],
+    }))
     return outcomeOf(this.simulation.deploy({ ...rendered, workloads }, { description }))
   }
 
-  run(command: 'stop' | 'start' | 'restart'): Promise<string> {
+  run(command: 'stop' | 'start' | 'restart', ...consents: Consent[]): Promise<string> {
     const intents = { stop: stopIntent, start: startIntent, restart: restartIntent }
     const intent: ActionIntent = intents[command](['a'], (component) => ({ component }))
-    return outcomeOf(change(this.changeContext, intent, { consents: new Set(['quorum-loss']) }))
+    return outcomeOf(change(this.changeContext, intent, { consents: new Set(['quorum-loss', ...consents]) }))
   }
 
   async down(): Promise<void> {
@@ -93,7 +104,9 @@ export class SimulatedCosmos {
   #followNode(): void {
     this.#makeBlocks()
     const { world } = this.simulation
-    const [process] = world.applied().some(({ id }) => id === 'sim/a') ? world.processes() : []
+    const [process] = world.applied().some(({ id }) => id === 'sim/a')
+      ? world.processes().filter(({ name }) => name === 'a-0')
+      : []
     this.#ownKey = process && (this.files.find(({ isConfigured }) => isConfigured)?.id ?? 'KEY')
     if (process === undefined) return
     this.startedAtMs = process.startedAtMs
@@ -116,6 +129,18 @@ export class SimulatedCosmos {
     if (fault === 'is of another chain') return this.#respond(path, { network: 'test', signers: ['OTHERS'] })
     const syncing = { sync_info: { latest_block_height: 20, catching_up: true }, time: 40 }
     return this.#respond(path, fault === 'syncs' ? syncing : {})
+  }
+
+  /** A syncing sentry advances through old blocks, or stands at the last one if the chain has halted. */
+  #respondAsSentry(path: string): CallReply {
+    const { world, clock } = this.simulation
+    const startedAtMs = world.processes().find(({ name }) => name === 'sentry-0')?.startedAtMs ?? 0
+    const progress = (clock.nowMs() - startedAtMs) / (this.sentrySyncMs ?? 1)
+    const identity = { id: 'SENTRY', power: 0 }
+    if (progress >= 1 && !this.#isHalted) return this.#respond(path, identity)
+    const height = this.#isHalted ? this.#blocks.length : 1 + Math.floor(progress * 100)
+    const status = { ...identity, sync_info: { latest_block_height: height, catching_up: true } }
+    return this.#respond(path === '/status' ? `/status?height=${height}` : path, status)
   }
 
   #respond(path: string, overrides: object = {}): CallReply {

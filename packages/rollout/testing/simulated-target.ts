@@ -110,7 +110,7 @@ export class SimulatedTarget implements Target {
   inspectData: Target['inspectData'] = ({ claim }) =>
     this.#call('inspectData', () => (this.#world.storage.claims.has(claim.name) ? 'present' : 'missing'))
 
-  signers = () => this.#call('signers', () => this.#world.strangers)
+  signers = () => this.#call('signers', () => ({ signers: this.#world.strangers }))
 
   runningPods = () => this.#call('runningPods', () => this.#world.pods)
 

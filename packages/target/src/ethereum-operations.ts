@@ -26,6 +26,13 @@ export interface Signer {
   readonly keys: readonly string[]
 }
 
+/** The signers that a target has found. */
+export interface SignerSearch {
+  readonly signers: readonly Signer[]
+  /** Why there may be more. If this is set, it is unknown whether a key without a listed signer is in use. */
+  readonly whyIncomplete?: string | undefined
+}
+
 /** Work on the data of one Ethereum node, which the node does at its next start. */
 export interface NodeTask {
   readonly id: string

@@ -1,4 +1,5 @@
 import type { CommandSecret } from '@windlass/contract/gate-spec'
+import type { SafetyAnswer } from '@windlass/contract/safety-answer'
 import type { Resource } from './resource.ts'
 
 /** The queries of the safety rules before a release. A target omits those that do not apply to it. */
@@ -7,12 +8,14 @@ export interface ReleaseQueries {
   missingPermissions?(changes: readonly PlannedChange[], signal: AbortSignal): Promise<readonly string[]>
   /** The kinds of these resources that neither the cluster nor the resources themselves define. */
   missingKinds?(resources: readonly Resource[], signal: AbortSignal): Promise<readonly MissingKind[]>
-  /** Returns the class of an Ingress or a Gateway if the cluster provably lacks it. */
-  absentClassOf?(object: unknown, signal: AbortSignal): Promise<string | undefined>
+  /** Whether the cluster lacks the class of an Ingress or a Gateway. */
+  lacksClassOf?(object: unknown, signal: AbortSignal): Promise<SafetyAnswer<{ readonly name: string }>>
   /** The names of the pods that others run in the namespace. */
   podsOfOthers?(signal: AbortSignal): Promise<readonly string[]>
-  /** Whether a password provably fails to open the keystore at `path`, on the machine of the command. */
-  isWrongPassword?(path: string, password: CommandSecret): Promise<boolean>
+  /** Whether a password fails to open the keystore at `path`, on the machine of the command. */
+  isWrongPassword?(path: string, password: CommandSecret): Promise<SafetyAnswer>
+  /** Whether two revisions differ only in installed programs, which no rollback brings back. */
+  differOnlyInPrograms?(one: Resource, other: Resource): boolean
   /** Says why no backup can be taken on this machine. Returns `undefined` if its tools are in place. */
   whyNoBackups?(): string | undefined
   /** Says why the program of an upgrade could not start. Returns `undefined` if no reason is found. */

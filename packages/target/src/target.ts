@@ -3,7 +3,7 @@ import type { Builds } from './builds.ts'
 import type { Claim, DataState, RunningPod } from './claims/claim.ts'
 import type { FieldOwner } from './difference.ts'
 import type { EntryRoute, RouteReply } from './entry-route.ts'
-import type { NodeTask, Signer } from './ethereum-operations.ts'
+import type { NodeTask, SignerSearch } from './ethereum-operations.ts'
 import type { Observation } from './observation.ts'
 import type { ReleaseQueries } from './release-queries.ts'
 import type { AppliedResource, PodChoice, Resource } from './resource.ts'
@@ -73,7 +73,7 @@ export interface Target extends Caller, ReleaseQueries {
   unseenVotes?(): readonly UnseenVote[]
 
   /** The validators of Ethereum that can be seen from here, those of other stacks included. */
-  signers?(signal: AbortSignal): Promise<readonly Signer[]>
+  signers?(signal: AbortSignal): Promise<SignerSearch>
 
   /** Yields the current observation, then each change; ends when `signal` aborts. */
   watch(options: { readonly signal: AbortSignal }): AsyncIterable<Observation>

@@ -1,3 +1,4 @@
+import type { SafetyAnswer } from '@windlass/contract/safety-answer'
 import { type EntryRoute, type IssuerError, type RouteAnswer, servedName } from '@windlass/target/entry-route'
 import type { Observation } from '@windlass/target/observation'
 import type { IEndpointSlice } from 'kubernetes-models/discovery.k8s.io/v1'
@@ -61,18 +62,26 @@ export async function entryRoutes(
   }))
 }
 
-/** Returns the class of an Ingress or a Gateway if the API server says that it does not exist. */
-export async function absentClassOf(
+/** Asks whether the cluster lacks the class of an Ingress or a Gateway. */
+export async function lacksClassOf(
   scope: NamespaceScope,
   object: unknown,
   signal: AbortSignal,
-): Promise<string | undefined> {
+): Promise<SafetyAnswer<{ readonly name: string }>> {
   const { ingressClassName, gatewayClassName }: Record<string, string | undefined> = Object(Object(object).spec)
   const name = ingressClassName ?? gatewayClassName
-  // A watcher has no rights outside its namespace.
-  if (name === undefined || scope.isWatcher) return undefined
+  if (name === undefined) return { state: 'no' }
+  if (scope.isWatcher) return { state: 'unknown', reason: 'a watcher has no rights outside its namespace' }
   const path = `/apis/${ingressClassName ? `${ingressApi}/ingressclasses` : `${gatewayApi}/gatewayclasses`}/${name}`
-  return (await readIfAllowed({ connection: scope.connection, path, signal })) === 'missing' ? name : undefined
+  const found = await readIfAllowed({ connection: scope.connection, path, signal })
+  if (found === 'forbidden') return { state: 'unknown', reason: `this account may not read the class ${name}` }
+  return found === 'missing' ? { state: 'yes', name } : { state: 'no' }
+}
+
+/** Returns the name of a class that is known to be missing, which explains why a route does not answer. */
+async function absentClassOf(scope: NamespaceScope, object: unknown, signal: AbortSignal): Promise<string | undefined> {
+  const answer = await lacksClassOf(scope, object, signal)
+  return answer.state === 'yes' ? answer.name : undefined
 }
 
 function listOwn<Kind extends LiveObject>(

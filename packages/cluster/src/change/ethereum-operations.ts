@@ -1,4 +1,4 @@
-import { type NodeTask, type Signer, validatorKeysVariable } from '@windlass/target/ethereum-operations'
+import { type NodeTask, type SignerSearch, validatorKeysVariable } from '@windlass/target/ethereum-operations'
 import { createObject, listCollection, readObject, requestDeletion } from '../api/live/collection.ts'
 import { untilObject } from '../api/live/informer.ts'
 import { hasEnded, parseResourceId } from '../api/live/live-object.ts'
@@ -8,13 +8,13 @@ import type { LivePod } from '../pods/stateful-set.ts'
 import { deletePod } from './remove/delete-exactly.ts'
 
 /** The validators of all namespaces, or of this one if the user may not list others. Pods on lost machines count. */
-export async function listSigners(scope: NamespaceScope, signal: AbortSignal): Promise<readonly Signer[]> {
+export async function listSigners(scope: NamespaceScope, signal: AbortSignal): Promise<SignerSearch> {
   const labelSelector = 'app.kubernetes.io/managed-by=windlass,app.kubernetes.io/component=database'
   const list = (path: string, ifAllowed: boolean) =>
     listCollection({ ...scope, collection: { path, labelSelector, detail: 'whole', ifAllowed }, signal })
   const all = await list('/api/v1/pods', true)
   const { objects } = all.isHidden ? await list(podsPath(scope), false) : all
-  return (objects as readonly LivePod[]).flatMap((pod) => {
+  const signers = (objects as readonly LivePod[]).flatMap((pod) => {
     const { name, namespace, labels = {} } = pod.metadata
     const keys = pod.spec?.containers[0]?.env?.find((variable) => variable.name === validatorKeysVariable)?.value
     if (keys === undefined || hasEnded(pod)) return []
@@ -22,6 +22,7 @@ export async function listSigners(scope: NamespaceScope, signal: AbortSignal): P
     const component = isOwn ? labels['app.kubernetes.io/name'] : undefined
     return { name: `${name} in the namespace ${namespace}`, component, keys: keys.split(' ') }
   })
+  return { signers, whyIncomplete: all.isHidden ? 'this account may not list the pods of other namespaces' : undefined }
 }
 
 /** Restarts the pod of an Ethereum node with a task, which a ConfigMap holds meanwhile, and returns its result. */

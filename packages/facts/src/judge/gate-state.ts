@@ -94,4 +94,6 @@ export interface Unverified {
   readonly topic?: string
   /** An unverified check has a kind if some code treats it differently from the others. */
   readonly kind?: UnverifiedKind | undefined
+  /** The replica that has an `unchecked-key`, or its workload if the replicas had no names yet. */
+  readonly replica?: string | undefined
 }

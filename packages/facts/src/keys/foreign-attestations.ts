@@ -1,7 +1,7 @@
+import type { SignsElsewhere } from '@windlass/contract/safety-answer'
 import { z } from 'zod'
 import type { Beacon } from '../ask/beacon.ts'
 import { askAttestations, type Registered } from './beacon-keys.ts'
-import type { SignsElsewhere } from './safety-answer.ts'
 
 /** A key that is about to start, and what accounts for its recent attestations. */
 export interface AttestingKey {

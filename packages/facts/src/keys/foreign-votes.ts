@@ -1,10 +1,10 @@
 import type { ChainGateSpec } from '@windlass/contract/gate-spec'
+import type { SignsElsewhere } from '@windlass/contract/safety-answer'
 import { askerOf } from '../ask/described-request.ts'
 import type { AskedNode, Head } from '../ask/node-report.ts'
 import { sourceOf } from '../ask/node-source.ts'
 import { withDeadline } from '../clock.ts'
 import { askCommits, type Commit, isBlockAfter, newestVoteHeight } from './commits.ts'
-import type { SignsElsewhere } from './safety-answer.ts'
 
 /** A node that can report the commits of a CometBFT chain. */
 export type Witness = AskedNode & { readonly name: string }
@@ -22,7 +22,8 @@ export interface VoteQuery {
 
 type Testimony =
   | { readonly state: 'current' | 'halted'; readonly height: number; readonly foreignKeys: readonly string[] }
-  | { readonly state: 'silent' | 'behind' | 'empty'; readonly reason: string }
+  /** A `joining` node is syncing, and has either no block or a recent one. */
+  | { readonly state: 'silent' | 'behind' | 'joining'; readonly reason: string }
   | { readonly state: 'unrelated' }
 
 /** A signer that misses some blocks still shows in this many. */
@@ -31,6 +32,7 @@ const watchedBlocks = 3
 export const longestCheckMs = 30_000
 const callLimitsMs = { least: 3_000, most: 8_000 }
 const leastHaltMs = 60_000
+const unknownSync: Testimony = { state: 'silent', reason: 'it does not say whether it is in sync' }
 
 /** The expected time of the blocks for which a check may delay a start. */
 export function watchMsOf({ blockTimeSeconds }: ChainGateSpec): number {
@@ -60,13 +62,24 @@ export async function askForeignVotes(
   if (credible.length === 0) {
     // The nodes of a private network may be unable to catch up until this one has started.
     const isPartial = testimonies.some(
-      ({ state }) => state === 'empty' || (state === 'behind' && ofReferences.length === 0),
+      ({ state }) => state === 'joining' || (state === 'behind' && ofReferences.length === 0),
     )
     return { state: 'unknown', reason, isPartial }
   }
   // Sentries that are cut off look like a halted chain.
   const isHaltConfirmed = ofReferences.length === 0 || ofReferences.some(({ state }) => state === 'halted')
   return isHaltConfirmed ? { state: 'no' } : { state: 'unknown', reason, isPartial: true }
+}
+
+/** Whether these witnesses could settle a check now. */
+export async function canTestify(witnesses: readonly Witness[], networks: readonly string[]): Promise<boolean> {
+  return witnesses.length > 0 && (await askForeignVotes(witnesses, { keys: [], networks })).state === 'no'
+}
+
+/** Whether a node is in a block sync or a state sync; undefined if it does not respond. */
+export async function askIsSyncing(node: AskedNode): Promise<boolean | undefined> {
+  const status = await askerOf(node)({ get: '/status' })
+  return status.state === 'silent' ? undefined : status.values('result.sync_info.catching_up')[0] === true
 }
 
 async function askWitness(witness: Witness, query: VoteQuery, limitMs: number): Promise<Testimony> {
@@ -82,9 +95,9 @@ async function askWitness(witness: Witness, query: VoteQuery, limitMs: number): 
 
 /** Yields what a witness has shown so far, so that a vote still counts if the witness then fails or time runs out. */
 async function* testify(node: AskedNode, query: VoteQuery): AsyncGenerator<Testimony> {
-  const head = await sourceOf(node.spec).head(node)
+  const [head, isSyncing] = await Promise.all([sourceOf(node.spec).head(node), askIsSyncing(node)])
   if (head.state === 'silent') return yield head
-  const objection = await whyUnfit(node, head, query)
+  const objection = whyUnfit(node, { ...head, isSyncing }, query)
   if (objection) return yield objection
   const commits = [...(await askCommits(node, head.height, recentBlocks))]
   const ownHeight = await ownHeightOf(node, commits, query)
@@ -94,15 +107,19 @@ async function* testify(node: AskedNode, query: VoteQuery): AsyncGenerator<Testi
       const voteHeight = newestVoteHeight(commits, id)
       return voteHeight > ownHeight && (voteHeight > head.height || !hasCeased(commits, voteHeight))
     })
-    if (foreignKeys.length === 0 && commits.length < Math.min(watchedBlocks, head.height - 1))
+    if (foreignKeys.length > 0) return { state, height, foreignKeys }
+    // After a short downtime the head looks recent, but the blocks with a spare's votes are still missing.
+    if (isSyncing) return { state: 'joining', reason: 'it is still syncing' }
+    if (isSyncing === undefined) return unknownSync
+    if (commits.length < Math.min(watchedBlocks, head.height - 1))
       return { state: 'silent', reason: 'it does not return the last commits' }
     return { state, height, foreignKeys }
   }
   yield testimonyAt(head.height)
 
   // The other signer may have just been stopped, or a fresh last vote may have been copied from one that still runs.
-  const voteHeight = Math.max(...query.keys.map((id) => newestVoteHeight(commits, id)))
-  if (state === 'halted' || voteHeight === 0) return
+  const voteHeight = Math.max(0, ...query.keys.map((id) => newestVoteHeight(commits, id)))
+  if (state === 'halted' || voteHeight === 0 || (isSyncing && voteHeight <= ownHeight)) return
   const fromHeight = voteHeight > ownHeight ? head.height : Math.min(head.height, ownHeight)
   // A round whose proposer has just been stopped takes longer, which must not end in a refusal.
   const patienceMs = voteHeight > ownHeight && !hasCeased(commits, voteHeight) ? longestCheckMs : watchMsOf(node.spec)
@@ -126,20 +143,22 @@ function isOld({ clock, spec }: AskedNode, { timeSeconds }: Head): boolean {
 }
 
 /** Says why the commits of a node prove nothing about the present. */
-async function whyUnfit(node: AskedNode, head: Head, query: VoteQuery): Promise<Testimony | undefined> {
+function whyUnfit(
+  node: AskedNode,
+  head: Head & { readonly isSyncing: boolean | undefined },
+  query: VoteQuery,
+): Testimony | undefined {
   const { networks, lastVoteHeight = 0 } = query
   if (head.network !== undefined && networks.length > 0 && !networks.includes(head.network))
     return node.reference ? { state: 'silent', reason: `it follows the chain ${head.network}` } : { state: 'unrelated' }
   if (!isOld(node, head)) return undefined
   if (head.height + watchedBlocks <= lastVoteHeight)
     return { state: 'behind', reason: `it is at height ${head.height}, below the last vote at ${lastVoteHeight}` }
-  const status = await askerOf(node)({ get: '/status' })
-  if (status.state === 'silent') return status
-  const [isSyncing] = status.values('result.sync_info.catching_up')
-  if (isSyncing !== true) return undefined
+  if (head.isSyncing === undefined) return unknownSync
+  if (!head.isSyncing) return undefined
   // A node of a new chain that waits for peers looks like one in a state sync.
   return head.height === 0
-    ? { state: 'empty', reason: 'it has no block yet' }
+    ? { state: 'joining', reason: 'it has no block yet' }
     : { state: 'behind', reason: 'it is still syncing' }
 }
 

@@ -49,7 +49,7 @@ export async function change<Plan extends RunnablePlan, Result>(
 ): Promise<Changed<Plan, Result>> {
   const waits = !consents.has('missed-proposal')
   const propose = async (at: ChangeContext) => {
-    const { draft, plan, unverified } = await afterOrdinaryStarts(at, () =>
+    const { draft, plan, report } = await afterOrdinaryStarts(at, () =>
       planAndCheck(at, intent, { consents, isDryRun }),
     )
     const interruptions = interruptionsOf(plan, draft.situation.observation)
@@ -58,7 +58,7 @@ export async function change<Plan extends RunnablePlan, Result>(
       ...(await dutyWarnings(at, interruptions, waits)),
       ...(await switchWarnings(at, plan)),
     ]
-    return { draft, plan: { ...plan, warnings }, interruptions, unverified }
+    return { draft, plan: { ...plan, warnings }, interruptions, report }
   }
   if (isDryRun) {
     const { draft, plan } = await propose(changeContext)
@@ -69,7 +69,7 @@ export async function change<Plan extends RunnablePlan, Result>(
   return holdLocks([changeContext], intent, async (hold): Promise<Changed<Plan, Result>> => {
     const held = { ...changeContext, hold, lost: hold.lost }
     const planning = { ...held, signal: AbortSignal.any([changeContext.signal, hold.lost]) }
-    const { draft, plan, interruptions, unverified } = await propose(planning)
+    const { draft, plan, interruptions, report } = await propose(planning)
     const declined = await draft.ask?.(plan)
     if (declined) return { plan, ...declined, verdict: { ...failed, left: 'unchanged' } }
     if (plan.operations.length > 0) await hold.open()
@@ -81,22 +81,22 @@ export async function change<Plan extends RunnablePlan, Result>(
 
     // A wait must not use up the time limit of the change.
     const mostWaitMs = (begun.settings.timeoutMs ?? Number.POSITIVE_INFINITY) / 2
-    const awaitProposals =
-      waits && interruptions.length > 0 ? awaitingProposals(held, interruptions, mostWaitMs) : undefined
-    const awaitDuties = plan.clientSwitches?.length ? awaitingPredecessors(held, plan, awaitProposals) : awaitProposals
-    const witnesses = new LateWitnesses({ changeContext: held, plan, situation: draft.situation })
-    const awaitWitnesses: RunPlanOptions['awaitMoment'] = async (operation, report, signal) => {
-      await awaitDuties?.(operation, report, signal)
-      await witnesses.check(operation, signal)
+    const witnesses = new LateWitnesses({ changeContext: held, plan, situation: draft.situation }, report, mostWaitMs)
+    const awaitProposals = awaitingProposals(held, waits ? interruptions : [], mostWaitMs)
+    const awaitPredecessors = awaitingPredecessors(held, plan)
+    const awaitMoment: RunPlanOptions['awaitMoment'] = async (operation, say, signal) => {
+      await awaitProposals(operation, say, signal)
+      await awaitPredecessors(operation, say, signal)
+      // The witnesses come last, so that their answer is as recent as possible.
+      await witnesses.check(operation, say, signal)
     }
-    const awaitMoment = unverified.length > 0 && !consents.has('double-signing') ? awaitWitnesses : awaitDuties
     const { release } = begun.settings
     const onSharedKey = (sharers: readonly KeyedNode[]) =>
       stopSecondSigners(held, { rendered: plan.rendered, release, before, sharers })
     const traced = await traceRun(held, {
       plan,
       before,
-      unverified,
+      unverified: report.unverified,
       disputed,
       onSharedKey,
       awaitMoment,

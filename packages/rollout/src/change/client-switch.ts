@@ -16,10 +16,9 @@ export async function switchWarnings(context: NodeContext, plan: RunnablePlan): 
 }
 
 /** Delays the start of each new client until the last attestations of its predecessor are too old for its check. */
-export function awaitingPredecessors(context: NodeContext, plan: RunnablePlan, awaitFirst?: AwaitMoment): AwaitMoment {
+export function awaitingPredecessors(context: NodeContext, plan: RunnablePlan): AwaitMoment {
   const { clock } = context
   return async (operation, report, signal) => {
-    await awaitFirst?.(operation, report, signal)
     const [wait] = await pendingWaits({ ...context, signal }, { ...plan, operations: [operation] })
     if (wait === undefined) return
     report(`waiting ${spanInWords(wait.ms)}, so that ${wait.client} cannot mistake its predecessor for a doppelganger`)

@@ -1,5 +1,4 @@
-import type { Unverified } from '@windlass/facts/gate-state'
-import { applyRules, withFacts } from '../check/apply-rules.ts'
+import { applyRules, type RuleReport, withFacts } from '../check/apply-rules.ts'
 import { changeRules } from '../check/change-rules.ts'
 import { type Checked, checkPlan, withoutObstructed } from '../check/check-plan.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
@@ -16,7 +15,7 @@ export async function planAndCheck<Plan extends RunnablePlan, Result>(
 ): Promise<{
   readonly draft: Draft<Plan, Result>
   readonly plan: Plan & Checked
-  readonly unverified: readonly Unverified[]
+  readonly report: RuleReport
 }> {
   const draft = await intent.draft(changeContext, options)
   const checked = checkPlan(draft.plan, draft.situation, options.consents)
@@ -25,9 +24,9 @@ export async function planAndCheck<Plan extends RunnablePlan, Result>(
   const plan = isPartial ? rest : checked
   if (!isPartial) refuseObstacles({ obstacles: plan.refusals })
   const rules = [...(draft.rules ?? []), ...withFacts(changeRules, { changeContext, situation: draft.situation })]
-  const { warnings, unverified } = await applyRules<Plan>(rules, plan, options)
+  const { warnings, ...report } = await applyRules<Plan>(rules, plan, options)
   if (!isPartial && !options.isDryRun) refuseObstacles(plan)
-  return { draft, unverified, plan: { ...plan, warnings: [...warnings, ...plan.warnings] } }
+  return { draft, report, plan: { ...plan, warnings: [...warnings, ...plan.warnings] } }
 }
 
 /** Throws unless the checker would pass the whole plan of an intent now. Changes nothing. */

@@ -14,13 +14,18 @@ export interface ChangeFacts {
   readonly situation: Situation
 }
 
-/** The checks of a rule that could not run. The change goes on with a warning, and ends as not verified. */
-interface Inconclusive {
+/** What a rule that does not refuse has to report. */
+export interface RuleReport {
+  /** The checks that could not run. The change goes on, and ends as not verified. */
   readonly unverified: readonly Unverified[]
+  /** The sentences to show before the change. By default they repeat `unverified`. */
+  readonly warnings?: readonly string[]
+  /** The idle replicas whose keys were found to sign nowhere else. */
+  readonly checkedReplicas?: readonly string[]
 }
 
 /** A rule finds a risk, cannot tell, or finds none. */
-type RuleAnswer = CodedError | Inconclusive | undefined
+type RuleAnswer = CodedError | RuleReport | undefined
 
 /** A rule about one risk that the claims of workloads do not show. It changes nothing, and knows no flags. */
 export interface Rule<Subject> {
@@ -45,15 +50,17 @@ export async function applyRules<Subject>(
   rules: readonly Rule<Subject>[],
   subject: Subject,
   { consents, isDryRun }: { readonly consents: Consents; readonly isDryRun: boolean },
-): Promise<Inconclusive & { readonly warnings: readonly string[] }> {
+): Promise<Required<RuleReport>> {
   const unverified: Unverified[] = []
   const warnings: string[] = []
+  const checkedReplicas: string[] = []
   for (const [index, { consent, warnsInDryRun, riskOf }] of rules.entries()) {
     const risk = consent && consents.has(consent) ? undefined : await riskOf(subject)
     if (risk === undefined) continue
     if ('unverified' in risk) {
       unverified.push(...risk.unverified)
-      warnings.push(...risk.unverified.map(({ what }) => `${what}.`))
+      warnings.push(...(risk.warnings ?? risk.unverified.map(({ what }) => `${what}.`)))
+      checkedReplicas.push(...(risk.checkedReplicas ?? []))
       continue
     }
     if (isDryRun && warnsInDryRun) {
@@ -67,7 +74,7 @@ export async function applyRules<Subject>(
     const details = consent ? { ...risk.details, consent } : risk.details
     throw new CodedError(risk.code, sentences.join(' '), { hint: risk.hint, cause: risk.cause, details })
   }
-  return { warnings, unverified }
+  return { warnings, unverified, checkedReplicas }
 }
 
 /** Returns the consents that would lift a refusal. There are none if any part of it cannot be lifted. */

@@ -68,3 +68,14 @@ test('the plan names an active key that arrives without a history', async () => 
   ])
   expect(await arrivingKeyWarnings(factsOf({ lastEpoch: 7, importedEpoch: 7 }))).toEqual([])
 })
+
+test('hidden namespaces get a warning only for a new key', async () => {
+  const hiding = (facts: ChangeFacts) => ({
+    ...facts,
+    situation: { ...facts.situation, whyStrangersUnseen: 'forbidden' },
+  })
+  expect(await arrivingKeyWarnings(hiding(factsOf({ lastEpoch: 7, importedEpoch: 7 })))).toEqual([
+    expect.stringContaining('forbidden'),
+  ])
+  expect(await arrivingKeyWarnings(hiding(factsOf({ lastEpoch: 7, stoppedInEpoch: 7 })))).toEqual([])
+})

@@ -1,8 +1,8 @@
 import type { DutiesGateSpec } from '@windlass/contract/gate-spec'
+import type { SignsElsewhere } from '@windlass/contract/safety-answer'
 import { dutiesGateOf, findBeacon, findSyncedBeacon, isSynced } from '@windlass/facts/beacon'
 import { askRegistered, hasDuties, stateAt } from '@windlass/facts/beacon-keys'
 import { type AttestingKey, askForeignAttestations } from '@windlass/facts/foreign-attestations'
-import type { SignsElsewhere } from '@windlass/facts/safety-answer'
 import type { Holder } from '@windlass/target/claim'
 import type { TargetContext } from '../plan/target-context.ts'
 import type { ChangeFacts } from './apply-rules.ts'
@@ -28,7 +28,7 @@ export async function askAttesterStarts(facts: ChangeFacts, holder: Holder): Pro
   return [{ name: holder.name, answer, needsAnswer, remedy: 'wait for three epochs' }]
 }
 
-/** Names the new Ethereum keys that arrive without a slashing history, and those that no beacon node can be asked about yet. */
+/** Names the new Ethereum keys that arrive without a slashing history, and the checks of them that cannot run. */
 export async function arrivingKeyWarnings(facts: ChangeFacts): Promise<readonly string[]> {
   const warnings: string[] = []
   for (const holder of facts.situation.wanted) {
@@ -36,6 +36,11 @@ export async function arrivingKeyWarnings(facts: ChangeFacts): Promise<readonly 
     const { isRemote, imports, importedEpochs } = holder.slashingHistory ?? {}
     const added = spec && !isRemote ? newKeysOf(facts, holder) : []
     if (!spec || added.length === 0) continue
+    const { whyStrangersUnseen } = facts.situation
+    if (whyStrangersUnseen)
+      warnings.push(
+        `Windlass could not check whether another stack has the keys of ${holder.name}: ${whyStrangersUnseen}.`,
+      )
     const canAsk = hasWitness(facts, spec)
     if (!canAsk)
       warnings.push(

@@ -1,5 +1,5 @@
+import type { SignsElsewhere } from '@windlass/contract/safety-answer'
 import { askForeignVotes, longestCheckMs, watchMsOf } from '@windlass/facts/foreign-votes'
-import type { SignsElsewhere } from '@windlass/facts/safety-answer'
 import { holdersOf } from '@windlass/target/holders-of'
 import { readBaseline } from '../gates/baseline-record.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'

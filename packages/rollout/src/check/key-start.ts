@@ -1,4 +1,4 @@
-import type { SignsElsewhere } from '@windlass/facts/safety-answer'
+import type { SignsElsewhere } from '@windlass/contract/safety-answer'
 import type { Holder } from '@windlass/target/claim'
 import type { ObservedReplica } from '@windlass/target/observation'
 import type { AnyOperation } from '../plan/action-operation.ts'

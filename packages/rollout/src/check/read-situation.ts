@@ -70,7 +70,7 @@ export async function readSituation(
   const retired = deployed.filter((one) => one.signs === 'no' && !running.some((now) => signsAs(now, one)))
 
   const latest = releases.findLast(({ intent }) => intent.kind === 'deploy' || intent.kind === 'set') ?? good
-  const others = wanted.some(({ slashingHistory }) => slashingHistory) ? await target.signers?.(signal) : []
+  const others = wanted.some(({ slashingHistory }) => slashingHistory) ? await target.signers?.(signal) : undefined
   const startsAnew = (holder: Holder) =>
     maySign(holder.signs) &&
     !running.some(({ id, inputs }) => id === holder.id && claimsExcept(holder.inputs, inputs).length === 0)
@@ -92,7 +92,8 @@ export async function readSituation(
     absent,
     latest: latest ? holdersOf(latest) : [],
     signers: signers.flatMap((signer) => afterRetirement(signer, retired)),
-    strangers: (others ?? []).filter(({ component }) => component === undefined),
+    whyStrangersUnseen: others?.whyIncomplete,
+    strangers: (others?.signers ?? []).filter(({ component }) => component === undefined),
     data,
     migrations: ignoresMigrations ? [] : await findLeftMigrations(context, known),
     observation,

@@ -123,35 +123,78 @@ test('votes above the last vote of a node are foreign, even if they precede the 
   expect(await start()).toBe('WINDLASS_KEY_SIGNS')
 })
 
-async function downWithoutWitnesses() {
-  const chain = new SimulatedCosmos()
-  const start = await occasions['a key after down'](chain)
-  Object.assign(chain.faults, { first: 'refuses', second: 'refuses' })
-  const restoreWitnesses = () => Object.assign(chain.faults, { first: undefined, second: undefined })
-  return { chain, start, restoreWitnesses }
-}
+const silent = { first: 'refuses', second: 'refuses' }
+const answering = { first: undefined, second: undefined }
 
-test.each([
-  [true, 'failed'],
-  [false, 'verified'],
-])('a witness that answers only once the plan runs is heard (spare: %s)', async (hasSpare, outcome) => {
-  const { chain, start, restoreWitnesses } = await downWithoutWitnesses()
-  chain.setSpare(hasSpare)
-  await chain.simulation.pause()
-  const { riskOf } = signsElsewhere
-  vi.spyOn(signsElsewhere, 'riskOf').mockImplementation((facts) =>
-    Promise.resolve(riskOf(facts)).finally(restoreWitnesses),
-  )
-  expect([await start(), chain.hasSignedTwice]).toEqual([outcome, false])
+describe.each([
+  ['silent references', ['first', 'second']],
+  ['no reference', undefined],
+])('after down, with a sentry and %s', (_, references) => {
+  async function downWithSentry(syncMs: number) {
+    const chain = Object.assign(new SimulatedCosmos(), { references, sentrySyncMs: 1 })
+    await occasions['a key after down'](chain)
+    Object.assign(chain.faults, silent)
+    chain.sentrySyncMs = syncMs
+    return chain
+  }
+
+  test('a spare is found once the sentry has caught up', async () => {
+    const chain = await downWithSentry(90_000)
+    chain.setSpare(true)
+    await chain.simulation.pause()
+    expect([await chain.up(), chain.hasSignedTwice]).toEqual(['failed', false])
+    expect((await chain.simulation.releases()).at(-1)?.failure?.code).toBe('WINDLASS_KEY_SIGNS')
+  })
+
+  test('an idle key passes', async () => {
+    const chain = await downWithSentry(5_000)
+    expect(await chain.up()).toMatch(/verified(?!.*could not check)/)
+  })
+
+  test('a chain that needs the key is not refused, and its syncing sentry proves nothing', async () => {
+    const chain = await downWithSentry(1)
+    chain.halt()
+    const typedAtMs = chain.simulation.clock.nowMs()
+    expect(await chain.up()).toMatch(unchecked)
+    expect(chain.startedAtMs - typedAtMs).toBeLessThan(15_000)
+  })
 })
 
-test('`verify` passes a key that has started unchecked only after a stop and a start', async () => {
-  const { chain, start, restoreWitnesses } = await downWithoutWitnesses()
+test('references that hang are waited for only once', async () => {
+  const chain = new SimulatedCosmos()
+  const start = await occasions['a key after down'](chain)
+  Object.assign(chain.faults, { first: 'hangs', second: 'hangs' })
+  const typedAtMs = chain.simulation.clock.nowMs()
   await start()
-  restoreWitnesses()
-  const verify = async () => (await verifyRelease(chain.changeContext)).verdict.outcome
-  expect([await verify(), await verify()]).toEqual(['not-verified', 'not-verified'])
+  expect(chain.startedAtMs - typedAtMs).toBeLessThan(4 * blockMs)
+})
+
+/** Returns the commands that `verify` advises for unchecked keys. */
+async function adviceOfVerify({ changeContext }: SimulatedCosmos): Promise<readonly string[]> {
+  const { verdict } = await verifyRelease(changeContext)
+  return verdict.unverified.filter(({ kind }) => kind === 'unchecked-key').map(({ command }) => command)
+}
+
+test('`verify` advises a stop only once a witness answers, and passes the key only after a checked start', async () => {
+  const chain = new SimulatedCosmos()
+  const start = await occasions['a key after down'](chain)
+  Object.assign(chain.faults, silent)
+  await start()
+  expect(await adviceOfVerify(chain)).toEqual(['windlass verify'])
+  Object.assign(chain.faults, answering)
+  expect(await adviceOfVerify(chain)).toEqual(['windlass stop a'])
+  await chain.run('restart')
+  await chain.run('stop')
+  await chain.run('start', 'double-signing')
+  expect(await adviceOfVerify(chain)).toEqual(['windlass stop a'])
   await chain.run('stop')
   await chain.run('start')
-  expect(await verify()).toBe('verified')
+  expect([await chain.up(), await adviceOfVerify(chain)]).toEqual([expect.not.stringMatching(unchecked), []])
+})
+
+test('`verify` does not pass a key whose check was incomplete', async () => {
+  const chain = new SimulatedCosmos()
+  chain.files = []
+  await chain.up()
+  expect(await adviceOfVerify(chain)).toHaveLength(1)
 })

@@ -2,11 +2,14 @@ import { maySign } from '@windlass/contract/signing'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { Unverified } from '@windlass/facts/gate-state'
 import { keysInWords } from '@windlass/facts/validator-key'
+import type { Holder } from '@windlass/target/claim'
 import { flagOf } from '../plan/consent.ts'
-import type { ChangeFacts, Rule } from './apply-rules.ts'
+import type { ChangeFacts, Rule, RuleReport } from './apply-rules.ts'
 import { askAttesterStarts } from './attester-starts.ts'
-import type { KeyStart } from './key-start.ts'
-import { askVoterStarts } from './voter-starts.ts'
+import { type KeyStart, startingReplicas } from './key-start.ts'
+import { replicasOf } from './situation.ts'
+import { awaitedSentries } from './starting-sentries.ts'
+import { askVoterStarts, hasKnownKey } from './voter-starts.ts'
 
 /** A key that was not signing here starts only after the chain was asked whether it signs elsewhere. */
 export const signsElsewhere: Rule<ChangeFacts> = {
@@ -15,28 +18,54 @@ export const signsElsewhere: Rule<ChangeFacts> = {
   async riskOf(facts) {
     const queries = facts.situation.wanted
       .filter(({ signs }) => maySign(signs))
-      .map((holder) => (holder.slashingHistory ? askAttesterStarts(facts, holder) : askVoterStarts(facts, holder)))
-    const starts = (await Promise.all(queries)).flat()
-    // A proven signature comes first, so that nobody accepts it while accepting a silent witness.
-    const refusal = [...starts.map(secondSignerRefusal), ...starts.map(silenceRefusal)].find(Boolean)
-    return refusal ?? { unverified: starts.flatMap(uncheckedStart) }
+      .map(async (holder) => {
+        const ask = holder.slashingHistory ? askAttesterStarts : askVoterStarts
+        return { holder, starts: await ask(facts, holder) }
+      })
+    const answers = await Promise.all(queries)
+    const refusal = refusalOfStarts(answers.flatMap(({ starts }) => starts))
+    if (refusal) return refusal
+    const reports = answers.map(({ holder, starts }) => reportOfStarts(facts, holder, starts))
+    return {
+      unverified: reports.flatMap(({ unverified }) => unverified),
+      warnings: reports.flatMap(({ warnings }) => warnings),
+      checkedReplicas: reports.flatMap(({ checkedReplicas }) => checkedReplicas),
+    }
   },
 }
 
-/** Returns the first step of checking a key that has started unchecked. */
-export function recheckCommand(replica: string): string {
-  return `windlass stop ${replica}`
+/** Returns the most serious refusal. One flag overrides both kinds, so a silent witness must not hide a proven signature. */
+export function refusalOfStarts(starts: readonly KeyStart[]): CodedError | undefined {
+  return [...starts.map(secondSignerRefusal), ...starts.map(silenceRefusal)].find(Boolean)
+}
+
+/** Sorts the starts of one holder into checked and unchecked ones. */
+export function reportOfStarts(facts: ChangeFacts, holder: Holder, starts: readonly KeyStart[]): Required<RuleReport> {
+  const unverified = starts.flatMap(uncheckedStart)
+  const outlook =
+    unverified.some(({ replica = '' }) => hasKnownKey(facts, holder, replica)) &&
+    awaitedSentries(facts, holder).length > 0
+      ? 'The sentries start first and are asked before the key starts.'
+      : 'Make sure that no other machine runs this key.'
+  // The check of a running replica covers only the keys that it gains.
+  const idle = startingReplicas(facts, holder).flatMap(({ name, isRunning }) => (isRunning ? [] : name))
+  const cleared = starts.flatMap(({ name, answer }) => (answer.state === 'no' ? name : []))
+  const coversHolder = cleared.length > 0 && unverified.length === 0 && replicasOf(facts.situation, holder).length === 0
+  return {
+    unverified,
+    warnings: unverified.map(({ what }) => `${what}. ${outlook}`),
+    checkedReplicas: [...cleared.filter((name) => idle.includes(name)), ...(coversHolder ? [holder.name] : [])],
+  }
 }
 
 function uncheckedStart({ name, answer }: KeyStart): Unverified[] {
   if (answer.state !== 'unknown') return []
-  const what = uncheckedInWords(name, answer.reason)
-  if (answer.isPartial) return [{ what, command: 'windlass verify' }]
-  const advice = 'Only an idle key can be checked, so stop the node and start it again once a witness answers'
-  return [{ what: `${what}. ${advice}`, command: recheckCommand(name), kind: 'unchecked-key' }]
+  return [
+    { what: uncheckedInWords(name, answer.reason), command: 'windlass verify', kind: 'unchecked-key', replica: name },
+  ]
 }
 
-export function secondSignerRefusal({ name, answer, remedy }: KeyStart): CodedError | undefined {
+function secondSignerRefusal({ name, answer, remedy }: KeyStart): CodedError | undefined {
   if (answer.state !== 'yes') return undefined
   const message = `Something else has just signed with ${keysInWords(answer.keys)}, which ${name} would sign with too.`
   const hint = `Stop that signer for good, ${remedy}, and try again. If it has certainly ended, pass ${flagOf('double-signing')}.`

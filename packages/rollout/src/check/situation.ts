@@ -37,6 +37,8 @@ export interface Situation {
   readonly undeclaredSigners?: readonly string[] | undefined
   /** The validators of other stacks. */
   readonly strangers: readonly Signer[]
+  /** Why `strangers` may be incomplete. */
+  readonly whyStrangersUnseen?: string | undefined
   /** The pods of all deployers. They are listed only if a signer is about to start. */
   readonly pods: readonly RunningPod[]
   /** The state of the data of each claim, by claim id. */

@@ -5,7 +5,7 @@ import type { VoteQuery, Witness } from '@windlass/facts/foreign-votes'
 import type { NodeBaseline } from '@windlass/facts/node-baseline'
 import type { Claim, Holder } from '@windlass/target/claim'
 import type { Observation } from '@windlass/target/observation'
-import type { Rendered } from '@windlass/target/resource'
+import type { Rendered, Workload } from '@windlass/target/resource'
 import type { VoterFile } from '@windlass/target/voter-file'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import type { TargetContext } from '../plan/target-context.ts'
@@ -47,21 +47,12 @@ interface WitnessSearch {
 export function witnessesOf({ target, clock, signal }: TargetContext, search: WitnessSearch): readonly Witness[] {
   const { rendered, observation, replica } = search
   const context = { target, clock, signal }
-  const chains = rendered.workloads.flatMap((workload) => {
-    const spec = chainGateOf(workload)
-    return spec && isCometBft(spec) ? { ...workload, spec } : []
-  })
-  const nodes = chains.flatMap(({ resource, component, spec }) => {
-    const observed = observation.isAllStopped ? undefined : observation.resources.find(({ id }) => id === resource)
-    return (spec.external ? externalNodes(spec) : (observed?.replicas ?? []))
-      .filter(({ name }) => name !== replica)
-      .map(({ name, ordinal }) => ({ ...context, spec, component: observed?.component ?? component, name, ordinal }))
-  })
+  const nodes = nodeWitnessesOf(context, rendered.workloads, observation).filter(({ name }) => name !== replica)
   const stoppedHosts = observation.resources
     .flatMap(({ stopped = [] }) => stopped)
     .flatMap(({ addresses }) => Object.values(addresses))
   // A validator often leaves the reference to its sentries.
-  const sentries = chains.filter(({ spec }) => spec.custom?.signs === false)
+  const sentries = cometBftChains(rendered.workloads).filter(({ spec }) => spec.custom?.signs === false)
   const references = [search.spec.reference ?? sentries.flatMap(({ spec }) => spec.reference ?? [])]
     .flat()
     .map((reference, index, all) => {
@@ -70,6 +61,27 @@ export function witnessesOf({ target, clock, signal }: TargetContext, search: Wi
     })
     .filter(({ reference }) => typeof reference !== 'string' || !stoppedHosts.includes(hostOf(reference)))
   return [...references, ...nodes]
+}
+
+/** Lists the external and the running CometBFT nodes of these workloads. */
+export function nodeWitnessesOf(
+  { target, clock, signal }: TargetContext,
+  workloads: readonly Workload[],
+  observation: Observation,
+): readonly Witness[] {
+  return cometBftChains(workloads).flatMap(({ resource, component, spec }) => {
+    const observed = observation.isAllStopped ? undefined : observation.resources.find(({ id }) => id === resource)
+    const chain = { target, clock, signal, spec, component: observed?.component ?? component }
+    const nodes = spec.external ? externalNodes(spec) : (observed?.replicas ?? [])
+    return nodes.map(({ name, ordinal }) => ({ ...chain, name, ordinal }))
+  })
+}
+
+function cometBftChains(workloads: readonly Workload[]) {
+  return workloads.flatMap((workload) => {
+    const spec = chainGateOf(workload)
+    return spec && isCometBft(spec) ? { ...workload, spec } : []
+  })
 }
 
 function hostOf(url: string): string {

@@ -50,8 +50,22 @@ export async function rememberStops(
         if (holder.signs === 'undeclared' && mayHoldKey(context, holder)) undeclared.add(holder.id)
       }
     }
-    return { stoppedForKey: undefined, secondSigners: kept(second), undeclaredSigners: kept(undeclared) }
+    return {
+      stoppedForKey: undefined,
+      uncheckedKeys: undefined,
+      secondSigners: kept(second),
+      undeclaredSigners: kept(undeclared),
+    }
   })
+}
+
+/** Warns that a removal ends the stop of nodes that do not sign. */
+export function endedStopWarnings({ observation, present }: Situation): readonly string[] {
+  const isSentry = (id: string, replica: string) =>
+    present.some((one) => one.resource === id && one.isChain && one.signs === 'no' && hasReplica(one, replica))
+  return observation.resources
+    .flatMap(({ id, stopped = [] }) => stopped.filter(({ name }) => isSentry(id, name)))
+    .map(({ name }) => `This ends the stop of ${name}: the next \`up\` or \`deploy\` starts it too.`)
 }
 
 async function hadToStopForKey({ target, signal }: TargetContext, replica: string): Promise<boolean> {

@@ -10,14 +10,22 @@ import { chainGateOf, haltUpgradeOf } from '../plan/chain-gate.ts'
 import { lastDeployed } from '../records/history.ts'
 import type { ChangeFacts } from './apply-rules.ts'
 import { type KeyStart, latestEndMs, runningKeys, type StartingReplica, startingReplicas } from './key-start.ts'
+import { startingSentries } from './starting-sentries.ts'
 import { holdsVotingKeys, voteQueryOf, voterFilesOf, witnessesOf } from './starting-voters.ts'
 
 interface VoterFacts extends ChangeFacts {
   readonly holder: Holder
   readonly spec: ChainGateSpec
   readonly recorded: NodeBaselines
-  /** The observation in which witnesses are looked for. */
-  readonly current: Observation
+  readonly late: LateQuery | undefined
+}
+
+/** A repeated query, once the plan has started sentries. */
+interface LateQuery {
+  readonly replicas: readonly string[]
+  readonly observation: Observation
+  /** Whether a sentry has caught up, so that the references need not be asked again. */
+  readonly hasCaughtUp: boolean
 }
 
 const remedy = 'move its last vote here or wait for a few blocks'
@@ -26,20 +34,27 @@ const remedy = 'move its last vote here or wait for a few blocks'
 export async function askVoterStarts(
   facts: ChangeFacts,
   holder: Holder,
-  current: Observation = facts.situation.observation,
+  late?: LateQuery,
 ): Promise<readonly KeyStart[]> {
   const { changeContext, plan, situation } = facts
   const workload = plan.rendered.workloads.find(({ resource }) => resource === holder.resource)
   const spec = chainGateOf(workload)
   if (!workload || !holdsVotingKeys(spec) || isTakenOver(facts, holder)) return []
   const isAtHalt = haltUpgradeOf(workload, lastDeployed(situation.releases ?? [])?.rendered) !== undefined
-  const replicas = startingReplicas(facts, holder).filter(({ isRunning }) => !(isRunning && isAtHalt))
+  const replicas = startingReplicas(facts, holder)
+    .filter(({ isRunning }) => !(isRunning && isAtHalt))
+    .filter(({ name }) => late?.replicas.includes(name) ?? true)
   if (replicas.length === 0) return []
   const { nodes: recorded } = await readBaseline(changeContext.target.records, changeContext.signal)
   const starts = await Promise.all(
-    replicas.map((replica) => askStart({ ...facts, holder, spec, recorded, current }, replica)),
+    replicas.map((replica) => askStart({ ...facts, holder, spec, recorded, late }, replica)),
   )
   return starts.filter((start) => start !== undefined)
+}
+
+/** Whether any key of a replica is known before it starts. Otherwise no witness can be asked about it. */
+export function hasKnownKey({ changeContext }: ChangeFacts, holder: Holder, replica: string): boolean {
+  return holder.keys.length > 0 || voterFilesOf(changeContext, holder, replica).length > 0
 }
 
 /** An adopted pod, or the container of a compose project, signs until Windlass has taken it over. */
@@ -52,7 +67,7 @@ function isTakenOver({ plan, situation }: ChangeFacts, { id, resource }: Holder)
 }
 
 async function askStart(facts: VoterFacts, replica: StartingReplica): Promise<KeyStart | undefined> {
-  const { changeContext, plan, situation, holder, spec, recorded } = facts
+  const { changeContext, plan, situation, holder, spec, recorded, late } = facts
   const { name, stopped } = replica
   const { observation, signers } = situation
   const files = voterFilesOf(changeContext, holder, name)
@@ -60,10 +75,10 @@ async function askStart(facts: VoterFacts, replica: StartingReplica): Promise<Ke
   const query = replica.isRunning ? changedKeyQuery(facts, name, files) : returningKeyQuery(facts, replica, files)
   const witnesses = witnessesOf(changeContext, {
     rendered: plan.rendered,
-    observation: facts.current,
+    observation: late?.observation ?? observation,
     spec,
     replica: name,
-  })
+  }).filter(({ reference }) => reference === undefined || !late?.hasCaughtUp)
   const isValidator =
     holder.signs === 'yes' || plan.rendered.resources.some((one) => one.id === holder.resource && guardsVote(one))
   const unchecked = (reason: string): KeyStart => ({
@@ -81,18 +96,19 @@ async function askStart(facts: VoterFacts, replica: StartingReplica): Promise<Ke
 
   const known = [...signers.flatMap(({ keys }) => keys), ...Object.values(recorded).map(({ id }) => id)]
   const isNew = query.keys.some((key) => !known.includes(key))
+  // Every full node has a key too.
+  const isFullNode = !isNew && !isValidator && !holder.mayHavePower
   if (witnesses.length === 0) {
-    const hasSentries = plan.rendered.workloads.some((one) => chainGateOf(one)?.custom?.signs === false)
-    return isNew && query.lastVoteHeight && hasSentries
-      ? unchecked('no sentry runs yet, and it has no `reference`')
-      : undefined
+    const mayBeNewChain = isNew && !query.lastVoteHeight
+    if (isFullNode || mayBeNewChain || startingSentries(facts, holder).length === 0) return undefined
+    return unchecked('no sentry runs yet, and it has no `reference`')
   }
   // The time is only a fallback: after a boot, a stop dates from later than the node's end.
   const endedAtMs = query.lastVoteHeight ? undefined : (stopped?.readiness.sinceMs ?? latestEndMs(situation, holder))
   const answer = await askForeignVotes(witnesses, { ...query, endedAtMs: isNew ? undefined : endedAtMs })
-  // Every full node has a key too.
-  if (answer.state === 'unknown' && !isNew && !isValidator && !holder.mayHavePower) return undefined
-  return { name, answer, needsAnswer: isNew || stopped !== undefined, remedy }
+  if (answer.state === 'unknown' && isFullNode) return undefined
+  // Sentries that were stopped with the signer owe no answer, or the restart of a whole network could be refused.
+  return { name, answer, needsAnswer: isNew || (stopped !== undefined && !late), remedy }
 }
 
 /** Selects the keys that a running replica would gain with its restart. */

@@ -19,6 +19,8 @@ export const baselineSchema = z.object({
   secondSigners: z.array(z.string()).optional(),
   /** These holders were stopped then too. They look like signers, although their description does not say so. */
   undeclaredSigners: z.array(z.string()).optional(),
+  /** The replicas that started without a conclusive check for a second signer, each with the reason. */
+  uncheckedKeys: z.array(z.object({ replica: z.string(), what: z.string() })).optional(),
   /** The URLs of the routes that have answered, so that their silence is a hang. */
   answeredRoutes: z.array(z.string()).optional(),
   /** The URLs of the routes that failed before the last release too, so that it is not to blame. */

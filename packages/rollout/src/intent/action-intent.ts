@@ -39,7 +39,7 @@ export interface WantedAction extends Pick<ChangeHeading, 'what' | 'command' | '
     | undefined
   /** Says what the gates could not see, once the plan has completed. */
   readonly unverifiedChecks?: (
-    changeContext: Pick<ChangeContext, 'target' | 'signal'>,
+    changeContext: Pick<ChangeContext, 'target' | 'clock' | 'signal'>,
     plan: RunnablePlan,
   ) => Promise<readonly Unverified[]>
   /** Whether the action ends stops, so that it must know of one that Docker has only just made. */
@@ -142,7 +142,7 @@ async function beginAction(
       if (state === 'done') await wanted.afterwards?.({ target, signal: lost }, plan)
       const fault = state === 'done' ? await wanted.finding?.() : undefined
       const unverifiedChecks =
-        (state === 'done' && (await wanted.unverifiedChecks?.({ target, signal: lost }, plan))) || []
+        (state === 'done' && (await wanted.unverifiedChecks?.({ target, clock, signal: lost }, plan))) || []
       const action: Action = {
         ...started,
         status: fault === undefined ? state : 'failed',

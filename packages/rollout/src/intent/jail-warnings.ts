@@ -1,15 +1,17 @@
 import { askValidatorKeys } from '@windlass/facts/ask-keys'
 import { withDeadline } from '@windlass/facts/clock'
 import { isCometBft } from '@windlass/facts/cosmos-upgrade'
-import { spanInWords } from '@windlass/facts/validator-key'
+import type { Unverified } from '@windlass/facts/gate-state'
+import { groupInWords, isPunished, spanInWords } from '@windlass/facts/validator-key'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
+import { holdsVotingKeys } from '../check/starting-voters.ts'
 import { observeChains } from '../findings/observe-chains.ts'
 import { readBaseline } from '../gates/baseline-record.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import type { TargetContext } from '../plan/target-context.ts'
 
-interface PlannedStop {
+interface ChosenReplicas {
   readonly rendered: Rendered
   readonly observation: Observation
   readonly replicas: readonly string[]
@@ -19,10 +21,38 @@ interface PlannedStop {
 const limits = { callMs: 2_000, totalMs: 5_000 }
 
 /** Says for each Cosmos validator among the replicas how long it may be stopped before its chain jails it. */
-export async function jailWarnings(
+export async function jailWarnings(context: TargetContext, stop: ChosenReplicas): Promise<readonly string[]> {
+  const { seen, before = {} } = (await askStandings(context, stop)) ?? {}
+  return stop.replicas.flatMap((name) => {
+    const key = seen?.keys.find(({ replica }) => replica === name)
+    if (key === undefined && before[name]?.power)
+      return `${name} may be jailed while it is stopped. No node has said how long the chain allows.`
+    if (key?.allowance === undefined) return []
+    const { misses, leftMs } = key.allowance
+    const outlook = `The chain allows ${name} to miss ${misses} more blocks, so it can be jailed in ${spanInWords(leftMs)}.`
+    return seen?.hasWitness ? outlook : `${outlook} Without another node or a \`reference\`, no warning will follow.`
+  })
+}
+
+/** Lists the started replicas that pass their gates but cannot vote, because the chain has jailed their keys. */
+export async function jailedKeys(
+  context: TargetContext,
+  rendered: Rendered,
+  replicas: readonly string[],
+): Promise<readonly Unverified[]> {
+  if (!rendered.workloads.some((workload) => holdsVotingKeys(chainGateOf(workload)))) return []
+  const observation = await context.target.observe({ isQuick: true, signal: context.signal })
+  const { seen } = (await askStandings(context, { rendered, observation, replicas })) ?? {}
+  return (seen?.keys ?? [])
+    .filter((key) => replicas.includes(key.replica ?? '') && (key.state === 'jailed' || isPunished(key)))
+    .map((key) => ({ what: `${key.replica} does not vote: ${groupInWords([key])}`, command: 'windlass diagnose' }))
+}
+
+/** Asks the chain for the state of the stack's keys. Returns undefined if none of the replicas is a running CometBFT node. */
+async function askStandings(
   { target, clock, signal }: TargetContext,
-  { rendered, observation, replicas }: PlannedStop,
-): Promise<readonly string[]> {
+  { rendered, observation, replicas }: ChosenReplicas,
+) {
   const workloads = rendered.workloads.filter((workload) => {
     const spec = chainGateOf(workload)
     return spec !== undefined && isCometBft(spec)
@@ -30,7 +60,7 @@ export async function jailWarnings(
   const nodes = observation.resources
     .filter(({ id }) => workloads.some(({ resource }) => resource === id))
     .flatMap((resource) => resource.replicas)
-  if (!nodes.some(({ name }) => replicas.includes(name))) return []
+  if (!nodes.some(({ name }) => replicas.includes(name))) return undefined
 
   const { nodes: before } = await readBaseline(target.records, signal)
   const task = async (limited: AbortSignal) => {
@@ -43,14 +73,5 @@ export async function jailWarnings(
     return { keys, hasWitness }
   }
   const asked = await withDeadline({ clock, ms: limits.totalMs, signal, task })
-  const seen = asked.state === 'done' ? asked.value : undefined
-  return replicas.flatMap((name) => {
-    const key = seen?.keys.find(({ replica }) => replica === name)
-    if (key === undefined && before[name]?.power)
-      return `${name} may be jailed while it is stopped. No node has said how long the chain allows.`
-    if (key?.allowance === undefined) return []
-    const { misses, leftMs } = key.allowance
-    const outlook = `The chain allows ${name} to miss ${misses} more blocks, so it can be jailed in ${spanInWords(leftMs)}.`
-    return seen?.hasWitness ? outlook : `${outlook} Without another node or a \`reference\`, no warning will follow.`
-  })
+  return { seen: asked.state === 'done' ? asked.value : undefined, before }
 }

@@ -9,7 +9,7 @@ import { latestRelease } from '../records/history.ts'
 import { forgetMissedHalts } from '../records/missed-halts.ts'
 import { type ActionFacts, type ActionIntent, actionIntent } from './action-intent.ts'
 import { appliedRendered } from './applied-rendered.ts'
-import { jailWarnings } from './jail-warnings.ts'
+import { jailedKeys, jailWarnings } from './jail-warnings.ts'
 import { planRestart, type ReplicaChoice, type RestartOptions } from './plan-restart.ts'
 import { planStart, planStop } from './plan-stop.ts'
 
@@ -45,6 +45,7 @@ export function startIntent(names: readonly string[], select: Select): ActionInt
     ...headingOf('start', ...names),
     endsStops: true,
     plan: (facts) => planStart(chosenIn(facts, names, select)),
+    unverifiedChecks: (context, plan) => jailedKeys(context, plan.rendered, stoppedOrStarted(plan)),
     async afterwards(changeContext, plan) {
       await forgetMissedHalts(changeContext, stoppedOrStarted(plan))
       await forgetSharedKeys(changeContext, stoppedOrStarted(plan))

@@ -27,6 +27,7 @@ const unverifiedCheckSchema = z.object({
   what: z.string(),
   command: z.string(),
   kind: z.enum(unverifiedKinds).optional().catch(undefined),
+  replica: z.string().optional(),
 })
 
 const causeSchema = z.object({

@@ -18,7 +18,7 @@ const many = Array<string>(40).fill('one')
 test.each([
   ['a wrong password is refused', 'two', ['one'], 0, '0.json'],
   ['a password is normalized', ' caf\u00e9\r\n', [' cafe\u0301'], 0, undefined],
-  ['a password that is not set here is not judged', undefined, ['one'], 0, undefined],
+  ['a password that is not set here gets a warning', undefined, ['one'], 0, undefined],
   ['a changed password must open the running keys', 'two', ['one', 'two'], 1, '0.json'],
   ['a key that is added to many is opened', 'one', [...many, 'two', 'one'], 40, '40.json'],
   ['a later batch with another password is found', 'one', [...many, 'two'], 0, '40.json'],
@@ -43,4 +43,6 @@ test.each([
     releases: [{ status: 'deployed', intent: { kind: 'deploy' }, description }],
   } as never)
   expect(Object(refusal).message).toEqual(refused && expect.stringContaining(`the keystore ${refused},`))
+  if (!refused)
+    expect(refusal).toEqual({ unverified: [], warnings: password ? [] : [expect.stringContaining('could not check')] })
 })

@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises'
 import { promisify } from 'node:util'
 import type { CommandSecret } from '@windlass/contract/gate-spec'
 import { jsonIn } from '@windlass/contract/json-text'
+import type { SafetyAnswer } from '@windlass/contract/safety-answer'
 import type { Target } from '@windlass/target/target'
 import { z } from 'zod'
 
@@ -10,7 +11,11 @@ import { z } from 'zod'
 export function keystoreChecker(environment: NodeJS.ProcessEnv): NonNullable<Target['isWrongPassword']> {
   return async (path, source) => {
     const password = await readPassword(source, environment)
-    return password !== undefined && !(await mayOpen(await readFile(path, 'utf8').catch(() => ''), password))
+    if (password === undefined) return { state: 'unknown', reason: 'it cannot be read on this machine' }
+    const text = await readFile(path, 'utf8').catch(() => undefined)
+    return text === undefined
+      ? { state: 'unknown', reason: 'a keystore cannot be read' }
+      : failsChecksum(text, password)
   }
 }
 
@@ -40,19 +45,19 @@ const keystoreSchema = z.object({
 })
 
 /** Compares the checksum of EIP-2335, which decrypts no key. The client judges a keystore in any other format. */
-async function mayOpen(text: string, password: string): Promise<boolean> {
+async function failsChecksum(text: string, password: string): Promise<SafetyAnswer> {
   const keystore = keystoreSchema.safeParse(jsonIn(text)).data
-  if (keystore === undefined) return true
+  if (keystore === undefined) return { state: 'unknown', reason: 'a keystore is not in the format of EIP-2335' }
   const { kdf, checksum, cipher } = keystore.crypto
   const normalized = password.normalize('NFKD').replaceAll(/\p{Cc}/gu, '')
   // A client may trim the file, or read only its first line, so these readings pass too.
   for (const reading of new Set([normalized, normalized.trim(), password.replace(/[\r\n].*/s, '')])) {
     const key = await deriveKey(reading, kdf).catch(() => undefined)
-    if (key === undefined) return true
+    if (key === undefined) return { state: 'unknown', reason: 'the key derivation of a keystore is not supported' }
     const digest = createHash('sha256').update(key.subarray(16)).update(cipher.message).digest()
-    if (digest.equals(checksum.message)) return true
+    if (digest.equals(checksum.message)) return { state: 'no' }
   }
-  return false
+  return { state: 'yes' }
 }
 
 const keyBytes = 32

@@ -60,7 +60,8 @@ export async function openKubernetes(
     }),
     async signers(signal) {
       const { findSigners } = await import('@windlass/local/stray-processes')
-      return [...findSigners(undefined), ...(await target.signers(signal))]
+      const { signers, whyIncomplete } = await target.signers(signal)
+      return { signers: [...findSigners(undefined), ...signers], whyIncomplete }
     },
     callReference: referenceCaller(context.environment),
     callRoute,

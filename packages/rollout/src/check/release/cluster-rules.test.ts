@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { applyRule } from '../../../testing/apply-rule.ts'
 import { noConsents } from '../../plan/consent.ts'
 import { applyRules } from '../apply-rules.ts'
-import { kindRule, permissionRule } from './cluster-rules.ts'
+import { entryClassRule, kindRule, permissionRule } from './cluster-rules.ts'
 import type { ReleaseFacts } from './release-facts.ts'
 
 const signal = new AbortController().signal
@@ -78,4 +78,19 @@ test('a release with missing permissions is refused, and only reported if nothin
     isDryRun: true,
   })
   expect(reported).toEqual([expect.stringContaining('delete services in shop')])
+})
+
+test('a missing class is refused, and one that the account may not read gets a warning', async () => {
+  const withClass = (ingressClassName: string) => ({
+    rendered: {
+      resources: [{ ...resource('networking.k8s.io/v1/Ingress/entry'), body: { spec: { ingressClassName } } }],
+    },
+  })
+  const riskIf = (answer: object) =>
+    entryClassRule.riskOf(on({ lacksClassOf: async () => answer }, { ...withClass('new'), current: withClass('old') }))
+  expect(await riskIf({ state: 'yes', name: 'new' })).toMatchObject({ code: 'WINDLASS_CLASS_MISSING' })
+  expect(await riskIf({ state: 'unknown', reason: 'forbidden' })).toEqual({
+    unverified: [],
+    warnings: [expect.stringContaining('forbidden')],
+  })
 })

@@ -31,18 +31,24 @@ export const entryClassRule: ReleaseRule = {
   warnsInDryRun: true,
   async riskOf({ rendered, current, changeContext: { target, signal } }) {
     const running = entriesOf(current?.rendered.resources ?? [])
+    const warnings: string[] = []
     for (const entry of entriesOf(rendered.resources)) {
       const former = running.filter(({ component }) => component === entry.component).map(classOf)
       if (former.length === 0 || former.includes(classOf(entry))) continue
-      const absent = await target.absentClassOf?.(entry.body, signal)
+      const answer = await target.lacksClassOf?.(entry.body, signal)
+      if (answer?.state === 'unknown')
+        warnings.push(`Windlass could not check that the new class of ${entry.component} exists: ${answer.reason}.`)
+      if (answer?.state !== 'yes') continue
+      const absent = answer.name
       // The release may bring the class along, with its controller.
-      if (absent === undefined || rendered.resources.some(({ id }) => id.endsWith(`Class/${absent}`))) continue
+      if (rendered.resources.some(({ id }) => id.endsWith(`Class/${absent}`))) continue
       const message = `${entry.component} would go offline, because the cluster has no class ${absent}.`
       return new CodedError('WINDLASS_CLASS_MISSING', message, {
         hint: 'Nothing was changed. Install its controller first, or choose a class of `kubectl get ingressclasses,gatewayclasses`.',
       })
     }
-    return undefined
+    // The gate of the entry settles what is unknown here.
+    return { unverified: [], warnings: [...new Set(warnings)] }
   },
 }
 

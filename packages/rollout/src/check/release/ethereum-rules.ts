@@ -28,10 +28,11 @@ export const recipientRule: StackRule = {
   },
 }
 
-/** Refuses to start or change a validator whose password does not open a sample of its keystores. Secrets that cannot be read from here pass. */
+/** Refuses to start or change a validator whose password does not open a sample of its keystores. Secrets of a cluster are not tried. */
 export const passwordRule: StackRule = {
   exempts: ['rollback'],
   async riskOf({ stack, changeContext, plan, releases }) {
+    const warnings = new Set<string>()
     for (const [name, validator] of Object.entries(stack.components)) {
       if (validator.kind !== 'validator' || !validator.signing) continue
       if (!plan.operations.some(({ kind, component }) => kind === 'apply' && component === name)) continue
@@ -40,14 +41,18 @@ export const passwordRule: StackRule = {
       const before = componentsOf(lastDeployed(releases))[name]
       const runningKeys = before?.kind === 'validator' ? before.publicKeys : []
       for (const file of sampledFiles(validator, runningKeys)) {
-        if (!(await changeContext.target.isWrongPassword?.(`${keys.path}/${file}`, password))) continue
+        const answer = await changeContext.target.isWrongPassword?.(`${keys.path}/${file}`, password)
+        if (answer?.state === 'unknown')
+          warnings.add(`Windlass could not check the password of ${name}: ${answer.reason}.`)
+        if (answer?.state !== 'yes') continue
         const message = `The password of ${name} does not open the keystore ${file}, so it would not sign.`
         return new CodedError('WINDLASS_KEYSTORE_PASSWORD', message, {
           hint: 'Nothing was changed. Correct `password`. Keystores with another password need a validator of their own.',
         })
       }
     }
-    return undefined
+    // The gates of the validator settle what is unknown here.
+    return { unverified: [], warnings: [...warnings] }
   },
 }
 

@@ -7,7 +7,7 @@ import { headingOf } from '../../change/hold-locks.ts'
 import type { Begun, Draft } from '../../change/intent.ts'
 import { readSituation } from '../../check/read-situation.ts'
 import { removalRules } from '../../check/release/removal-rules.ts'
-import { rememberStops } from '../../check/unnamed-starts.ts'
+import { endedStopWarnings, rememberStops } from '../../check/unnamed-starts.ts'
 import { sentence } from '../../findings/finding.ts'
 import { chainGateOf } from '../../plan/chain-gate.ts'
 import { hiddenRemovalWarnings } from '../../plan/hidden-resources.ts'
@@ -89,8 +89,9 @@ async function draftRemoval(options: RemoveOptions): Promise<Draft<Plan, Removal
   const upgrades = await upgradesWhileDown(options, releases).catch(() => [])
   const situation = await readSituation(options, { releases, observation })
   const hidden = hiddenRemovalWarnings(observation, lastDeployed(releases)?.rendered.resources ?? [])
+  const endedStops = options.leaves || options.volumes === 'delete' ? [] : endedStopWarnings(situation)
   return {
-    plan: { ...plan, warnings: [...plan.warnings, ...hidden, ...upgrades] },
+    plan: { ...plan, warnings: [...plan.warnings, ...hidden, ...upgrades, ...endedStops] },
     situation,
     rules: removalRules({ changeContext: options, observation, releases }, options.leaves),
     begin: async (changeContext) => {

@@ -14,6 +14,8 @@ export interface RestorableRelease {
   /** The requested release, except for the chains that are kept. */
   readonly release: Release
   readonly kept: readonly KeptChain[]
+  /** The components that keep a program which was replaced in place. */
+  readonly keptPrograms?: readonly string[]
 }
 
 /**

@@ -22,6 +22,7 @@ import type { Journal } from '../../records/journal.ts'
 import { changedBy, keptReason, type Release } from '../../records/release.ts'
 import type { RolloutEvent } from '../../run/rollout-event.ts'
 import type { Trace } from '../../verdict/judge.ts'
+import { keptProgramCheck, withKeptPrograms } from './kept-programs.ts'
 import type { ReleaseRun } from './release-context.ts'
 import { type RestorableRelease, restorableRelease } from './restorable-release.ts'
 import { assumedMigrations, jobsToRerun, rerunEvent, rollbackJobs } from './rollback-jobs.ts'
@@ -150,7 +151,8 @@ async function endRollBack(
     return { ...failedAttempt(run, failure.detail, failure.cause === 'target-error'), missedJobs }
   }
   const kept = restorable?.kept ?? []
-  const isMixed = restorable && (kept.length > 0 || run.fallback?.isMixed)
+  const keptPrograms = restorable?.keptPrograms?.map(keptProgramCheck) ?? []
+  const isMixed = restorable && (kept.length > 0 || keptPrograms.length > 0 || run.fallback?.isMixed)
   const recordedAs = isMixed ? release.number + 1 : undefined
   if (isMixed) await writeMixed(run, restorable.release, plan)
   // The fallback had only been applied; now it has passed its gates.
@@ -166,7 +168,7 @@ async function endRollBack(
   return {
     status: 'rolled-back',
     release,
-    aftermath: { kind: 'rolled-back', to, recordedAs, kept, givenBack, unverified },
+    aftermath: { kind: 'rolled-back', to, recordedAs, kept, givenBack, unverified: [...keptPrograms, ...unverified] },
   }
 }
 
@@ -175,7 +177,8 @@ async function restorableNow(run: FailedRun, fallback: Release): Promise<Restora
   const observation = await target.observe({ signal })
   const chains = () => observeChains({ target, clock, signal, rendered: release.rendered, observation })
   const releases = [...unfinished.toReversed(), release]
-  return restorableRelease({ current: fallback, releases, observation, chains, events })
+  const restorable = await restorableRelease({ current: fallback, releases, observation, chains, events })
+  return withKeptPrograms(run, restorable, observation)
 }
 
 /** Records the resulting state as the last good release, because later releases are compared with it. */
@@ -233,7 +236,7 @@ function planRollBack(run: FailedRun, restorable: RestorableRelease | undefined,
     rendered: restorable.release.rendered,
     observation,
     collisions: findHandovers(situation),
-    intent: kept.length > 0 || run.fallback?.isMixed ? { ...intent, kept } : intent,
+    intent: kept.length > 0 || restorable.keptPrograms || run.fallback?.isMixed ? { ...intent, kept } : intent,
     earlier: {
       previous: release.rendered,
       leftovers: known,

@@ -13,6 +13,7 @@ import { haltAfter } from '../../check/release/halt-rules.ts'
 import type { DueUpgrade } from '../../check/release/release-facts.ts'
 import { releaseRules } from '../../check/release/release-rules.ts'
 import type { Situation } from '../../check/situation.ts'
+import { uncheckedKeys } from '../../check/unchecked-keys.ts'
 import { recordBaseline } from '../../findings/baseline.ts'
 import { observeChains } from '../../findings/observe-chains.ts'
 import { unverifiedOutsideChanges } from '../../findings/second-instances.ts'
@@ -190,7 +191,10 @@ async function unchanged(
   const verdictOf = await readVerdicts({ records: target.records, signal })
   // A file that no release holds may have changed, although the plan is empty.
   const unverifiedChecks = [
-    ...(verdictOf(release)?.unverified ?? []).filter(({ kind }) => kind !== 'outside-change' && kind !== 'route'),
+    ...(verdictOf(release)?.unverified ?? []).filter(
+      ({ kind }) => kind !== 'outside-change' && kind !== 'route' && kind !== 'unchecked-key',
+    ),
+    ...(await uncheckedKeys({ ...context, signal }, release, observation)),
     ...(plan.intent.kind === 'rollback' ? stoppedValidators(plan, observation) : []),
     ...unverifiedOutsideChanges(target, release, observation),
     ...unverifiedRoutes(await askRoutes({ ...context, signal }, observation)),

@@ -1,6 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
-import type { Unverified } from '@windlass/facts/gate-state'
 import { type Observation, withCondition } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
 import { change } from '../../change/change.ts'
@@ -10,13 +9,13 @@ import type { Intent } from '../../change/intent.ts'
 import { readSituation } from '../../check/read-situation.ts'
 import { removalRules } from '../../check/release/removal-rules.ts'
 import { restoredMigrations } from '../../check/restored-migrations.ts'
-import { recheckCommand } from '../../check/signs-elsewhere.ts'
+import { uncheckedKeys } from '../../check/unchecked-keys.ts'
 import { onlyGates } from '../../plan/clearance.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { planRelease } from '../../plan/plan-release.ts'
 import { removalPhase } from '../../plan/plan-removal.ts'
 import { withUnverified } from '../../plan/unverified.ts'
-import { type Action, readActions } from '../../records/action-history.ts'
+import type { Action } from '../../records/action-history.ts'
 import {
   adoptedResources,
   brokenOffRelease,
@@ -59,7 +58,7 @@ export async function verifyRelease(
   const { ran: result } = seen
   const verdict = withUnverifiedChecks(
     judge({ ...seen, events: [] }, {}, before),
-    await uncheckedKeys(options, release),
+    await uncheckedKeys(options, release, before),
   )
   if (options.after) await recordForAction(options, options.after, verdict).catch(() => undefined)
   if (result.state !== 'completed') return { release, result, verdict }
@@ -73,23 +72,6 @@ export async function verifyRelease(
     ? [{ what: `\`${open.what}\` is not finished`, command: `windlass ${open.what}` }]
     : []
   return { release, result, verdict: withUnverifiedChecks(verdict, unverifiedChecks) }
-}
-
-/** Returns the keys that a release has started unchecked, and that no `start` has checked since. No gate can see a second signer. */
-async function uncheckedKeys({ target, signal }: VerifyOptions, release: Release): Promise<readonly Unverified[]> {
-  const stored = { records: target.records, signal }
-  const unchecked =
-    (await readVerdicts(stored))(release)?.unverified.filter(({ kind }) => kind === 'unchecked-key') ?? []
-  if (unchecked.length === 0) return []
-  const settled = (await readActions(stored))
-    .filter(({ createdAtMs }) => createdAtMs > release.createdAtMs)
-    .flatMap(({ operations }) =>
-      operations.flatMap((one) =>
-        one.kind === 'start-replicas' ? [one.component, ...one.replicas.map(({ name }) => name)] : [],
-      ),
-    )
-    .map(recheckCommand)
-  return unchecked.filter(({ command }) => !settled.includes(command))
 }
 
 async function runGates(options: VerifyOptions, release: Release, before: Observation) {

@@ -1,0 +1,17 @@
+import { expect, test } from 'vitest'
+import { type Program, signingStack } from '../../../testing/signing-stack.ts'
+import { simulate } from '../../../testing/simulation.ts'
+
+test.each([
+  ['keeps a serving workload whose program was replaced in place', true, ['node']],
+  ['restores a workload with any other change', false, ['node', 'signer']],
+])('a rollback %s', async (_, isInPlace, restored) => {
+  const { deploy, target, releases } = simulate()
+  Object.assign(target, { differOnlyInPrograms: () => isInPlace })
+  const deployPrograms = (...programs: Program[]) => deploy(signingStack(programs).rendered)
+  await deployPrograms({ name: 'node' }, { name: 'signer' })
+  const { state, verdict } = await deployPrograms({ name: 'node', behaviour: 'stuck' }, { name: 'signer', version: 2 })
+  const applies = (await releases())[1]?.rollback?.operations.filter(({ kind }) => kind === 'apply')
+  expect([state, applies?.map(({ component }) => component)]).toEqual(['rolled-back', restored])
+  expect(verdict.unverified.some(({ what }) => what.startsWith('signer keeps running'))).toBe(isInPlace)
+})
