@@ -54,6 +54,8 @@ test.each([
 })
 
 test('a release whose stack cannot be read is not verified', async () => {
-  const { verdict } = await simulate().deploy(first, { description: { ...stackOf({}), ofLaterVersion: true } })
-  expect(verdict.unverified).toMatchObject([{ what: expect.stringContaining('could not check the settings') }])
+  const result = await simulate().deploy(first, { description: { ...stackOf({}), ofLaterVersion: true } })
+  expect(result).toMatchObject({
+    verdict: { unverified: [{ what: expect.stringContaining('could not check the settings') }] },
+  })
 })
