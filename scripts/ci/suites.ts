@@ -163,14 +163,14 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'cosmos-validator',
-    minutes: 5,
+    minutes: 6,
     sources: ['packages/facts/src/keys', 'packages/rollout/src/watch'],
     tests: ['test/chains/validator-cosmos'],
     needs: ['minid'],
   },
   {
     name: 'second-signer',
-    minutes: 10,
+    minutes: 9,
     sources: ['packages/facts/src/keys', 'packages/rollout/src/check', 'packages/local/src/supervisor'],
     tests: ['test/chains/second-signer'],
     needs: ['minid'],

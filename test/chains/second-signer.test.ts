@@ -8,7 +8,7 @@ import { findStrays } from '../../packages/local/src/processes/stray-processes.t
 import { presentSupervisor } from '../../packages/local/src/state/supervisor-claim.ts'
 import { CosmosNetwork } from '../harness/cosmos-network.ts'
 import { messageReceiver } from '../harness/message-receiver.ts'
-import { healthText, needsNode, outcomeOf } from '../harness/other-chains.ts'
+import { needsNode, outcomeOf } from '../harness/other-chains.ts'
 import { Place } from '../harness/place.ts'
 
 const refusal = [1, expect.stringContaining('has just signed with')]
@@ -105,22 +105,6 @@ test('after down, a sentry starts first and is asked about the key', { timeout: 
   await expect.poll(() => network.hasVoteOf('validator-0')).toBe(false)
   expect(await up()).toEqual([0, expect.not.stringContaining('not verified: Windlass could not check')])
   expect(await network.doubleVotes()).toEqual([])
-})
-
-test('a duplicate vote is reported, although the chain does not punish it', { timeout: 900_000 }, async (context) => {
-  needsNode(context, 'minid')
-  await using network = await CosmosNetwork.start()
-  await using place = await Place.make()
-  copyHome(network, place, 'validator-0')
-  const { sentry, validator } = network.components(place)
-  const components = { validator: { ...validator, needs: [], env: sentry.env, observeBlocks: 1 } }
-  place.write('windlass.yaml', JSON.stringify({ name: 'cosmos', components }))
-  await place.done(['up', '--detach'])
-  await using _ = await network.startSpare()
-  // The two nodes can only disagree when their key proposes a block.
-  await expect
-    .poll(() => healthText(place), { timeout: 600_000, interval: 3_000 })
-    .toMatch(/\bunhealthy:.*has voted twice at height/)
 })
 
 test('a whole network with a sentry returns after down', { timeout: 900_000 }, async (context) => {

@@ -161,3 +161,18 @@ test('a home moves in only once its old service has ended, and a wrong lastVote 
   await expect.poll(() => healthText(place)).toMatch(/\bdegraded:.*`lastVote` guards nothing/)
   expect(await network.doubleVotes()).toEqual([])
 })
+
+test('a duplicate vote is reported, although the chain does not punish it', { timeout: 900_000 }, async (context) => {
+  needsNode(context, 'minid')
+  await using network = await CosmosNetwork.start()
+  await using place = await Place.make()
+  const { sentry, validator } = network.components(place)
+  const components = { validator: { ...validator, needs: [], env: sentry.env, observeBlocks: 1 } }
+  place.write('windlass.yaml', JSON.stringify({ name: 'cosmos', components }))
+  await place.done(['up', '--detach'])
+  await using _ = await network.startSpare()
+  // The two nodes can only disagree when their key proposes a block.
+  await expect
+    .poll(() => healthText(place), { timeout: 600_000, interval: 3_000 })
+    .toMatch(/\bunhealthy:.*has voted twice at height/)
+})
