@@ -24,6 +24,8 @@ export const data: Readonly<Record<string, string>> = {
   'src/programs/deploy.yaml': 'packages/render/src/workflow/deploy.yaml',
   'src/programs/scripts': 'packages/render/src/scripts',
   'src/programs/mount-and-run.sh': 'packages/local/src/processes/mount-and-run.sh',
+  'src/programs/isolate.sh': 'packages/local/src/backups/isolate.sh',
+  'src/programs/presets': 'packages/local/src/backups/presets',
   'src/programs/has-files.sh': 'packages/cluster/src/backups/has-files.sh',
   'src/programs/data-tool': 'packages/data/src/data-tool',
   'src/programs/own-files.ts': 'packages/data/src/own-files.ts',

@@ -6,6 +6,7 @@ export const preparationMinutes = {
   cases: 0,
   cluster: 6,
   cometbft: 3,
+  databases: 2,
   ethereum: 3,
   geth: 0,
   kafka: 2,

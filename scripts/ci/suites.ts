@@ -144,6 +144,14 @@ export const suites: readonly Suite[] = [
     tests: ['test/exhaustive/programs-*'],
   },
   {
+    name: 'dumps',
+    minutes: 6,
+    sources: ['packages/local/src/backups'],
+    tests: ['test/exhaustive/dumps-*'],
+    needs: ['databases'],
+    place: 'loopback',
+  },
+  {
     name: 'external-nodes',
     minutes: 6,
     sources: [

@@ -40,7 +40,13 @@ export const watcherConfigSchema = z.strictObject({
   logins: z.array(z.strictObject({ source: z.string(), secretFile: z.string() })),
   /** Backups have a `schedule` where the watcher takes them itself. */
   backups: z.array(
-    z.strictObject({ component: z.string(), recoveryPointHours: z.number(), schedule: z.string().optional() }),
+    z.strictObject({
+      component: z.string(),
+      recoveryPointHours: z.number(),
+      schedule: z.string().optional(),
+      /** Setting this restarts the watcher, which may still run a version that knows no dumps. */
+      isDump: z.boolean().optional(),
+    }),
   ),
   certificates: z.array(z.strictObject({ component: z.string(), host: z.string(), port: tcpPortSchema })),
   alerts: z.array(

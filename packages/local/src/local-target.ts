@@ -42,6 +42,7 @@ import { relocateHome } from './relocate-home.ts'
 import { removeHome } from './remove-home.ts'
 import { replaceReplica } from './replace-replica.ts'
 import { replicasToApply, secretsToApply } from './replicas-to-apply.ts'
+import { replicasToLoad } from './replicas-to-load.ts'
 import { differOnlyInPrograms } from './revision.ts'
 import type { AttachedCommand } from './run-program.ts'
 import { checkNeeds } from './server/check-needs.ts'
@@ -147,7 +148,7 @@ const defaultMaxLogBytes = 10 * 1024 * 1024
  * command.
  */
 export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
-  const { resolveProgram, environment, maxLogBytes = defaultMaxLogBytes } = options
+  const { resolveProgram, environment, nodeSnapshots, maxLogBytes = defaultMaxLogBytes } = options
   const probing = { ...defaultProbing, ...options.probing }
   const home = homeAt(options.home)
   relocateHome(home)
@@ -205,13 +206,10 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
     await supervision.until(id, reached, orClosed(signal))
   }
 
+  const loadable = replicasToLoad({ ...revisionContext, resolveProgram, probing, maxLogBytes }, takeOver)
   const drillLock = createLeaseLock({ ...home, lease: join(home.lease, 'drill') }, Date.now)
   const target: LocalTarget = {
-    volumes: localVolumes(
-      { home, values, inherited, nodeSnapshots: options.nodeSnapshots, until },
-      drillLock,
-      () => target,
-    ),
+    volumes: localVolumes({ home, values, inherited, nodeSnapshots, until, loadable }, drillLock, () => target),
     builds: localBuilds({ ...revisionContext, values }, () => prepared?.builds ?? []),
     description: `local (${options.name ?? shortPath(home)})`,
     records: createFileRecords(home),

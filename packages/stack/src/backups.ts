@@ -45,6 +45,12 @@ export function withNewPasswordInAddress(stack: Stack, running: Stack | undefine
   })
 }
 
+/** Lists the settings of a backup that belong to dumps. */
+export function dumpSettingsIn(backup: DescribedBackup['backup']) {
+  if (backup.method === 'archive') return []
+  return (['preset', 'dump', 'load', 'offlineLoad'] as const).filter((key) => backup[key])
+}
+
 /** Whether a backup has commands that never run on one machine, because `stop` takes their place. */
 export function ignoresCommands(backup: DescribedBackup['backup']): boolean {
   return backup.method !== 'archive' && backup.stop === true && (backup.before ?? backup.after) !== undefined

@@ -11,6 +11,8 @@ export interface Drill {
   readonly isRestored?: boolean
   /** Why the restored data is not proven, or what proves it. */
   readonly detail: string
+  /** Why the data may be corrupt, even if it has passed its checks. */
+  readonly unverified?: string | undefined
   /** From the start of the restore until the component had passed its checks. */
   readonly tookMs: number
   /** Age of the backup when the drill began: what a loss at that moment would have cost. */
@@ -19,8 +21,13 @@ export interface Drill {
   readonly allowedLostMs: number
 }
 
-/** Whether a drill proved that the objectives of a backup are met. */
-export function isGoodDrill({ isProven, tookMs, allowedTookMs, lostMs, allowedLostMs }: Drill): boolean {
+/** Whether a drill proved that a backup can be relied on. */
+export function isGoodDrill(drill: Drill): boolean {
+  return meetsObjectives(drill) && drill.unverified === undefined
+}
+
+/** Whether the restored data passed its checks, within the objectives of its backup. */
+export function meetsObjectives({ isProven, tookMs, allowedTookMs, lostMs, allowedLostMs }: Drill): boolean {
   return isProven && tookMs <= allowedTookMs && lostMs <= allowedLostMs
 }
 

@@ -38,7 +38,18 @@ export interface FoundBackup {
   readonly problem?: string | undefined
   /** The name that the component had when it was taken, if that is another one. */
   readonly formerName?: string | undefined
+  /** The host name of the server that took it. The backups of a cluster have none. */
+  readonly machine?: string | undefined
+  /** Whether that is another server than this one. */
+  readonly isForeign?: boolean | undefined
+  /** Whether it holds a dump, and no files. */
+  readonly isDump?: boolean | undefined
+  /** A reason for doubt: its files `changed` while they were copied, or an earlier version left that `unchecked`. */
+  readonly consistency?: 'changed' | 'unchecked' | undefined
 }
+
+/** The problem of a backup whose machine has written a copy since this one was set up. A user may still choose it. */
+export const otherMachine = 'it is of another machine'
 
 /** The problem of a backup that is complete, so that passing over it would lose data. */
 export const newerFormat = 'a newer version of Windlass wrote it'
@@ -57,6 +68,8 @@ export interface BackupRequest extends VolumeRequest {
   readonly isQuick?: boolean
   /** Whether the chain stands at a halt height, where its old program does not become ready again. */
   readonly isHalted?: boolean
+  /** Receives why a new copy may be corrupt. By default that is reported as a warning. */
+  readonly onInconsistent?: ((reason: string) => void) | undefined
 }
 
 export interface HoldRequest extends VolumeRequest {

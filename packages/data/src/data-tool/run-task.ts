@@ -1,6 +1,7 @@
 import { statSync, writeSync } from 'node:fs'
 import { carry, setOwnership } from './carry.ts'
 import { copyData, serveData } from './donor.ts'
+import { fingerprint } from './fingerprint.ts'
 import { deleteStaged } from './node-files.ts'
 import { measure, reset } from './reset.ts'
 import { survey } from './survey.ts'
@@ -47,6 +48,8 @@ async function perform(task: DataTask, report: Report): Promise<DataResult> {
       return { survey: survey({ directory: task.to }, task.files) }
     case 'survey':
       return { survey: survey(task, task.files) }
+    case 'fingerprint':
+      return { fingerprint: fingerprint(task.directories) }
     case 'measure':
       return measure(task)
     case 'reset':

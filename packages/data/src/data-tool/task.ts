@@ -90,12 +90,20 @@ export interface Survey {
   readonly hasVote: boolean
 }
 
+/** Two fingerprints have different digests if a file was written, created or deleted between them. */
+export interface Fingerprint {
+  readonly digest: string
+  /** The file that was written last. */
+  readonly newest: { readonly path: string; readonly mtimeMs: number }
+}
+
 export type DataTask =
   | (NodeDataTask & NodeDataPlace)
   | UnpackTask
   | CopyTask
   | ServeTask
   | CarryTask
+  | { readonly kind: 'fingerprint'; readonly directories: readonly string[] }
   | { readonly kind: 'read-ownership'; readonly directories: readonly string[] }
   | { readonly kind: 'set-ownership'; readonly directory: string; readonly ownership: Ownership }
   | { readonly kind: 'delete'; readonly directory: string }
@@ -109,6 +117,7 @@ export interface DataResult {
   readonly sha256?: string
   /** The size of a directory, the free space beside it, and whether a reset has kept an earlier version of it. */
   readonly measure?: { readonly bytes: number; readonly freeBytes: number; readonly hasKept: boolean }
+  readonly fingerprint?: Fingerprint
   readonly ownerships?: readonly Ownership[]
 }
 

@@ -4,7 +4,7 @@ import type { ProcessSet } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
 import type { VolumeRequest } from '@windlass/target/volumes'
 import { type Home, setNameOf } from '../files/home.ts'
-import { readDesiredSet } from '../state/desired-set.ts'
+import { type DesiredReplica, readDesiredSet } from '../state/desired-set.ts'
 import type { HiddenValues } from '../state/hidden-values.ts'
 import { beginPause, endPause } from '../state/pauses.ts'
 import { processSetOf } from '../state/render-desired.ts'
@@ -25,6 +25,8 @@ export interface BackupContext {
   readonly values: HiddenValues
   readonly inherited: Readonly<Record<string, string>>
   readonly nodeSnapshots: NodeSnapshots | undefined
+  /** Returns the replicas of a resource, ready to be started in isolation, even if it is not applied. */
+  loadable(resource: Resource, signal: AbortSignal): Promise<readonly DesiredReplica[]>
   /** Waits until the status of a set is as wanted, with a supervisor of this version. */
   until(id: string, reached: (status: SetStatus) => boolean, signal: AbortSignal): Promise<void>
 }

@@ -41,7 +41,7 @@ test('a held copy outlives `keep` until its hold ends, and that of another proje
   let copies = await listCopies(repository, backup, run)
   for (const isHeld of [true, false]) {
     await restic(repository, holdArguments({ ...run, backups: copies.slice(-1), isHeld }), run)
-    await deleteOldCopies(repository, backup, run)
+    await deleteOldCopies(repository, backup, { ...run, earlier: await openRepository(repository, run) })
     copies = await listCopies(repository, backup, run)
     expect(copies).toHaveLength(isHeld ? 3 : 2)
   }

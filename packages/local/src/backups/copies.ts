@@ -1,42 +1,13 @@
-import { existsSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
 import { hostname } from 'node:os'
-import { jsonIn } from '@windlass/contract/json-text'
-import type { LocalBackup } from '@windlass/target/local-backup'
-import { type FoundBackup, newerFormat } from '@windlass/target/volumes'
+import { type LocalBackup, localBackupSchema } from '@windlass/target/local-backup'
+import { type FoundBackup, newerFormat, otherMachine } from '@windlass/target/volumes'
 import { z } from 'zod'
-import type { Home } from '../files/home.ts'
+import { type Home, homeAt } from '../files/home.ts'
 import type { HiddenValues } from '../state/hidden-values.ts'
+import { type Mark, markedId, originOf, ownTags, type Snapshot, snapshotsIn, tagValue } from './copy-tags.ts'
+import type { DumpKind } from './dump-commands.ts'
 import { type Repository, type ResticRun, restic, resticExit } from './restic.ts'
-
-/* Each copy has the name of its replica as its host, and tags for its environment and its machine. */
-
-const snapshotsSchema = z.array(
-  z.object({ id: z.string(), time: z.string(), hostname: z.string(), tags: z.array(z.string()).nullish() }),
-)
-
-/** Metadata that restic does not record, stored as a tag of the copy. Copies made by earlier versions lack the tag. */
-const originSchema = z.object({
-  /** The state directory of the project. */
-  home: z.string(),
-  directories: z.array(
-    z.object({
-      /** This is the path in the container of a compose service. It is empty for other components. */
-      target: z.string(),
-      /** The path of the directory inside the copy; omitted if the directory is the root of the copy. */
-      path: z.string().optional(),
-      ownership: z.object({ mode: z.int(), uid: z.int(), gid: z.int() }).optional(),
-    }),
-  ),
-})
-
-type Origin = z.infer<typeof originSchema>
-
-const originTag = 'origin='
-
-function originIn(tags: readonly string[]): Origin | undefined {
-  const text = tags.find((tag) => tag.startsWith(originTag))?.slice(originTag.length) ?? ''
-  return originSchema.safeParse(jsonIn(Buffer.from(text, 'base64url').toString())).data
-}
 
 export function repositoryOf(
   backup: LocalBackup,
@@ -56,50 +27,77 @@ export function repositoryOf(
 /** restic itself tries for 15 minutes to reach a server. */
 const answerMs = 120_000
 
-const machineTag = () => `machine=${hostname()}`
-const ownTags = ({ environment }: LocalBackup) => `windlass-local,environment=${environment},${machineTag()}`
-
-/** The copies in a repository, the newest first, each under the name of its replica. */
-export async function listCopies(repository: Repository, backup: LocalBackup, run: ResticRun): Promise<FoundBackup[]> {
+/** Reads all copies and marks, the newest first. Returns `undefined` if there is no repository. */
+async function readSnapshots(repository: Repository, run: ResticRun): Promise<readonly Snapshot[] | undefined> {
   const words = ['snapshots', '--json', '--no-lock', '--tag', 'windlass-local']
   const { code, output } = await restic(repository, words, {
     ...run,
     allowed: [resticExit.noRepository],
     limitMs: answerMs,
   })
-  const all = (code === 0 ? snapshotsSchema.parse(JSON.parse(output)) : []).map(({ tags, time, ...snapshot }) => ({
-    ...snapshot,
-    tags: tags ?? [],
-    atMs: Date.parse(time),
-  }))
-  const ofEnvironment = `environment=${backup.environment}`
-  const incomplete = new Set(all.flatMap(({ tags }) => tags.flatMap((tag) => /^incomplete=(.*)/.exec(tag)?.[1] ?? [])))
-  const copies = all.filter(({ tags }) => tags.includes(ofEnvironment))
-  // Earlier copies of another machine are those of the server that this one replaces.
-  const ownSinceMs = Math.min(...copies.filter(({ tags }) => tags.includes(machineTag())).map(({ atMs }) => atMs))
-  const hasOwnCopies = copies.some(({ tags }) => originIn(tags)?.home === repository.home)
-  const problemOf = ({ id, tags, atMs }: (typeof all)[number]) => {
-    if (incomplete.has(id)) return 'restic could not read every file'
-    if (!tags.includes(machineTag()) && atMs > ownSinceMs) return 'it is of another machine'
-    const home = otherProjectIn(tags, repository)
-    if (hasOwnCopies && home !== undefined) return `it is of the project in ${home}`
-    return tags.includes('format=1') ? undefined : newerFormat
-  }
-  return copies
-    .map((copy) => ({
-      claim: copy.hostname,
-      from: 'copy' as const,
-      id: copy.id,
-      atMs: copy.atMs,
-      problem: problemOf(copy),
-    }))
-    .toSorted((a, b) => b.atMs - a.atMs)
+  return code === 0 ? snapshotsIn(output) : undefined
 }
 
-/** The directories that a copy holds; `undefined` for a copy of an earlier version. */
-export async function directoriesOfCopy(repository: Repository, id: string, run: ResticRun) {
+/** The copies in a repository, the newest first, each under the name of its replica. */
+export async function listCopies(repository: Repository, backup: LocalBackup, run: ResticRun): Promise<FoundBackup[]> {
+  const all = (await readSnapshots(repository, run)) ?? []
+  const allTags = new Set(all.flatMap(({ tags }) => tags))
+  const hasMark = ({ original }: Snapshot, mark: Mark) => allTags.has(`${mark}=${original}`)
+  const copies = all.filter((copy) => tagValue(copy, 'environment') === backup.environment)
+  const neighbours = neighboursIn(copies, repository)
+  const hasOwnCopies = copies.some((copy) => originOf(copy)?.home === repository.home)
+  const problemOf = (copy: Snapshot) => {
+    if (dumpKindOf(copy) && copy.isEmpty) return 'the dump is empty'
+    if (hasMark(copy, 'incomplete')) return 'restic could not read every file'
+    const home = otherProjectIn(copy, repository)
+    if (hasOwnCopies && home !== undefined) return `it is of the project in ${home}`
+    if (tagValue(copy, 'format') !== '1' && dumpKindOf(copy) === undefined) return newerFormat
+    return neighbours.has(tagValue(copy, 'machine')) ? otherMachine : undefined
+  }
+  const consistencyOf = (copy: Snapshot): FoundBackup['consistency'] => {
+    const files = tagValue(copy, 'files')
+    if (files === undefined) return dumpKindOf(copy) || backup.method === 'node' ? undefined : 'unchecked'
+    // A backup may be killed before it writes a mark, so files in use need one to count as unchanged.
+    const hasChanged = files === 'in-use' ? !hasMark(copy, 'unchanged') : hasMark(copy, 'changed')
+    return hasChanged ? 'changed' : undefined
+  }
+  return copies.map((copy) => ({
+    claim: copy.hostname,
+    from: 'copy',
+    id: copy.id,
+    atMs: copy.atMs,
+    problem: problemOf(copy),
+    machine: tagValue(copy, 'machine'),
+    isForeign: isForeign(copy),
+    isDump: dumpKindOf(copy) !== undefined,
+    consistency: consistencyOf(copy),
+  }))
+}
+
+function isForeign(copy: Snapshot): boolean {
+  return tagValue(copy, 'machine') !== hostname()
+}
+
+/** Names the machines that have written a copy since this one was set up. This one has replaced none of them. */
+function neighboursIn(copies: readonly Snapshot[], { home }: Repository): ReadonlySet<string | undefined> {
+  const createdMs = statSync(homeAt(home).records, { throwIfNoEntry: false })?.birthtimeMs ?? Date.now()
+  const setUpMs = Math.min(createdMs, copies.findLast((copy) => !isForeign(copy))?.atMs ?? createdMs)
+  return new Set(
+    copies.filter((copy) => isForeign(copy) && copy.atMs > setUpMs).map((copy) => tagValue(copy, 'machine')),
+  )
+}
+
+/** Says what has written a dump. Returns `undefined` for files, and for a dump that this version cannot load. */
+function dumpKindOf(copy: Snapshot): DumpKind | undefined {
+  const kind = tagValue(copy, 'format') === '2' ? tagValue(copy, 'dump') : undefined
+  return kind === 'custom' ? kind : localBackupSchema.shape.preset.safeParse(kind).data
+}
+
+/** Reads what a copy holds. Those of earlier versions do not name their directories. */
+export async function contentsOfCopy(repository: Repository, id: string, run: ResticRun) {
   const { output } = await restic(repository, ['snapshots', '--json', '--no-lock', id], run)
-  return originIn(snapshotsSchema.parse(JSON.parse(output))[0]?.tags ?? [])?.directories
+  const [copy] = snapshotsIn(output)
+  return { directories: copy && originOf(copy)?.directories, dump: copy && dumpKindOf(copy) }
 }
 
 /** The size of the files of a copy. */
@@ -110,71 +108,59 @@ export async function bytesOfCopy(repository: Repository, id: string, run: Resti
   return z.object({ total_size: z.number() }).parse(JSON.parse(result.slice(result.indexOf('{')))).total_size
 }
 
-/** Creates the repository unless it exists, and frees the locks of killed runs. Gives up on a server that stays silent. */
-export async function openRepository(repository: Repository, run: ResticRun): Promise<void> {
-  const { code } = await restic(repository, ['cat', 'config', '--no-lock'], {
-    ...run,
-    allowed: [resticExit.noRepository],
-    limitMs: answerMs,
-  })
-  await restic(repository, code === 0 ? ['unlock'] : ['init'], { ...run, allowed: code === 0 ? [1] : [] })
+/**
+ * Creates the repository unless it exists, frees the locks of killed runs, and returns its snapshots. Gives up on a server that
+ * stays silent.
+ */
+export async function openRepository(repository: Repository, run: ResticRun): Promise<readonly Snapshot[]> {
+  // Each call takes half a second to derive its key. If a lock stays, the backup reports it.
+  const unlocked = restic(repository, ['unlock'], { ...run, limitMs: answerMs }).catch(() => undefined)
+  const snapshots = await readSnapshots(repository, run).finally(() => unlocked)
+  if (snapshots === undefined) await restic(repository, ['init'], run)
+  return snapshots ?? []
 }
 
-/** Copies the directories with a path, or else that of `run`. Returns false if a file could not be read; that copy is never restored. */
-export async function writeCopy(
+/** All copies of this many days are kept. */
+const recentDays = 2
+
+/** Deletes the old copies of this project, machine and environment, and no others. `earlier` is from before the last backup. */
+export async function deleteOldCopies(
   repository: Repository,
   backup: LocalBackup,
-  { replica, directories }: { readonly replica: string } & Pick<Origin, 'directories'>,
-  run: ResticRun,
-): Promise<boolean> {
-  const origin = Buffer.from(JSON.stringify({ home: repository.home, directories })).toString('base64url')
-  const words = [
-    'backup',
-    '--json',
-    '--quiet',
-    '--host',
-    replica,
-    '--tag',
-    `format=1,${ownTags(backup)},${originTag}${origin}`,
-    '--group-by',
-    'host,tags',
-    ...directories.map(({ path = '.' }) => path),
-  ]
-  const { code, output } = await restic(repository, words, { ...run, allowed: [resticExit.incomplete] })
-  if (code === 0) return true
-  // The incomplete copy is marked as such first, because the destination may refuse to delete it.
-  const id = /"snapshot_id":"(\w+)"/.exec(output)?.[1] ?? ''
-  await restic(repository, ['backup', '--stdin', '--tag', `windlass-local,incomplete=${id}`], run)
-  await restic(repository, ['forget', id], { ...run, allowed: [1, resticExit.incomplete] })
-  return false
-}
-
-/** Deletes the old copies of this project, machine and environment, and no others. */
-export async function deleteOldCopies(repository: Repository, backup: LocalBackup, run: ResticRun): Promise<void> {
+  run: ResticRun & { readonly earlier: readonly Snapshot[] },
+): Promise<void> {
   if (backup.keep === undefined) return
   const { days, weeks, months } = backup.keep
-  const filters = (await ownTagLists(repository, backup, run)).flatMap((tags) => ['--tag', tags])
-  if (filters.length === 0) return
-  const kept = ['--keep-within=2d', `--keep-daily=${days}`, `--keep-weekly=${weeks}`, `--keep-monthly=${months}`]
+  const { earlier } = run
+  const ofMachine = earlier.filter(({ tags }) => ownTags(backup).every((tag) => tags.includes(tag)))
+  const own = ofMachine.filter((copy) => otherProjectIn(copy, repository) === undefined)
+  if (own.every(({ atMs }) => atMs > Date.now() - recentDays * 86_400_000)) return
+  // The origins are needed only if another project shares the name of this one.
+  const origins = new Set(own.flatMap((copy) => tagValue(copy, 'origin') ?? []))
+  const tagLists =
+    own.length === ofMachine.length
+      ? [ownTags(backup)]
+      : [...origins].map((one) => [...ownTags(backup), `origin=${one}`])
+  if (tagLists.length === 0) return
+  const filters = tagLists.flatMap((tags) => ['--tag', tags.join(',')])
+  const kept = [
+    `--keep-within=${recentDays}d`,
+    `--keep-daily=${days}`,
+    `--keep-weekly=${weeks}`,
+    `--keep-monthly=${months}`,
+  ]
   await restic(
     repository,
     ['forget', '--quiet', ...filters, '--group-by', 'host', ...kept, '--keep-tag=held', '--prune'],
     run,
   )
-}
-
-/** Returns the lists of tags that select the copies of this project. Its origins are needed only if another one shares its name. */
-async function ownTagLists(repository: Repository, backup: LocalBackup, run: ResticRun): Promise<readonly string[]> {
-  const { output } = await restic(repository, ['snapshots', '--json', '--no-lock', '--tag', ownTags(backup)], run)
-  const all = snapshotsSchema.parse(JSON.parse(output)).map(({ tags }) => tags ?? [])
-  const own = all.filter((tags) => otherProjectIn(tags, repository) === undefined)
-  if (own.length === all.length) return [ownTags(backup)]
-  const origins = new Set(own.flat().filter((tag) => tag.startsWith(originTag)))
-  return [...origins].map((origin) => `${ownTags(backup)},${origin}`)
+  const present = new Set(earlier.map(({ original }) => original))
+  const orphanedMarks = earlier.filter((one) => !present.has(markedId(one) ?? one.original)).map(({ id }) => id)
+  if (orphanedMarks.length > 0) await restic(repository, ['forget', '--quiet', ...orphanedMarks], run)
 }
 
 /** Returns the home of a copy if it is that of another project. A project that was moved has left nothing at its old place. */
-function otherProjectIn(tags: readonly string[], repository: Repository): string | undefined {
-  const { home = repository.home } = originIn(tags) ?? {}
+function otherProjectIn(copy: Snapshot, repository: Repository): string | undefined {
+  const { home = repository.home } = originOf(copy) ?? {}
   return home !== repository.home && existsSync(home) ? home : undefined
 }

@@ -16,48 +16,75 @@ import type {
 } from '@windlass/target/volumes'
 import { containerRecordNames } from '../state/container-records.ts'
 import { type BackupContext, backedUpSet, pauseReplica, resumeReplicas, setOf } from './backup-context.ts'
-import { dataMountsOf, refuseOtherUsers } from './compose-mounts.ts'
-import { bytesOfCopy, directoriesOfCopy } from './copies.ts'
+import { type DataMount, dataMountsOf, refuseOtherUsers } from './compose-mounts.ts'
+import { bytesOfCopy, contentsOfCopy } from './copies.ts'
+import type { Origin } from './copy-tags.ts'
 import { type DataPlace, dataPlaceOf, presentPlaceOf } from './data-place.ts'
 import { dataTool } from './data-tool.ts'
+import { loaderOf } from './dump-commands.ts'
+import { loadDump } from './load-dump.ts'
 import { onlyMount } from './node-data.ts'
 import { refuseLinkedDirectory, refuseTooLarge } from './refusals.ts'
-import { restic } from './restic.ts'
+import { type Repository, restic } from './restic.ts'
 import { stageData } from './staged-data.ts'
 import { nodeSnapshotFile } from './take-backup.ts'
 
+type FillRequest = VolumeRequest & { readonly backup: FoundBackup; readonly claim: string }
+
+interface Filling extends FillRequest {
+  readonly repository: Repository
+  readonly directories: Origin['directories'] | undefined
+  readonly places: readonly DataMount[]
+}
+
 /** Restores a copy as `claim`, beside the data of its replica. */
-export async function fillFromCopy(
-  context: BackupContext,
-  request: VolumeRequest & { readonly backup: FoundBackup; readonly claim: string },
-): Promise<FilledVolume> {
-  const { backup, claim, signal } = request
-  const { repository } = backedUpSet(context, { ...request, formerName: backup.formerName })
-  const copied = await directoriesOfCopy(repository, backup.id, request)
-  const targets = copied?.map(({ target }) => target) ?? ['']
-  return stageData(context, { ...request, replica: backup.claim, targets }, async (places) => {
-    const bytes = await bytesOfCopy(repository, backup.id, request)
-    // Free space is checked only for a single disk, because the share of the copy that each of several disks gets is
-    // unknown.
-    if (new Set(places.map(({ directory }) => statSync(directory).dev)).size === 1)
-      refuseTooLarge(places[0]?.directory ?? '', bytes)
-    for (const { target, directory, prefix } of places) {
-      const original = copied?.find((one) => one.target === target)
-      const source = original?.path ? `${backup.id}:${original.path}` : backup.id
-      await restic(repository, ['restore', '--quiet', '--sparse', source, '--target', directory], {
-        ...request,
-        prefix,
-      })
-      const ownership = original?.ownership ?? (await presentOwnership(join(context.home.data, backup.claim)))
-      const isContainer = directory !== join(context.home.data, claim)
-      if (ownership && isContainer) await dataTool({ kind: 'set-ownership', directory, ownership }, { prefix })
-      else if (ownership) chmodSync(directory, ownership.mode)
-    }
-    const dataDir = join(context.home.data, claim)
-    const file = join(dataDir, nodeSnapshotFile)
-    if (existsSync(file)) await context.nodeSnapshots?.restore({ file, dataDir, signal })
-    deleteOwn(file)
+export async function fillFromCopy(context: BackupContext, request: FillRequest): Promise<FilledVolume> {
+  const { backup: copy, claim, signal } = request
+  const { resource, repository, backup } = backedUpSet(context, { ...request, formerName: copy.formerName })
+  const { directories, dump } = await contentsOfCopy(repository, copy.id, request)
+  const loader = dump && loaderOf(dump, backup)
+  const targets = directories?.map(({ target }) => target) ?? ['']
+  return stageData(context, { ...request, replica: copy.claim, targets }, async (places) => {
+    const filling = { ...request, repository, directories, places }
+    if (loader === undefined) return restoreFiles(context, filling)
+    const replica = (await context.loadable(resource, signal)).find(({ name }) => name === copy.claim)
+    if (replica === undefined) throw new Error(`The release has no replica ${copy.claim}.`)
+    await restoreOwnership(context, filling)
+    await loadDump(context, { ...filling, id: copy.id, loader, replica, directory: join(context.home.data, claim) })
   })
+}
+
+async function restoreFiles(context: BackupContext, filling: Filling): Promise<void> {
+  const { repository, backup, directories, places, claim, report, signal } = filling
+  const bytes = await bytesOfCopy(repository, backup.id, filling)
+  // Free space is checked only for a single disk, because the share of the copy that each of several disks gets is
+  // unknown.
+  if (new Set(places.map(({ directory }) => statSync(directory).dev)).size === 1)
+    refuseTooLarge(places[0]?.directory ?? '', bytes)
+  for (const { target, directory, prefix } of places) {
+    const path = directories?.find((one) => one.target === target)?.path
+    const source = path ? `${backup.id}:${path}` : backup.id
+    await restic(repository, ['restore', '--quiet', '--sparse', source, '--target', directory], {
+      report,
+      signal,
+      prefix,
+    })
+  }
+  await restoreOwnership(context, filling)
+  const dataDir = join(context.home.data, claim)
+  const file = join(dataDir, nodeSnapshotFile)
+  if (existsSync(file)) await context.nodeSnapshots?.restore({ file, dataDir, signal })
+  deleteOwn(file)
+}
+
+async function restoreOwnership({ home }: BackupContext, { backup, claim, directories, places }: Filling) {
+  for (const { target, directory, prefix } of places) {
+    const original = directories?.find((one) => one.target === target)
+    const ownership = original?.ownership ?? (await presentOwnership(join(home.data, backup.claim)))
+    const isContainer = directory !== join(home.data, claim)
+    if (ownership && isContainer) await dataTool({ kind: 'set-ownership', directory, ownership }, { prefix })
+    else if (ownership) chmodSync(directory, ownership.mode)
+  }
 }
 
 /** The copies of earlier versions do not know the mode of their top directory. */

@@ -1,197 +1,199 @@
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
-import { mkdirSync } from 'node:fs'
-import type { Mount } from '@windlass/contract/container-settings'
+import { spawnSync } from 'node:child_process'
+import { statSync } from 'node:fs'
+import { join } from 'node:path'
+import type { ComposeContainer, Mount } from '@windlass/contract/container-settings'
 import { variableOfKey } from '@windlass/contract/process-environment'
-import { CodedError } from '@windlass/errors/coded-error'
 import { digestOf } from '@windlass/target/canonical-json'
 import { pathClaims } from '@windlass/target/claim'
-import { maskSecrets } from '../code/mask-secrets.ts'
-import { isInside } from '../files/file-facts.ts'
+import { entriesOf, ifReadable } from '../files/file-facts.ts'
 import { dataDirectoryVariable } from '../files/home.ts'
 import { composeSpec, prepareEngine } from '../launch/compose-command.ts'
 import { componentSpec } from '../launch/container-command.ts'
-import { createContainer, engineArguments, type LaunchedContainer } from '../launch/launcher.ts'
+import { type ContainerSpec, type ContainerStart, createContainer } from '../launch/launcher.ts'
 import { askRuntime, type ContainerRuntime, commandRuntime } from '../processes/container-runtime.ts'
-import { withMounts } from '../processes/private-mounts.ts'
 import { volumeOf } from '../state/container-records.ts'
-import type { Launch } from '../state/desired-set.ts'
+import type { Care, Launch } from '../state/desired-set.ts'
 import { isNodeProgram } from '../state/render-desired.ts'
 import { withSecretVariables } from '../state/secret-files.ts'
-import { supervisorEntry } from '../supervisor-entry.ts'
+import { type Agent, drillFailure, endedWith, startAgent } from './agent-client.ts'
 import type { BackupContext } from './backup-context.ts'
-import type { DataMount } from './compose-mounts.ts'
+import { type DataMount, directoryOfVolume } from './compose-mounts.ts'
 import { engineCommand } from './data-place.ts'
-import type { AgentRequest } from './drill-agent.ts'
+import { isolatedCommand } from './program-isolation.ts'
+import { inReplica, type ReplicaCommand } from './replica-command.ts'
 
-/** A replica with restored data, in a network that has only loopback. */
-export interface IsolatedReplica extends Disposable {
+/** A replica with staged data, in a network that has only loopback. */
+export interface IsolatedReplica extends Agent {
   readonly ports: Readonly<Record<string, number>>
-  /** This signal aborts when the replica exits. Its reason is an error with the last lines of the replica's output. */
-  readonly ended: AbortSignal
-  ask(request: AgentRequest): Promise<unknown>
   /** Runs a command where the program runs. */
   run(command: readonly string[]): Promise<unknown>
+  /** Runs a command there that must read all of `input`. */
+  load(command: ReplicaCommand): Promise<unknown>
+  /** Stops the program, and throws unless it ends cleanly. */
+  stop(care: Care): Promise<void>
+}
+
+interface Isolation {
+  readonly purpose: 'drill' | 'load'
+  /** The staged data directory. */
+  readonly directory: string
+  /** The staged mounts of a compose service. */
+  readonly places: readonly DataMount[]
+  readonly signal: AbortSignal
 }
 
 const keyVariables = ['signerKeyFile', 'identityKeyFile'].map(variableOfKey)
 
 export const drillContainerOf = ({ home }: BackupContext) => `windlass-drill-${digestOf(home.root).slice(0, 8)}`
+export const loadContainerOf = (directory: string) => `windlass-load-${digestOf(directory).slice(0, 8)}`
 
-/** Starts a replica as it runs, but with the data in `directory` and without the keys of a node. */
+export function removeIsolatedContainer(runtime: ContainerRuntime, name: string): void {
+  askRuntime(runtime, ['kill', name])
+  askRuntime(runtime, ['rm', '--force', '--volumes', name])
+}
+
+/** Starts a replica as it runs, but with staged data and without the keys of a node. The caller removes a container. */
 export async function startIsolated(
   context: BackupContext,
   running: Launch,
-  directory: string,
+  isolation: Isolation,
 ): Promise<IsolatedReplica> {
-  const launch = withSecretVariables(context.home, running)
+  const revealed = withSecretVariables(context.home, running)
   const environment = Object.fromEntries(
-    Object.entries(launch.environment).filter(([name]) => !keyVariables.includes(name)),
+    Object.entries(revealed.environment).filter(([name]) => !keyVariables.includes(name)),
   )
-  const isolated = { ...launch, environment }
-  return launch.container
-    ? startContainer(context, isolated, launch.container, directory)
-    : startProgram(context, isolated, directory)
+  const launch = { ...revealed, environment }
+  if (launch.container === undefined) return startProgram(context, launch, isolation)
+  const name = isolation.purpose === 'drill' ? drillContainerOf(context) : loadContainerOf(isolation.directory)
+  const container = { ...launch.container, name }
+  const start = { ...context, launch: { ...launch, container }, container }
+  const spec = container.compose
+    ? await serviceSpec(start, container.compose, isolation.places)
+    : containerSpec(start, isolation.directory)
+  await createContainer(spec, context.inherited)
+  await commandRuntime(container.runtime, ['start', name])
+  return joinContainer(start, isolation.signal)
 }
 
-/** The restored data lies over that of the replica, and an empty directory over the sockets in /tmp. */
-async function startProgram(context: BackupContext, launch: Launch, directory: string): Promise<IsolatedReplica> {
-  const { entry, dataDirectory, ports } = launch
-  const cwd = launch.directory ?? dataDirectory
-  const temporary = `${directory}/.tmp`
-  mkdirSync(temporary, { recursive: true })
-  const usesTmp = [cwd, entry, context.home.root, supervisorEntry].some((path) => isInside(path, '/tmp'))
-  const mounts = [{ file: directory, over: dataDirectory }, ...(usesTmp ? [] : [{ file: temporary, over: '/tmp' }])]
-  const agent = startAgent(context, (command) => withMounts(mounts, command, 'closed network'))
-  const env = { ...context.inherited, PYTHONUNBUFFERED: '1', ...launch.environment }
-  const command = [...(isNodeProgram(entry) ? [process.execPath] : []), entry, ...launch.arguments]
-  await agent.ask({ kind: 'start', command, env, cwd }).catch((error: unknown) => {
-    agent[Symbol.dispose]()
+async function startProgram(context: BackupContext, live: Launch, isolation: Isolation): Promise<IsolatedReplica> {
+  const { entry, dataDirectory, ports } = live
+  const isLoad = isolation.purpose === 'load'
+  // Whenever the live replica crashes, its supervisor kills all processes that have exactly its value of this variable.
+  const dataPath = isLoad ? `${dataDirectory}/.` : dataDirectory
+  const environment = { PYTHONUNBUFFERED: '1', ...live.environment, [dataDirectoryVariable]: dataPath }
+  const place = (command: ReplicaCommand) => inReplica(context, { ...live, environment }, command)
+  const program = place({ command: [...(isNodeProgram(entry) ? [process.execPath] : []), entry, ...live.arguments] })
+  const namespaces = { staged: isolation.directory, dataDirectory, program, hasOwnProcesses: isLoad }
+  const agent = startAgent(context, (command) => isolatedCommand(command, namespaces), isolation.signal)
+  await agent.ask({ kind: 'start', ...program, hasOwnGroup: isLoad }).catch(async (error: unknown) => {
+    await agent[Symbol.asyncDispose]()
     throw error
   })
-  return { ...agent, ports, run: (check) => agent.ask({ kind: 'run', command: check, env, cwd }) }
+  return {
+    ...agent,
+    ports,
+    run: (command) => agent.ask({ kind: 'run', ...place({ command }) }),
+    load: (command) => agent.ask({ kind: 'load', ...place(command) }),
+    async stop({ stopSignal = 'SIGTERM', stopGraceMs }) {
+      requireCleanExit(Number(await agent.ask({ kind: 'stop', stopSignal, stopGraceMs })))
+    },
+  }
 }
 
-/** Starts the container of a drill, without the mounted directories and shared volumes of the live container. */
-async function startContainer(
-  context: BackupContext,
-  launch: Launch,
-  container: LaunchedContainer,
-  directory: string,
-): Promise<IsolatedReplica> {
-  const { runtime, dataPath, ports, mounts = [] } = container
-  const restored: Mount = { kind: 'volume', name: volumeOf(directory)?.name, target: dataPath, options: [] }
-  const spec = componentSpec(launch, container, {
-    name: drillContainerOf(context),
+/** Besides 0, these are the codes of a program that SIGINT or SIGTERM has ended. */
+const cleanExitCodes = [0, 130, 143]
+
+function requireCleanExit(code: number): void {
+  if (!cleanExitCodes.includes(code))
+    throw drillFailure(`it ended with exit code ${code} when it was stopped, so its data may be incomplete`)
+}
+
+/** Describes the container of a component, without the mounted directories and shared volumes of the live one. */
+function containerSpec({ launch, container }: ContainerStart, directory: string): ContainerSpec {
+  const { name, dataPath, mounts = [] } = container
+  // Otherwise an empty volume would get the owner of the image's directory.
+  const staged: Mount = { kind: 'volume', name: volumeOf(directory)?.name, target: dataPath, options: ['nocopy'] }
+  const variables = Object.entries({ ...launch.environment, [dataDirectoryVariable]: dataPath })
+  const affectsClient = ([variable]: readonly [string, string]) => /^(PATH|HOME|DOCKER_.*|WINDLASS_.*)$/.test(variable)
+  return componentSpec(launch, container, {
+    name,
     directory,
-    mounts: [restored, ...mounts.filter(({ kind }) => kind === 'text')],
-    shownVariables: { ...launch.environment, [dataDirectoryVariable]: dataPath },
-    options: ['--detach', '--network', 'none'],
+    mounts: [staged, ...mounts.filter(({ kind }) => kind === 'text')],
+    shownVariables: Object.fromEntries(variables.filter(affectsClient)),
+    passedVariables: Object.fromEntries(variables.filter((variable) => !affectsClient(variable))),
+    options: ['--network', 'none'],
   })
-  await commandRuntime(runtime, ['run', ...engineArguments(spec)])
-  return { ...(await joinContainer(context, runtime)), ports }
 }
 
 /** Options through which a container would reach the network, the devices or the data of live ones. */
 const sharingOption = /^--(network|volumes-from|pid|ipc|uts|link|dns|add-host|mac-address|device|privileged|restart)\b/
 
-/** Starts a compose service on restored directories. It can read its other mounts, except for sockets and paths of the system. */
-export async function startIsolatedService(
-  context: BackupContext,
-  launch: Launch,
-  restored: readonly DataMount[],
-): Promise<IsolatedReplica> {
-  const { container } = launch
-  if (container?.compose === undefined) throw drillFailure('it is no longer a compose service')
-  const { runtime, compose } = container
-  const name = drillContainerOf(context)
+/** Describes a compose service on staged directories. It can read its other mounts, except for sockets and paths of the system. */
+async function serviceSpec(
+  start: ContainerStart,
+  compose: ComposeContainer,
+  staged: readonly DataMount[],
+): Promise<ContainerSpec> {
+  const { name, runtime } = start.container
   const options = [...compose.options.filter((option) => !sharingOption.test(option)), '--network=none']
-  const isolated = { ...compose, name, project: name, networks: [], published: [], options }
-  const start = { ...context, launch, container }
   const prepared = await prepareEngine(start, compose)
-  const mounts = prepared.mounts.flatMap((mount): Mount[] => {
+  const mounts: Mount[] = []
+  for (const mount of prepared.mounts) {
     const { target } = mount
-    const source = restored.find((one) => one.target === target)?.directory
-    if (source !== undefined) return [{ kind: 'path', source, target, options: ['z'], isCreated: false }]
-    if (mount.kind === 'text') return [mount]
-    return mount.kind === 'path' && pathClaims(mount.source).length === 0 ? [] : [{ ...mount, options: ['ro'] }]
-  })
-  const spec = composeSpec(start, isolated, { ...prepared, mounts, gateway: undefined, labels: {} })
-  await createContainer(spec, context.inherited)
-  await commandRuntime(runtime, ['start', name])
-  // A service in the network of the host has the same ports inside.
-  return { ...(await joinContainer(context, runtime)), ports: { ...launch.ports, ...container.ports } }
+    const source = staged.find((one) => one.target === target)?.directory
+    if (source !== undefined) mounts.push({ kind: 'path', source, target, options: ['z'], isCreated: false })
+    else if (mount.kind === 'text') mounts.push(mount)
+    else if (mount.kind === 'path' && (pathClaims(mount.source).length === 0 || isSocket(mount.source))) continue
+    else if (mayHoldSockets(runtime, mount)) options.push(`--tmpfs=${target}:mode=1777`)
+    else mounts.push({ ...mount, options: ['ro'] })
+  }
+  const isolated = { ...compose, name, project: name, networks: [], published: [], options }
+  return composeSpec(start, isolated, { ...prepared, mounts, gateway: undefined, labels: {} })
 }
 
-/** Starts the agent in the network of the drill's container. */
-async function joinContainer(
-  context: BackupContext,
-  runtime: ContainerRuntime,
-): Promise<Omit<IsolatedReplica, 'ports'>> {
-  const name = drillContainerOf(context)
-  const readPid = () => askRuntime(runtime, ['inspect', '--format', '{{.State.Pid}}', name]) ?? '0'
-  const agent = startAgent(context, (own) => [
-    ...engineCommand(runtime),
-    'nsenter',
-    '--target',
-    readPid(),
-    '--net',
-    ...own,
-  ])
+function isSocket(path: string): boolean {
+  return ifReadable(() => statSync(path).isSocket()) ?? false
+}
+
+/** The socket of the live database takes connections even through a read-only mount. */
+function mayHoldSockets(runtime: ContainerRuntime, mount: Exclude<Mount, { kind: 'text' }>): boolean {
+  if (/^(\/tmp|(\/var)?\/run(\/(postgresql|mysqld|mongodb|redis))?)\/?$/.test(mount.target)) return true
+  const hasSocket = (directory: string, depth: number): boolean =>
+    entriesOf(directory).some(
+      (entry) =>
+        entry.isSocket() || (depth > 1 && entry.isDirectory() && hasSocket(join(directory, entry.name), depth - 1)),
+    )
+  const source = mount.kind === 'path' ? mount.source : directoryOfVolume(runtime, mount.name ?? '')
+  // In the folder of a project, a socket further down belongs to the data of some service.
+  return source !== undefined && hasSocket(source, mount.kind === 'path' ? 1 : 3)
+}
+
+/** Starts the agent in the network of an isolated container. */
+async function joinContainer(start: BackupContext & ContainerStart, signal: AbortSignal): Promise<IsolatedReplica> {
+  const { home, inherited, launch, container } = start
+  const { runtime, name } = container
+  const readState = (field: string) => askRuntime(runtime, ['inspect', '--format', `{{.State.${field}}}`, name])
+  const readPid = () => readState('Pid') ?? '0'
+  const inNetwork = [...engineCommand(runtime), 'nsenter', '--target', readPid(), '--net']
+  const agent = startAgent(start, (command) => [...inNetwork, ...command], signal)
   // The agent ends with the output of the container.
-  const following = { command: [runtime, 'logs', '--follow', name], env: context.inherited, cwd: context.home.root }
+  const following = { command: [runtime, 'logs', '--follow', name], env: inherited, cwd: home.root }
   await agent.ask({ kind: 'start', ...following }).catch((error: unknown) => {
     if (readPid() !== '0') throw error
     const { stdout, stderr } = spawnSync(runtime, ['logs', '--tail=5', name], { encoding: 'utf8' })
-    throw endedWith(context, `${stdout}${stderr}`)
+    throw endedWith(start, `${stdout}${stderr}`)
   })
-  return { ...agent, run: (check) => commandRuntime(runtime, ['exec', name, ...check]) }
-}
-
-function endedWith({ home }: Pick<BackupContext, 'home'>, output: string): CodedError {
-  const lines = maskSecrets(home, output.trim().split('\n').slice(-5).join(' | '))
-  return drillFailure(`it ended with the restored data: ${lines}`)
-}
-
-function startAgent(
-  { home, inherited }: BackupContext,
-  inside: (command: readonly string[]) => readonly string[],
-): Omit<IsolatedReplica, 'ports' | 'run'> {
-  const [file = '', ...words] = inside([process.execPath, supervisorEntry, home.root, 'drill'])
-  const child: ChildProcess = spawn(file, words, {
-    env: inherited,
-    detached: true,
-    stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
-  })
-  const ending = new AbortController()
-  let output = ''
-  const keep = (part: unknown) => {
-    output = `${output}${String(part)}`.slice(-1_000)
-  }
-  for (const stream of [child.stdout, child.stderr]) stream?.on('data', keep)
-  const end = () => ending.abort(endedWith({ home }, output))
-  child.on('error', keep).on('close', end)
-  let asked = 0
   return {
-    ended: ending.signal,
-    ask: (request) =>
-      new Promise((resolve, reject) => {
-        const id = ++asked
-        const onEnd = () => reject(ending.signal.reason)
-        const onMessage = (answer: { id: number; value?: unknown; problem?: string }) => {
-          if (answer.id !== id) return
-          child.off('message', onMessage)
-          ending.signal.removeEventListener('abort', onEnd)
-          if (answer.problem === undefined) resolve(answer.value)
-          else reject(drillFailure(maskSecrets(home, answer.problem)))
-        }
-        if (ending.signal.aborted) return onEnd()
-        ending.signal.addEventListener('abort', onEnd)
-        child.on('message', onMessage).send({ id, request }, () => undefined)
-      }),
-    [Symbol.dispose]: () => void (child.connected && child.disconnect()),
+    ...agent,
+    // A service in the network of the host has the same ports inside.
+    ports: { ...launch.ports, ...container.ports },
+    run: (command) => commandRuntime(runtime, ['exec', name, ...command]),
+    load: (command) => agent.ask({ kind: 'load', ...inReplica(start, launch, { ...command, hasInput: true }) }),
+    async stop({ stopGraceMs }) {
+      await commandRuntime(runtime, ['stop', '-t', String(Math.ceil(stopGraceMs / 1_000)), name], {
+        extraMs: stopGraceMs,
+      })
+      requireCleanExit(Number(readState('ExitCode')))
+    },
   }
-}
-
-export function drillFailure(message: string): CodedError {
-  return new CodedError('LOCAL_BACKUP_FAILED', message, { hint: 'Restore the copy with --beside, and look at it.' })
 }

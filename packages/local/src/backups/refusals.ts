@@ -44,6 +44,15 @@ export function refuseDeletedMount(replica: string, { directory, target }: DataM
   })
 }
 
+/** The restore of a dump empties all mounts of its backup, also one with other files, such as init scripts. */
+export function refuseSeveralMounts(replica: string, mounts: readonly DataMount[]): void {
+  if (mounts.length < 2) return
+  const targets = mounts.map(({ target }) => target).join(', ')
+  throw new CodedError('LOCAL_BACKUP_FAILED', `${replica} writes to ${targets}, but a dump holds only its database.`, {
+    hint: 'Name the mount with the database under `paths` of the backup, and deploy.',
+  })
+}
+
 const usedMark = (home: Home, { address }: Repository) =>
   join(home.records, `copied-to-${digestOf(address).slice(0, 16)}.json`)
 

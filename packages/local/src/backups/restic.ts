@@ -2,10 +2,13 @@ import { spawn } from 'node:child_process'
 import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import type { Writable } from 'node:stream'
+import { jsonIn } from '@windlass/contract/json-text'
 import { maskValues } from '@windlass/contract/secret-names'
 import { deleteOwn } from '@windlass/data/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
 import { systemCode } from '@windlass/errors/describe-error'
+import type { PlacedCommand } from './replica-command.ts'
 import { runOnKill } from './run-on-kill.ts'
 
 /** A restic repository with its credentials. */
@@ -28,6 +31,10 @@ export interface ResticRun {
   readonly prefix?: readonly string[] | undefined
   /** A call that moves no data is interrupted after this time. */
   readonly limitMs?: number
+  /** `backup` runs this command, and stores what it prints. */
+  readonly source?: PlacedCommand
+  /** This stream gets the output, and stays open. */
+  readonly output?: Writable
   readonly report: (wait: string) => void
   readonly signal: AbortSignal
 }
@@ -40,14 +47,14 @@ const reportMs = 15_000
 export async function restic(
   repository: Repository,
   words: readonly string[],
-  { allowed = [], directory, prefix = [], limitMs, report, signal }: ResticRun,
+  { allowed = [], directory, prefix = [], limitMs, source, output: sink, report, signal }: ResticRun,
 ): Promise<{ readonly code: number; readonly output: string }> {
   const { address, secrets, inherited } = repository
   const scratch = mkdtempSync(join(tmpdir(), 'windlass-restic-'))
   const startedMs = Date.now()
   let problems = ''
   const lastProblems = (lines: number) =>
-    maskValues(problems.trim().split('\n').slice(-lines).join(' '), Object.values(secrets))
+    maskValues(problems.trim().split('\n').slice(-lines).map(messageIn).join(' '), Object.values(secrets))
   const say = () => {
     const seconds = Math.round((Date.now() - startedMs) / 1_000)
     report(`restic ${words[0]} has run for ${seconds} s${problems && `: ${lastProblems(1)}`}`)
@@ -58,9 +65,9 @@ export async function restic(
     const [file = '', ...rest] = [...prefix, 'restic', ...sshOptions(repository, scratch), '--retry-lock=2m', ...words]
     const env = { ...inherited, ...secrets, RESTIC_REPOSITORY: address }
     // An interrupted restic removes its lock.
-    const child = spawn(file, rest, {
+    const child = spawn(file, source ? [...rest, ...sourceArguments, ...source.command] : rest, {
       cwd: directory,
-      env,
+      env: { ...env, WINDLASS_SOURCE_SETUP: source && sourceSetup(source, Object.keys(env)) },
       stdio: ['ignore', 'pipe', 'pipe'],
       signal,
       killSignal: 'SIGINT',
@@ -77,7 +84,10 @@ export async function restic(
     const ended = new Promise<number>((resolve, reject) =>
       child.on('error', reject).on('close', (code) => resolve(code ?? 1)),
     )
-    const [code, output] = await Promise.all([ended, textOf(child.stdout)])
+    if (sink) child.stdout.pipe(sink, { end: false })
+    // An interrupted restic would wait for ever to write to a sink that takes no more.
+    if (sink) child.on('error', () => child.stdout.unpipe().resume())
+    const [code, output] = await Promise.all([ended, sink ? '' : textOf(child.stdout)])
     if (code === 0 || allowed.includes(code)) return { code, output }
     const ending = child.killed ? 'got no answer in time' : `failed with exit code ${code}`
     throw new CodedError('LOCAL_BACKUP_FAILED', `restic ${words[0]} ${ending}: ${lastProblems(4)}`, {
@@ -94,6 +104,32 @@ export async function restic(
     clearTimeout(limit)
     deleteOwn(scratch)
   }
+}
+
+/** restic passes its own variables on, so a shell exchanges them. As arguments, they would show in the list of processes. */
+const sourceArguments = [
+  '--stdin-from-command',
+  '--',
+  '/bin/sh',
+  '-ec',
+  'eval "$WINDLASS_SOURCE_SETUP"; exec "$@"',
+  'sh',
+]
+
+function sourceSetup({ env, cwd }: PlacedCommand, ofRestic: readonly string[]): string {
+  const quoted = (text: string) => `'${text.replaceAll("'", String.raw`'\''`)}'`
+  const isShellName = (name: string) => /^[a-z_]\w*$/i.test(name)
+  return [
+    `unset WINDLASS_SOURCE_SETUP ${ofRestic.filter(isShellName).join(' ')}`,
+    ...Object.entries(env).flatMap(([name, value]) => (isShellName(name) ? `export ${name}=${quoted(value)}` : [])),
+    `cd ${quoted(cwd)}`,
+  ].join('\n')
+}
+
+/** Returns the text of a line of restic's error output, which `--json` wraps in an object. */
+function messageIn(line: string): string {
+  const { message, error } = Object(jsonIn(line))
+  return String(message ?? error?.message ?? line).replace(/^subprocess \S+: /, '')
 }
 
 async function textOf(stream: AsyncIterable<Buffer>): Promise<string> {

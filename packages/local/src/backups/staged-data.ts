@@ -5,6 +5,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import type { FilledVolume, VolumeRequest } from '@windlass/target/volumes'
 import { z } from 'zod'
 import { listFiles, writeFileAtomic } from '../files/atomic-file.ts'
+import { ifReadable } from '../files/file-facts.ts'
 import { ensureHome, type Home } from '../files/home.ts'
 import { readDocument } from '../files/json-document.ts'
 import { askRuntime, commandRuntime, findContainerRuntime } from '../processes/container-runtime.ts'
@@ -15,6 +16,7 @@ import { type BackupContext, pauseReplica, setOf } from './backup-context.ts'
 import { type ComposeReplica, type DataMount, dataMountsOf, ensureMounts, lacksVolume } from './compose-mounts.ts'
 import { dataPlaceOf } from './data-place.ts'
 import { dataTool } from './data-tool.ts'
+import { loadContainerOf, removeIsolatedContainer } from './isolated-replica.ts'
 
 /*
  * Here a claim is the name of a replica, or that name with a suffix. Its volume is a directory below `data`, or for a compose
@@ -139,11 +141,15 @@ function refuseOtherDisk(directory: string): void {
 
 /** Deletes what {@link stageData} has made. */
 export async function discardStaged(home: Home, claim: string): Promise<void> {
-  for (const { directory, prefix } of readDocument(stagedRecordOf(home, claim), mountsSchema) ?? [])
-    if (existsSync(directory)) await dataTool({ kind: 'delete', directory }, { prefix })
-  deleteOwn(stagedRecordOf(home, claim))
   const directory = join(home.data, claim)
+  const mounts = readDocument(stagedRecordOf(home, claim), mountsSchema)
   const volume = volumeOf(directory)
+  // After a power loss, the container that was loading a dump is still there.
+  const runtime = volume?.runtime ?? (mounts && ifReadable(() => findContainerRuntime(`${claim} is of a container`)))
+  if (runtime) removeIsolatedContainer(runtime, loadContainerOf(directory))
+  for (const { directory: staged, prefix } of mounts ?? [])
+    if (existsSync(staged)) await dataTool({ kind: 'delete', directory: staged }, { prefix })
+  deleteOwn(stagedRecordOf(home, claim))
   if (volume) askRuntime(volume.runtime, ['volume', 'rm', '--force', volume.name])
   deleteOwn(directory)
 }

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process'
 import { copyFileSync, mkdirSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
-import { CodedError } from '@windlass/errors/coded-error'
+import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { stoppedReason } from '@windlass/target/observation'
 import type { BackupRequest, VolumeRequest } from '@windlass/target/volumes'
 import { maskSecrets } from '../code/mask-secrets.ts'
@@ -16,12 +16,16 @@ import { withSecretVariables } from '../state/secret-files.ts'
 import { readSetStatus, type SetStatus } from '../state/set-status.ts'
 import { type BackedUpSet, type BackupContext, backedUpSet, pauseReplica } from './backup-context.ts'
 import { type DataMount, dataMountsOf } from './compose-mounts.ts'
-import { deleteOldCopies, openRepository, writeCopy } from './copies.ts'
+import { deleteOldCopies, openRepository } from './copies.ts'
+import type { Snapshot } from './copy-tags.ts'
 import { dataPlaceOf } from './data-place.ts'
 import { dataTool } from './data-tool.ts'
+import { dumpCommandOf } from './dump-commands.ts'
 import { outsideLinks } from './outside-links.ts'
-import { recordUsed, refuseDeletedMount, refuseLinkedData, refuseMissingDisk } from './refusals.ts'
+import { recordUsed, refuseDeletedMount, refuseLinkedData, refuseMissingDisk, refuseSeveralMounts } from './refusals.ts'
+import { dumpVariables, inReplica, type PlacedCommand, type ReplicaCommand } from './replica-command.ts'
 import { runOnKill } from './run-on-kill.ts'
+import { type NewCopy, writeDump, writeFiles, writeMark } from './write-copy.ts'
 
 /** The name that the snapshot of a node has in a copy. */
 export const nodeSnapshotFile = 'windlass-node.snapshot'
@@ -32,6 +36,8 @@ const returnMs = 1_800_000
 interface Work extends BackedUpSet, BackupRequest {
   readonly context: BackupContext
   readonly replica: DesiredReplica
+  /** The snapshots that the repository had before. */
+  readonly earlier: readonly Snapshot[]
 }
 
 /** Copies each replica in turn, then deletes old copies. Throws `LOCAL_BACKUP_FAILED`. */
@@ -42,21 +48,21 @@ export async function takeBackup(context: BackupContext, request: BackupRequest)
   if (replicas.length === 0) throw failed(`${request.component} does not run.`, 'Start it with `windlass up`.')
   await checkBackup(context, request)
   // No replica stops for a destination that cannot be reached.
-  await openRepository(repository, request)
+  const earlier = await openRepository(repository, request)
   recordUsed(context.home, repository)
   const startedMs = Date.now()
-  const methods = { commands: copyBetweenCommands, node: copySnapshot, stop: copyStopped }
+  const methods = { commands: copyInUse, node: copySnapshot, stop: copyStopped, dump }
   for (const replica of replicas) {
-    request.report(`copying ${replica.name}`)
     // The files of a stopped replica are at rest, and it could answer no request.
     const isAtRest = readSetStatus(context.home, resource.id)?.replicas.some(
       ({ name, readiness }) => name === replica.name && readiness.reason === stoppedReason,
     )
-    const method = isAtRest ? copy : methods[backup.method]
-    await method({ ...backedUp, ...request, context, replica })
+    const method = isAtRest ? copyAtRest : methods[backup.method]
+    request.report(`${method === dump ? 'dumping' : 'copying'} ${replica.name}`)
+    await method({ ...backedUp, ...request, context, replica, earlier })
   }
   recordBackedUp(context.home, setNameOf(resource.id), startedMs)
-  await deleteOldCopies(repository, backup, request)
+  await deleteOldCopies(repository, backup, { ...request, earlier })
 }
 
 /** Throws `LOCAL_BACKUP_FAILED` if the disk for the copies is missing, or if a copy would lack data. */
@@ -65,8 +71,9 @@ export async function checkBackup(context: BackupContext, request: VolumeRequest
   refuseMissingDisk(context.home, repository)
   for (const { name, launch } of readDesiredSet(context.home, resource.id)?.replicas ?? []) {
     const compose = launch.container?.compose
-    if (compose)
-      for (const mount of dataMountsOf(context.home, { name, compose }, backup.paths)) refuseDeletedMount(name, mount)
+    const mounts = compose ? dataMountsOf(context.home, { name, compose }, backup.paths) : []
+    for (const mount of mounts) refuseDeletedMount(name, mount)
+    if (backup.method === 'dump' && backup.paths === undefined) refuseSeveralMounts(name, dumpedAmong(mounts))
     if (backup.method !== 'node' && !launch.container) await refuseLinkedData(launch.dataDirectory)
   }
 }
@@ -82,6 +89,11 @@ function placesOf({ context, backup, replica: { name, launch } }: Work): readonl
   return [{ ...dataPlaceOf(launch.dataDirectory), target: '' }]
 }
 
+/** The image of MongoDB asks for a second volume, which only the config servers of a sharded cluster use. */
+function dumpedAmong(places: readonly DataMount[]): readonly DataMount[] {
+  return places.filter(({ target }) => places.length === 1 || target !== '/data/configdb')
+}
+
 async function reportOutsideLinks(
   { replica: { name, launch }, report }: Work,
   places: readonly DataMount[],
@@ -95,7 +107,7 @@ async function reportOutsideLinks(
   if (first) report(`warning: the copy of ${name} lacks what is behind the link from ${first}${more}`)
 }
 
-async function copy(work: Work, places: readonly DataMount[] = placesOf(work)): Promise<void> {
+async function describeCopy(work: Work, places: readonly DataMount[]): Promise<NewCopy> {
   const { name } = work.replica
   const paths = places.map(({ directory }) => directory)
   const prefix = places[0]?.prefix ?? []
@@ -105,51 +117,85 @@ async function copy(work: Work, places: readonly DataMount[] = placesOf(work)): 
       `${name} has no data in ${paths.join(', ')}.`,
       'Restore it, or let the program keep its data in WINDLASS_DATA_DIR.',
     )
-  await reportOutsideLinks(work, places)
   const { ownerships = [] } = await dataTool({ kind: 'read-ownership', directories: paths }, { prefix })
   const directories = places.map(({ target, directory }, index) => ({
     target,
     path: target === '' ? undefined : directory,
     ownership: ownerships[index],
   }))
+  return { repository: work.repository, backup: work.backup, replica: name, directories }
+}
+
+/** Copies files, and compares their state before and after that. */
+async function copyFiles(work: Work, places: readonly DataMount[], { isInUse }: { readonly isInUse: boolean }) {
+  const { earlier, report, signal, onInconsistent = (reason) => report(`warning: ${reason}`) } = work
+  const copy = await describeCopy(work, places)
+  await reportOutsideLinks(work, places)
   const directory = places.find(({ target }) => target === '')?.directory
-  if (await writeCopy(work.repository, work.backup, { replica: name, directories }, { ...work, directory, prefix }))
-    return
-  throw failed(
-    `restic could not read every file of ${name}; that copy does not count.`,
-    'Check who may read them, and `before`.',
+  const prefix = places[0]?.prefix ?? []
+  const task = { kind: 'fingerprint', directories: places.map((place) => place.directory) } as const
+  const { fingerprint: before } = await dataTool(task, { prefix, signal })
+  const id = await writeFiles({ ...copy, earlier, isInUse }, { report, signal, directory, prefix })
+  const { fingerprint: after } = await dataTool(task, { prefix, signal })
+  const hasChanged = before?.digest !== after?.digest
+  const example =
+    before && after && after.newest.mtimeMs > before.newest.mtimeMs ? `, such as ${after.newest.path},` : ''
+  if (hasChanged)
+    onInconsistent(`files of ${copy.replica}${example} changed while they were copied, so the copy may be corrupt`)
+  return { id, hasChanged }
+}
+
+/** Another program may still write to the files of a stopped replica. */
+async function copyAtRest(work: Work, places: readonly DataMount[] = placesOf(work)): Promise<void> {
+  const { id, hasChanged } = await copyFiles(work, places, { isInUse: false })
+  if (hasChanged) await writeMark(work.repository, { mark: 'changed', id }, work)
+}
+
+async function copyInUse(work: Work): Promise<void> {
+  const { id, hasChanged } = await betweenCommands(work, () => copyFiles(work, placesOf(work), { isInUse: true }))
+  if (!hasChanged) await writeMark(work.repository, { mark: 'unchanged', id }, work)
+}
+
+async function dump(work: Work): Promise<void> {
+  const { context, backup, replica } = work
+  const places = dumpedAmong(placesOf(work))
+  const copy = await describeCopy(work, places)
+  const variables = dumpVariables(context, replica.launch, places)
+  const source = placeCommand(work, { command: dumpCommandOf(backup), variables })
+  // restic repeats the error output of the command, which may hold a secret of the replica.
+  const report = (wait: string) => work.report(maskSecrets(context.home, wait))
+  await betweenCommands(work, () =>
+    writeDump(copy, source, { report, signal: work.signal }).catch((error: unknown) => {
+      if (!isCodedError(error, 'LOCAL_BACKUP_FAILED')) throw error
+      throw failed(
+        `The dump of ${replica.name} has failed, and is no backup: ${maskSecrets(context.home, error.message)}`,
+        'The database must run, the dump must go to the standard output, and the destination needs room.',
+      )
+    }),
   )
 }
 
-async function copyBetweenCommands(work: Work): Promise<void> {
+async function betweenCommands<Result>(work: Work, take: () => Promise<Result>): Promise<Result> {
   const { before, after } = work.backup
-  const resuming = after && inReplica(work, after)
-  using _ = resuming && runOnKill(resuming.command, resuming.options)
+  const resuming = after && placeCommand(work, { command: after })
+  using _ = resuming && runOnKill(resuming.command, { env: resuming.env, cwd: resuming.cwd })
   try {
     if (before) await runInReplica(work, before, work.signal)
-    await copy(work)
+    return await take()
   } finally {
     if (after) await runInReplica(work, after, undefined)
   }
 }
 
-/** Says how to run a command where the program of the replica runs. */
-function inReplica({ context, replica }: Work, command: readonly string[]) {
-  const { container, environment, directory, dataDirectory } = withSecretVariables(context.home, replica.launch)
-  return {
-    command: container ? [container.runtime, 'exec', container.name, ...command] : command,
-    options: {
-      env: { ...context.inherited, ...(container ? undefined : environment) },
-      cwd: directory ?? dataDirectory,
-    },
-  }
+function placeCommand({ context, replica }: Work, command: ReplicaCommand): PlacedCommand {
+  return inReplica(context, withSecretVariables(context.home, replica.launch), command)
 }
 
 function runInReplica(work: Work, command: readonly string[], signal: AbortSignal | undefined): Promise<void> {
   const { context, replica } = work
-  const placed = inReplica(work, command)
+  const placed = placeCommand(work, { command })
   const [file = '', ...words] = placed.command
-  const options = { ...placed.options, timeout: commandMs, signal, maxBuffer: 64 * 2 ** 20 }
+  const options = { env: placed.env, cwd: placed.cwd, timeout: commandMs, signal, maxBuffer: 64 * 2 ** 20 }
   return new Promise((resolve, reject) => {
     execFile(file, words, options, (error, _, stderr) => {
       if (error === null) return resolve()
@@ -170,7 +216,7 @@ async function copySnapshot(work: Work): Promise<void> {
     for (const name of listFiles(directory)) renameSync(join(directory, name), join(directory, nodeSnapshotFile))
     for (const { name } of entriesOf(dataDirectory).filter((entry) => entry.isFile()))
       copyFileSync(join(dataDirectory, name), join(directory, name))
-    await copy(work, [{ directory, prefix: [], target: '' }])
+    await copyAtRest(work, [{ directory, prefix: [], target: '' }])
   } finally {
     deleteOwn(directory)
   }
@@ -194,7 +240,7 @@ async function copyStopped(work: Work): Promise<void> {
       { id: resource.id, name, ordinal },
       { why: 'is stopped for its backup', data: 'whole', signal },
     )
-    await copy(work, places)
+    await copyAtRest(work, places)
   } finally {
     endPause(context.home, name)
   }

@@ -1,10 +1,6 @@
 #!/bin/bash
-# mount-and-run.sh [--loopback] [FILE OVER]... -- COMMAND...: mounts each file, then becomes the command.
+# mount-and-run.sh [FILE OVER]... -- COMMAND...: mounts each file, then becomes the command.
 # Bash, because other shells drop variables with unusual names.
-if [ "$1" = --loopback ]; then
-  PATH=/usr/sbin:/sbin:/usr/bin:/bin ip link set lo up || exit 126
-  shift
-fi
 while [ "$1" != -- ]; do
   PATH=/usr/bin:/bin mount --no-mtab --bind "$1" "$2" || exit 126
   shift 2

@@ -11,27 +11,12 @@ export interface Mount {
 const mountScript = fileURLToPath(new URL('./mount-and-run.sh', import.meta.url))
 
 /** A command that runs another one in a mount namespace of its own. Without root that takes a user namespace, with the same user. */
-export function withMounts(
-  mounts: readonly Mount[],
-  command: readonly string[],
-  network?: 'closed network',
-): readonly string[] {
+export function withMounts(mounts: readonly Mount[], command: readonly string[]): readonly string[] {
   const { uid, gid } = userInfo()
   const asRoot = uid === 0 ? [] : ['--user', '--map-root-user']
   const asUser = uid === 0 ? [] : [unshare, '--user', `--map-user=${uid}`, `--map-group=${gid}`, '--']
   return [
-    ...[
-      unshare,
-      ...asRoot,
-      ...(network ? ['--net'] : []),
-      '--mount',
-      '--propagation',
-      'slave',
-      '--',
-      '/bin/bash',
-      mountScript,
-    ],
-    ...(network ? ['--loopback'] : []),
+    ...[unshare, ...asRoot, '--mount', '--propagation', 'slave', '--', '/bin/bash', mountScript],
     ...mounts.flatMap(({ file, over }) => [file, over]),
     ...['--', ...asUser, ...command],
   ]

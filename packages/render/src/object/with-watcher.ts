@@ -1,6 +1,6 @@
 import { healthPaths } from '@windlass/contract/health'
 import { loginSource, type ReceiverConfig, type WatcherConfig } from '@windlass/contract/watcher-config'
-import { backupsOf } from '@windlass/stack/backups'
+import { backupsOf, dumpSettingsIn } from '@windlass/stack/backups'
 import type { Component, ComponentOf } from '@windlass/stack/component'
 import { loginsOfChain } from '@windlass/stack/external-chain'
 import { bytes } from '@windlass/stack/quantity'
@@ -87,6 +87,7 @@ function serviceOf(stack: Stack, watcher: Watcher): ComponentOf<'service'> {
       component,
       recoveryPointHours: backup.recoveryPointHours,
       schedule: target === 'local' ? backup.schedule : undefined,
+      isDump: dumpSettingsIn(backup).length > 0 || undefined,
     })),
     certificates: components.flatMap(([component, one]) =>
       one.kind === 'ingress' && one.tls

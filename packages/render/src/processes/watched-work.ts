@@ -24,7 +24,7 @@ export function localBackupOf(
 ): LocalBackup | undefined {
   const component = stack.components[name]
   if (backup === undefined || backup.method === 'archive' || backup.copies === undefined) return undefined
-  const { before, after, stop, copies } = backup
+  const { before, after, stop, copies, preset, dump, load, offlineLoad } = backup
   const { to, password, secrets, hostKey, keep, appendOnly } = copies
   const local = (source: SecretSource): LocalBackup['secrets'][string] => {
     if (source.from === 'literal') return { from: 'literal', value: source.value }
@@ -36,7 +36,9 @@ export function localBackupOf(
     local(source),
   ])
   const isOwnNode = component?.kind === 'chain' && component.client === 'windlass'
-  const method = stop ? 'stop' : before ? 'commands' : isOwnNode ? 'node' : 'stop'
+  const fileMethod = stop ? 'stop' : before ? 'commands' : isOwnNode ? 'node' : 'stop'
+  const method = preset || dump ? 'dump' : fileMethod
+  const runsCommands = method === 'commands' || method === 'dump'
   return {
     to,
     stack: stack.name,
@@ -46,7 +48,11 @@ export function localBackupOf(
     keep: appendOnly ? undefined : keep,
     method,
     paths: backup.paths,
-    before: method === 'commands' ? before : undefined,
-    after: method === 'commands' ? after : undefined,
+    before: runsCommands ? before : undefined,
+    after: runsCommands ? after : undefined,
+    preset,
+    dump,
+    load,
+    offlineLoad,
   }
 }

@@ -16,7 +16,7 @@ import type { BackedUpRelease } from './restore-volumes.ts'
 
 /**
  * Takes a backup of one component. One that stops replicas is an action, with the lock and an entry in the history. Returns
- * what that action has not verified. Throws `ROLLOUT_LOCKED`, `ROLLOUT_MIGRATING`, and what the target throws.
+ * what is not verified. Throws `ROLLOUT_LOCKED`, `ROLLOUT_MIGRATING`, and what the target throws.
  */
 export async function backUp(
   context: ChangeContext,
@@ -33,8 +33,10 @@ export async function backUp(
   const { rendered } = release
   const { component } = backedUp
   if (!backedUp.stopsReplicas) {
-    await takeBackup({ target, rendered, component, report, signal }, beforeRelease)
-    return []
+    const unverified: Unverified[] = []
+    const onInconsistent = (what: string) => unverified.push({ what, command: 'windlass check' })
+    await takeBackup({ target, rendered, component, report, signal, onInconsistent }, beforeRelease)
+    return unverified
   }
   const operation = {
     ...operationOnVolumes(rendered, backedUp, 'back-up'),

@@ -72,12 +72,13 @@ export const backupFirst: Preparation = async (facts) => {
       consents,
       beforeRelease: { isHalted },
     }
-    await backUp({ ...changeContext, emit }, backup).catch((cause: unknown) => {
+    const unverified = await backUp({ ...changeContext, emit }, backup).catch((cause: unknown) => {
       if (!isCodedError(cause)) throw cause
       const message = `Nothing was changed: ${component} could not be backed up. ${cause.message}`
       const hint = 'Correct the cause, or pass --no-backup to go on without a backup.'
       throw new CodedError('WINDLASS_BACKUP_FAILED', message, { hint, cause })
     })
+    for (const { what } of unverified) say(`warning: ${what}`)
     // A failed release may have migrated this data. Its backup must not replace the one from before that.
     if (plan.intent.kind === 'rollback' && plan.intent.to === current.number) continue
     await recordBackup({ volumes, records, backedUp, request }, owner, { isRetry })

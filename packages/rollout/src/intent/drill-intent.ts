@@ -15,7 +15,7 @@ export interface WantedDrill
   readonly backedUp: BackedUpComponent
 }
 
-interface DrillRequest extends Pick<WantedAction, 'finding'> {
+interface DrillRequest extends Pick<WantedAction, 'finding' | 'unverifiedChecks'> {
   readonly release: BackedUpRelease
   /** The name that the user has typed, if any. */
   readonly name: string | undefined
@@ -25,7 +25,7 @@ interface DrillRequest extends Pick<WantedAction, 'finding'> {
 
 /** Makes the intent that restores backups where they reach nothing, and proves them there. */
 export function drillIntent(volumes: Volumes, request: DrillRequest): ReturnType<typeof actionIntent> {
-  const { release, name, drills, from, finding } = request
+  const { release, name, drills, from, finding, unverifiedChecks = async () => [] } = request
   const preparation = volumes.preparation(release.rendered, release.isApplied)
   return actionIntent({
     ...headingOf('drill', name),
@@ -34,6 +34,7 @@ export function drillIntent(volumes: Volumes, request: DrillRequest): ReturnType
     lock: preparation.before.length === 0 ? volumes.drillLock : undefined,
     plan: () => withPreparation(planDrills(release.rendered, drills, from), preparation),
     finding,
+    unverifiedChecks,
   })
 }
 

@@ -21,10 +21,10 @@ export function planRestore(options: RestorePlanOptions & { readonly isBeside?: 
   const fills = restores
     .filter(({ restore }) => restore.state === 'filling')
     .map(({ backedUp, restore }): AnyOperation => {
-      const sources = restore.volumes.map(({ claim, from, id, atMs }) =>
+      const sources = restore.volumes.map(({ claim, from, id, atMs, machine }) =>
         restore.node
           ? `${restore.node}: ${restore.fetched ? 'using the download' : 'fetching the data'} of ${id}`
-          : `${claim}: restoring the ${from} of ${new Date(atMs).toISOString()}`,
+          : `${claim}: restoring the ${from} of ${new Date(atMs).toISOString()}${machine ? ` from ${machine}` : ''}`,
       )
       const fields = operationOnVolumes(rendered, backedUp, 'fill-volumes')
       return { ...fields, reason: sources.join('; '), purpose: isBeside ? 'beside' : 'restore', restore }

@@ -7,6 +7,7 @@ import type { ChangeContext } from '../change/change-context.ts'
 import { headingOf } from '../change/hold-locks.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import { type ConsentFlags, consentsOf } from '../plan/consent.ts'
+import { unverifiedCopies } from '../plan/copy-consistency.ts'
 import { readOpenChange, restoreIdOf, unfinishedChange, writeOpenChange } from '../plan/open-change.ts'
 import {
   type ComponentRestore,
@@ -97,14 +98,16 @@ export async function restoreVolumes(
       restores = await Promise.all(recorded)
     },
     async unverifiedChecks({ signal }) {
-      if (mode === 'beside' || !release.isApplied) return []
+      const ofCopies = mode === 'undo' ? [] : restores.flatMap(({ restore }) => unverifiedCopies(restore.volumes))
+      if (mode === 'beside' || !release.isApplied) return ofCopies
       // A damaged history must not fail a restore that has completed.
       const history = await readHistory({ records: target.records, signal }).catch(() => undefined)
       const actions = await readActions({ records: target.records, signal }).catch(() => [])
-      return restores.flatMap(({ backedUp: { component }, restore: { startedAtMs, volumes } }) => {
+      const ofSchemas = restores.flatMap(({ backedUp: { component }, restore: { startedAtMs, volumes } }) => {
         const dataMs = mode === 'undo' ? startedAtMs : Math.min(...volumes.map(({ atMs }) => atMs))
         return unverifiedSchemaChanges({ component, dataMs }, history?.releases ?? [], actions)
       })
+      return [...ofCopies, ...ofSchemas]
     },
     async plan(facts) {
       const planned = await planRestores(context, { ...request, parts, atMs }, facts)
@@ -127,11 +130,12 @@ async function timeBeforeWatcherWork({ target, signal }: ChangeContext): Promise
   return holder && isWatcher(holder) ? Math.floor(holder.acquiredAtMs / 1_000) * 1_000 - 1 : undefined
 }
 
-function choiceArguments({ atMs, from, formerName }: BackupChoice): readonly string[] {
+function choiceArguments({ atMs, from, formerName, machine }: BackupChoice): readonly string[] {
   return [
     ...(atMs === undefined ? [] : ['--at', new Date(atMs).toISOString()]),
     ...(from === undefined ? [] : ['--from', from]),
     ...(formerName === undefined ? [] : ['--former-name', formerName]),
+    ...(machine === undefined ? [] : ['--machine', machine]),
   ]
 }
 

@@ -13,14 +13,16 @@ import { afterOrdinaryStarts } from '../check/migration-rule.ts'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import { noConsents } from '../plan/consent.ts'
+import { uncheckedCopyNotes, unverifiedCopies } from '../plan/copy-consistency.ts'
 import { restoreIdOf, type StoredRecords } from '../plan/open-change.ts'
 import { operationOn } from '../plan/plan-context.ts'
-import { hasRestores } from '../plan/restore-record.ts'
+import { hasRestores, type Restore } from '../plan/restore-record.ts'
 import { readActions } from '../records/action-history.ts'
 import { currentRelease, expectedRelease, latestRelease, readHistory, readUsableReleases } from '../records/history.ts'
 import type { Release } from '../records/release.ts'
 import { backupsFor } from '../records/release-backups.ts'
 import { readStandingChange } from '../records/standing-change.ts'
+import { withUnverifiedChecks } from '../records/verdict-schema.ts'
 import { chooseBackedUp, volumesOf } from '../run/choose-backups.ts'
 import { isJob } from '../verdict/new-replicas.ts'
 import { type ActionFacts, type ActionResult, actionIntent } from './action-intent.ts'
@@ -68,7 +70,7 @@ export async function rollBackWithData(
 
   return holdLocks([changeContext], heading, async (hold) => {
     const held = { ...changeContext, hold }
-    const { intent, restored } = await dataIntent(changeContext, rollback, restoreIdOf(hold))
+    const { intent, restored, unverifiedChecks } = await dataIntent(changeContext, rollback, restoreIdOf(hold))
     await afterOrdinaryStarts(held, () => rehearse(held, rollback.programs(restored), consents))
     const data = await change(held, intent, { consents })
     if (data.state !== 'done' && data.state !== 'unchanged') {
@@ -81,7 +83,7 @@ export async function rollBackWithData(
     // After an automatic rollback the programs are back already, but no gate has seen them with this data.
     const { verdict } = programs.state === 'unchanged' ? await verifyRelease(held) : programs
     await hold.close()
-    return { data, programs: { ...programs, verdict } }
+    return { data, programs: { ...programs, verdict: withUnverifiedChecks(verdict, await unverifiedChecks()) } }
   })
 }
 
@@ -120,6 +122,9 @@ async function dataIntent(changeContext: ChangeContext, rollback: DataRollback, 
     isApplied: expectedRelease(releases) !== undefined,
   }
 
+  let copies: Restore['volumes'] = []
+  const unverifiedChecks = async () => unverifiedCopies(copies)
+
   async function plan(facts: ActionFacts): Promise<RunnablePlan> {
     const request = {
       release,
@@ -130,12 +135,15 @@ async function dataIntent(changeContext: ChangeContext, rollback: DataRollback, 
       report,
     } as const
     const planned = await planRestores(changeContext, request, facts)
+    copies = planned.restores.flatMap(({ restore }) => restore.volumes)
+    const doubts = [...unverifiedCopies(copies).map(({ what }) => what), ...uncheckedCopyNotes(copies)]
     return withClientsStopped(
-      planned.plan,
+      { ...planned.plan, warnings: [...planned.plan.warnings, ...doubts] },
       laterClients({ rendered: appliedRendered(facts), destination, restored }, facts.observation),
     )
   }
-  return { restored, intent: actionIntent({ ...headingOf('rollback', to, '--restore'), description, plan }) }
+  const intent = actionIntent({ ...headingOf('rollback', to, '--restore'), description, plan, unverifiedChecks })
+  return { restored, intent, unverifiedChecks }
 }
 
 /** The owners of the data start with their earlier program, because the later one would convert it again. */

@@ -176,6 +176,11 @@ export function changesProgram(changes: readonly FieldChange[]): boolean {
   return changes.some(({ path }) => /(^|[.\]])(image|program)$/.test(path))
 }
 
+/** Whether nothing changes but the backup of a process set, which restarts none of its replicas. */
+export function changesOnlyBackup(changes: readonly FieldChange[]): boolean {
+  return changes.length > 0 && changes.every(({ path }) => /^backup(\.\S+)?$/.test(path))
+}
+
 /** Whether a resource is applied as it is wanted, but under another name of its component. */
 export function isRenamed({ observed }: PlanContext, { id, digest, component }: Resource): boolean {
   const found = observed.get(id)

@@ -10,7 +10,7 @@ import { runsForNewSecrets } from './finished-jobs.ts'
 import { isHidden, reviewHidden } from './hidden-resources.ts'
 import { type ApplyCause, type ChangeStep, operationSequence, type ResourcePlan } from './operation-sequence.ts'
 import { resumedOrdinals } from './outside-stops.ts'
-import { isRenamed, type ResourceStep, subjectOf } from './plan-context.ts'
+import { changesOnlyBackup, changesSinceApplied, isRenamed, type ResourceStep, subjectOf } from './plan-context.ts'
 import { compareReplicas, failedExtras, type ReplicaComparison, replicaCount, stoppedNotes } from './replica-state.ts'
 import { type ResourceChange, resourceChange } from './resource-change.ts'
 import { planRollingUpdate } from './rolling-waves.ts'
@@ -178,7 +178,7 @@ function planRolling(
     return sequence.end()
   }
 
-  context.warnings.push(...rolling.warnings)
+  if (!changesOnlyBackup(changesSinceApplied(context, resource))) context.warnings.push(...rolling.warnings)
   const { waves, quorumServes } = rolling
   const pending = new Set(waves.flat())
   const takesServing = comparison.serving.some((ordinal) => pending.has(ordinal))

@@ -14,6 +14,9 @@ const volumeSchema = z.object({
   atMs: z.number(),
   size: z.string().optional(),
   formerName: z.string().optional(),
+  machine: z.string().optional(),
+  isDump: z.boolean().optional(),
+  consistency: z.enum(['changed', 'unchecked']).optional(),
   /** Volume with the restored data, once it is complete. */
   restored: z.string().optional(),
   /** Volume that the claim had before. */

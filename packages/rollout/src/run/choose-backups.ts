@@ -1,7 +1,14 @@
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import type { BackupPlace } from '@windlass/target/drill'
 import type { Target, Volumes } from '@windlass/target/target'
-import { type BackedUpComponent, type FoundBackup, type ListRequest, newerFormat } from '@windlass/target/volumes'
+import {
+  type BackedUpComponent,
+  type FoundBackup,
+  type ListRequest,
+  newerFormat,
+  otherMachine,
+} from '@windlass/target/volumes'
+import { ofNamedMachine, ofOneMachine } from './choose-machine.ts'
 
 /** Limits the backups to choose from. */
 export interface BackupChoice {
@@ -9,6 +16,8 @@ export interface BackupChoice {
   readonly atMs?: number | undefined
   readonly from?: BackupPlace | undefined
   readonly formerName?: string | undefined
+  /** The host name of the server that took them. */
+  readonly machine?: string | undefined
 }
 
 /**
@@ -95,13 +104,22 @@ export async function findBackups(
 export function newestBackups(
   found: readonly FoundBackup[],
   claims: readonly string[],
-  { sinceMs = 0, atMs = Number.POSITIVE_INFINITY }: BackupChoice,
+  choice: BackupChoice,
 ): readonly FoundBackup[] {
-  const own = found.filter(({ claim }) => claims.includes(claim)).toSorted((one, other) => other.atMs - one.atMs)
+  const { sinceMs = 0, atMs = Number.POSITIVE_INFINITY } = choice
+  const own = ofNamedMachine(found, choice.machine)
+    .filter(({ claim }) => claims.includes(claim))
+    .toSorted((one, other) => other.atMs - one.atMs)
   const inTime = own.filter((backup) => backup.atMs >= sinceMs && backup.atMs <= atMs)
   // Passing over a complete backup of this release would silently lose data.
-  const whole = inTime.filter(({ problem }) => problem === undefined || problem === newerFormat)
-  const chosen = claims.flatMap((claim) => whole.find((backup) => backup.claim === claim) ?? [])
+  const whole = inTime.filter(({ problem }) => [undefined, newerFormat, otherMachine].includes(problem))
+  const chosen = claims.flatMap(
+    (claim) =>
+      ofOneMachine(
+        whole.filter((backup) => backup.claim === claim),
+        choice,
+      )[0] ?? [],
+  )
   if (chosen.length === claims.length && chosen.every(({ problem }) => problem === undefined)) return chosen
 
   const timeOf = (backup: FoundBackup) => new Date(backup.atMs).toISOString()

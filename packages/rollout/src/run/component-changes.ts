@@ -1,6 +1,7 @@
 import { isJobWorkload, type Rendered } from '@windlass/target/resource'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { hasEffect } from '../plan/operation-effect.ts'
+import { changesOnlyBackup } from '../plan/plan-context.ts'
 import type { ComponentChange } from './rollout-event.ts'
 
 /** Lists the components that a plan changes. Deleting old objects of a component that stays is no change of it. */
@@ -14,7 +15,8 @@ export function componentChanges({ operations, rendered }: RunnablePlan): readon
     const effect = effectOf(changes, rendered)
     // A stopped replica has no gates.
     const isReplaced = (effect === 'updated' || effect === 'restarted') && all.some(({ kind }) => kind === 'gate')
-    const hasOutage = isReplaced && changes.some((one) => replacesOnlyProcess(one, rendered))
+    const keepsRunning = changesOnlyBackup(changes.flatMap(({ difference }) => difference))
+    const hasOutage = isReplaced && !keepsRunning && changes.some((one) => replacesOnlyProcess(one, rendered))
     const isHandedBack = changes.every((one) => one.kind === 'remove' && one.givesBack) || undefined
     return {
       component,

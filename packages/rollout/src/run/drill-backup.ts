@@ -4,6 +4,7 @@ import { type Drill, drillPrefix, isGoodDrill } from '@windlass/target/drill'
 import type { Target } from '@windlass/target/target'
 import { compareRestoredBlocks } from '../gates/restored-blocks.ts'
 import type { AnyOperationOf } from '../plan/action-operation.ts'
+import { uncheckedCopyNotes, unverifiedCopies } from '../plan/copy-consistency.ts'
 import { findBackups, newestBackups, volumesOf } from './choose-backups.ts'
 import { discardVolumes, fillVolumes, type VolumeWork } from './volume-operations.ts'
 
@@ -74,7 +75,9 @@ async function attempt(operation: AnyOperationOf<'drill'>, work: DrillWork): Pro
       ((restored: Target, limit: AbortSignal) =>
         compareRestoredBlocks({ ...work, signal: limit, spec, restored, backupMs }))
     const request = { ...work, volume, allowedMs: allowedTookMs, check, isIdle, judge }
-    return resultOf(true, await volumes.startDrill(request))
+    const sources = chosen.filter(({ isForeign }) => isForeign).map(({ machine }) => `the copy is from ${machine}`)
+    const details = [await volumes.startDrill(request), ...sources, ...uncheckedCopyNotes(chosen)]
+    return { ...resultOf(true, details.join('; ')), unverified: unverifiedCopies(chosen)[0]?.what }
   } catch (error) {
     signal.throwIfAborted()
     return resultOf(false, isCodedError(error) ? error.message : 'it did not pass its checks in time')

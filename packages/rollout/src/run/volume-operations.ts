@@ -1,7 +1,7 @@
 import type { Carried } from '@windlass/data/data-task'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { Target } from '@windlass/target/target'
-import type { VolumeRequest } from '@windlass/target/volumes'
+import type { BackupRequest, VolumeRequest } from '@windlass/target/volumes'
 import type { AnyOperationOf, RunnablePlan } from '../plan/action-operation.ts'
 import { keptDirectories } from '../plan/lacking-directories.ts'
 import {
@@ -149,6 +149,9 @@ export async function discardFilled(plan: RunnablePlan, target: Target, signal: 
 }
 
 /** A release waits for its backup, which therefore leaves out what can be done later. */
-export function takeBackup(work: VolumeWork, beforeRelease: RunnablePlan['beforeRelease']): Promise<void> {
+export function takeBackup(
+  work: VolumeWork & BackupRequest,
+  beforeRelease: RunnablePlan['beforeRelease'],
+): Promise<void> {
   return volumesOf(work.target).takeBackup(beforeRelease ? { ...work, ...beforeRelease, isQuick: true } : work)
 }

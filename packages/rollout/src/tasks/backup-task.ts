@@ -16,6 +16,7 @@ const retryMs = 30 * 60_000
 export function scheduledBackups(watching: Watching): WatcherTask {
   const { config, target, watch, words, clock, backedUpAtMs } = watching
   const failed = new Map<string, { readonly atMs: number; readonly trouble: Trouble }>()
+  const notes = new Map<string, readonly string[]>()
   return {
     name: 'scheduled backups',
     everyMs: 15_000,
@@ -41,12 +42,16 @@ export function scheduledBackups(watching: Watching): WatcherTask {
           release && target.volumes?.backedUp(release.rendered).find((one) => one.component === component)
         if (release === undefined || backedUp === undefined) continue
         try {
-          await backUp(actionContext(watching, signal), {
+          const unverified = await backUp(actionContext(watching, signal), {
             release: { ...release, isApplied: true },
             backedUp,
             report: () => undefined,
           })
           failed.delete(component)
+          notes.set(
+            component,
+            unverified.map(({ what }) => `the last scheduled backup is not verified: ${what}`),
+          )
         } catch (error) {
           signal.throwIfAborted()
           if (isCodedError(error, 'ROLLOUT_LOCKED')) continue
@@ -66,6 +71,7 @@ export function scheduledBackups(watching: Watching): WatcherTask {
       watch.setFound(
         'scheduled backups',
         [...failed.values()].map(({ trouble }) => trouble),
+        [...notes.values()].flat(),
       )
     },
   }

@@ -1,6 +1,6 @@
 import { leastQuorum } from '@windlass/contract/chain-requests'
 import { maySign, signingOf } from '@windlass/contract/signing'
-import { backupsIn, copiesIn, type DescribedBackup } from '../backups.ts'
+import { backupsIn, copiesIn, type DescribedBackup, dumpSettingsIn } from '../backups.ts'
 import type { Backup } from '../components/backup.ts'
 import { hasPassword } from '../copies-address.ts'
 import type { Draft } from '../draft.ts'
@@ -37,8 +37,27 @@ function checkLocalBackup(draft: Draft, { backup, path }: DescribedBackup): Find
     'mounts' in draft && draft.mounts?.[dataPath]
       ? refusal(path, `would not copy the directory at ${dataPath}`, 'Use the volume, or copy that directory yourself.')
       : [],
-    checkConsistency(draft, backup, path),
+    dumpSettingsIn(backup).length > 0 ? checkDump(draft, backup, path) : checkConsistency(draft, backup, path),
   ]
+}
+
+function checkDump(
+  draft: Draft,
+  backup: Exclude<DescribedBackup['backup'], { method: 'archive' }>,
+  path: Path,
+): Findings {
+  const { preset, dump, load, stop, paths = [] } = backup
+  const [first = 'dump', second] = dumpSettingsIn(backup)
+  // The instance that loads a dump would start with the keys of the node, but without its last vote.
+  if (draft.kind === 'chain' || (draft.kind === 'compose' && String(path.at(-1)) in (draft.chains ?? {})))
+    return refusal([...path, first], 'is for databases, not for the nodes of a chain', 'Remove it.')
+  if (stop) return refusal([...path, 'stop'], 'a dump needs the running database', `Remove \`stop\` or \`${first}\`.`)
+  if (preset && second)
+    return refusal([...path, second], 'a preset has its own commands', `Remove \`preset\` or \`${second}\`.`)
+  if (preset && paths.length > 1)
+    return refusal([...path, 'paths'], 'a preset restores one mount', 'Name only the one with the database.')
+  if (preset || (dump && load)) return []
+  return refusal([...path, first], `needs \`${dump ? 'load' : 'dump'}\``, 'Set both `dump` and `load`, or a `preset`.')
 }
 
 function checkConsistency(
@@ -46,9 +65,14 @@ function checkConsistency(
   { before, stop }: Exclude<Backup, { method: 'archive' }>,
   path: Path,
 ): Findings {
-  if (before !== undefined || stop) return []
-  const hint =
-    'Set `before` and `after`, which make it write its data and pause, or accept an interruption with `stop: true`.'
+  if (stop) return []
+  const forDatabases = draft.kind === 'chain' ? '' : 'For a database, set a `preset`, or `dump` and `load`. '
+  if (before !== undefined) {
+    const message = 'the copy is consistent only if this blocks all writes; a restore loads no dump that it writes'
+    const remedy = `${forDatabases}A copy whose files change meanwhile is not verified.`
+    return { ...refusal([...path, 'before'], message, remedy), severity: 'warning', isNote: true }
+  }
+  const hint = `${forDatabases}To copy files, block their writes with \`before\` and \`after\`, or accept an interruption with \`stop: true\`.`
   if (draft.kind !== 'chain') return refusal(path, 'would copy files while they are written', hint)
   if (draft.client === 'windlass') return []
   const { replicas = 1, quorum = 'majority' } = draft
@@ -112,9 +136,16 @@ function checkRoute(
 export const checkClusterForms = eachComponent(({ draft }) => {
   if (draft.kind === 'ingress' && draft.tls !== undefined && 'acme' in draft.tls)
     return refusal(['tls', 'acme'], 'is for one machine', 'Set {issuer: …} for cert-manager, or {secret: …}.')
-  return backupsIn(draft)
-    .filter(({ backup }) => copiesIn(backup)?.to.startsWith('/'))
-    .map(({ path }) =>
-      refusal([...path, 'copies', 'to'], 'is a directory of one machine', 'Name a server, or claim:NAME/PATH.'),
-    )
+  return backupsIn(draft).map(({ backup, path }) => [
+    copiesIn(backup)?.to.startsWith('/')
+      ? refusal([...path, 'copies', 'to'], 'is a directory of one machine', 'Name a server, or claim:NAME/PATH.')
+      : [],
+    dumpSettingsIn(backup).map((key) =>
+      refusal(
+        [...path, key],
+        'dumps are for one machine',
+        'In a cluster, use `method: snapshot`, and move this setting to the `overrides` of the local environment.',
+      ),
+    ),
+  ])
 })

@@ -76,6 +76,17 @@ const copying = {
     .boolean()
     .optional()
     .describe('On one machine: stop each replica while it is copied, even if nothing serves meanwhile'),
+  preset: z
+    .enum(['postgres', 'mongodb'])
+    .optional()
+    .describe('On one machine: dump and load this database with its own tools, instead of copying its files'),
+  dump: command.describe(
+    'On one machine: command that prints a dump in each replica, which is stored instead of its files',
+  ),
+  load: command.describe(
+    'Command that reads such a dump from its input, in an isolated replica that started with empty data',
+  ),
+  offlineLoad: z.boolean().optional().describe('`load` writes the data itself, so the program does not run meanwhile'),
   check: command.describe('Command that succeeds in a restored replica if its data is right; `drill` runs it'),
 }
 

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto'
+import { hostname } from 'node:os'
 import { isCodedError } from '@windlass/errors/coded-error'
 import type { Unverified } from '@windlass/facts/gate-state'
 import { backUp, prepareBackups } from '@windlass/rollout/back-up'
@@ -8,7 +9,7 @@ import { readHistory, releaseAt } from '@windlass/rollout/history'
 import { verified, withUnverifiedChecks } from '@windlass/rollout/verdict-schema'
 import { backupsOf, copiesIn } from '@windlass/stack/backups'
 import { backupWarnings } from '@windlass/stack/loss-warnings'
-import type { FoundBackup } from '@windlass/target/volumes'
+import { type FoundBackup, otherMachine } from '@windlass/target/volumes'
 import { type CommandContext, type CommandResult, done, FailedAction } from '../command.ts'
 import { errorLines } from '../error-report.ts'
 import { sayWarningLines } from '../release/loss-warnings.ts'
@@ -52,16 +53,24 @@ export async function backup(options: ConsentFlags & BackupFlags, context: Comma
     )
     signal.throwIfAborted()
   }
-  const lines = taken.map(({ component, tookMs }) => `${component} was backed up in ${durationText(tookMs)}`)
+  const machine = opened.stack.target === 'local' ? hostname() : undefined
+  const where = machine ? ` on ${machine}` : ''
+  const lines = taken.map(({ component, tookMs }) => `${component} was backed up in ${durationText(tookMs)}${where}`)
   if (failures.length === 0)
     return {
-      ...done({ target: target.description, taken }, lines),
+      ...done({ target: target.description, machine, taken }, lines),
       verdict: withUnverifiedChecks(verified, unverified),
     }
   // The first failure is thrown only now, so that it does not prevent the backups of the other components.
   for (const line of [...lines, ...failures.slice(1).flatMap(errorLines)]) reporter.step(line)
   const [first] = failures
   throw isCodedError(first) ? new FailedAction(first.code, first.message, first) : first
+}
+
+const consistencyNotes = {
+  changed: 'warning: changed files were written while they were copied, so they may be corrupt',
+  unchecked:
+    'note: unchecked files were copied by an earlier version, and are consistent only if nothing wrote to them meanwhile',
 }
 
 /** Lists the backups of components, the newest of each place first. */
@@ -82,19 +91,21 @@ export async function backupList(
   for (const { component, places } of chooseBackedUp(volumes.backedUp(release.rendered), options.component))
     for (const from of places) found.push(...(await volumes.listBackups({ ...request, component, from })))
   const { releases } = await readHistory({ records: target.records, signal: request.signal })
-  const rows = found.map(({ claim, atMs, from, id, problem }) => [
+  const hasMachines = found.some(({ machine }) => machine !== undefined)
+  const heading = ['REPLICA', 'TIME', 'AGE', 'FROM', 'ID', 'RELEASE', ...(hasMachines ? ['MACHINE', 'CONTENT'] : [])]
+  const rows = found.map(({ claim, atMs, from, id, problem, machine = '-', isForeign, isDump, consistency }) => [
     claim.replace(target.place ? 'data-' : '', ''),
     new Date(atMs).toISOString(),
     durationText(Math.max(0, volumes.nowMs() - atMs)),
     from,
-    problem === undefined ? id.slice(0, 60) : `unusable: ${problem}`,
-    String(releaseAt(releases, atMs)?.number ?? '-'),
+    problem === undefined || problem === otherMachine ? id.slice(0, hasMachines ? 8 : 60) : `unusable: ${problem}`,
+    isForeign ? '-' : String(releaseAt(releases, atMs)?.number ?? '-'),
+    ...(hasMachines ? [machine, isDump ? 'dump' : `${consistency ?? ''} files`.trim()] : []),
   ])
+  const notes = new Set(found.flatMap(({ consistency }) => (consistency ? consistencyNotes[consistency] : [])))
   return done(
     { target: target.description, backups: found },
-    rows.length === 0
-      ? ['there are no backups']
-      : tableLines([['REPLICA', 'TIME', 'AGE', 'FROM', 'ID', 'RELEASE'], ...rows]),
+    rows.length === 0 ? ['there are no backups'] : [...tableLines([heading, ...rows]), ...notes],
   )
 }
 

@@ -4,7 +4,7 @@ import { type ConsentFlags, consentsOf } from '@windlass/rollout/consent'
 import { drillIntent, type WantedDrill } from '@windlass/rollout/drill-intent'
 import { backupsOf } from '@windlass/stack/backups'
 import type { Stack } from '@windlass/stack/stack'
-import { type Drill, isGoodDrill } from '@windlass/target/drill'
+import { type Drill, meetsObjectives } from '@windlass/target/drill'
 import type { BackedUpComponent } from '@windlass/target/volumes'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
 import { actionResult, throwFailure, undoneResult } from '../release/action-result.ts'
@@ -39,9 +39,11 @@ export async function drill(options: DrillFlags, context: CommandContext): Promi
     from: options.from,
     finding: async () =>
       (await readResults())
-        .filter((done) => !isGoodDrill(done))
+        .filter((done) => !meetsObjectives(done))
         .map(resultLine)
         .join('\n') || undefined,
+    unverifiedChecks: async () =>
+      (await readResults()).flatMap(({ unverified: what }) => (what ? { what, command: 'windlass check' } : [])),
   })
   const result = await change(procedureOf('drill', target, context, reporter), intent, {
     consents: consentsOf(options),
@@ -52,7 +54,7 @@ export async function drill(options: DrillFlags, context: CommandContext): Promi
   if (undone !== undefined) return undone
   const drills = await readResults()
   return actionResult(result, target, {
-    exitCode: drills.every(isGoodDrill) ? exitCode.done : exitCode.failed,
+    exitCode: drills.every(meetsObjectives) ? exitCode.done : exitCode.failed,
     data: { target: target.description, drills },
     lines: drills.map(resultLine),
   })

@@ -158,6 +158,10 @@ function printed({ remedy, ...result }: CheckResult): GoLiveResult {
 function withDrill(result: CheckResult, drill: Drill, releases: readonly Release[]): CheckResult {
   const detail = `${drillText(drill)}, on ${new Date(drill.atMs).toISOString().slice(0, 10)}`
   const remedy = `Run \`windlass drill ${drill.component}\` again.`
+  if (drill.unverified) {
+    const cure = 'Give its backup a `preset`, `dump` and `load`, or `stop: true`, and take a new one.'
+    return { ...result, state: 'fail', detail, remedy: `${cure} ${remedy}` }
+  }
   if (!isGoodDrill(drill)) return { ...result, state: 'fail', detail, remedy }
   const [then, now] = [releases.filter(({ createdAtMs }) => createdAtMs <= drill.atMs), releases].map((known) =>
     expectedRelease(known)

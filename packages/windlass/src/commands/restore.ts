@@ -2,6 +2,7 @@ import { basename, dirname } from 'node:path'
 import type { Action } from '@windlass/rollout/action-history'
 import { chooseBackedUp } from '@windlass/rollout/choose-backups'
 import type { ConsentFlags } from '@windlass/rollout/consent'
+import { uncheckedCopyNotes, unverifiedCopies } from '@windlass/rollout/copy-consistency'
 import { readHistory } from '@windlass/rollout/history'
 import {
   type ComponentRestore,
@@ -30,6 +31,7 @@ interface RestoreFlags extends BackupFlags, ConsentFlags {
   readonly at?: number | undefined
   readonly from?: 'snapshot' | 'copy' | undefined
   readonly formerName?: string | undefined
+  readonly machine?: string | undefined
   readonly toolImage?: string | undefined
   readonly beside: boolean
   readonly undo: boolean
@@ -42,12 +44,20 @@ interface RestoreFlags extends BackupFlags, ConsentFlags {
  * started with them. An interrupted restore is continued by the same command.
  */
 export async function restore(options: RestoreFlags, context: CommandContext): Promise<CommandResult> {
-  const { component: name, from, formerName, acceptQuorumLoss, acceptDoubleSigning, abandonMigration } = options
+  const {
+    component: name,
+    from,
+    formerName,
+    machine,
+    acceptQuorumLoss,
+    acceptDoubleSigning,
+    abandonMigration,
+  } = options
   if (formerName !== undefined && name === undefined)
     throw usageError('--former-name is for one component.', 'Name the component that has had this name.')
-  if (options.undo && (options.beside || [options.at, from, formerName].some((value) => value !== undefined)))
+  if (options.undo && (options.beside || [options.at, from, formerName, machine].some((value) => value !== undefined)))
     throw usageError(
-      '--undo cannot be combined with --beside, --at, --from or --former-name.',
+      '--undo cannot be combined with --beside, --at, --from, --machine or --former-name.',
       'It returns to the volumes from before the last restore, and reads no backup. Pass either --undo or the others.',
     )
   await using opened = await openBackups(options, context, 'restore')
@@ -66,6 +76,7 @@ export async function restore(options: RestoreFlags, context: CommandContext): P
     atMs: options.at,
     from,
     formerName,
+    machine,
     acceptQuorumLoss,
     acceptDoubleSigning,
     abandonMigration,
@@ -90,7 +101,8 @@ export async function restore(options: RestoreFlags, context: CommandContext): P
     const action = result.state === 'done' ? result.action : undefined
     const ended = await finished(opened, restores.map(recordOf), { options, context, action })
     const unverifiedChecks = 'verdict' in result ? result.verdict.unverified : []
-    return { ...ended, verdict: ended.verdict && withUnverifiedChecks(ended.verdict, unverifiedChecks) }
+    const verdict = ended.verdict ?? (unverifiedChecks.length > 0 ? verified : undefined)
+    return { ...ended, verdict: verdict && withUnverifiedChecks(verdict, unverifiedChecks) }
   }
   if (result.state !== 'planned') return undone
   const backups = mode === 'undo' ? [] : backupLines(restores, volumes.nowMs())
@@ -111,9 +123,16 @@ function recordOf({ restore: { previous: _, ...record } }: ComponentRestore): Re
 
 function backupLines(restores: readonly ComponentRestore[], nowMs: number): readonly string[] {
   return restores.flatMap((one) =>
-    one.restore.volumes.map(({ claim, from, atMs }) => {
+    one.restore.volumes.flatMap((backup) => {
+      const { claim, from, atMs, machine, isDump } = backup
       const { name = claim } = replicasOf(one).find((replica) => replica.claim === claim) ?? {}
-      return `${name}: ${from} of ${new Date(atMs).toISOString()}, ${durationText(Math.max(0, nowMs - atMs))} old`
+      const age = durationText(Math.max(0, nowMs - atMs))
+      const source = machine ? `, from the machine ${machine}` : ''
+      return [
+        `${name}: ${isDump ? 'dump' : from} of ${new Date(atMs).toISOString()}, ${age} old${source}`,
+        ...unverifiedCopies([backup]).map(({ what }) => `warning: ${what}`),
+        ...uncheckedCopyNotes([backup]).map((note) => `note: ${note}`),
+      ]
     }),
   )
 }

@@ -31,6 +31,7 @@ export function addBackupCommands(program: Command, run: Run): void {
     .option('--at <time>', 'latest backup that is not later than this: 2026-03-31T14:00Z', timeMs)
     .addOption(new Option('--from <place>', 'where to restore from').choices(['snapshot', 'copy']))
     .option(...formerName)
+    .option('--machine <name>', 'restore the copy of the server with this host name')
     .option('--tool-image <image>', 'in a cluster: image with Node.js 24 for the pod that carries a last vote')
     .option('--beside', 'only create volumes with the data; the release keeps its own', false)
     .option('--undo', 'return to the data before the last restore, or before one that was interrupted', false)

@@ -14,5 +14,6 @@ export function drillText({ isProven, detail, ...drill }: Drill): string {
   if (!isProven)
     return `the ${drill.from} ${drill.isRestored ? 'was restored, but is not proven' : 'could not be restored'}: ${detail}`
   const took = `${durationText(drill.tookMs)} of ${durationText(drill.allowedTookMs)} allowed`
-  return `restored in ${took}, ${durationText(drill.lostMs)} of data lost of ${durationText(drill.allowedLostMs)} allowed`
+  const restored = drill.unverified ? 'restored from files that changed while they were copied,' : 'restored'
+  return `${restored} in ${took}, ${durationText(drill.lostMs)} of data lost of ${durationText(drill.allowedLostMs)} allowed`
 }

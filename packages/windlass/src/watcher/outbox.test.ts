@@ -90,6 +90,17 @@ describe('a message', () => {
     expect(String(second?.body['content'])).toSatisfy((text: string) => text.length <= 2_000 && text.isWellFormed())
   })
 
+  it('names its server, and keeps the key of its incident', () => {
+    const sender = { stack: 'shop', environment: 'live', machine: 'two' }
+    const bodyFor = (kind: 'webhook' | 'pagerduty') =>
+      receiverOf({ config: { kind, secretFile: '', api: '' }, name: kind, secret: '', sender }).request(problem)?.body
+    expect(bodyFor('webhook')).toMatchObject(sender)
+    expect(bodyFor('pagerduty')).toMatchObject({
+      dedup_key: 'windlass/shop/live/a-1',
+      payload: { summary: `[critical] shop (live) on two: ${problem.title}` },
+    })
+  })
+
   it('has no parse mode for Telegram, and keeps to 20 a minute', async () => {
     const { deliver, waitsMs } = await outboxTo('telegram')
     const body = { chat_id: '-100', text: `${headline}\n${problem.text}`, link_preview_options: { is_disabled: true } }

@@ -7,6 +7,8 @@ import { digestOf } from '@windlass/target/canonical-json'
 export interface Sender {
   readonly stack: string
   readonly environment: string
+  /** The host name of a server. A cluster has none. */
+  readonly machine?: string | undefined
 }
 
 /** A service that takes messages. */
@@ -36,8 +38,9 @@ export function receiverOf(options: {
   readonly sender: Sender
 }): Receiver {
   const { config, name, secret, sender } = options
+  const where = sender.machine ? ` on ${sender.machine}` : ''
   const request: Receiver['request'] = (message, chat) => {
-    const headline = `${labelOf(message)} ${sender.stack} (${sender.environment}): ${message.title}`
+    const headline = `${labelOf(message)} ${sender.stack} (${sender.environment})${where}: ${message.title}`
     const whole = [headline, message.text].filter(Boolean).join('\n')
     switch (config.kind) {
       case 'webhook': {
@@ -106,6 +109,13 @@ function pagerDutyBody(
   if (type === 'over') return { ...event, event_action: 'resolve' }
   if (severity === 'info' && type !== 'test') return undefined
   const timestamp = new Date(atMs).toISOString()
-  const payload = { summary: cut(headline, 1_024), source, severity, timestamp, class: type, custom_details: { text } }
+  const payload = {
+    summary: cut(headline, 1_024),
+    source,
+    severity,
+    timestamp,
+    class: type,
+    custom_details: { text, machine: sender.machine },
+  }
   return { ...event, event_action: 'trigger', payload, client: 'Windlass' }
 }

@@ -1,4 +1,5 @@
 import { mkdir, readFile } from 'node:fs/promises'
+import { hostname } from 'node:os'
 import type { WatcherConfig } from '@windlass/contract/watcher-config'
 import { acknowledgementSchema, keptHours, type WatchEvent, watcherPaths } from '@windlass/contract/watcher-report'
 import { systemClock as clock } from '@windlass/facts/clock'
@@ -105,12 +106,13 @@ async function secretIn(file: string): Promise<string> {
   return (await readFile(file, 'utf8')).trim()
 }
 
-function receiversOf({ receivers, stack, environment }: WatcherConfig): Promise<readonly Receiver[]> {
+function receiversOf({ receivers, stack, environment, cluster }: WatcherConfig): Promise<readonly Receiver[]> {
+  const sender = { stack, environment, machine: cluster ? undefined : hostname() }
   return Promise.all(
     receivers.map(async (config, index) => {
       const before = receivers.slice(0, index).filter(({ kind }) => kind === config.kind).length
       const name = before === 0 ? config.kind : `${config.kind} ${before + 1}`
-      return receiverOf({ config, name, secret: await secretIn(config.secretFile), sender: { stack, environment } })
+      return receiverOf({ config, name, secret: await secretIn(config.secretFile), sender })
     }),
   )
 }

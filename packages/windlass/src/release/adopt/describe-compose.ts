@@ -5,6 +5,7 @@ import { recogniseNode } from '@windlass/stack/known-nodes'
 import { nameFrom } from '@windlass/stack/name'
 import { imageRepository } from '@windlass/stack/references'
 import type { CommandContext } from '../../command.ts'
+import { composeBackupHints } from '../backup-hints.ts'
 import { composeStack, namedComposeSource } from '../compose-flags.ts'
 import { readComposeProjects } from '../compose-projects.ts'
 import { composeMigrationHints } from '../migration-hints.ts'
@@ -55,6 +56,7 @@ export async function describeCompose(
         ([name, { services }]) =>
           `The gates of the chain ${name} check ${services.join(', ')}. Check its \`port\`, and set its \`blockSeconds\`.`,
       ),
+      ...composeBackupHints(containers),
       ...(stack ? composeMigrationHints(stack) : []),
     ],
   }

@@ -1,0 +1,88 @@
+import { hostname } from 'node:os'
+import { jsonIn } from '@windlass/contract/json-text'
+import type { LocalBackup } from '@windlass/target/local-backup'
+import { z } from 'zod'
+
+/*
+ * A copy is a snapshot of restic with the name of its replica as its host, and these tags:
+ *
+ * | tag | meaning |
+ * |---|---|
+ * | `windlass-local`, `environment=`, `machine=` | whose it is; retention selects by these |
+ * | `format=` | 1 for files, 2 for a dump |
+ * | `origin=` | see {@link Origin} |
+ * | `files=` | `in-use` or `at-rest`; missing if an earlier version took it, which did not compare the files |
+ * | `dump=` | the preset that wrote it, or `custom` |
+ */
+
+const marks = ['incomplete', 'changed', 'unchanged'] as const
+
+/** A mark is a tiny snapshot with the tag `MARK=ID`, which says something about the copy with that ID. */
+export type Mark = (typeof marks)[number]
+
+const snapshotSchema = z
+  .object({
+    id: z.string(),
+    /** A snapshot gets a new ID when its tags change, and keeps the first one here. */
+    original: z.string().optional(),
+    time: z.string(),
+    hostname: z.string(),
+    tags: z.array(z.string()).nullish(),
+    summary: z.object({ total_bytes_processed: z.number() }).optional(),
+  })
+  .transform(({ id, original = id, time, hostname, tags, summary }) => ({
+    id,
+    original,
+    hostname,
+    tags: tags ?? [],
+    atMs: Date.parse(time),
+    isEmpty: summary?.total_bytes_processed === 0,
+  }))
+
+export type Snapshot = z.infer<typeof snapshotSchema>
+
+/** Parses the output of `restic snapshots --json`. The newest comes first. */
+export function snapshotsIn(output: string): readonly Snapshot[] {
+  return z
+    .array(snapshotSchema)
+    .parse(JSON.parse(output))
+    .toSorted((a, b) => b.atMs - a.atMs)
+}
+
+export function tagValue({ tags }: Snapshot, name: string): string | undefined {
+  return tags.find((tag) => tag.startsWith(`${name}=`))?.slice(name.length + 1)
+}
+
+/** Returns the ID of the copy that a snapshot marks, or `undefined` if it is no mark. */
+export function markedId(snapshot: Snapshot): string | undefined {
+  return marks.map((mark) => tagValue(snapshot, mark)).find((id) => id !== undefined)
+}
+
+export function ownTags({ environment }: LocalBackup): readonly string[] {
+  return ['windlass-local', `environment=${environment}`, `machine=${hostname()}`]
+}
+
+const originSchema = z.object({
+  /** The state directory of the project. */
+  home: z.string(),
+  directories: z.array(
+    z.object({
+      /** This is the path in the container of a compose service. It is empty for other components. */
+      target: z.string(),
+      /** The path of the directory inside the copy; omitted if the directory is the root of the copy. */
+      path: z.string().optional(),
+      ownership: z.object({ mode: z.int(), uid: z.int(), gid: z.int() }).optional(),
+    }),
+  ),
+})
+
+/** Metadata that restic does not record. Copies made by earlier versions lack it. */
+export type Origin = z.infer<typeof originSchema>
+
+export function originTagOf(origin: Origin): string {
+  return `origin=${Buffer.from(JSON.stringify(origin)).toString('base64url')}`
+}
+
+export function originOf(snapshot: Snapshot): Origin | undefined {
+  return originSchema.safeParse(jsonIn(Buffer.from(tagValue(snapshot, 'origin') ?? '', 'base64url').toString())).data
+}

@@ -1,0 +1,129 @@
+import { statfsSync } from 'node:fs'
+import { CodedError } from '@windlass/errors/coded-error'
+import { describeError } from '@windlass/errors/describe-error'
+import type { VolumeRequest } from '@windlass/target/volumes'
+import { listFiles } from '../files/atomic-file.ts'
+import { ifReadable } from '../files/file-facts.ts'
+import { askRuntime } from '../processes/container-runtime.ts'
+import type { DesiredReplica, Launch } from '../state/desired-set.ts'
+import type { BackupContext } from './backup-context.ts'
+import type { DataMount } from './compose-mounts.ts'
+import type { Loader } from './dump-commands.ts'
+import { until, untilReady } from './isolated-readiness.ts'
+import { type IsolatedReplica, loadContainerOf, removeIsolatedContainer, startIsolated } from './isolated-replica.ts'
+import { dumpVariables } from './replica-command.ts'
+import { type Repository, restic } from './restic.ts'
+import { runOnKill } from './run-on-kill.ts'
+import { dumpFile } from './write-copy.ts'
+
+const startMs = 600_000
+/** A database has more to write after a load than at an ordinary stop. */
+const leastStopMs = 120_000
+/** A load ends while the disk still has this much room, because the live database writes there too. */
+const reserveMiB = 128
+const diskCheckMs = 100
+
+interface LoadRequest extends Pick<VolumeRequest, 'report' | 'signal'> {
+  readonly repository: Repository
+  readonly id: string
+  readonly loader: Loader
+  readonly replica: DesiredReplica
+  /** The staged data directory. */
+  readonly directory: string
+  /** These empty directories get the data. */
+  readonly places: readonly DataMount[]
+}
+
+/** Loads a dump into staged data, in an isolated instance of its replica. Throws `LOCAL_BACKUP_FAILED`. */
+export async function loadDump(context: BackupContext, request: LoadRequest): Promise<void> {
+  const { replica, directory, places } = request
+  const runtime = replica.launch.container?.runtime
+  const name = loadContainerOf(directory)
+  using _ = runtime && runOnKill([runtime, 'rm', '--force', '--volumes', name], { env: context.inherited })
+  using disk = watchFreeSpace(places)
+  try {
+    await loadInInstance(context, { ...request, signal: AbortSignal.any([request.signal, disk.signal]) })
+    if (places.every((place) => place.prefix.length === 0 && listFiles(place.directory).length === 0))
+      throw new Error('`load` wrote nothing to the data directory')
+  } catch (error) {
+    request.signal.throwIfAborted()
+    const { message } = describeError(disk.signal.reason ?? error)
+    throw new CodedError('LOCAL_BACKUP_FAILED', `The dump of ${replica.name} could not be loaded: ${message}`, {
+      hint: 'The present data is unchanged. Correct the cause and repeat the command, or restore an earlier backup with --at.',
+    })
+  } finally {
+    if (runtime) removeIsolatedContainer(runtime, name)
+  }
+}
+
+async function loadInInstance(context: BackupContext, request: LoadRequest): Promise<void> {
+  const { replica, loader, report, signal } = request
+  const { launch, care } = replica
+  signal.throwIfAborted()
+  report(`loading the dump of ${replica.name} into an isolated instance`)
+  await using instance = await startIsolated(context, loader.isOffline ? idle(launch) : launch, {
+    ...request,
+    purpose: 'load',
+  })
+  const timer = setInterval(() => report(`still loading the dump of ${replica.name}`), 15_000)
+  try {
+    if (!loader.isOffline) await untilServing(instance, replica, signal)
+    await streamDump(instance, request, dumpVariables(context, launch, request.places))
+    if (!loader.isOffline) await instance.stop({ ...care, stopGraceMs: Math.max(care.stopGraceMs, leastStopMs) })
+  } finally {
+    clearInterval(timer)
+  }
+}
+
+/** Replaces the program by a shell that only waits. */
+function idle(launch: Launch): Launch {
+  const { container } = launch
+  const words = ['-c', 'sleep 2147483647; exit']
+  if (container === undefined) return { ...launch, entry: 'sh', arguments: [...words, launch.entry] }
+  const compose = container.compose && { ...container.compose, entrypoint: ['sh'], command: words }
+  return { ...launch, arguments: words, container: { ...container, command: ['sh'], compose } }
+}
+
+async function untilServing(instance: IsolatedReplica, replica: DesiredReplica, signal: AbortSignal): Promise<void> {
+  const limit = AbortSignal.any([signal, instance.ended, AbortSignal.timeout(startMs)])
+  try {
+    // Images set up empty data with a temporary server, which opens no port but may pass their health check.
+    if (exposesPorts(replica.launch)) await until(() => instance.ask({ kind: 'listens' }), limit, 'it does not start')
+    await untilReady(instance, replica.care, limit)
+  } finally {
+    instance.ended.throwIfAborted()
+  }
+}
+
+function exposesPorts({ container, entry }: Launch): boolean {
+  if (container === undefined) return false
+  const words = ['image', 'inspect', '--format', '{{json .Config.ExposedPorts}}', container.compose?.imageId ?? entry]
+  return askRuntime(container.runtime, words)?.includes('/tcp') ?? false
+}
+
+/** The input of `load` ends only if restic has read the whole dump. */
+async function streamDump(instance: IsolatedReplica, request: LoadRequest, variables: Record<string, string>) {
+  const { repository, id, loader } = request
+  const finished = new AbortController()
+  const signal = AbortSignal.any([request.signal, finished.signal])
+  const read = async () => {
+    await restic(repository, ['dump', id, `/${dumpFile}`], { report() {}, signal, output: instance.input })
+    instance.input.end()
+  }
+  await Promise.all([read(), instance.load({ command: loader.command, variables })]).finally(() => finished.abort())
+}
+
+/** Returns a signal that aborts when a disk is nearly full. The size of a dump does not predict that of its data. */
+function watchFreeSpace(places: readonly DataMount[]): Disposable & { readonly signal: AbortSignal } {
+  const controller = new AbortController()
+  const check = () => {
+    for (const { directory } of places) {
+      const disk = ifReadable(() => statfsSync(directory))
+      if (disk && disk.bavail * disk.bsize < reserveMiB * 2 ** 20)
+        controller.abort(new Error(`the disk of ${directory} has less than ${reserveMiB} MiB left`))
+    }
+  }
+  check()
+  const timer = setInterval(check, diskCheckMs)
+  return { signal: controller.signal, [Symbol.dispose]: () => clearInterval(timer) }
+}

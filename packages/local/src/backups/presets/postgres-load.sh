@@ -1,0 +1,65 @@
+#!/bin/sh
+# Creates a cluster in the empty WINDLASS_DATA_DIR from the output of postgres-dump.sh. It runs a server of its own, so that
+# neither the init scripts of an image nor an archive_command run.
+read_header
+: "${scratch:?}"
+variable=${PGDATA-}
+[ "${variable#"$PWD"}" = "$(setting pgdata)" ] ||
+  fail "PGDATA has changed since this dump, whose cluster belongs in $PWD/$(setting directory)"
+directory=$PWD/$(setting directory)
+owner=$(setting owner)
+PATH=$PATH:$(setting programs)
+PGUSER=$(setting user)
+# These options override the settings that the dump gives to roles and databases.
+export PGUSER PGHOST="$scratch" PGPORT=5432 PGOPTIONS='-c statement_timeout=0 -c default_transaction_read_only=off'
+
+as_owner() {
+  if [ "$(id -u)" != 0 ] || [ "${owner%:*}" = 0 ]; then
+    "$@"
+  elif switch=$(command -v gosu || command -v su-exec); then
+    "$switch" "$owner" "$@"
+  else
+    setpriv --reuid "${owner%:*}" --regid "${owner#*:}" --clear-groups "$@"
+  fi
+}
+
+create_cluster() (
+  # initdb needs a name for its user. The official images bring this library for a user who has none.
+  if ! id -un >/dev/null 2>&1; then
+    echo "postgres:x:$(id -u):$(id -g)::$scratch:/bin/false" >"$scratch/passwd"
+    export LD_PRELOAD=libnss_wrapper.so NSS_WRAPPER_PASSWD="$scratch/passwd" NSS_WRAPPER_GROUP=/etc/group
+  fi
+  [ "$(setting checksums)" = off ] || set -- --data-checksums
+  as_owner initdb --pgdata "$directory" --username "$PGUSER" --auth trust --no-sync --encoding "$(setting encoding)" \
+    --lc-collate "$(setting collate)" --lc-ctype "$(setting ctype)" "$@"
+)
+
+# initdb has created the first superuser, and nobody can drop it.
+skip_first_role() {
+  role=$(setting role)
+  while IFS= read -r line && [ "$line" != "CREATE ROLE $role;" ]; do
+    [ "$line" = "DROP ROLE IF EXISTS $role;" ] || printf '%s\n' "$line"
+  done
+  cat
+}
+
+mkdir -p "$directory"
+restore_owner
+create_cluster </dev/null
+setting parameter >"$scratch/postgresql.conf"
+restore_owner
+as_owner postgres -D "$directory" -k "$scratch" -c config_file="$scratch/postgresql.conf" -c listen_addresses= \
+  -c fsync=off -c full_page_writes=off -c autovacuum=off -c max_worker_processes=0 >"$scratch/log" 2>&1 &
+server=$!
+await_server "$server" pg_isready
+
+skip_first_role | psql --no-psqlrc --quiet --set ON_ERROR_STOP=1 --dbname postgres --output /dev/null >"$scratch/echoed"
+[ "$(tail -n 1 "$scratch/echoed")" = 'end of dump' ] || fail 'the dump is truncated'
+# Without statistics, the first queries would get bad plans.
+vacuumdb --all --analyze-only --quiet
+
+kill -INT "$(head -n 1 "$directory/postmaster.pid")"
+wait "$server" || fail "the server did not stop cleanly: $(tail -n 3 "$scratch/log")"
+restore_files
+restore_owner
+sync -f .
