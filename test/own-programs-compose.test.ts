@@ -1,8 +1,9 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
-import { basename, join } from 'node:path'
-import { expect, type TestContext, test } from 'vitest'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
 import { runnableImage } from '../packages/local/testing/containers.ts'
+import { engineOf, requireCompose } from './harness/docker-engine.ts'
 import { expectLateFaultsRolledBack } from './harness/late-faults.ts'
 import { messageReceiver } from './harness/message-receiver.ts'
 import { Place } from './harness/place.ts'
@@ -21,23 +22,6 @@ require('http').createServer((_, reply) => {
 
 const sleeper = (image: string) =>
   `image: "${image}", init: true, command: sleep 600, healthcheck: { test: [CMD, "true"], interval: 1s }`
-
-/** Compose starts containers only with Docker. */
-function requireCompose({ skip }: TestContext): void {
-  if (spawnSync('docker', ['ps']).status !== 0) skip('Docker does not run here')
-  if (spawnSync('docker-compose', ['version']).status === 0) return
-  skip('docker-compose is not installed')
-}
-
-function engineOf(place: Place) {
-  const run = (file: string, words: readonly string[]) =>
-    execFileSync(file, words, { cwd: place.directory, encoding: 'utf8', stdio: 'pipe' }).trim()
-  return {
-    project: basename(place.directory).toLowerCase(),
-    docker: (...words: string[]) => run('docker', words),
-    compose: (...words: string[]) => run('docker-compose', words),
-  }
-}
 
 test('a project that compose runs is taken over with its rows, and a bad image and bad settings are rolled back', async (context) => {
   requireCompose(context)

@@ -27,6 +27,7 @@ import { runsFromRelease } from './state/release-directories.ts'
 import { processSetOf } from './state/render-desired.ts'
 import type { RevisionRecord } from './state/revision-record.ts'
 import { readSetStatus } from './state/set-status.ts'
+import type { StartRules } from './state/start-rules.ts'
 
 /** The facts from the stack file and the command that decide which code is deployed. */
 export interface CodeOptions {
@@ -34,6 +35,7 @@ export interface CodeOptions {
   readonly services: readonly string[]
   /** The components that may sign. */
   readonly signers?: readonly string[] | undefined
+  readonly startRules?: StartRules | undefined
   /** The programs of the clients of Ethereum, by component. */
   readonly clients?: Readonly<Record<string, readonly string[]>> | undefined
   /** The components that are custom chains. */

@@ -25,6 +25,7 @@ import { readDesiredSet } from './state/desired-set.ts'
 import type { HiddenValues } from './state/hidden-values.ts'
 import { processSetOf } from './state/render-desired.ts'
 import type { RevisionRecord } from './state/revision-record.ts'
+import { recordStartRules, type StartRules } from './state/start-rules.ts'
 
 /** The code of one resource, read but not stored yet. */
 interface ReadCode {
@@ -46,6 +47,7 @@ export interface PreparedRelease {
   readonly warnings: readonly string[]
   readonly seen: WatchedCode
   readonly projects: PreparedProjects
+  readonly startRules: StartRules
 }
 
 /**
@@ -118,6 +120,7 @@ export async function prepareRelease(options: {
     resources: revised,
     warnings: revised.flatMap((resource) => revisionWarnings(resource, options)),
     projects,
+    startRules: options.code.startRules ?? {},
     code,
     builds,
     remarks: unfollowedRemarks(manifests, new WrittenFiles(home)),
@@ -186,7 +189,8 @@ function withBody(resource: Resource, changes: Partial<ProcessSet>): Resource {
 }
 
 /** Stores the code of a release, all of it before the first program starts and can change it. */
-export async function storeRelease(home: Home, { code, projects }: PreparedRelease): Promise<void> {
+export async function storeRelease(home: Home, { code, projects, startRules }: PreparedRelease): Promise<void> {
+  recordStartRules(home, startRules)
   for (const { version, manifest } of [...code.values(), ...projects.mounted]) {
     const stored = readManifestAt(manifestPath(home, version))
     if (manifest && JSON.stringify(manifest) !== JSON.stringify(stored)) await storeCode(home, version, { manifest })

@@ -56,6 +56,7 @@ export async function watched(rendered = chainRelease({})) {
       watch.remind({ type: 'release', severity, title: 'Upgrade.', text: '' }),
     acknowledge: (forMs: number) =>
       watch.acknowledge({ id: watch.report(1).alarms?.[0]?.id ?? '', forMs, by: 'a test' }),
+    stopWatcher: (by: 'command' | 'system') => watch.noteStop(by),
     restartWatcher(stored: unknown = JSON.parse(JSON.stringify(watch.state))) {
       watch = start(stored)
     },

@@ -14,6 +14,7 @@ import { type DesiredReplica, readDesiredSet } from '../state/desired-set.ts'
 import { endPause } from '../state/pauses.ts'
 import { withSecretVariables } from '../state/secret-files.ts'
 import { readSetStatus, type SetStatus } from '../state/set-status.ts'
+import { awaitCallers, readyReplicas } from './await-callers.ts'
 import { type BackedUpSet, type BackupContext, backedUpSet, pauseReplica } from './backup-context.ts'
 import { type DataMount, dataMountsOf } from './compose-mounts.ts'
 import { deleteOldCopies, openRepository } from './copies.ts'
@@ -233,6 +234,7 @@ async function copyStopped(work: Work): Promise<void> {
       `${name} is not stopped for its backup, because ${down.name} is not ready.`,
       'Run `windlass diagnose`.',
     )
+  const callers = readyReplicas(context.home)
   const places = placesOf(work)
   try {
     await pauseReplica(
@@ -255,4 +257,5 @@ async function copyStopped(work: Work): Promise<void> {
   const status = readSetStatus(context.home, resource.id)
   const { state, detail } = (status && readinessIn(status)) ?? {}
   if (state !== 'ready') throw failed(`${name} is not ready after its backup: ${detail}`, 'Run `windlass diagnose`.')
+  await awaitCallers(context.home, callers, work)
 }

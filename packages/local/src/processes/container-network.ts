@@ -77,7 +77,7 @@ export function ensureInEngine(
   return running
 }
 
-const stackNetworkOf = (home: Home) => `windlass-${digestOf(home.root).slice(0, 8)}`
+export const stackNetworkOf = (home: Home) => `windlass-${digestOf(home.root).slice(0, 8)}`
 
 /**
  * Adds a container to the network in which the others of its stack know it by `names`, also while it runs. It stays in the

@@ -28,6 +28,7 @@ import {
   adoptProcess,
   drainReplica,
   type EndOfProcess,
+  exitOf,
   newRun,
   type ProcessHandle,
   type Run,
@@ -125,14 +126,17 @@ export class ReplicaRunner {
     if (before === undefined) this.#recordFinished()
     // A process of another revision is about to be stopped.
     if (this.#run === undefined || changed || this.#draining) return
-    if (this.#run.launch === undefined) this.#continueWith(this.#run, wanted.launch)
+    if (this.#run.launch === undefined) this.#continueWith(this.#run, wanted)
     if (JSON.stringify(before?.care) !== JSON.stringify(wanted.care)) this.#watch(this.#run, wanted)
   }
 
   /** Ends the rest after a crash if something that the replica needs has come back. */
   followNeeds(replicasOf: (id: string) => readonly ReplicaStatus[]): void {
     if (this.#wanted === undefined || this.#restUntilMs <= Date.now()) return
-    if (!hasCrashedWithoutNeed(this.#status, this.#wanted.care.restart, this.#set.needs.flatMap(replicasOf))) return
+    const { name, readiness } = this.#status
+    const mayResume = readiness.reason === 'BackOff' && this.#context.plannedStops.mayResume(name)
+    const needed = this.#set.needs.flatMap(replicasOf)
+    if (!mayResume && !hasCrashedWithoutNeed(this.#status, this.#wanted.care.restart, needed)) return
     this.#forgetCrashes()
     this.#wakeup.wake()
   }
@@ -144,7 +148,9 @@ export class ReplicaRunner {
   }
 
   /** Resumes the supervision of a process that an earlier supervisor started. */
-  #continueWith(run: Run, launch: Launch): void {
+  #continueWith(run: Run, wanted: DesiredReplica): void {
+    const { launch } = wanted
+    void this.#context.addresses.record(wanted, () => !run.hasEnded)
     run.launch = launch
     const { pid } = run.handle.identity
     const { container } = launch
@@ -209,6 +215,7 @@ export class ReplicaRunner {
       if (obstacle !== undefined) return this.#holdBack(obstacle)
       const launch = withSecretVariables(home, wanted.launch)
       const program = await prepareProgram({ ...wanted, launch }, this.#context, { set: this.#set, place: this.#place })
+      using _ = await this.#context.addresses.reserve(wanted, () => this.#run?.hasEnded === false)
       const lostVote = await findLostVote(home, wanted)
       if (this.#wanted?.revision !== wanted.revision) return this.#place.close()
       if (lostVote !== undefined) {
@@ -292,6 +299,7 @@ export class ReplicaRunner {
     if (run.hasEnded) return this.#stop(run, 'exited')
     if (wanted === undefined || wanted.revision !== run.revision) return this.#stop(run, 'stopped')
     if (hasLostNetwork(this.#context.home, wanted, this.#status.startedAtMs)) return this.#stop(run, 'stopped')
+    if (this.#context.addresses.isStale(this.#set, wanted, this.#status)) return this.#stop(run, 'stopped')
     if (run.unwell !== undefined) return this.#stop(run, 'live-probe')
     await this.#wakeup.wait(logLookMs)
     rotateBySize(this.#context.home, this.#status.name, this.#status.run, wanted.care.maxLogBytes)
@@ -308,6 +316,7 @@ export class ReplicaRunner {
     this.#draining = true
     const detail = cause === 'exited' ? exitedDetail : `is draining; will be killed after ${graceMs} ms`
     this.#find({ state: 'progressing', reason: 'Draining', detail })
+    if (cause === 'stopped') this.#context.plannedStops.noteStop(this.#set.id, name)
     if (cause === 'exited') void recordEngineOutage(this.#context, run.launch, this.#status.startedAtMs ?? Date.now())
     const end = await drainReplica({ ...run, dataDirectory: join(home.data, name), graceMs, stopSignal })
     const byUser = cause === 'exited' ? await followOutsideEnd(this.#context, this.#status, run.launch) : undefined
@@ -323,18 +332,8 @@ export class ReplicaRunner {
 
   #conclude(run: Run, end: EndOfProcess, cause: ProcessExit['cause']): void {
     this.#run = undefined
-    const { name, run: number, digest, revision, startedAtMs } = this.#status
-    const { pid } = run.handle.identity
-    const exit = {
-      run: number,
-      digest,
-      revision,
-      pid,
-      startedAtMs: startedAtMs ?? 0,
-      endedAtMs: Date.now(),
-      cause,
-      ...end,
-    }
+    const { name, revision } = this.#status
+    const exit = exitOf(this.#status, { ...end, pid: run.handle.identity.pid, cause })
     this.#context.log('ended', { replica: name, ...exit })
     const exits = [...this.#status.exits, exit].slice(-keptExits)
     const changes = { process: null, exits }
@@ -347,13 +346,16 @@ export class ReplicaRunner {
       (past) => past.revision === revision && past.cause !== 'stopped' && past.endedAtMs >= this.#budgetFromMs,
     )
     const history = { exits: counted, exit, hasServed: exits.some((past) => past.cause === 'stopped') }
-    const { finding, restMs } = judgeEnd({ ...run, ...history, loops: this.#loops, restart: wanted.care.restart })
+    const { restart, schedule } = wanted.care
+    const usual = judgeEnd({ ...run, ...history, loops: this.#loops, restart })
+    const excused = usual.finding.state !== 'ready' && this.#context.plannedStops.excuse(this.#set, name, exit, restart)
+    if (excused) this.#budgetFromMs = exit.endedAtMs + 1
+    const { finding, restMs } = excused || usual
     this.#loops = finding.reason === 'CrashLoop' ? this.#loops + 1 : 0
     this.#restUntilMs = exit.endedAtMs + restMs
-    const restarts = this.#status.restarts + (restMs < forever && this.#loops !== 1 ? 1 : 0)
+    const restarts = this.#status.restarts + (!excused && restMs < forever && this.#loops !== 1 ? 1 : 0)
     const detail =
       finding.state === 'ready' ? finding.detail : withLastLines(this.#context.home, this.#status, finding.detail)
-    const { schedule } = wanted.care
     const judged = { ...finding, detail }
     this.#find(schedule !== undefined && restMs === forever ? this.#schedule(schedule, judged) : judged, {
       ...changes,

@@ -13,6 +13,7 @@ import { identifyProcess, isRunning, killGroup, type ProcessIdentity } from '../
 import { containerOf } from '../state/container-records.ts'
 import type { DesiredReplica, Launch } from '../state/desired-set.ts'
 import { isNodeProgram } from '../state/render-desired.ts'
+import type { ProcessExit, ReplicaStatus } from '../state/set-status.ts'
 import type { Program } from './program-place.ts'
 import { explainStartFailure } from './start-failure.ts'
 
@@ -88,6 +89,14 @@ export interface Run {
 
 export function newRun(handle: ProcessHandle, revision: string, launch: Launch | undefined): Run {
   return { handle, revision, launch, hasEnded: false, wasReady: false, unwell: undefined, watch: new AbortController() }
+}
+
+/** Describes the end of the current run of a replica, for its status. */
+export function exitOf(
+  { run, digest, revision, startedAtMs }: ReplicaStatus,
+  end: EndOfProcess & Pick<ProcessExit, 'pid' | 'cause'>,
+): ProcessExit {
+  return { run, digest, revision, startedAtMs: startedAtMs ?? 0, endedAtMs: Date.now(), ...end }
 }
 
 const containerRetryMs = 200

@@ -1,4 +1,6 @@
 import type { Home } from '../files/home.ts'
+import type { AddressKeeper } from './address-keeper.ts'
+import type { PlannedStops } from './planned-stops.ts'
 import type { HealthFinding } from './watch-health.ts'
 import type { WriteWatch } from './write-watch.ts'
 
@@ -10,6 +12,8 @@ export interface RunnerContext {
   readonly home: Home
   readonly log: SupervisorLog
   readonly running: () => RunningReplicas
+  readonly addresses: AddressKeeper
+  readonly plannedStops: PlannedStops
   readonly writes: WriteWatch
   /** The replicas whose next start no command has checked, as after a boot. */
   readonly unattended: Set<string>

@@ -5,6 +5,8 @@ import { Cron } from 'croner'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { ensureHome, homeAt } from '../files/home.ts'
 import type { Care } from '../state/desired-set.ts'
+import { AddressKeeper } from './address-keeper.ts'
+import { PlannedStops } from './planned-stops.ts'
 import { ReplicaRunner } from './replica-runner.ts'
 import { WriteWatch } from './write-watch.ts'
 
@@ -40,7 +42,15 @@ test.each([
   const reasons: string[] = []
   const gone = Promise.withResolvers<void>()
   const runner: ReplicaRunner = new ReplicaRunner({
-    context: { home, log: () => undefined, running: () => new Map(), unattended: new Set(), writes },
+    context: {
+      home,
+      log: () => undefined,
+      running: () => new Map(),
+      unattended: new Set(),
+      writes,
+      addresses: new AddressKeeper(home),
+      plannedStops: new PlannedStops(home),
+    },
     status: { ...replica, process: null, run: 0, startedAtMs: null, restarts: 0, readiness, stopGraceMs: 0, exits: [] },
     onChange: () => reasons.push(runner.status.readiness.reason),
     onGone: gone.resolve,

@@ -24,6 +24,8 @@ export function createSetRunner(
     const status = { ...initial, component, generation, replicas }
     const text = JSON.stringify(status)
     if (text === written) return
+    for (const { name, revision, readiness } of replicas)
+      if (readiness.state === 'ready') context.plannedStops.noteReady(name, revision)
     onChange()
     try {
       writeSetStatus(context.home, status)
@@ -35,6 +37,8 @@ export function createSetRunner(
   const adopt = (status: ReplicaStatus): void => {
     const onGone = () => {
       runners.delete(status.ordinal)
+      context.addresses.forget(status.name)
+      context.plannedStops.forget(status.name)
       write()
       onReplicaGone()
     }

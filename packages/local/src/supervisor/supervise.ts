@@ -7,10 +7,13 @@ import { directoryChanges } from '../files/directory-changes.ts'
 import { type Home, setPrefix } from '../files/home.ts'
 import { isRunning, killGroup, signalProcess } from '../processes/process-identity.ts'
 import { findStrays } from '../processes/stray-processes.ts'
-import { readDesiredSets } from '../state/desired-set.ts'
+import { type DesiredSet, readDesiredSets } from '../state/desired-set.ts'
 import { readSetStatus, type SetStatus, statusPath } from '../state/set-status.ts'
+import { readStartRules } from '../state/start-rules.ts'
 import { checkSignal } from '../state/supervisor-claim.ts'
+import { AddressKeeper } from './address-keeper.ts'
 import { unattendedStarts } from './boot-guard.ts'
+import { PlannedStops } from './planned-stops.ts'
 import type { RunnerContext, RunningReplicas, SupervisorLog } from './runner-context.ts'
 import { createSetRunner, type SetRunner } from './set-runner.ts'
 import { awaitedSet } from './start-order.ts'
@@ -42,6 +45,8 @@ export async function supervise(options: {
     log,
     writes,
     unattended: new Set(),
+    addresses: new AddressKeeper(home),
+    plannedStops: new PlannedStops(home),
     running: () => runningReplicas(sets.values()),
   }
   const foundStatuses = new Map<string, SetStatus>()
@@ -64,13 +69,12 @@ export async function supervise(options: {
       idle.abort()
       return
     }
-    if (waiting === undefined)
-      for (const name of desired.flatMap((set) => unattendedStarts(home, set, foundStatuses.get(set.id))))
-        context.unattended.add(name)
+    if (waiting === undefined) for (const set of desired) noteUnattended(context, set, foundStatuses.get(set.id))
     waiting ??= new Map(desired.map(({ id, generation }) => [id, generation]))
     for (const { id, component } of desired) {
       if (!sets.has(id)) add({ id, component, supervisor: number, generation: 0, replicas: [] })
     }
+    const rules = waiting.size > 0 ? readStartRules(home) : {}
     for (const set of sets.values()) {
       const wanted = desired.find(({ id }) => id === set.id)
       if (halt?.aborted) {
@@ -81,7 +85,7 @@ export async function supervise(options: {
       }
       // A set that a command has changed no longer waits, because the command decides the start order.
       const isFound = wanted !== undefined && waiting.get(set.id) === wanted.generation && !set.isOutdatedBy(wanted)
-      const awaited = isFound ? awaitedSet(wanted, desired, sets) : undefined
+      const awaited = isFound ? awaitedSet(wanted, { all: desired, runners: sets, rules }) : undefined
       if (awaited === undefined) waiting.delete(set.id)
       // A removal leaves a desired set without replicas. A missing set means that its file was lost, so its replicas
       // keep running.
@@ -123,6 +127,15 @@ export async function supervise(options: {
   for await (const _ of directoryChanges([home.desired], 2_000, signal)) reconcile()
   process.off(checkSignal, check)
   if (!idle.signal.aborted) check()
+}
+
+/** Notes the replicas of a set that start without a command, as after a boot. */
+function noteUnattended(context: RunnerContext, set: DesiredSet, status: SetStatus | undefined): void {
+  const names = unattendedStarts(context.home, set, status)
+  for (const { name, revision } of set.replicas.filter((one) => names.includes(one.name))) {
+    context.unattended.add(name)
+    context.plannedStops.noteBoot(set.id, name, revision)
+  }
 }
 
 function runningReplicas(sets: Iterable<SetRunner>): RunningReplicas {

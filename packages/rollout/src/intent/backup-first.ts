@@ -1,6 +1,7 @@
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
 import { nameIn, namesIn, originalNameOf } from '@windlass/stack/former-name'
+import type { BackedUpComponent } from '@windlass/target/volumes'
 import { hasData } from '../check/read-situation.ts'
 import { changedData } from '../plan/changed-data.ts'
 import type { Plan } from '../plan/plan.ts'
@@ -55,7 +56,7 @@ export const backupFirst: Preparation = async (facts) => {
         )
       continue
     }
-    say(`${component} is backed up first: ${why}.`)
+    say(`${component} is backed up first: ${why}.${stopNotice(backedUp)}`)
     if (isDryRun) {
       await volumes
         .checkBackup?.(request)
@@ -83,6 +84,13 @@ export const backupFirst: Preparation = async (facts) => {
     if (plan.intent.kind === 'rollback' && plan.intent.to === current.number) continue
     await recordBackup({ volumes, records, backedUp, request }, owner, { isRetry })
   }
+}
+
+function stopNotice({ component, stopsReplicas, replicas }: BackedUpComponent): string {
+  if (!stopsReplicas) return ''
+  return replicas.length > 1
+    ? ' The backup stops its replicas one at a time.'
+    : ` The backup stops ${component}, so its callers get errors until its changed files are copied.`
 }
 
 /** The components that a plan upgrades while their chain stands at its halt height. */

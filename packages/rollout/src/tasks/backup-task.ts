@@ -17,13 +17,20 @@ export function scheduledBackups(watching: Watching): WatcherTask {
   const { config, target, watch, words, clock, backedUpAtMs } = watching
   const failed = new Map<string, { readonly atMs: number; readonly trouble: Trouble }>()
   const notes = new Map<string, readonly string[]>()
+  const started = new Set<string>()
+  // At boot the watcher starts first, and a backup must not interrupt the recovery of a database.
+  const hasStarted = (component: string) => {
+    const observed = watch.latest?.observation?.resources.find((one) => one.component === component)
+    if (observed && observed.readiness.state !== 'progressing') started.add(component)
+    return started.has(component)
+  }
   return {
     name: 'scheduled backups',
     everyMs: 15_000,
     async run(signal) {
       for (const { component, schedule } of config.backups) {
         const lastMs = await backedUpAtMs?.(component, signal)
-        if (schedule === undefined || lastMs === undefined) continue
+        if (schedule === undefined || lastMs === undefined || !hasStarted(component)) continue
         // A person has taken one since.
         if ((failed.get(component)?.atMs ?? 0) < lastMs) failed.delete(component)
         const failedMs = failed.get(component)?.atMs

@@ -9,7 +9,7 @@ import { brokenOffRelease, expectedRelease } from '../records/history.ts'
 import type { Verdict } from '../records/verdict-schema.ts'
 import { readStep } from '../traffic/decision.ts'
 import { driftRepairs, type Repair, StuckNodes, volumeRepairs } from '../watch/repairs.ts'
-import type { WatcherTask, Watching } from './watcher-task.ts'
+import { lockHolderOf, type WatcherTask, type Watching } from './watcher-task.ts'
 
 const minuteMs = 60_000
 const dayMs = 24 * 60 * minuteMs
@@ -27,7 +27,7 @@ export function actionContext({ config, target, deadlines, clock }: Watching, si
     signal,
     observe: { defaultMs: 20_000 },
     emit: () => undefined,
-    holder: `the watcher ${config.name}`,
+    holder: lockHolderOf(config),
   }
 }
 

@@ -70,3 +70,8 @@ export interface WatchedPlace {
   /** A workload whose volumes have this size. Omitted by targets whose volumes have none. */
   readonly withVolumeSize?: ((resource: Resource, bytes: number) => Resource) | undefined
 }
+
+/** Returns the name under which a watcher holds the lock. */
+export function lockHolderOf({ name }: Watching['config']): string {
+  return `the watcher ${name}`
+}

@@ -18,8 +18,10 @@ export const watchStateSchema = z.object({
   version: z.literal(1).default(1),
   /** When the watcher first ran. */
   sinceMs: z.number(),
-  /** When the watcher was last known to run; omitted after a clean shutdown. */
+  /** When the watcher was last known to run; omitted after a command has stopped it. */
   aliveAtMs: z.number().optional(),
+  /** Whether it ended in order at that time. */
+  wasShutDown: z.boolean().optional(),
   /**
    * The state of nodes and disks that the watcher has seen, and the creation time of the release that ran at its last
    * check.

@@ -199,6 +199,19 @@ describe('messages', () => {
     expect(types()).toEqual(['problem', 'over'])
   })
 
+  it.each([
+    ['system', 10 * minuteMs, ['watcher']],
+    ['system', minuteMs / 2, []],
+    ['command', 10 * minuteMs, []],
+  ] as const)('after an orderly stop by the %s for %i ms are %j', async (by, ms, expected) => {
+    const { clock, watchFor, types, stopWatcher, restartWatcher } = await watched()
+    stopWatcher(by)
+    await clock.sleep({ ms, signal })
+    restartWatcher()
+    await watchFor(minuteMs)
+    expect(types()).toEqual(expected)
+  })
+
   it('are one after a power loss, however long the start takes', async () => {
     const { pause, watchFor, messages, mend, restartWatcher } = await watched(
       chainRelease({ node: { readyAfterMs: 55_000 } }),

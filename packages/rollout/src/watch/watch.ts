@@ -6,12 +6,12 @@ import {
   type WatchEvent,
   type WatchReport,
 } from '@windlass/contract/watcher-report'
-import { hasCondition } from '@windlass/target/condition'
 import type { CommandWords } from '../findings/advice.ts'
 import { findProblems, unseenParts } from '../findings/find-problems.ts'
 import type { ReleaseSnapshot } from '../findings/snapshot.ts'
 import type { Action } from '../records/action-history.ts'
 import type { Release } from '../records/release.ts'
+import { absenceCause, isReboot } from './absence.ts'
 import { Acknowledgements } from './acknowledgements.ts'
 import { addFigures, figuresBetween } from './figures.ts'
 import { failedForeignUpgrades, followForeignUpgrades } from './foreign-upgrades.ts'
@@ -43,6 +43,8 @@ export interface WatchOptions {
   /** A problem must last this long. */
   readonly afterMs: number
   readonly nowMs: () => number
+  /** Only a stack on one machine has this time. */
+  readonly machineBootedAtMs?: number | undefined
   /** Gets the events that people should hear of. */
   readonly send: (message: WatchEvent) => void
 }
@@ -142,6 +144,7 @@ export class Watch {
     if (this.#latest === undefined) this.#noteStart(snapshot)
     this.#latest = snapshot
     this.state.aliveAtMs = atMs
+    this.state.wasShutDown = undefined
     addFigures(this.figures, snapshot)
     this.#noteRelease(snapshot)
     for (const message of keyChanges(this.state.keys, snapshot.validators?.keys ?? [], words)) this.announce(message)
@@ -209,14 +212,20 @@ export class Watch {
     return `${this.state.sinceMs.toString(36)}-${++this.state.lastId}`
   }
 
-  #noteStart({ atMs, observation }: ReleaseSnapshot): void {
-    const { aliveAtMs, events } = this.state
-    const replicas = observation?.resources.flatMap((resource) => resource.replicas) ?? []
-    const running = replicas.filter((replica) => !hasCondition(replica, 'completed'))
-    // A new watcher follows a release that has passed its gates, so nothing is still starting.
-    const lastMs = aliveAtMs ?? events.at(-1)?.atMs ?? Number.POSITIVE_INFINITY
-    const isReboot = running.length > 1 && running.every(({ readiness }) => readiness.sinceMs > lastMs)
-    if (isReboot) this.#bootedByMs = atMs + bootMs
+  /** Notes an orderly end. The next start reports the absence, unless a command of Windlass has caused it. */
+  noteStop(by: 'command' | 'system'): void {
+    const { atMs } = this.record({ type: 'watcher', severity: 'info', title: 'The watcher was stopped.', text: '' })
+    // An earlier absence is reported only at the first look.
+    if (this.#latest === undefined) return
+    this.state.aliveAtMs = by === 'system' ? atMs : undefined
+    this.state.wasShutDown = true
+  }
+
+  #noteStart(snapshot: ReleaseSnapshot): void {
+    const { atMs } = snapshot
+    const { aliveAtMs, wasShutDown } = this.state
+    const hasRebooted = isReboot(this.state, snapshot, this.#options.machineBootedAtMs)
+    if (hasRebooted) this.#bootedByMs = atMs + bootMs
     if (aliveAtMs === undefined) {
       this.record({ type: 'watcher', severity: 'info', title: 'The watcher has started.', text: '' })
       return
@@ -225,13 +234,10 @@ export class Watch {
     const event = {
       type: 'watcher',
       severity: 'warning',
-      title: isReboot ? `Everything was down ${away}, and is starting again.` : `The watcher was down ${away}.`,
-      text: [
-        isReboot ? 'Likely cause: the machine lost power, or crashed.' : 'It ended without being stopped.',
-        `Next: ${this.#options.words.windlass('health')}`,
-      ].join('\n'),
+      title: hasRebooted ? `Everything was down ${away}, and is starting again.` : `The watcher was down ${away}.`,
+      text: [absenceCause(this.state, hasRebooted), `Next: ${this.#options.words.windlass('health')}`].join('\n'),
     } as const
-    if (isReboot || atMs - aliveAtMs > missedMs + this.everyMs) this.announce(event)
+    if (hasRebooted || atMs - aliveAtMs > missedMs + (wasShutDown ? 0 : this.everyMs)) this.announce(event)
     else this.record(event)
   }
 

@@ -23,7 +23,7 @@ import { checkCompose, checkOwnPrograms } from './own-programs.ts'
 import { checkReceivers } from './receivers.ts'
 import { checkCycles, checkPortNames, checkReferences } from './references.ts'
 import { checkNamedSecrets, checkPlainSecrets, checkSecrets, checkTestSecrets } from './secrets.ts'
-import { checkClusterForms, checkLocalBackups, checkLocalIngress } from './server.ts'
+import { checkClusterForms, checkLocalBackups, checkLocalIngress, checkRateLimits } from './server.ts'
 import { type Check, listOf, type System } from './system.ts'
 import { checkBrokers, checkConsumers, checkDetectorRules } from './topics.ts'
 import { checkWatcher } from './watcher.ts'
@@ -57,6 +57,7 @@ const onThisMachine: readonly Check[] = [
   checkLocalBackups,
   checkBackupCommands,
   checkLocalIngress,
+  checkRateLimits,
 ]
 
 const onKubernetes: readonly Check[] = [

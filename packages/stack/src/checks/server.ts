@@ -127,8 +127,25 @@ function checkRoute(
   const isOwnNode = callee.kind === 'chain' && callee.client === 'windlass'
   if (isOwnNode && port !== 'rpc' && port !== 'ws')
     return refusal(path, `would open the ${port} port of \`${component}\` to everyone`, 'Route only to rpc and ws.')
-  if (isOwnNode || callee.kind === 'detector' || system.tier === 'test') return []
-  const message = `does not limit the clients of \`${component}\`: Caddy has no rate limits`
+  return []
+}
+
+/** Warns once, at the first such route, of all components whose clients nothing limits. */
+export function checkRateLimits({ drafts, tier }: System): Findings {
+  const limitsItself = (callee: Draft | undefined) =>
+    callee === undefined || callee.kind === 'detector' || (callee.kind === 'chain' && callee.client === 'windlass')
+  const unlimited = [...drafts]
+    .flatMap(([name, draft]) =>
+      ((draft.kind === 'ingress' && draft.routes) || []).map(({ component }, index) => ({
+        component,
+        path: ['components', name, 'routes', index],
+      })),
+    )
+    .filter(({ component }) => !limitsItself(drafts.get(component)))
+  const path = unlimited[0]?.path
+  if (path === undefined || tier === 'test') return []
+  const names = new Set(unlimited.map(({ component }) => `\`${component}\``))
+  const message = `does not limit the clients of ${[...names].join(', ')}: Caddy has no rate limits`
   return { ...refusal(path, message, 'Let the component limit them by X-Forwarded-For.'), severity: 'warning' }
 }
 

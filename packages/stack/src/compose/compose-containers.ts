@@ -50,6 +50,23 @@ export function composeContainers(output: ComposeOutput, keepApart: (value: stri
   })
 }
 
+/** Maps each service to those of its dependencies that only have to be started. */
+export type StartedNeeds = ReadonlyMap<string, readonly string[]>
+
+/** Reads the dependencies with `condition: service_started` from the output of `docker compose config`. */
+export function startedNeedsIn(json: string): StartedNeeds {
+  const services = new ComposeFields(JSON.parse(json), '').part('services')
+  const startedBy = (service: ComposeFields) => {
+    const awaited = service.part('depends_on')
+    // A container cannot be created before the one whose network or volumes it shares.
+    const shared = sharedServicesOf(service)
+    return awaited.keys.filter(
+      (one) => awaited.part(one).text('condition') === 'service_started' && !shared.includes(one),
+    )
+  }
+  return new Map(services.keys.map((name) => [name, startedBy(services.part(name))]))
+}
+
 function containersOf(name: string, service: ComposeFields, project: ComposeProject): ComposeContainer[] {
   const { hide } = project
   const { mounts, options } = mountsOf(service, project)

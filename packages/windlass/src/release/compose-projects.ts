@@ -3,6 +3,7 @@ import { basename, delimiter, join, resolve } from 'node:path'
 import { parseEnv } from 'node:util'
 import { hiddenValue } from '@windlass/contract/container-settings'
 import type { ComponentOf } from '@windlass/stack/component'
+import type { StartedNeeds } from '@windlass/stack/compose-containers'
 import { composeFileNames } from '@windlass/stack/compose-description'
 import type { Stack } from '@windlass/stack/stack'
 import type { CommandContext } from '../command.ts'
@@ -16,6 +17,7 @@ interface ReadStack {
   /** The compose files of the projects in their order, and their files with variables. */
   readonly paths: readonly string[]
   readonly warnings: readonly string[]
+  readonly startedNeeds: StartedNeeds
 }
 
 /**
@@ -31,21 +33,23 @@ export async function readComposeProjects(
   const projects: string[] = []
   const paths: string[] = []
   const warnings: string[] = []
+  const startedNeeds = new Map<string, readonly string[]>()
   for (const [name, component] of Object.entries(stack.components)) {
     if (component.kind !== 'compose' || component.containers !== undefined) continue
     const { readProject } = await import('@windlass/local/read-project')
-    const { composeContainers } = await import('@windlass/stack/compose-containers')
+    const { composeContainers, startedNeedsIn } = await import('@windlass/stack/compose-containers')
     const { environment, interruption } = context
     const read = await readProject(component, { environment, signal: interruption.drain })
     const directory = projectDirectoryOf(component)
     const variable = (variable: string) => environment[variable] ?? variablesOf(component, directory)[variable]
     const containers = composeContainers({ ...read, directory, variable }, hide)
     components[name] = { ...component, containers }
+    for (const [service, needs] of startedNeedsIn(read.json)) startedNeeds.set(service, needs)
     projects.push(...containers.slice(0, 1).map(({ project }) => project))
     paths.push(...pathsOf(component, directory, variable))
     warnings.push(...read.warnings.map((warning) => `compose: ${warning}`), ...unreadOverride(component))
   }
-  return { stack: { ...stack, components }, projects, paths, warnings }
+  return { stack: { ...stack, components }, projects, paths, warnings, startedNeeds }
 }
 
 /** A stored stack whose compose files are to be read again. */

@@ -26,6 +26,7 @@ import { sayWarningLines } from './loss-warnings.ts'
 import { procedureOf } from './procedure.ts'
 import { releaseOn, withTargetNotes } from './release-on.ts'
 import { stackFileHere } from './stack-file.ts'
+import { startRulesOf } from './start-rules.ts'
 import { loadCurrentFile } from './wanted-stack.ts'
 
 /** Flags of `plan`, `deploy`, `up` and `set`; a flag that is not given is undefined. */
@@ -96,6 +97,7 @@ export async function deployStack(options: DeployOptions): Promise<DeployResult>
     ...ofFiles,
     projects: read.projects,
     projectFiles: read.paths,
+    startRules: isLocal ? startRulesOf({ rendered, description: stack }, read.startedNeeds, target) : undefined,
     isPlanned: flags.dryRun,
     dropsWrites: flags.forceConflicts,
   }

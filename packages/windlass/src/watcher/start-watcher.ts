@@ -1,12 +1,12 @@
 import { mkdir, readFile } from 'node:fs/promises'
-import { hostname } from 'node:os'
+import { hostname, uptime } from 'node:os'
 import type { WatcherConfig } from '@windlass/contract/watcher-config'
 import { acknowledgementSchema, keptHours, type WatchEvent, watcherPaths } from '@windlass/contract/watcher-report'
 import { systemClock as clock } from '@windlass/facts/clock'
 import type { CommandWords } from '@windlass/rollout/advice'
 import { releaseTasks } from '@windlass/rollout/release-tasks'
 import { Watch } from '@windlass/rollout/watch'
-import { repeat, type WatcherTask, type Watching } from '@windlass/rollout/watcher-task'
+import { lockHolderOf, repeat, type WatcherTask, type Watching } from '@windlass/rollout/watcher-task'
 import { addHealthRoutes } from '@windlass/service/health-routes'
 import { createHttpServer, type HttpServer } from '@windlass/service/http-server'
 import type { Logger } from '@windlass/service/logger'
@@ -61,6 +61,7 @@ export async function startWatcher(options: {
     uses: config.uses,
     afterMs: config.afterSeconds * 1_000,
     nowMs: clock.nowMs,
+    machineBootedAtMs: config.cluster ? undefined : clock.nowMs() - uptime() * 1_000,
     send(message) {
       logger.info({ type: message.type, severity: message.severity }, message.title)
       outbox.add(message)
@@ -92,13 +93,23 @@ export async function startWatcher(options: {
   return {
     async [Symbol.asyncDispose]() {
       const closed = server.close()
+      const stoppedBy = whoStops(watching)
       // A repair that does not finish in time is abandoned, as if its command had been killed.
       await Promise.race([running, clock.sleep({ ms: 4_000, signal: new AbortController().signal })])
-      watch.record({ type: 'watcher', severity: 'info', title: 'The watcher was stopped.', text: '' })
-      state.aliveAtMs = undefined
+      watch.noteStop(await stoppedBy)
       await Promise.allSettled([saveState(), saveFigures(), closed])
       await target[Symbol.asyncDispose]()
     },
+  }
+}
+
+/** Finds out who stops the watcher. A command holds the lock meanwhile, and `down` may have revoked the right to read it. */
+async function whoStops({ target, config }: Watching): Promise<'command' | 'system'> {
+  try {
+    const lease = await target.lock.inspect({ signal: AbortSignal.timeout(2_000) })
+    return lease === undefined || lease.holder.startsWith(lockHolderOf(config)) ? 'system' : 'command'
+  } catch {
+    return 'command'
   }
 }
 

@@ -51,6 +51,17 @@ describe('deploying', () => {
     expect(await warningsOf(web('web:3', 'blue'))).toEqual([])
   })
 
+  it('does not take a third value of a mount for the first one', async () => {
+    const { deploy } = simulate()
+    const mounting = (mount: object) => ({ description: { components: { db: { mounts: [mount] } } } })
+    await deploy(chainRelease({}), mounting({ kind: 'volume', name: 'first' }))
+    await deploy(chainRelease({}), mounting({ kind: 'path', source: '/second' }))
+    const warningsOf = async (name: string) =>
+      (await deploy(chainRelease({}), { ...mounting({ kind: 'volume', name }), isDryRun: true })).plan.warnings
+    expect(await warningsOf('third')).toEqual([])
+    expect(await warningsOf('first')).toEqual([expect.stringContaining('takes back')])
+  })
+
   it('says in its first line what restarts', async () => {
     const { deploy } = simulate()
     await deploy(chainRelease({}))

@@ -1,7 +1,7 @@
 import { hiddenValues } from '@windlass/contract/container-settings'
 import type { RecordStore } from '@windlass/target/target'
 import { fieldDifference } from '../../plan/field-difference.ts'
-import type { ReleasePurpose } from '../../plan/plan.ts'
+import type { FieldChange, ReleasePurpose } from '../../plan/plan.ts'
 import { masked } from '../../plan/secrets.ts'
 import { intentText, readUsableReleases } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
@@ -42,6 +42,7 @@ export async function takenBackWarnings(options: {
       .filter(({ path, from }) => changes.has(path) && changes.get(path)?.to === from)
       .filter(({ from, to }) => !isHidden(from) && !isHidden(to))
       .filter(({ path, from }) => !(from?.includes(masked) && differing.has(path)))
+      .filter((field) => !isInOtherItem(field, differing))
       .map(({ path }) => path)
       // An upgrade is meant to be removed once it is done.
       .filter((path) => !/^components\.[^.]+\.upgrade\b/.test(path))
@@ -51,6 +52,14 @@ export async function takenBackWarnings(options: {
     const by = release.by.replace(/ \(process \d+\)$/, '')
     return `This takes back what release ${release.number} changed (${intentText(release)}, by ${by}): ${fields.slice(0, shownFields).join(', ')}${more}.`
   })
+}
+
+/** Whether a field belongs to an item of a list, such as a mount, that does not return to its earlier value as a whole. */
+function isInOtherItem({ path, from }: FieldChange, differing: ReadonlySet<string>): boolean {
+  // Items are known by their names, so a replaced one looks like a removal beside an addition.
+  const isRemoved = from === undefined && path.endsWith(']')
+  const scope = isRemoved ? path.slice(0, path.lastIndexOf('[') + 1) : /^.*\[\d+\]\./.exec(path)?.[0]
+  return scope !== undefined && [...differing].some((other) => other.startsWith(scope))
 }
 
 /** A secret or a value from a file of variables says nothing about the age of the stack file. */

@@ -1,0 +1,42 @@
+import { join } from 'node:path'
+import { z } from 'zod'
+import { writeFileAtomic } from '../files/atomic-file.ts'
+import { ifReadable } from '../files/file-facts.ts'
+import { ensureHome, type Home } from '../files/home.ts'
+import { firstVersionSchema, readDocument } from '../files/json-document.ts'
+
+/* Rules for the starts that the supervisor makes on its own. They are stored beside the release, so they restart nothing. */
+
+const ruleSchema = z.object({
+  /** At boot, the set waits for nothing. */
+  startsFirst: z.boolean().optional(),
+  /** The set neither signs nor migrates, so it may be restarted because of another one. */
+  isRestartable: z.boolean().optional(),
+  /** The ids of the needed sets that only have to be started at boot, and not ready. */
+  startedNeeds: z.array(z.string()).optional(),
+})
+
+const recordSchema = z.object({ version: firstVersionSchema, sets: z.record(z.string(), ruleSchema) })
+
+export type StartRule = z.infer<typeof ruleSchema>
+
+/** The keys are the ids of process sets. */
+export type StartRules = Readonly<Record<string, StartRule>>
+
+const pathOf = (home: Home) => join(home.records, 'start-rules.json')
+
+/** Reads the rules of a home. A missing or damaged record gives none, which is the cautious choice. */
+export function readStartRules(home: Home): StartRules {
+  return ifReadable(() => readDocument(pathOf(home), recordSchema))?.sets ?? {}
+}
+
+/** Stores rules. Those of other sets stay for a rollback, and so does `startedNeeds` if the compose files were not read. */
+export function recordStartRules(home: Home, rules: StartRules): void {
+  const stored = readStartRules(home)
+  const sets = { ...stored }
+  for (const [id, rule] of Object.entries(rules))
+    sets[id] = { ...rule, startedNeeds: rule.startedNeeds ?? stored[id]?.startedNeeds }
+  if (JSON.stringify(sets) === JSON.stringify(stored)) return
+  ensureHome(home)
+  writeFileAtomic(pathOf(home), JSON.stringify({ version: 1, sets }), { durable: true })
+}
