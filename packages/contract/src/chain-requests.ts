@@ -10,7 +10,7 @@ function isPattern(text: string): boolean {
 
 const pathSchema = z.string().min(1)
 
-const valueSchema = z
+export const valueSchema = z
   .union([
     pathSchema,
     z.strictObject({
@@ -27,7 +27,7 @@ const valueSchema = z
 
 const urlPathSchema = z.string().regex(/^\/\S*$/, 'expected a path that starts with /')
 
-const requestFields = {
+export const requestFields = {
   get: urlPathSchema.optional().describe('Path of a GET request'),
   post: urlPathSchema.optional().describe('Path of a POST request'),
   rpc: z.string().min(1).optional().describe('Method of JSON-RPC'),
@@ -35,8 +35,11 @@ const requestFields = {
   port: z.string().min(1).optional().describe('Name of the port; rpc by default'),
 }
 
+export function hasOneMethod(request: object): boolean {
+  return ['get', 'post', 'rpc'].filter((key) => key in request).length === 1
+}
+
 function requestSchema<Values extends z.ZodRawShape>(values: Values) {
-  const hasOneMethod = (request: object) => ['get', 'post', 'rpc'].filter((key) => key in request).length === 1
   return z.strictObject({ ...requestFields, ...values }).refine(hasOneMethod, 'expected one of get, post and rpc')
 }
 

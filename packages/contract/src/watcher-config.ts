@@ -52,6 +52,8 @@ export const watcherConfigSchema = z.strictObject({
   alerts: z.array(
     z.strictObject({ component: z.string(), minSeverity: severitySchema, secretFile: z.string().optional() }),
   ),
+  /** An older watcher cannot read a release with followers. This setting replaces it, or fails at its start. */
+  hasFollowers: z.boolean().optional(),
   /** The chains whose wrong nodes get no requests. */
   withdraw: z.array(z.string()).optional(),
   repairs: z.strictObject({

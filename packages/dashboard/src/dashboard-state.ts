@@ -87,6 +87,8 @@ export interface Replica {
   /** Left out if no stored release has its revision. */
   readonly release?: number | undefined
   readonly restarts: number
+  /** How far it is behind the chain that it follows. */
+  readonly lagBlocks?: number | undefined
   /** How its previous run ended. */
   readonly lastEnd?: { readonly atMs: number; readonly detail: string } | undefined
   readonly cpu?: Use | undefined

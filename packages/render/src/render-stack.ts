@@ -2,6 +2,7 @@ import { withOutputs } from '@windlass/stack/job-outputs'
 import type { Stack } from '@windlass/stack/stack'
 import type { Rendered } from '@windlass/target/resource'
 import type { RunningRelease } from './kubernetes/running-pods.ts'
+import { withFollowers } from './with-followers.ts'
 
 /**
  * Renders a stack for its target. Loads only the renderer of that target. Where `running` has the same pods, they stay as
@@ -9,9 +10,9 @@ import type { RunningRelease } from './kubernetes/running-pods.ts'
  */
 export async function renderStack(described: Stack, running?: RunningRelease, latest = running): Promise<Rendered> {
   const rendered = await renderComponents(withOutputs(described), running, latest)
-  if (described.externalChains === undefined) return rendered
+  if (described.externalChains === undefined) return withFollowers(rendered, described)
   const { withExternalChains } = await import('./external-chain.ts')
-  return withExternalChains(rendered, described)
+  return withFollowers(withExternalChains(rendered, described), described)
 }
 
 async function renderComponents(stack: Stack, running?: RunningRelease, latest?: RunningRelease): Promise<Rendered> {

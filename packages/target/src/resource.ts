@@ -1,3 +1,4 @@
+import type { FollowerSpec } from '@windlass/contract/follower-spec'
 import type { GateSpec } from '@windlass/contract/gate-spec'
 
 /** Stages of a release, in the order they run; each must be healthy before the next starts. */
@@ -60,6 +61,8 @@ export interface Workload {
   readonly gates: readonly GateSpec[]
   /** A workload has a canary if a new version first runs beside the old one and gets a part of the requests. */
   readonly trial?: Canary
+  /** The chain whose blocks it processes. */
+  readonly follows?: FollowerSpec | undefined
 }
 
 /** How a new version of a workload proves itself before it replaces the old one. */

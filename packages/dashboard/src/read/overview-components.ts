@@ -142,6 +142,7 @@ function replicaOf(status: ReplicaStatus, uses: Uses, changedAtMs = 0): Replica 
     release,
     restarts,
     lastEnd: lastEnd && restarts > 0 && lastEnd.atMs > changedAtMs ? lastEnd : undefined,
+    lagBlocks: status.lagBlocks,
     cpu: uses.cpu,
     memory: uses.memory ?? (memoryBytes === undefined ? undefined : { used: memoryBytes }),
     addresses,

@@ -32,7 +32,8 @@ export function askerOf(node: AskedNode): Ask {
   }
 }
 
-function callOf({ get, post = '/', rpc, params }: ChainRequest, { height = 0, hash = '' }: Block): CallRequest {
+/** Turns a described request into an HTTP request. */
+export function callOf({ get, post = '/', rpc, params }: ChainRequest, { height = 0, hash = '' }: Block): CallRequest {
   const fill = (text: string, hashText = hash) =>
     text
       .replaceAll('{height}', String(height))

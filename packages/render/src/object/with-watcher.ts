@@ -9,6 +9,7 @@ import type { SecretSource } from '@windlass/stack/secret'
 import type { Stack } from '@windlass/stack/stack'
 import { secretOfReceiver, type Watcher } from '@windlass/stack/watcher'
 import { secretFileVariable } from '../variable-names.ts'
+import { followersIn } from '../with-followers.ts'
 
 /**
  * Replaces the watcher by a service with one replica and a volume. It comes before the other replacements, because its
@@ -97,6 +98,7 @@ function serviceOf(stack: Stack, watcher: Watcher): ComponentOf<'service'> {
     alerts: alerts
       .filter(({ component }) => runs(component))
       .map(({ apiKey, ...rest }, index) => ({ ...rest, secretFile: apiKey && fileOf(`alerts-${index}`, apiKey) })),
+    hasFollowers: followersIn(stack).size > 0 || undefined,
     withdraw: judged.length > 0 ? judged : undefined,
     repairs: {
       restart: repairs.restart.filter(runs),

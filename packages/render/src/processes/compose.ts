@@ -47,6 +47,7 @@ export function composeParts(
   refuseUnknownSigners(component, compose, names)
   const groups = groupsOf(component, compose.chains, names)
   refuseUnknownBackups(component, compose, groups)
+  refuseUnknownFollowers(component, compose, groups)
   return groups.map(({ name, services, chain }) => {
     const own = services.flatMap((service) => containers.filter((container) => container.service === service))
     const needed = new Set(own.flatMap(({ needs }) => needs))
@@ -59,7 +60,8 @@ export function composeParts(
     const workload = chain ? adoptedWorkload(chain, own.length, ask) : plainWorkload(own)
     const replicas = own.map((container, ordinal) => {
       const routed = routes.filter((route) => routedServices(route, groups).includes(container.service))
-      return replicaOf(container, ordinal, Object.assign({}, asked, ...routed.map(portOfRoute)))
+      const queried = [...routed, compose.follows?.[container.service] ?? []].flat()
+      return replicaOf(container, ordinal, Object.assign({}, asked, ...queried.map(portOfRoute)))
     })
     return {
       name,
@@ -97,8 +99,18 @@ function routedServices({ component, service = '' }: Route, groups: readonly Gro
   throw unrenderable(component, `a route names \`${service}\`, but its services are ${all.join(', ')}`)
 }
 
-function portOfRoute({ port }: Route): Readonly<Record<string, number>> {
+function portOfRoute({ port }: Pick<Route, 'port'>): Readonly<Record<string, number>> {
   return { [`port-${port}`]: Number(port) }
+}
+
+function refuseUnknownFollowers(component: string, { follows = {} }: Compose, groups: readonly Group[]): void {
+  const services = groups.flatMap((group) => (group.chain ? [] : group.services))
+  const unknown = Object.keys(follows).find((key) => !services.includes(key))
+  if (unknown === undefined) return
+  throw unrenderable(
+    component,
+    `\`follows\` names \`${unknown}\`, but its services besides nodes are ${services.join(', ')}`,
+  )
 }
 
 function refuseUnknownBackups(component: string, { backups = {} }: Compose, groups: readonly Group[]): void {
@@ -191,7 +203,7 @@ function replicaOf(
     if (!isOfHost && container.networks.length === 0)
       throw unrenderable(
         container.service,
-        'a node or a routed service needs a network of its own, or that of the host',
+        'a node, a follower or a routed service needs a network of its own, or that of the host',
       )
     ports[port] = isOfHost ? inside : gatePortOf(container, inside)
     if (!isOfHost) published.push({ address: loopback, port: String(ports[port]), inside, protocol: 'tcp' })

@@ -142,6 +142,14 @@ export const causes = {
     task('Free space there, or move its pods with `kubectl drain`.'),
   ),
 
+  // Services that follow a chain
+  'follower-behind': row(
+    { severity: 'degraded', notify: 'if-lasting', runbook: null, whileHealthy: 'note', topic: 'running-replica' },
+    'It has lost its node or its database, fails on a block, or is too slow.',
+    run('Read its log.', 'logs', workload),
+    task('If it only waits for finality, raise `follows.maxLagBlocks`.'),
+  ),
+
   // Detectors
   'cache-lost': row(
     { severity: 'healthy', notify: 'never', runbook: 'cache-down' },

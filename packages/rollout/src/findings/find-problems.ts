@@ -13,6 +13,7 @@ import { statusInWords } from '../records/release.ts'
 import { hasTrait, type RatedCause } from './causes.ts'
 import { crashFindings } from './crash-findings.ts'
 import { type Finding, findingFor, withWorkload } from './finding.ts'
+import { followerFindings } from './followers.ts'
 import { endpointFindings } from './network-findings.ts'
 import { resourceFindings, strandedFindings } from './resource-findings.ts'
 import { routeFindings } from './route-findings.ts'
@@ -69,6 +70,7 @@ function findingsIn(snapshot: ReleaseSnapshot): readonly Finding[] {
     ...stoppedKeyFindings(chains, stoppedNames(observation), snapshot.baseline?.nodes),
     ...(endpoints ? endpointFindings(endpoints) : []),
     ...(snapshot.services ?? []),
+    ...followerFindings(snapshot.followers ?? []),
     ...routeFindings(snapshot.routes ?? [], snapshot.baseline),
     ...stopFindings(snapshot),
     ...detectors,

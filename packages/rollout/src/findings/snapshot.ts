@@ -20,6 +20,7 @@ import type { RatedCause } from './causes.ts'
 import { askVersions } from './client-versions.ts'
 import { askDetectors, type SeenMonitor } from './detector-findings.ts'
 import { type Finding, findingFor } from './finding.ts'
+import { type Follower, measureFollowers } from './followers.ts'
 import { type AskedRelease, askEndpoints, type EndpointsSeen } from './network-findings.ts'
 import { chainsOf, stoppedVoters } from './observe-chains.ts'
 import { askReceivers } from './receiver-findings.ts'
@@ -33,6 +34,7 @@ export interface ReleaseSnapshot {
   readonly releases: readonly Release[] | undefined
   readonly observation: Observation | undefined
   readonly chains: readonly ObservedChain[] | undefined
+  readonly followers?: readonly Follower[] | undefined
   /** Answers of the endpoints of ready replicas. */
   readonly endpoints: EndpointsSeen | undefined
   /** Adopted Services that do not reach their pods. */
@@ -158,8 +160,13 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
   )
   const routes = options.sparesRoutes ? undefined : ask('the entry', (asked) => askRoutes(asked, asked.observation))
   const named = isWhole || options.asksDetectors ? ask('versions', askVersions) : undefined
+  const followers = rendered.then((release) =>
+    release?.workloads.some(({ follows }) => follows)
+      ? ask('followers', (asked) => measureFollowers(asked, syncMs()))
+      : undefined,
+  )
   // An abort rejects all parts, and only the first of them is awaited then.
-  for (const part of [routes, named]) part?.catch(() => undefined)
+  for (const part of [routes, named, followers]) part?.catch(() => undefined)
   const askKeys = async () => {
     const [found = [], baseline] = await Promise.all([running, recorded])
     const chains = found.map((chain) => ({ before: baseline?.nodes, ...chain }))
@@ -216,6 +223,7 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
     endpoints,
     services,
     routes: await routes,
+    followers: await followers,
     detectors: detectors?.findings,
     receivers,
     topics: detectors?.topics.length ? detectors.topics : undefined,

@@ -15,6 +15,7 @@ import type { Release } from '../records/release.ts'
 import { essentialFindings } from './essential-findings.ts'
 import { findProblems } from './find-problems.ts'
 import type { Finding } from './finding.ts'
+import { positionOf } from './followers.ts'
 import { judgeHealth, type ReleaseHealth } from './health.ts'
 import { type ReleaseSnapshot, type SnapshotOptions, takeSnapshot } from './snapshot.ts'
 
@@ -31,8 +32,10 @@ export interface ReplicaStatus {
   /** Time in its present state. */
   readonly ageMs: number
   readonly memoryBytes?: number | undefined
-  /** Only a chain node that answers has a height. */
+  /** Only a chain node or a follower that answers has a height. */
   readonly height?: number | undefined
+  /** How far a follower is behind its chain. */
+  readonly lagBlocks?: number | undefined
   readonly peers?: number | undefined
   /** Named ports as seen from this host. */
   readonly addresses: Readonly<Record<string, string>>
@@ -175,6 +178,7 @@ function replicaRows(seen: ReleaseSnapshot, releases: readonly Release[]): Repli
         const release = releaseOfDigest(releases, resource.id, digest)
         const chain = seen.chains?.find((candidate) => candidate.resource === resource.id)
         const node = chain && answeringNodes(chain.facts).find((candidate) => candidate.ordinal === ordinal)
+        const position = positionOf(seen.followers?.find((follower) => follower.replica === name))
         return {
           component: resource.component,
           replica: name,
@@ -185,7 +189,8 @@ function replicaRows(seen: ReleaseSnapshot, releases: readonly Release[]): Repli
           lastEnd,
           ageMs: Math.max(0, seen.atMs - readiness.sinceMs),
           memoryBytes,
-          height: node?.status.height,
+          height: node?.status.height ?? position?.height,
+          lagBlocks: position?.lagBlocks,
           peers: node?.status.peers.length,
           addresses,
         }

@@ -1,3 +1,4 @@
+import type { FollowerSpec } from '@windlass/contract/follower-spec'
 import type { CustomChain, ExternalNode, GateSpec, ReferenceAddress } from '@windlass/contract/gate-spec'
 import { type Canary, phases, type Rendered } from '@windlass/target/resource'
 import { z } from 'zod'
@@ -62,6 +63,7 @@ const workloadSchema = z.strictObject({
   turnoverMs: z.number().positive().exactOptional(),
   gates: z.array(gateSpecSchema),
   trial: z.custom<Canary>().exactOptional(),
+  follows: z.custom<FollowerSpec>().optional(),
 })
 
 /** A {@link Rendered} as stored in the history. */

@@ -85,6 +85,8 @@ export type RolloutEvent =
   | (Timed & { readonly type: 'evidence-lost'; readonly evidence: string; readonly detail: string })
   /** `to` is omitted if there is no release to roll back to: everything is then removed. */
   | (Timed & { readonly type: 'rollback-started'; readonly from: number; readonly to?: number | undefined })
+  /** A service that follows a chain is waited for, or is catching up. */
+  | (Timed & { readonly type: 'follower-progress'; readonly component: string; readonly reason: string })
   /** The rollback leaves a chain as it is. */
   | (Timed & { readonly type: 'chain-kept'; readonly component: string; readonly reason: string })
   | (Timed & { readonly type: 'release-finished'; readonly release: number; readonly status: string })

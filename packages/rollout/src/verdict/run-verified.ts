@@ -11,6 +11,7 @@ import type { Plan } from '../plan/plan.ts'
 import type { Release } from '../records/release.ts'
 import { type RunPlanOptions, type RunResult, runPlan } from '../run/run-plan.ts'
 import { entryGate } from './entry-gate.ts'
+import { FollowerGate } from './follower-gate.ts'
 import { KilledReplicas } from './killed-replicas.ts'
 import { lastProbes, serviceProbes } from './last-probes.ts'
 import { isJob, NewReplicas, ranAt } from './new-replicas.ts'
@@ -55,15 +56,20 @@ export async function runVerified(
     if (!operation || !isReconnecting(operation, options)) found.push(one)
   }
   const askEntry = await entryGate(options)
+  using followers = new FollowerGate(options)
+  await followers.start()
   using killed = new KilledReplicas(options)
   const observed = { observeMs: observeMsOf(options), cutShort: options.observe?.cutShort }
   const ran = isObserved(options)
     ? await new ObservedRun({ ...options, ...observed, onUnverified }).run()
     : await runPlan({ ...options, onUnverified })
   if (ran.state !== 'completed') return { ran, unverified: [] }
-  const { failure, unverified } = await askEntry()
-  if (failure) return { ran: { state: 'failed', failure }, unverified: [] }
-  found.push(...unverified)
+  const mayWait = () => options.observe?.urgent === undefined && !observed.cutShort?.aborted
+  for (const lastGate of [() => followers.finish(mayWait), askEntry]) {
+    const { failure, unverified } = await lastGate()
+    if (failure) return { ran: { state: 'failed', failure }, unverified: [] }
+    found.push(...unverified)
+  }
   for (const one of await lastLook(options, killed).catch(unknownState)) onUnverified(one)
   return { ran, unverified: found }
 }

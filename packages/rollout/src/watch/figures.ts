@@ -1,5 +1,6 @@
 import { type FigureKind, keptHours, type WatchReport } from '@windlass/contract/watcher-report'
 import { answeringNodes } from '@windlass/facts/chain-facts'
+import { positionOf } from '../findings/followers.ts'
 import type { ReleaseSnapshot } from '../findings/snapshot.ts'
 import { fullShare } from '../findings/usage-findings.ts'
 import type { FigureRows } from './watch-state.ts'
@@ -30,7 +31,7 @@ export function addFigures(rows: FigureRows, snapshot: ReleaseSnapshot): void {
   rows.splice(0, rows.length, ...thin)
 }
 
-function valuesOf({ chains = [], observation, survey }: ReleaseSnapshot): Values {
+function valuesOf({ chains = [], followers = [], observation, survey }: ReleaseSnapshot): Values {
   const values: Values = {}
   const add = (kind: FigureKind, name: string, value: number | undefined) => {
     if (value !== undefined) values[`${kind} ${name}`] = Math.round(value)
@@ -45,6 +46,8 @@ function valuesOf({ chains = [], observation, survey }: ReleaseSnapshot): Values
       add('peers', name, status.peers.length)
     }
   }
+  for (const follower of followers)
+    add('lag', `${follower.component}-${follower.ordinal}`, positionOf(follower)?.lagBlocks)
   for (const volume of survey?.volumes ?? []) {
     const share = fullShare(volume)
     add('disk', volume.component === '' ? 'disk' : volume.name, share && share * 100)

@@ -1,10 +1,12 @@
 import { chainSpanMs } from '@windlass/facts/chain-times'
 import { syncingNodes } from '@windlass/facts/running-chains'
+import { continueFollowers, type Follower } from '../findings/followers.ts'
 import type { ReleaseSnapshot } from '../findings/snapshot.ts'
 
-/** Remembers when each syncing node last added a block. One look is too short to tell a pause from a standstill. */
+/** Remembers when each syncing node and follower last added a block. One look is too short to tell a pause from a standstill. */
 export class SyncProgress {
   #nodes = new Map<string, { readonly height: number; readonly roseAtMs: number | undefined }>()
+  #followers: readonly Follower[] = []
 
   /** Returns the snapshot, in which a sync advances if it has added a block within the time that a gate allows. */
   follow(snapshot: ReleaseSnapshot): ReleaseSnapshot {
@@ -23,6 +25,8 @@ export class SyncProgress {
       }
       return { ...chain, advancing, standing: chain.standing?.filter((ordinal) => !advancing.includes(ordinal)) }
     })
-    return { ...snapshot, chains }
+    const followers = snapshot.followers && continueFollowers(snapshot.followers, this.#followers)
+    this.#followers = followers ?? this.#followers
+    return { ...snapshot, chains, followers }
   }
 }

@@ -122,6 +122,7 @@ export const checkPortNames = eachComponent(({ draft, system }) => {
   return [
     probes.map(([kind, probe]) => checkPort(['probes', kind, 'port'], probe?.port, draft)),
     'metrics' in draft ? checkPort(['metrics', 'port'], draft.metrics?.port, draft) : [],
+    draft.kind === 'service' ? checkPort(['follows', 'port'], draft.follows?.port, draft) : [],
     checkHealthPath(draft),
   ]
 })

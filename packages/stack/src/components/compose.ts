@@ -1,4 +1,5 @@
 import { composeContainerSchema } from '@windlass/contract/container-settings'
+import { followsSchema } from '@windlass/contract/follower-spec'
 import { tcpPortSchema } from '@windlass/contract/quantities'
 import { z } from 'zod'
 import { adoptedChainSchema, adoptedMigratesSchema, adoptedSignsSchema, adoptedVoteSchema } from './adopted-chain.ts'
@@ -33,6 +34,10 @@ export const composeSchema = z
     signs: adoptedSignsSchema,
     migrates: adoptedMigratesSchema,
     chains: z.record(z.string().min(1), composeChainSchema).default({}).describe('Gates for services that are nodes'),
+    follows: z
+      .record(z.string().min(1), followsSchema(tcpPortSchema.describe('Port in the container')))
+      .optional()
+      .describe('By service: the chain that it indexes, and how to query its height'),
     backups: serviceBackupsSchema,
     containers: z
       .array(composeContainerSchema)

@@ -1,3 +1,4 @@
+import { followsSchema } from '@windlass/contract/follower-spec'
 import { tcpPortSchema } from '@windlass/contract/quantities'
 import { z } from 'zod'
 import { autoscalingSchema } from './autoscaling.ts'
@@ -30,6 +31,9 @@ export const serviceSchema = z
     ports: z.record(portNameSchema, tcpPortSchema).default({}).describe('Ports by name'),
     healthPath: healthPathSchema,
     metrics: metricsSchema.optional(),
+    follows: followsSchema(portNameSchema.describe('Name of the port'))
+      .optional()
+      .describe('The chain that it indexes, and how to query its height'),
     front: frontSchema.prefault({}),
     autoscaling: autoscalingSchema.optional(),
     rollout: strategySchema.optional(),

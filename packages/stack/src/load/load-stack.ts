@@ -2,6 +2,7 @@ import { basename, dirname, extname, resolve } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
 import { systemCode } from '@windlass/errors/describe-error'
 import { z } from 'zod'
+import { followerFindings } from '../checks/followers.ts'
 import { type Ci, ciSchema } from '../ci.ts'
 import { isComponentKind } from '../component.ts'
 import { nameSchema } from '../components/name.ts'
@@ -259,6 +260,10 @@ function assemble(source: Source, placeName: string, options: LoadOptions) {
         ...keyed.findings,
         ...lostRecipients(components, source.mistyped).map(recipientWarning),
         ...findings,
+        // An invalid chain is missing from the stack.
+        ...(stack && ![...findings, ...external.findings].some(({ severity = 'error' }) => severity === 'error')
+          ? followerFindings(stack)
+          : []),
         ...(stack ? clusterFindings(source.value, stack) : []),
       ].map((finding) =>
         finding.path[0] === 'components' ? { ...finding, path: merged.placeOf(finding.path) } : finding,

@@ -75,7 +75,7 @@ function releaseText({ health, release, verdict }: Overview): string {
 }
 
 function replicaCells(replica: ReplicaStatus, all: readonly ReplicaStatus[]): readonly string[] {
-  const { component, readiness, restarts, ageMs, height, peers } = replica
+  const { component, readiness, restarts, ageMs, height, lagBlocks, peers } = replica
   const isOnly = all.filter((other) => other.component === component).length === 1
   const name = isOnly && replica.replica === `${component}-0` ? component : replica.replica
   const shown = stateOf(replica)
@@ -84,6 +84,7 @@ function replicaCells(replica: ReplicaStatus, all: readonly ReplicaStatus[]): re
   const facts = [
     addressOf(replica),
     height !== undefined && `height ${height}`,
+    lagBlocks !== undefined && `lag ${lagBlocks}`,
     peers !== undefined && `peers ${peers}`,
   ]
   const ofProcess = readiness.condition.kind === 'external' ? ['-', '-'] : [roughDurationText(ageMs), String(restarts)]

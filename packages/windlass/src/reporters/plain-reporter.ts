@@ -171,6 +171,7 @@ export function eventLine(event: RolloutEvent): string | undefined {
       return [`release ${event.release}`, ...(event.changes ?? [])].join('\n  ')
     case 'release-taken-over':
       return `release ${event.release} was interrupted; continuing from the running state`
+    case 'follower-progress':
     case 'plan-delayed':
       return event.reason
     case 'plan-started':

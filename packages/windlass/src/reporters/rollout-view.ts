@@ -58,6 +58,7 @@ function notesOf(event: RolloutEvent): readonly string[] {
       return [event.to === undefined ? 'removing what this release started' : `rolling back to release ${event.to}`]
     case 'chain-kept':
       return [`${event.component} ${event.reason}`]
+    case 'follower-progress':
     case 'plan-delayed':
       return [event.reason]
     case 'plan-started':

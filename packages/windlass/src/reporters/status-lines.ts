@@ -73,7 +73,7 @@ function stateText({ state, reason }: ReportedReadiness): string {
 }
 
 function replicaCells(replica: Row): string[] {
-  const { readiness, release, restarts, memoryBytes, height, peers, addresses } = replica
+  const { readiness, release, restarts, memoryBytes, height, lagBlocks, peers, addresses } = replica
   return [
     replica.replica,
     stateText(readiness),
@@ -81,7 +81,7 @@ function replicaCells(replica: Row): string[] {
       ? ['-', '-', '-']
       : [String(release ?? 'unknown'), durationText(replica.ageMs), String(restarts)]),
     memoryBytes === undefined ? '-' : `${Math.round(memoryBytes / bytesPerMiB)} MiB`,
-    height === undefined ? '-' : String(height),
+    height === undefined ? '-' : `${height}${lagBlocks === undefined ? '' : ` (lag ${lagBlocks})`}`,
     peers === undefined ? '-' : String(peers),
     addressText(addresses),
   ]

@@ -80,6 +80,7 @@ export function ComponentRows(options: {
           </th>
           <td>
             {isFailedJob ? <State state="failed" /> : state}
+            <Lag replicas={replicas} />
             <Restarted times={restartsOf(replicas)} />
           </td>
           <Figures replicas={replicas} />
@@ -103,6 +104,7 @@ export function ComponentRows(options: {
                 </th>
                 <td>
                   <ReplicaState replica={replica} alarm={replica.hasProblem ? alarm : undefined} />
+                  <Lag replicas={[replica]} />
                   <Restarted times={replica.restarts} />
                 </td>
                 <Figures replicas={[replica]} />
@@ -163,6 +165,12 @@ function ReplicaState({ replica: { state, sinceMs }, alarm }: Alarmed & { readon
       )}
     </>
   )
+}
+
+/** Shows how far the slowest replica is behind the chain that it follows. */
+function Lag({ replicas }: Pick<Component, 'replicas'>) {
+  const lags = replicas.flatMap(({ lagBlocks }) => lagBlocks ?? [])
+  return lags.length === 0 ? null : <span class="faint"> · {countText(Math.max(...lags), 'block')} behind</span>
 }
 
 function Ports({ replica: { addresses } }: { readonly replica: Replica }) {

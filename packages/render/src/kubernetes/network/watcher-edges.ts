@@ -72,8 +72,9 @@ function askedPorts(component: Component): readonly number[] {
     case 'detector':
       return named('api')
     case 'database':
-    case 'service':
       return named(serviceProbes(component).ready?.port)
+    case 'service':
+      return named(serviceProbes(component).ready?.port, component.follows?.port)
     default:
       return []
   }
