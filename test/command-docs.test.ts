@@ -44,7 +44,7 @@ const quotedCommand =
   /(?<=(?:\\`|command: [`'])windlass |windlass\([`'])[a-z][^`'\\\n]*|(?<=`windlass )[a-z][^`$\\\n]*(?=`)/g
 
 /** An option in a usage: ` [-d, --detach]`, ` [--probe [image]]`. */
-const optionOfUsage = / \[(-[^[\]]+(?:\[\w+\])?)\]/g
+const optionOfUsage = / \[(-[^[\]]+(?:\[[\w.]+\])?)\]/g
 
 /** Reads the page: a heading for each command, and its usage. Options are in the usage, or in a table. */
 function readPage(): ReadonlyMap<string, Usage> {

@@ -229,6 +229,14 @@ export const suites: readonly Suite[] = [
     place: 'docker',
   },
   {
+    name: 'docker-server',
+    minutes: 4,
+    sources: ['packages/local/src/{images,launch,supervisor}', 'packages/windlass/src/release/adopt'],
+    tests: ['test/exhaustive/docker-{routine,unattended}'],
+    needs: ['cluster', 'podman'],
+    place: 'docker',
+  },
+  {
     name: 'docker',
     minutes: 11,
     sources: ['packages/local/src/{compose,images,launch}', 'packages/stack/src/compose', 'scripts/with-docker'],

@@ -14,6 +14,8 @@ export async function measureDisks(home: Home): Promise<{ volumes: VolumeUse[]; 
   const places = readDesiredSets(home).flatMap(({ component, replicas }) =>
     replicas.map((replica) => ({ component, ...placesOf(home, replica) })),
   )
+  // The data root of the engine may have moved.
+  for (const [name, path] of volumePaths) if (visiblePartOf(path) === undefined) volumePaths.delete(name)
   const asked = places.map(async ({ volumes, runtime }) => {
     for (const name of volumes.filter((one) => !volumePaths.has(one))) {
       const path = runtime && (await askRuntimeLater(runtime, ['volume', 'inspect', '--format={{.Mountpoint}}', name]))

@@ -36,7 +36,8 @@ async function editedCode(home: Home, set: DesiredSet): Promise<readonly string[
   return changed.every((path) => isSource(path)) ? changed : changedWith(await presentWrites(home, [known]))
 }
 
-async function editedMounts(home: Home, { name, launch }: DesiredReplica): Promise<readonly string[]> {
+/** Returns the mounted files of a compose service that differ from what its release holds. */
+export async function editedMounts(home: Home, { name, launch }: DesiredReplica): Promise<readonly string[]> {
   const compose = launch.container?.compose
   if (compose === undefined) return []
   const { files = {} } = readManifestAt(manifestPath(home, mountedVersion(name, compose.content))) ?? {}

@@ -6,6 +6,7 @@ import { pruneCode } from './code/code-store.ts'
 import { listDocuments, syncDirectory, writeFileAtomic } from './files/atomic-file.ts'
 import { ensureHome, fileOfName, type Home } from './files/home.ts'
 import { readDocument } from './files/json-document.ts'
+import { pruneImageTags } from './images/image-tags.ts'
 import { pruneHiddenValues } from './state/hidden-values.ts'
 
 /** Stores records as files; a write is on disk when it returns. */
@@ -28,6 +29,7 @@ export function createFileRecords(home: Home): RecordStore {
     async remove({ name, signal }) {
       signal.throwIfAborted()
       ensureHome(home)
+      if (name.startsWith('release-')) pruneImageTags(home, name)
       deleteOwn(pathOf(name))
       if (name.startsWith('release-')) {
         pruneCode(home)

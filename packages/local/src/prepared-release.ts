@@ -12,6 +12,7 @@ import { type CodeAdvice, deployAdvice, returnAdvice, unfollowedRemarks } from '
 import { type PreparedProjects, prepareProjects } from './compose/prepare-project.ts'
 import { mountedChanges } from './compose/want-project.ts'
 import type { Home } from './files/home.ts'
+import { pulledImageOf } from './images/pulled-images.ts'
 import { readChainPrograms, readInstalledClients } from './installed-clients.ts'
 import { interpreterOf } from './interpreter.ts'
 import { type CodeOptions, prepareCode, runningInPlace } from './prepare-code.ts'
@@ -168,7 +169,8 @@ function withImage(
   if (container?.calls.length) refuseUnreachableHost(runtime, component)
   if (build === undefined) {
     pullImage(runtime, program)
-    return resource
+    const pulled = pulledImageOf(home, runtime, { component, image: program })
+    return pulled ? withBody(resource, { program: pulled }) : resource
   }
   const settings = { context: build, file: container?.buildFile, options: container?.buildOptions ?? [] }
   const needsBuildKit = container?.buildOptions !== undefined

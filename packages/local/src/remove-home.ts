@@ -9,6 +9,7 @@ import { listDocuments, listFiles } from './files/atomic-file.ts'
 import { directoryChanges } from './files/directory-changes.ts'
 import { removeGitMarker } from './files/git-protection.ts'
 import { type Home, ignoreFileOf, setPrefix } from './files/home.ts'
+import { removeImageTags } from './images/image-tags.ts'
 import { observeHome } from './observe.ts'
 import { deleteReleases } from './releases/prune-releases.ts'
 import { removeUnit } from './server/systemd-unit.ts'
@@ -41,6 +42,7 @@ export async function removeHome(home: Home, signal: AbortSignal): Promise<void>
     closeRunDirectory(home, replica, { written: new WrittenFiles(home) })
   for (const id of listDocuments(home.volumes, setPrefix)) deleteVolumes(home, id)
   await deleteReleases(home)
+  removeImageTags(home)
   const { root, ...directories } = home
   const clear = (directory: string) => deleteOwn(directory, (path) => path === directory || isStateFile(home, path))
   for (const directory of Object.values(directories)) {

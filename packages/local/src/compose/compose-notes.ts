@@ -70,7 +70,7 @@ function forgottenNotes(home: Home): readonly string[] {
 }
 
 /** Compose finds anonymous volumes through its kept container, which lacks those that a service got after the takeover. */
-function missedVolumeNotes(home: Home): readonly string[] {
+export function missedVolumeNotes(home: Home): readonly string[] {
   return containerDirectories(home).flatMap((directory) => {
     const kept = recordedPredecessors(directory).at(-1)
     return Object.entries(readVolumeRecord(directory).anonymous)

@@ -31,38 +31,76 @@ const maxOutputBytes = 64 * 2 ** 20
 const sshKeyHint =
   'Your file is valid, but compose cannot pass on a path under `build.ssh`. Add the key with `ssh-add`, and write `ssh: [default]`.'
 
+interface Surroundings {
+  readonly environment: NodeJS.ProcessEnv
+  readonly signal: AbortSignal
+}
+
 /** Lets compose read its files; it needs no engine for that. Throws `LOCAL_PROGRAM_MISSING` and `LOCAL_PROGRAM_FAILED`. */
-export async function readProject(
-  { directory, files, envFiles, profiles, project }: ProjectChoice,
-  { environment, signal }: { readonly environment: NodeJS.ProcessEnv; readonly signal: AbortSignal },
-): Promise<ReadProject> {
+export async function readProject(choice: ProjectChoice, surroundings: Surroundings): Promise<ReadProject> {
+  const { program, version } = await findCompose(choice, surroundings)
+  const command = [...program, ...optionsOf(choice), 'config', '--format', 'json']
+  const { isDone, stdout, stderr } = await run(choice, command, surroundings)
+  if (isDone)
+    return {
+      json: withExplicitCreation(stdout, version),
+      texts: textsOf(choice.files, choice.directory),
+      warnings: warningsIn(stderr),
+    }
+  const message = `\`${program.join(' ')} config\` cannot read the project: ${withoutValues(stderr).slice(-2_000)}`
+  const hint = stderr.includes('types.SSHKey') ? sshKeyHint : 'Correct the file that it names.'
+  throw new CodedError('LOCAL_PROGRAM_FAILED', message, { hint })
+}
+
+/** Returns the words that call compose for a project. Throws `LOCAL_PROGRAM_MISSING`. */
+export async function composeCommand(choice: ProjectChoice, surroundings: Surroundings): Promise<readonly string[]> {
+  return [...(await findCompose(choice, surroundings)).program, ...optionsOf(choice)]
+}
+
+/** Runs a command of compose in the directory of a project. Throws `LOCAL_PROGRAM_FAILED`. */
+export async function runCompose(
+  choice: ProjectChoice,
+  command: readonly string[],
+  surroundings: Surroundings,
+): Promise<void> {
+  const { isDone, stderr } = await run(choice, command, surroundings)
+  if (isDone) return
+  throw new CodedError(
+    'LOCAL_PROGRAM_FAILED',
+    `\`${command.join(' ')}\` failed: ${withoutValues(stderr).slice(-2_000)}`,
+    {
+      hint: `Correct what compose reports, and run that command in ${choice.directory}.`,
+    },
+  )
+}
+
+function run(
+  { directory }: ProjectChoice,
+  [file = '', ...words]: readonly string[],
+  { environment, signal }: Surroundings,
+) {
   const cwd = isDirectory(directory) ? directory : undefined
-  const run = ([file = '', ...words]: readonly string[]) =>
-    new Promise<{ isDone: boolean; stdout: string; stderr: string }>((resolve, reject) => {
-      execFile(file, words, { cwd, env: environment, signal, maxBuffer: maxOutputBytes }, (error, stdout, stderr) =>
-        signal.aborted ? reject(signal.reason) : resolve({ isDone: error === null, stdout, stderr: stderr.trim() }),
-      )
-    })
-  const options = [
+  return new Promise<{ isDone: boolean; stdout: string; stderr: string }>((resolve, reject) => {
+    execFile(file, words, { cwd, env: environment, signal, maxBuffer: maxOutputBytes }, (error, stdout, stderr) =>
+      signal.aborted ? reject(signal.reason) : resolve({ isDone: error === null, stdout, stderr: stderr.trim() }),
+    )
+  })
+}
+
+function optionsOf({ files, envFiles, profiles, project }: ProjectChoice): readonly string[] {
+  return [
     ...files.flatMap((file) => ['--file', file]),
     ...envFiles.flatMap((file) => ['--env-file', file]),
     ...profiles.map((profile) => `--profile=${profile}`),
     ...(project === undefined ? [] : [`--project-name=${project}`]),
   ]
+}
+
+async function findCompose(choice: ProjectChoice, surroundings: Surroundings) {
   for (const program of composePrograms) {
-    const version = await run([...program, 'version'])
+    const { isDone, stdout: version } = await run(choice, [...program, 'version'], surroundings)
     // The first version and podman-compose cannot write JSON.
-    if (!version.isDone || !version.stdout.includes('Docker Compose version')) continue
-    const { isDone, stdout, stderr } = await run([...program, ...options, 'config', '--format', 'json'])
-    if (isDone)
-      return {
-        json: withExplicitCreation(stdout, version.stdout),
-        texts: textsOf(files, directory),
-        warnings: warningsIn(stderr),
-      }
-    const message = `\`${program.join(' ')} config\` cannot read the project: ${withoutValues(stderr).slice(-2_000)}`
-    const hint = stderr.includes('types.SSHKey') ? sshKeyHint : 'Correct the file that it names.'
-    throw new CodedError('LOCAL_PROGRAM_FAILED', message, { hint })
+    if (isDone && version.includes('Docker Compose version')) return { program, version }
   }
   throw new CodedError(
     'LOCAL_PROGRAM_MISSING',

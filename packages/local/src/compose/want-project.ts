@@ -4,6 +4,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import type { Resource } from '@windlass/target/resource'
 import { type CodeChange, codeChanges, manifestPath, readManifestAt } from '../code/manifest.ts'
 import { ensureHome, type Home } from '../files/home.ts'
+import { ownTag } from '../processes/container-images.ts'
 import { askRuntime, type ContainerRuntime } from '../processes/container-runtime.ts'
 import { type DesiredReplica, readDesiredSet, readDesiredSets } from '../state/desired-set.ts'
 import { recordFinished } from '../state/finished-jobs.ts'
@@ -25,7 +26,7 @@ export async function wantProject(
   for (const { name, revision, launch } of replicas) {
     const { container: { compose: container } = {}, dataDirectory } = launch
     if (container === undefined) continue
-    if (launch.container) keepImage(launch.container.runtime, container)
+    if (launch.container) keepImage(home, launch.container.runtime, container)
     ensureHome(home)
     mkdirSync(dataDirectory, { recursive: true, mode: 0o700 })
     const found = takeover?.predecessors.get(name) ?? []
@@ -52,9 +53,13 @@ export async function wantTakeover(home: Home, id: string, takeover: Takeover | 
  * Gives the image of a release a name, which keeps `image prune` from deleting it once its tag has moved. Throws
  * `LOCAL_IMAGE_MISSING` if it is gone all the same, before the container that runs is stopped for it.
  */
-function keepImage(runtime: ContainerRuntime, { project, service, image, imageId }: ComposeContainer): void {
+function keepImage(
+  home: Home,
+  runtime: ContainerRuntime,
+  { project, service, image, imageId }: ComposeContainer,
+): void {
   if (imageId === undefined) return
-  const name = `windlass/${project}-${service}:${imageId.slice(0, 12)}`.toLowerCase()
+  const name = ownTag(home, `windlass/${project}-${service}`, imageId.slice(0, 12))
   if ((askRuntime(runtime, ['tag', imageId, name]) ?? askRuntime(runtime, ['image', 'inspect', imageId])) !== undefined)
     return
   throw new CodedError(

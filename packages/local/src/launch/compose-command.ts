@@ -49,7 +49,7 @@ export async function composeProgram(
     one,
   ])
   const unchanged = await askRuntimeLater(runtime, ['ps', '--all', '--quiet', ...filters])
-  if (unchanged) {
+  if (unchanged && !(await hasStaleMounts(runtime, unchanged))) {
     await bringBack(container, unchanged)
     return startClient(container)
   }
@@ -65,6 +65,12 @@ export async function composeProgram(
   if (client !== undefined) return client
   await createContainer(spec, start.inherited)
   return startClient(container)
+}
+
+/** Whether the engine could not start a container because it remembers its volumes at a former data root. */
+async function hasStaleMounts(runtime: ContainerRuntime, id: string): Promise<boolean> {
+  const error = await askRuntimeLater(runtime, ['inspect', '--format={{.State.Error}}', id])
+  return /error evaluating symlinks from mount source "[^"]*\/_data"/.test(error ?? '')
 }
 
 /** A node with `lastVote` gets a new container at each start, so files outside its mounts do not last. */

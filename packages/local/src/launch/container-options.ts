@@ -17,10 +17,8 @@ export function mountOptions(mounts: readonly Mount[], directory: string): strin
     // `z` lets containers read the file under SELinux.
     if (mount.kind === 'text') return ['--volume', `${fileWith(mount, directory)}:${mount.target}:ro,z`]
     const source = mount.kind === 'volume' ? mount.name : mount.source
-    return [
-      '--volume',
-      [source, mount.target, ...(mount.options.length > 0 ? [mount.options.join(',')] : [])].join(':'),
-    ]
+    // Without a mode, Docker relabels a volume at the path that it had at first, which fails once its data root has moved.
+    return ['--volume', `${source}:${mount.target}:${mount.options.join(',') || 'rw'}`]
   })
 }
 

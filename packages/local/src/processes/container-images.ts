@@ -5,6 +5,7 @@ import { isAbsolute, join, relative, resolve } from 'node:path'
 import type { ComposeContainer, ImageBuild } from '@windlass/contract/container-settings'
 import { deleteOwn } from '@windlass/data/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
+import { digestOf } from '@windlass/target/canonical-json'
 import { readFileIfPresent } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
 import { askRuntime, type ContainerRuntime } from './container-runtime.ts'
@@ -48,6 +49,21 @@ function fileOptions({ runtime, home, build }: BuildOptions, scratch: string): s
   return ['--file', copy, ...(runtime === 'podman' ? ['--ignorefile', list] : [])]
 }
 
+/** The tags of a home end with this, so that it never removes one that another home needs. */
+export function ownTagSuffix(home: Home): string {
+  return `-${digestOf(home.root).slice(0, 8)}`
+}
+
+/** Returns the tag by which a home keeps an image. `version` starts with the short ID of the image. */
+export function ownTag(home: Home, repository: string, version: string): string {
+  return `${repository}:${version}${ownTagSuffix(home)}`.toLowerCase()
+}
+
+/** Returns the ID of an image without `sha256:`, or `undefined` if the engine lacks it. */
+export function imageIdOf(runtime: ContainerRuntime, image: string): string | undefined {
+  return askRuntime(runtime, ['image', 'inspect', '--format={{.Id}}', image])?.replace(/^sha256:/, '')
+}
+
 /** Builds an image and returns its ID. The name keeps `prune` from deleting what a rollback needs. */
 export function buildImage(options: BuildOptions): string {
   const { runtime, build, name, environment, needsBuildKit } = options
@@ -73,7 +89,7 @@ export function buildImage(options: BuildOptions): string {
       },
     )
   const id = (stdout.trim().split('\n').at(-1) ?? '').replace(/^sha256:/, '')
-  askRuntime(runtime, ['tag', id, `${name}:${id.slice(0, 12)}`])
+  askRuntime(runtime, ['tag', id, ownTag(options.home, name, id.slice(0, 12))])
   return id
 }
 

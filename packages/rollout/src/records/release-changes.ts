@@ -63,8 +63,9 @@ function componentChanges(
   if (settings?.from && !settings.to) return ['removed']
   const fields = operations.flatMap(({ difference }) => difference)
   const described = settings ? fieldDifference(settings).filter(({ path }) => !/^objects\b/.test(path)) : []
+  const renamed = [...described, ...fields].flatMap((field) => imageChange(field) ?? [])
   const named = [
-    ...[...described, ...fields].flatMap((field) => imageChange(field) ?? []),
+    ...(renamed.length > 0 ? renamed : fields.flatMap((field) => movedTag(field) ?? [])),
     ...described.filter((field) => imageChange(field) === undefined).map(settingChange),
     ...(settings ? changedObjects(settings) : []),
     ...fields.flatMap((field) => changedFile(field) ?? []),
@@ -101,6 +102,19 @@ function imageChange({ path, from = '', to = '' }: FieldChange): string | undefi
     return version.replace(/(sha256:[0-9a-f]{12})[0-9a-f]+/, '$1')
   }
   return `image ${shown(old)} → ${shown(next)}`
+}
+
+/** The tag of an image that was pulled for a component has its ID, and that of the image which the plain name stands for. */
+const pulledTag = /:([0-9a-f]{12})-for-([0-9a-f]{12})-/
+
+/** Names both digests of an image that has changed under the same name. */
+function movedTag({ path, from = '', to = '' }: FieldChange): string | undefined {
+  const idOf = (value: string, other: string) => {
+    if (path.endsWith('.imageId')) return /[0-9a-f]{12}/.exec(value)?.[0]
+    return path === 'program' ? (pulledTag.exec(value)?.[1] ?? pulledTag.exec(other)?.[2]) : undefined
+  }
+  const [old, next] = [idOf(from, to), idOf(to, from)]
+  return old && next && `image sha256:${old} → sha256:${next}`
 }
 
 /** A file of a program is marked in its path. A mounted file is known by its value, which is a hash and no JSON. */

@@ -17,6 +17,8 @@ interface DescriptionFlags {
   readonly image?: readonly string[]
   /** Whether the images of Windlass become those of this version. */
   readonly updateImages?: boolean
+  /** The services whose tags are pulled again; `true` for all but databases and signers. */
+  readonly pull?: true | readonly string[]
   /** Whether to stop once the images are in the registry. */
   readonly buildOnly?: boolean
   /** The only components to change. */
@@ -32,6 +34,7 @@ export async function deploy(options: DeployArguments, context: CommandContext):
   const command = options.dryRun === true ? 'plan' : 'deploy'
   sayTarget(target, context, command, options.file ?? loaded.stack.name)
   sayWarnings(loaded.warnings, context)
+  if (options.pull) await (await import('../release/pull-tags.ts')).pullTags(options, target, context)
   const { image: references = [], component: only, updateImages: update } = options
   const pinned = pinImages({ stack: loaded.stack, references, directory: context.directory, exists: stackFiles.exists })
   const { stack: wanted, images } = await withImages(pinned, target, context, { build: !options.dryRun, update, only })

@@ -10,6 +10,7 @@ import { commandWords } from '../release/command-words.ts'
 import { refuseDeletingExternals } from '../release/compose-externals.ts'
 import { sayWarningLines } from '../release/loss-warnings.ts'
 import { removeStack } from '../release/remove-stack.ts'
+import { replacedDataNotes } from '../release/replaced-data-notes.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 import { startLine } from '../reporters/brief-result.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
@@ -33,12 +34,13 @@ export async function down(
   const environment = options.env ?? defaultEnvironment
   const { resources } = await target.observe({ isQuick: true, signal })
   const endedStops = options.volumes ? [] : await stopNotes(resources, target, signal)
+  const replaced = options.volumes ? [] : await replacedDataNotes(target, context)
   const result = await removeStack({ target, command: 'down', environment, volumes, signal, context })
   if (result.exitCode === exitCode.done && options.volumes) await target.forget({ signal })
   const forgotten = target.forgotten?.() ?? []
   if (forgotten.length > 0 && resources.length === 0)
     return { ...result, exitCode: exitCode.failed, lines: target.notes?.(context.directory) ?? forgotten }
-  const notes = [...(target.notes?.(context.directory) ?? []), ...endedStops]
+  const notes = [...(target.notes?.(context.directory) ?? []), ...endedStops, ...replaced]
   const isResumable = result.exitCode === exitCode.done && !options.volumes && resources.length > 0
   const { windlass } = commandWords(options, undefined, context)
   const next = context.isBrief && isResumable ? [startLine(windlass, target.place !== undefined)] : []

@@ -5,6 +5,7 @@ import { withoutCondition } from '@windlass/target/observation'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
 import { commandWords } from '../release/command-words.ts'
 import { onEveryCluster } from '../release/every-cluster.ts'
+import { replacedDataNotes } from '../release/replaced-data-notes.ts'
 import { openRunningTarget, type RunningFlags, stackOfRunning } from '../release/running-release.ts'
 import { showUntil } from '../release/show-until.ts'
 import { undeployedEdits } from '../release/undeployed-edits.ts'
@@ -55,6 +56,7 @@ async function statusOfTarget(
   const report = await statusOf({ target, clock: systemClock, signal: context.interruption.drain })
   const notes = [
     ...(await restoreNotes(target, report.health, context.interruption.drain)),
+    ...(await replacedDataNotes(target, context)),
     ...(target.notes?.(context.directory) ?? []),
   ]
   const data = {
@@ -75,6 +77,7 @@ async function briefStatus(flags: RunningFlags, target: OpenedTarget, context: C
   const edits = overview.release ? await undeployedEdits(flags, target, context) : []
   const notes = [
     ...(await restoreNotes(target, overview.health, context.interruption.drain)),
+    ...(await replacedDataNotes(target, context)),
     ...(target.notes?.(context.directory, edits.length > 0 ? 'never' : 'once') ?? []),
   ]
   const lines = [

@@ -22,6 +22,7 @@ export function addChangingCommands(program: Command, run: Run): void {
     .description('deploy a stack: plan, apply, verify, and roll back on failure')
     .option('--dry-run', 'only show the plan', false)
     .option('--at-halt', 'prepare `upgrade` for the watcher to perform; other components change now', false)
+    .option('--pull [service...]', 'fetch moved image tags; those of databases and signers only when named')
     .option('--build-only', 'only build and push the images that the registry lacks', false)
     .option('--yes', 'take over running containers of compose without asking', false)
     .option('--wait <boolean>', 'false: return after applying, without verification', trueOrFalse, true)
@@ -90,7 +91,7 @@ export function addChangingCommands(program: Command, run: Run): void {
 
   running(program.command('down'))
     .option('-v, --volumes', 'delete the data and the history too', false)
-    .option('--leave', 'in a cluster: stop and delete nothing, and let go of all objects', false)
+    .option('--leave', 'delete nothing, and hand the release back to Helm, kubectl or compose', false)
     .description('stop the release; data is kept unless --volumes is given')
     .action(run(async () => onEveryCluster((await import('../commands/down.ts')).down, { isChanging: true })))
 }

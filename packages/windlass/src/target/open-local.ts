@@ -5,6 +5,7 @@ import { caddyRoutes } from '@windlass/local/caddy-routes'
 import { stagedProgram } from '@windlass/local/cosmovisor'
 import { createLocalTarget, type LocalTarget } from '@windlass/local/local-target'
 import { probeReplica } from '@windlass/local/probe-replica'
+import { findReplacedData } from '@windlass/local/replaced-data'
 import { resticFault } from '@windlass/local/server-facts'
 import { unverifiedFiles } from '@windlass/local/unverified-files'
 import { whyUpgradeCannotStart } from '@windlass/local/upgrade-program'
@@ -57,6 +58,7 @@ export function openLocal(
     callRoute,
     probeReplica: (replica) => probeReplica(home, replica),
     unverifiedFiles: (options) => unverifiedFiles(home, options),
+    replacedData: () => findReplacedData(home),
     forget: (options) => target.deleteHome(options),
   }
 }

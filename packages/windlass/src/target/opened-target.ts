@@ -3,6 +3,7 @@ import type { ClusterTarget } from '@windlass/cluster/cluster-target'
 import type { ForwardEvent, ForwardOptions } from '@windlass/cluster/forward-port'
 import type { ClusterQuestions } from '@windlass/cluster/open-cluster'
 import type { LocalTarget, PrepareOptions } from '@windlass/local/local-target'
+import type { ReplacedData } from '@windlass/local/replaced-data'
 import type { Stack } from '@windlass/stack/stack'
 import type { Deadlines } from '@windlass/target/deadlines'
 import type { Rendered } from '@windlass/target/resource'
@@ -27,6 +28,8 @@ export interface OpenedTarget extends Target, AsyncDisposable {
   readonly hide?: LocalTarget['hide']
   readonly takeover?: LocalTarget['takeover']
   readonly giveBack?: LocalTarget['giveBack']
+  readonly serverFacts?: LocalTarget['serverFacts']
+  readonly replacedData?: () => readonly ReplacedData[]
   readonly remains?: LocalTarget['remains']
   /** Omits the namespace, its quota and its limits from the release if the user may not change them. */
   readonly leaveForeignBounds?: ClusterTarget['leaveForeignBounds']

@@ -6,7 +6,7 @@ import { agrees } from '../agrees.ts'
 import { procedureOf } from '../procedure.ts'
 import { openRunningTarget, type RunningFlags } from '../running-release.ts'
 
-/** Lets go of all objects of a release in a cluster, which keep running, and forgets its history. */
+/** Lets go of all objects of a release in a cluster, which keep running, and forgets its history. A server returns to compose. */
 export async function leave(
   options: RunningFlags & { readonly yes: boolean; readonly volumes: boolean },
   context: CommandContext,
@@ -14,10 +14,7 @@ export async function leave(
   if (options.volumes) throw usageError('--leave deletes nothing, and --volumes deletes the data.', 'Pass one of them.')
   await using target = await openRunningTarget(options, context, 'down --leave')
   if (target.place === undefined)
-    throw usageError(
-      'On this machine nothing keeps running without Windlass.',
-      'Select an environment on Kubernetes with --file and --env, or stop the release with `windlass down`.',
-    )
+    return await (await import('./leave-server.ts')).leaveServer(target, options.yes, context)
   if (!(await agrees('Let go of all objects, and forget the history? Everything keeps running.', options.yes, context)))
     return { exitCode: exitCode.failed, data: { state: 'declined' }, lines: ['nothing was changed'] }
   const signal = context.interruption.drain

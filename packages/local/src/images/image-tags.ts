@@ -1,0 +1,52 @@
+import { join } from 'node:path'
+import { jsonIn } from '@windlass/contract/json-text'
+import { type ProcessSet, processSetSchema } from '@windlass/target/process-set'
+import { listDocuments, readFileIfPresent } from '../files/atomic-file.ts'
+import { ifReadable } from '../files/file-facts.ts'
+import { fileOfName, type Home } from '../files/home.ts'
+import { ownTagSuffix } from '../processes/container-images.ts'
+import { askRuntime, findContainerRuntime } from '../processes/container-runtime.ts'
+import { readDesiredSets } from '../state/desired-set.ts'
+
+const textOf = (home: Home, record: string) => readFileIfPresent(join(home.records, fileOfName(record))) ?? ''
+
+/** Removes the image tags of a home that nothing needs once the record `release` is deleted. Call it before the deletion. */
+export function pruneImageTags(home: Home, release: string): void {
+  removeTags(home, containerSetsOf(home, release), () => {
+    const kept = listDocuments(home.records, 'release-').filter((name) => name !== release)
+    // The plan of a release also names the images that it has replaced.
+    const rendered = kept.map((name) => textOf(home, name)).map((text) => Object(jsonIn(text)).rendered ?? text)
+    const pending = ['prepared-upgrade', 'pulled-images'].map((name) => textOf(home, name))
+    return JSON.stringify([rendered, pending, readDesiredSets(home)])
+  })
+}
+
+/** Removes the image tags of a home in which nothing runs any more. */
+export function removeImageTags(home: Home): void {
+  const sets = listDocuments(home.records, 'release-').flatMap((name) => containerSetsOf(home, name))
+  removeTags(home, sets, () => '')
+}
+
+function containerSetsOf(home: Home, release: string): readonly ProcessSet[] {
+  const resources: unknown = Object(jsonIn(textOf(home, release))).rendered?.resources
+  return (Array.isArray(resources) ? resources : [])
+    .flatMap((resource) => processSetSchema.safeParse(resource?.body).data ?? [])
+    .filter(({ container }) => container !== undefined)
+}
+
+/** `references` returns a text with the IDs that are needed. The engine keeps an image that has a container or another tag. */
+function removeTags(home: Home, dropped: readonly ProcessSet[], references: () => string): void {
+  const runtime = dropped.length > 0 ? ifReadable(() => findContainerRuntime('A release has images')) : undefined
+  if (runtime === undefined) return
+  // The tags of earlier versions do not name their home, so only a release shows whose they are.
+  const unmarked = dropped
+    .flatMap(({ replicas }) => replicas.flatMap(({ compose }) => compose ?? []))
+    .map(({ project, service, imageId = '' }) => `windlass/${project}-${service}:${imageId.slice(0, 12)}`.toLowerCase())
+  const needed = references()
+  const listed = askRuntime(runtime, ['images', '--format={{.Repository}}:{{.Tag}}'])?.split('\n') ?? []
+  const unneeded = listed.filter((name) => {
+    const [, tag, id = ''] = /^(?:localhost\/)?(windlass\/[^:]+:([0-9a-f]{12}).*)$/.exec(name) ?? []
+    return tag !== undefined && (tag.endsWith(ownTagSuffix(home)) || unmarked.includes(tag)) && !needed.includes(id)
+  })
+  if (unneeded.length > 0) askRuntime(runtime, ['rmi', ...unneeded])
+}
