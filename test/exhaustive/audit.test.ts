@@ -14,7 +14,7 @@ test.for(seeds)(
   async (seed, { skip }) => {
     if (spawnSync('docker', ['image', 'inspect', image]).status !== 0)
       skip(`Docker does not run here, or lacks ${image}`)
-    for (const program of ['caddy', 'docker-compose'])
+    for (const program of ['caddy', 'docker-compose', 'restic'])
       if (spawnSync(program, ['version']).status !== 0) skip(`${program} is not installed`)
     const findings = await play({
       entry: AUDIT_COMMAND ?? inject('commandEntry'),

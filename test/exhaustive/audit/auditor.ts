@@ -10,6 +10,7 @@ import { validatorKey } from './programs.ts'
 interface Answer {
   readonly version?: number
   readonly schema?: number
+  readonly rows?: number
   readonly key?: string
   readonly pid?: number
 }
@@ -19,6 +20,8 @@ export interface Sight {
   readonly problems: readonly string[]
   /** These versions answer through the entry. */
   readonly versions: { readonly api: number | undefined; readonly store: number | undefined }
+  /** The number of rows that the store serves. */
+  readonly rows: number | undefined
   readonly apiProcesses: readonly number[]
   /** The number of blocks that the validator has signed so far. */
   readonly signatures: number
@@ -52,6 +55,7 @@ export async function look(machine: Machine, stopped: ReadonlySet<string>): Prom
   return {
     problems: problems.filter((problem) => typeof problem === 'string'),
     versions: { api: api?.version, store: store?.version },
+    rows: store?.rows,
     apiProcesses: [first, second].flatMap((answer) => answer?.pid ?? []),
     signatures: machine.read('validator/signed').split('\n').length - 1,
   }

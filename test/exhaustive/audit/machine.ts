@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { processesIn } from '../../harness/home-processes.ts'
+import { reboot } from '../../harness/reboot.ts'
 import { apiProgram, nodeChain, nodeKey, nodeProgram, storeProgram, validatorKey } from './programs.ts'
 
 export const image = 'docker.io/library/node:24-bookworm-slim'
@@ -35,15 +36,17 @@ const commandMs = 600_000
 /** A directory with the files of the audited system, and the commands that an operator runs in it. */
 export class Machine implements AsyncDisposable {
   readonly directory = realpathSync(mkdtempSync(join(tmpdir(), 'windlass-audit-')))
-  readonly ports: Readonly<Record<Service | 'api' | 'http' | 'https' | 'issuer', number>>
+  readonly ports: Readonly<Record<Service | 'api' | 'http' | 'https' | 'issuer' | 'watcher', number>>
   /** The files say this. Nothing listens on the port of the issuer, so a secure host never gets a certificate. */
   readonly files = {
     api: { VERSION: 1, FAULT: 'none' },
     store: { VERSION: 1, SCHEMA: 1, FAULT: 'none' },
     hasSecureHost: false,
     routesToStore: true,
+    hasBackups: true,
   }
   readonly #entry: string
+  readonly #startMonth = new Date().getUTCMonth()
 
   /** `entry` is the file of the command. The machine uses 20 ports from `port` on. */
   constructor(entry: string, port: number) {
@@ -56,8 +59,11 @@ export class Machine implements AsyncDisposable {
       http: port + 4,
       https: port + 5,
       issuer: port + 6,
+      watcher: port + 7,
     }
     this.write('store/schema', '1')
+    this.write('store/rows', '0')
+    this.write('password', 'for-the-audit')
     this.write('validator/key', validatorKey)
     this.write('node/key', nodeKey)
     for (const node of ['validator', 'node']) this.write(`${node}/signed`, '')
@@ -102,6 +108,10 @@ export class Machine implements AsyncDisposable {
 
   async docker(command: string, service: Service): Promise<void> {
     await this.#run('docker', [command, this.#containerOf(service)])
+  }
+
+  reboot(): Promise<void> {
+    return reboot(join(this.directory, '.windlass'))
   }
 
   /** Lists the IDs of the containers of a service. */
@@ -164,6 +174,10 @@ export class Machine implements AsyncDisposable {
     const toStore = { path: '/store', component: 'project', service: 'store', port: 8080 }
     const ingress = { kind: 'ingress', listen: { address: '127.0.0.1', http: ports.http, https: ports.https } }
     const tls = { acme: { directory: `https://127.0.0.1:${ports.issuer}/directory` } }
+    const copies = { to: join(this.directory, 'copies'), password: { from: 'file', path: 'password' } }
+    // No scheduled backup may fall into a game.
+    const schedule = `0 0 1 ${((this.#startMonth + 6) % 12) + 1} *`
+    const backups = files.hasBackups ? { store: { method: 'copy', stop: true, schedule, copies } } : undefined
     const components = {
       api: {
         kind: 'service',
@@ -174,7 +188,8 @@ export class Machine implements AsyncDisposable {
         healthPath: '/ready',
         env: { VERSION: String(files.api.VERSION), FAULT: files.api.FAULT },
       },
-      project: { kind: 'compose', chains },
+      project: { kind: 'compose', chains, backups },
+      watcher: backups && { kind: 'watcher', ports: { api: ports.watcher } },
       entry: { ...ingress, host: 'shop.example.org', routes: files.routesToStore ? [toApi, toStore] : [toApi] },
       secure: files.hasSecureHost ? { ...ingress, host: 'secure.example.org', tls, routes: [toApi] } : undefined,
     }

@@ -1,3 +1,4 @@
+import type { Sight } from './auditor.ts'
 import type { Move } from './expectations.ts'
 import { type Said, type Service, services } from './machine.ts'
 import type { Operator } from './operator.ts'
@@ -50,6 +51,37 @@ async function copyKey(operator: Operator): Promise<Said> {
   await machine.compose('up', '--detach', '--no-deps', 'node')
   if ((await machine.containers('node', 'running')).length > 0) findings.push('a node runs with a copied key')
   return said
+}
+
+function addRow({ machine }: Operator): number {
+  const rows = Number(machine.read('store/rows')) + 1
+  machine.write('store/rows', String(rows))
+  return rows
+}
+
+/** Runs a command that works on the data of the store. If it succeeds, a store that served must serve these rows at once. */
+async function runOnData(operator: Operator, words: readonly string[], expectedRows: number): Promise<Said> {
+  const before = await operator.look()
+  const said = await operator.run(words)
+  const { rows } = await operator.look()
+  if (said.exitCode === 0 && before.rows !== undefined && rows !== expectedRows)
+    operator.findings.push(
+      `after \`${words.join(' ')}\` the store serves ${rows ?? 'no'} rows instead of ${expectedRows}`,
+    )
+  return said
+}
+
+/** Takes a backup, adds a row, and restores the backup. An undo must then bring that row back. */
+function restore(then: 'keep' | 'undo'): Move['play'] {
+  return async (operator) => {
+    if (!operator.machine.files.hasBackups) return undefined
+    const saved = addRow(operator)
+    const backup = await runOnData(operator, ['backup', 'store'], saved)
+    if (backup.exitCode !== 0) return backup
+    const newer = addRow(operator)
+    const said = await runOnData(operator, ['restore', 'store', '--yes'], saved)
+    return then === 'undo' && said.exitCode === 0 ? runOnData(operator, ['restore', 'store', '--undo'], newer) : said
+  }
 }
 
 const success = { expects: ['succeeds'], leaves: 'no problem' } as const
@@ -126,6 +158,26 @@ export const moves = {
       operator.stopped.add(name)
       await operator.noteStop(name)
       return said
+    },
+  },
+  backup: {
+    ...success,
+    play: async (operator) =>
+      operator.machine.files.hasBackups ? runOnData(operator, ['backup', 'store'], addRow(operator)) : undefined,
+  },
+  restore: { ...success, play: restore('keep') },
+  'undone-restore': { ...success, play: restore('undo') },
+  /** Whatever served must return without a command, in the same version and with the same data. */
+  reboot: {
+    leaves: 'no problem',
+    async play(operator) {
+      const served = ({ versions, rows }: Sight) => JSON.stringify({ ...versions, rows })
+      const before = await operator.look()
+      await operator.machine.reboot()
+      await operator.awaitRecovery(before.problems)
+      const after = await operator.look()
+      if (before.problems.length === 0 && !operator.isUnsettled && served(after) !== served(before))
+        operator.findings.push(`${served(before)} served before the reboot, and ${served(after)} after it`)
     },
   },
   'kill-process': {

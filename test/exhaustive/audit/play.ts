@@ -19,6 +19,8 @@ interface Game {
 export async function play({ entry, isOtherVersion, seed, steps, log }: Game): Promise<readonly string[]> {
   await using machine = new Machine(entry, await freePortRange(20))
   const operator = new Operator(machine, seed, log)
+  // Earlier releases may be unable to back up a compose service.
+  if (isOtherVersion) machine.files.hasBackups = (await machine.windlass(['check'])).exitCode === 0
   // Earlier releases cannot route to a compose service, so the auditor asks its published port.
   if (isOtherVersion) machine.files.routesToStore = (await machine.windlass(['check'])).exitCode === 0
   const first = await operator.up()

@@ -30,7 +30,7 @@ if (FAULT === 'crash' || Number(readFileSync('/data/schema', 'utf8')) > Number(S
 writeFileSync('/data/schema', SCHEMA)
 ${notedRun}
 require('http').createServer((_, reply) => {
-  reply.end(JSON.stringify({ version: Number(VERSION), schema: Number(SCHEMA) }))
+  reply.end(JSON.stringify({ version: Number(VERSION), schema: Number(SCHEMA), rows: Number(readFileSync('/data/rows', 'utf8')) }))
 }).listen(8080)
 `
 
