@@ -1,12 +1,12 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { runnableImage } from '../packages/local/testing/containers.ts'
-import { engineOf, requireCompose } from './harness/docker-engine.ts'
-import { replicaProcesses } from './harness/home-processes.ts'
-import { messageReceiver } from './harness/message-receiver.ts'
-import { Place } from './harness/place.ts'
-import { reboot } from './harness/reboot.ts'
+import { runnableImage } from '../../packages/local/testing/containers.ts'
+import { engineOf, requireCompose } from '../harness/docker-engine.ts'
+import { replicaProcesses } from '../harness/home-processes.ts'
+import { messageReceiver } from '../harness/message-receiver.ts'
+import { Place } from '../harness/place.ts'
+import { reboot } from '../harness/reboot.ts'
 
 const node = 'docker.io/library/node:24-bookworm-slim'
 const listens = { test: ['CMD', 'bash', '-c', '</dev/tcp/127.0.0.1/80'], interval: '1h', start_period: '10m' }

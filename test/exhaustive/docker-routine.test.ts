@@ -1,9 +1,9 @@
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { runnableImage } from '../packages/local/testing/containers.ts'
-import { engineOf, requireCompose } from './harness/docker-engine.ts'
-import { imageRegistry } from './harness/image-registry.ts'
-import { Place } from './harness/place.ts'
+import { runnableImage } from '../../packages/local/testing/containers.ts'
+import { engineOf, requireCompose } from '../harness/docker-engine.ts'
+import { imageRegistry } from '../harness/image-registry.ts'
+import { Place } from '../harness/place.ts'
 
 const node = 'docker.io/library/node:24-bookworm-slim'
 const healthcheck = { test: ['CMD', 'true'], interval: '1h', start_period: '10m' }
