@@ -134,6 +134,7 @@ export function positionOf(follower: Follower | undefined): { height: number; la
 /** Reports the followers that lag. One that is catching up, or may only be resting, leaves the release healthy. */
 export function followerFindings(followers: readonly Follower[]): readonly Finding[] {
   return followers
+    .filter(({ isMeasured, unknown }) => isMeasured || unknown)
     .filter((follower) => stateOfFollower(follower) !== 'keeps-up')
     .map((follower) => {
       const { component, replica } = follower
