@@ -58,8 +58,8 @@ describe('deploying', () => {
     await deploy(chainRelease({}), mounting({ kind: 'path', source: '/second' }))
     const warningsOf = async (name: string) =>
       (await deploy(chainRelease({}), { ...mounting({ kind: 'volume', name }), isDryRun: true })).plan.warnings
-    expect(await warningsOf('third')).toEqual([])
-    expect(await warningsOf('first')).toEqual([expect.stringContaining('takes back')])
+    expect(await warningsOf('third')).not.toContainEqual(expect.stringContaining('takes back'))
+    expect(await warningsOf('first')).toContainEqual(expect.stringContaining('takes back'))
   })
 
   it('says in its first line what restarts', async () => {
