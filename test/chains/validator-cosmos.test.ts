@@ -175,4 +175,5 @@ test('a duplicate vote is reported, although the chain does not punish it', { ti
   await expect
     .poll(() => healthText(place), { timeout: 600_000, interval: 3_000 })
     .toMatch(/\bunhealthy:.*has voted twice at height/)
+  await expect.poll(async () => (await place.run(['verify'])).stdout).toContain('has voted twice at height')
 })

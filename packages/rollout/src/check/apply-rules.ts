@@ -70,7 +70,7 @@ export async function applyRules<Subject>(
     const alike = rules.slice(index + 1).filter((other) => consent && other.consent === consent)
     const others = await Promise.all(alike.map((other) => other.riskOf(subject)))
     const sentences = [risk, ...others].flatMap((one) => (isCodedError(one) ? one.message : []))
-    if (warnsInDryRun) sentences.push('This command has changed nothing.')
+    if (warnsInDryRun) sentences.push('The change was not started.')
     const details = consent ? { ...risk.details, consent } : risk.details
     throw new CodedError(risk.code, sentences.join(' '), { hint: risk.hint, cause: risk.cause, details })
   }

@@ -111,7 +111,7 @@ export const chainCauses = {
       topic: 'running-replica',
       traits: ['explains-lag', 'reason-in-log'],
     },
-    'It cannot find or reach the others: wrong names or P2P port, a network policy, or another genesis block.',
+    'Its peers are down, or it cannot reach them: wrong names or P2P port, a network policy, or another genesis block.',
     run('See which peers it tries.', 'logs', replica),
     run('Test the connections.', 'go-live', '--probe'),
   ),

@@ -12,6 +12,7 @@ import type { Release } from '../records/release.ts'
 import { type RunPlanOptions, type RunResult, runPlan } from '../run/run-plan.ts'
 import { entryGate } from './entry-gate.ts'
 import { FollowerGate } from './follower-gate.ts'
+import { doubleSigningKeys } from './key-standings.ts'
 import { KilledReplicas } from './killed-replicas.ts'
 import { lastProbes, serviceProbes } from './last-probes.ts'
 import { isJob, NewReplicas, ranAt } from './new-replicas.ts'
@@ -90,6 +91,7 @@ async function lastLook(options: VerifiedRunOptions, killed: KilledReplicas): Pr
   if (plan.ends === 'applied') return [{ what: 'no gate was awaited', command: 'windlass verify' }]
   const after = await target.observe({ signal })
   const ofPlan = [
+    ...(await doubleSigningKeys(options, plan.rendered, after)),
     ...unobserved(options, after),
     ...killed.list(after, plan.rendered),
     ...(await lastProbes(options, probedIn(options, after))),

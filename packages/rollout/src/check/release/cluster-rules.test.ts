@@ -25,7 +25,7 @@ test('a release with objects that the cluster does not support is refused before
   await expect(applyRule(kindRule, on(target, facts))).rejects.toMatchObject({
     code: 'WINDLASS_KINDS_MISSING',
     message:
-      'The cluster does not support traefik.io/v1alpha1 Middleware, needed by entry. This command has changed nothing.',
+      'The cluster does not support traefik.io/v1alpha1 Middleware, needed by entry. The change was not started.',
     hint: expect.stringMatching(/^Install Traefik, or remove/),
   })
   expect(asked).toEqual([resource('traefik.io/v1alpha1/Middleware/entry')])
@@ -65,7 +65,7 @@ test('a release with missing permissions is refused, and only reported if nothin
   }
   await expect(applyRule(permissionRule, on(target, changes))).rejects.toMatchObject({
     code: 'WINDLASS_PERMISSIONS_MISSING',
-    message: expect.stringMatching(/delete services in shop\. This command has changed nothing/),
+    message: expect.stringMatching(/delete services in shop\. The change was not started/),
   })
   expect(asked).toEqual([
     { id: 'v1/Service/web', change: 'update' },

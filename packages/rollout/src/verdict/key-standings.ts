@@ -48,6 +48,22 @@ export async function jailedKeys(
     .map((key) => ({ what: `${key.replica} does not vote: ${groupInWords([key])}`, command: 'windlass diagnose' }))
 }
 
+/** Lists the keys against which recent blocks hold evidence of a duplicate vote. Their nodes pass every gate. */
+export async function doubleSigningKeys(
+  context: TargetContext,
+  rendered: Rendered,
+  observation: Observation,
+): Promise<readonly Unverified[]> {
+  const replicas = observation.resources.flatMap((resource) => resource.replicas.map(({ name }) => name))
+  const { seen } = (await askStandings(context, { rendered, observation, replicas })) ?? {}
+  return (seen?.keys ?? [])
+    .filter((key) => key.duplicateVoteHeight)
+    .map(({ id, replica = id, duplicateVoteHeight }) => ({
+      what: `the key of ${replica} has voted twice at height ${duplicateVoteHeight}, so a second signer may be running`,
+      command: 'windlass diagnose',
+    }))
+}
+
 /** Asks the chain for the state of the stack's keys. Returns undefined if none of the replicas is a running CometBFT node. */
 async function askStandings(
   { target, clock, signal }: TargetContext,
