@@ -25,6 +25,7 @@ components:
 
   web: # any program; `build: DIRECTORY` builds an image instead
     kind: service
+    prepare: [] # runs it from a copy that never changes; add install and build commands: [[npm, ci], [npm, run, build]]
     run: [python3, -m, http.server, $(WINDLASS_HTTP_PORT), --bind, 127.0.0.1]
     ports: { http: 8090 }
     healthPath: /

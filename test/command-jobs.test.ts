@@ -24,7 +24,12 @@ describe('jobs of a release on this machine', () => {
         probes: { ready: { port: 'http', path: '/' } },
         env: { VERSION: version },
       },
-      migrate: { ...job, args: [`migrated to ${version}`, migration === 'good' ? '0' : '5'], before: ['api'] },
+      migrate: {
+        ...job,
+        args: [`migrated to ${version}`, migration === 'good' ? '0' : '5'],
+        before: ['api'],
+        migrates: true,
+      },
       smoke: { ...job, args: ['the api answers', '0'], after: ['api'] },
     }
     place.write('jobs.json', JSON.stringify({ name: 'jobs', components, environments: { local: { target: 'local' } } }))

@@ -37,14 +37,16 @@ test('a rollback says that it skips a job with `before`, and runs it once the fi
   await deploy('one')
   expect.soft(await windlass('plan')).toMatch(/a rollback will skip it.*migrates: false.*migrates: true/)
   await deploy('two')
-  expect.soft(await windlass('rollback')).toMatch(/^0 .*a rollback to release 1 that skipped build/s)
+  expect
+    .soft(await windlass('rollback'))
+    .toMatch(/^0 .*a rollback to release 1 that skipped build.*not verified: web may serve other build output/s)
   expect(await page()).toBe('two')
 
   await deploy('three')
   write('three', { build: { migrates: false } })
   const output = await windlass('rollback', '1')
   expect.soft(output).toMatch(/^0 .*the same as release 1/s)
-  expect.soft(output).not.toMatch(/skip|any changes/)
+  expect.soft(output).not.toMatch(/skip|any changes|not verified/)
   expect(await page()).toBe('one')
 
   const failed = await deploy('bad', { build: { migrates: false } })

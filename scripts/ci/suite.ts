@@ -6,6 +6,7 @@ export const preparationMinutes = {
   cases: 0,
   cluster: 6,
   cometbft: 3,
+  dapp: 1,
   databases: 2,
   ethereum: 3,
   geth: 0,
@@ -40,7 +41,7 @@ export interface Suite {
   /** The preparations are made in this order, and each only once in a run. */
   readonly needs?: readonly Preparation[]
   /** `.ci/run` has a function `on_PLACE` for each place. The default is `machine`. */
-  readonly place?: 'cluster' | 'podman' | 'docker' | 'newest_caddy' | 'loopback'
+  readonly place?: 'cluster' | 'podman' | 'docker' | 'newest_caddy' | 'loopback' | 'offline'
   /** The command gets the test files as arguments. The default is `npx vitest run`. */
   readonly command?: string
 }

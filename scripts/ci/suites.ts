@@ -329,6 +329,14 @@ export const suites: readonly Suite[] = [
     place: 'cluster',
   },
   {
+    name: 'dapp-guide',
+    minutes: 7,
+    sources: ['docs/setup/programs.md', 'packages/local/src/releases', 'packages/render/src/processes'],
+    tests: ['test/guides/dapp'],
+    needs: ['dapp'],
+    place: 'offline',
+  },
+  {
     name: 'monitors-guide',
     minutes: 3,
     sources: ['docs/detector/monitors.md', 'packages/detect/src/analyse/monitors', 'packages/windlass/src/watcher'],

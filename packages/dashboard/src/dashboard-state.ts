@@ -68,6 +68,8 @@ export interface Component {
   readonly canScale: boolean
   /** A browser reaches it at these addresses, those of the entry first. */
   readonly links: readonly string[]
+  /** The outputs of a job that are not secret, by name. */
+  readonly outputs?: Readonly<Record<string, string>> | undefined
   /** The state of its worst finding, if it has any. */
   readonly problem?: Reason['state'] | undefined
   /** Wanted replicas. */

@@ -124,7 +124,7 @@ export async function returnAdvice(
     .filter(({ path, from, to }) => from && to && !isSource(path))
     .map(({ path }) => path)
   const warnings = [
-    doubtful.length > 0 && `${component} gets the earlier ${listed(doubtful)} too, which no program was seen to write.`,
+    doubtful.length > 0 && `${component} gets the earlier ${listed(doubtful)} too.`,
     manifest.packages !== present.manifest.packages && packagesWarning(component, 'the earlier code runs'),
   ]
   return {
@@ -134,7 +134,7 @@ export async function returnAdvice(
 }
 
 function packagesWarning(component: string, what: string): string {
-  return `The installed packages of ${component} have changed and are not stored: ${what} with the present ones.`
+  return `The installed packages of ${component} have changed and are not stored: ${what} with the present ones. With \`prepare\`, each release keeps its own.`
 }
 
 /** Converts changes of code into the lines of a plan. */
@@ -148,19 +148,14 @@ export function fileChanges(changes: readonly CodeChange[]): readonly FileChange
 
 /** Says which files are not deployed, and names the setting that changes it. */
 export function unfollowedRemarks(manifests: ReadonlyMap<string, Manifest>, written: WrittenFiles): readonly string[] {
-  const components = [...manifests].filter(([, { rule }]) => rule.follows === 'command').map(([component]) => component)
   const rules = [...manifests.values()].map(({ rule }) => rule).filter(({ follows }) => follows !== 'command')
   const declared = new Set(rules.flatMap((rule) => [...declaredFiles(rule)]))
   const data = written.list().flatMap((path) => {
     const directory = rules.find((rule) => isInside(path, rule.directory))?.directory
     return directory === undefined || declared.has(path) || !existsSync(path) ? [] : [relative(directory, path)]
   })
-  return [
-    components.length > 0 &&
-      `Only the files that their commands name are deployed for ${listed(components)}; \`files\` adds others.`,
-    data.length > 0 &&
-      `Written by programs, and so not deployed: ${listed(data)}. To deploy one, name it under \`files\`.`,
-  ].filter((one) => typeof one === 'string')
+  if (data.length === 0) return []
+  return [`Written by programs, and so not deployed: ${listed(data)}. To deploy one, name it under \`files\`.`]
 }
 
 /** Says how often notes mention edited sources that do not run. Notes that may concern data are always given. */
@@ -176,7 +171,8 @@ export function codeNotes(home: Home, from: string, edits: EditNotes = 'per-repl
     const place = Object.keys(state.directories).length === 0 ? '' : `, in ${shown(state.root)}`
     // The user may have checked out the code of the release since.
     const differs = (path: string) =>
-      !isSource(path) || !ifReadable(() => readFileSync(path).equals(readFileSync(join(state.root, path))))
+      [path, join(state.root, path)].some(existsSync) &&
+      !ifReadable(() => readFileSync(path).equals(readFileSync(join(state.root, path))))
     const replaced = state.replaced.filter((name) => differs(resolve(state.directory, name)))
     // A mount ends when the file below it is replaced.
     const isUncovered = (path: string) =>
@@ -184,7 +180,7 @@ export function codeNotes(home: Home, from: string, edits: EditNotes = 'per-repl
     const uncovered = Object.keys(state.mounted).filter(isUncovered).filter(differs).map(shown)
     if (uncovered.length > 0)
       return `${replica} runs stored code, but can read ${listed(uncovered)} as you have replaced it since. Deploy, or \`windlass restart ${replica}\`.`
-    const late = place === '' ? '' : ' A database that it creates arrives there only when the program ends.'
+    const late = place === '' ? '' : ` A new SQLite file appears in your folder only after ${replica} stops.`
     if (replaced.every((name) => edits !== 'per-replica' && isSource(name))) {
       for (const name of replaced) editedSources.add(shown(resolve(state.directory, name)))
       return place === '' ? [] : `${replica} runs a copy of your code${place}.${late}`

@@ -8,6 +8,7 @@ import { askRuntime, deleteVolume } from './processes/container-runtime.ts'
 import { removeContainer } from './processes/containers.ts'
 import { volumeOf } from './state/container-records.ts'
 import { forgetFinished } from './state/finished-jobs.ts'
+import { forgetSetupLosses } from './state/lost-setups.ts'
 import { endPause } from './state/pauses.ts'
 import { claimedVolumes, volumesPath } from './state/volumes.ts'
 import { forgetHeldData } from './supervisor/held-data.ts'
@@ -19,6 +20,7 @@ export function deleteVolumes(home: Home, id: string): void {
   for (const directory of directories) {
     if (!deleteInEngine(directory)) continue
     forgetFinished(home, basename(directory))
+    forgetSetupLosses(home, basename(directory))
     endPause(home, basename(directory))
     forgetHeldData(home, basename(directory))
     forgetVote(home, basename(directory))

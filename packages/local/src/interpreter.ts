@@ -15,8 +15,10 @@ interface Interpreter {
   readonly file: string
   /** The PATH that leads to this file. */
   readonly path: string
-  /** There is a warning if the PATH of the command has another interpreter than the one that runs. */
+  /** There is a warning if the interpreter that ran is gone. */
   readonly warning?: string | undefined
+  /** The interpreter on the PATH of the command, if the program keeps another one. */
+  readonly ignored?: string | undefined
 }
 
 /**
@@ -38,9 +40,7 @@ export function interpreterOf(set: ProcessSet, running: DesiredSet | undefined, 
   return {
     file: recorded,
     path: [...new Set(`${first}${delimiter}${path}`.split(delimiter))].filter(Boolean).join(delimiter),
-    warning:
-      present &&
-      `${running?.component} keeps ${recorded}, although your PATH has ${present}. To change it, write that path in \`run\`, or run \`down\` and \`up\`.`,
+    ignored: present,
   }
 }
 

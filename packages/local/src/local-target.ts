@@ -29,7 +29,7 @@ import { killHome } from './kill-home.ts'
 import { createLeaseLock } from './lease-lock.ts'
 import { localBuilds } from './local-builds.ts'
 import { keptLogs, readLogs } from './logs/read-logs.ts'
-import { acceptLosses, lostDataWarnings } from './lost-data.ts'
+import { acceptLossesOfApplied, findLostSetups, lostDataWarnings } from './lost-data.ts'
 import { forgottenProcessNotes, notesOf } from './notes.ts'
 import { observeHome, watchHome } from './observe.ts'
 import { createOneOff, type OneOff } from './one-off.ts'
@@ -45,6 +45,7 @@ import { replicasToApply, secretsToApply } from './replicas-to-apply.ts'
 import { replicasToLoad } from './replicas-to-load.ts'
 import { differOnlyInPrograms } from './revision.ts'
 import type { AttachedCommand } from './run-program.ts'
+import { type SecretFiles, withSecretFiles } from './secret-variables.ts'
 import { checkNeeds } from './server/check-needs.ts'
 import { type ServerFacts, serverFacts } from './server/server-facts.ts'
 import { hasCurrentUnit, installUnit } from './server/systemd-unit.ts'
@@ -64,6 +65,7 @@ import { startReplicas, stopReplicas } from './stop-replicas.ts'
 import { createSupervision } from './supervision.ts'
 import { unseenVotes } from './supervisor/last-votes.ts'
 import { CpuMeter, surveyHome } from './survey-home.ts'
+import { untrackedRemarks } from './untracked-files.ts'
 
 export interface LocalTargetOptions {
   /** Directory of the release; created on the first write. */
@@ -74,6 +76,8 @@ export interface LocalTargetOptions {
   readonly resolveProgram: (program: string) => string
   /** The command's environment variables: the source of secrets and of the variables that every program needs. */
   readonly environment: Readonly<Record<string, string | undefined>>
+  /** Reads the files with the secrets that `environment` lacks. */
+  readonly readSecretFiles?: () => SecretFiles
   /** Absolute path of the program that asks the chain about a validator key at boot. */
   readonly bootCheckEntry?: () => string
   readonly probing?: Partial<Probing>
@@ -148,7 +152,7 @@ const defaultMaxLogBytes = 10 * 1024 * 1024
  * command.
  */
 export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
-  const { resolveProgram, environment, nodeSnapshots, maxLogBytes = defaultMaxLogBytes } = options
+  const { resolveProgram, environment, nodeSnapshots, readSecretFiles, maxLogBytes = defaultMaxLogBytes } = options
   const probing = { ...defaultProbing, ...options.probing }
   const home = homeAt(options.home)
   relocateHome(home)
@@ -160,7 +164,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
   const orClosed = (signal: AbortSignal) => AbortSignal.any([signal, closed.signal])
 
   const values = new HiddenValues(home)
-  const revisionContext = { home, revisions: new RevisionRecord(home), environment }
+  const revisionContext = { home, revisions: new RevisionRecord(home), environment, readSecretFiles }
   let prepared: PreparedRelease | undefined
   let workloads: Rendered['workloads'] = []
   let hasInstalledUnit = false
@@ -229,6 +233,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
     },
 
     inspectData: async ({ claim }) => inspectData(home, claim),
+    lostSetups: (resources) => findLostSetups(home, resources),
     findKeys,
     findVoters: (claim) => findVoters(home, claim),
     unseenVotes: () => unseenVotes(home),
@@ -252,7 +257,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
       return { ...rendered, resources: prepared.resources }
     },
 
-    remarks: () => prepared?.remarks ?? [],
+    remarks: () => (prepared ? [...untrackedRemarks(home, prepared), ...prepared.remarks] : []),
 
     notes: (directory, edits) => notesOf(home, directory, edits),
 
@@ -272,7 +277,8 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
 
     serverFacts: () => serverFacts(home, inherited),
 
-    checkNeeds: (rendered) => checkNeeds(home, rendered, environment),
+    checkNeeds: (rendered) =>
+      checkNeeds(home, rendered, withSecretFiles(revisionContext, rendered.resources, 'refuse').environment),
 
     backedUpAtMs(component) {
       const set = readDesiredSets(home).find((one) => one.component === component)
@@ -293,7 +299,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
       const set = processSetOf(resource)
       const runtime = set.container && findContainerRuntime(`${component} is a container`)
       const entry = set.container ? set.program : resolveProgram(set.program)
-      const launch = { resource, set, entry, runtime, secrets: secretsToApply(resource, revisionContext) }
+      const launch = { resource, set, entry, runtime, secrets: secretsToApply(resource, revisionContext, prepared) }
       const variables = withInterpreter(inherited, set, readDesiredSet(home, id))
       await takeOver(signal)
       // A later version must have ended, or it would overwrite the records.
@@ -301,7 +307,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
       recordApplied(home, resource)
       const { applied, secrets } = replicasToApply({ ...revisionContext, ...launch, probing, maxLogBytes })
       for (const replica of applied) overrideCompletion(home, replica, { resource, hasRun, runsAgain })
-      await acceptLosses(home, applied)
+      await acceptLossesOfApplied(home, id, applied)
       await wantProject(home, resource, applied, prepared?.projects.takeover)
       const generation = wantApplied({ home, resource, set, secrets, applied, replicas, inherited: variables })
       const reached = (status: SetStatus) => status.generation >= generation

@@ -21,11 +21,17 @@ import { refuseUnreachableHost } from './processes/container-network.ts'
 import { findContainerRuntime } from './processes/container-runtime.ts'
 import { refuseLeftData, releaseAdvice } from './release-advice.ts'
 import { type PlannedBuild, planBuild } from './releases/plan-build.ts'
-import { type RevisionContext, returningValueWarnings, revisionWarnings, withRevisions } from './revision.ts'
+import {
+  keptInterpreterWarnings,
+  type RevisionContext,
+  returningValueWarnings,
+  revisionWarnings,
+  withRevisions,
+} from './revision.ts'
+import { type SecretContext, withSecretFiles } from './secret-variables.ts'
 import { readDesiredSet } from './state/desired-set.ts'
 import type { HiddenValues } from './state/hidden-values.ts'
 import { processSetOf } from './state/render-desired.ts'
-import type { RevisionRecord } from './state/revision-record.ts'
 import { recordStartRules, type StartRules } from './state/start-rules.ts'
 
 /** The code of one resource, read but not stored yet. */
@@ -38,6 +44,10 @@ interface ReadCode {
 /** A release with the content of its programs, so that changed code is a change of the release. */
 export interface PreparedRelease {
   readonly resources: readonly Resource[]
+  /** The variables of the command, with the declared secrets from `.env` or `--env-file`. */
+  readonly environment: RevisionContext['environment']
+  /** The directory of the stack file. */
+  readonly directory: string | undefined
   /** The code of each resource, by the digest of the resource. */
   readonly code: ReadonlyMap<string, ReadCode>
   /** The inputs of the components with `prepare`. */
@@ -55,20 +65,21 @@ export interface PreparedRelease {
  * Gives each program the digest of its files, and each container with `build` its image. Throws `LOCAL_NO_CONTAINERS`,
  * `LOCAL_BUILD_FAILED` and `LOCAL_IMAGE_MISSING`.
  */
-export async function prepareRelease(options: {
-  readonly home: Home
-  readonly resources: readonly Resource[]
-  readonly code: CodeOptions
-  readonly values: HiddenValues
-  readonly revisions: RevisionRecord
-  readonly missing: 'refuse' | 'keep'
-  readonly environment: Readonly<Record<string, string | undefined>>
-}): Promise<PreparedRelease> {
-  const { home, environment, revisions } = options
+export async function prepareRelease(
+  request: SecretContext & {
+    readonly resources: readonly Resource[]
+    readonly code: CodeOptions
+    readonly values: HiddenValues
+    readonly missing: 'refuse' | 'keep'
+  },
+): Promise<PreparedRelease> {
+  const { home, environment, revisions } = request
   revisions.discard()
+  const secrets = withSecretFiles(request, request.resources, request.missing)
+  const options = { ...request, environment: secrets.environment }
   const { projects: read = [], projectFiles: files = [], isPlanned = false, dropsWrites = false } = options.code
   const projects = await prepareProjects({
-    ...options,
+    ...request,
     isRead: ({ project }) => read.includes(project),
     files,
     isPlanned,
@@ -119,7 +130,13 @@ export async function prepareRelease(options: {
   }
   return {
     resources: revised,
-    warnings: revised.flatMap((resource) => revisionWarnings(resource, options)),
+    environment: secrets.environment,
+    directory: options.code.directory,
+    warnings: [
+      ...secrets.warnings,
+      ...keptInterpreterWarnings(revised, options),
+      ...revised.flatMap((resource) => revisionWarnings(resource, options)),
+    ],
     projects,
     startRules: options.code.startRules ?? {},
     code,

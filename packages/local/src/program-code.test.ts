@@ -170,9 +170,10 @@ describe('what is not code', () => {
     ] as const) {
       await using project = await makeProject(files, [node, 's.js'], set as Partial<ProcessSet>)
       const before = await project.prepare([])
+      await project.suite.run(before)
       project.write({ 'Token.sol': 'contract' })
       expect((await project.prepare([])).digest !== before.digest).toBe(isChanged)
-      expect(project.target.remarks().join().includes('`files`')).toBe(!isChanged)
+      expect(project.target.remarks().join().includes('Token.sol')).toBe(!isChanged)
     }
   })
 

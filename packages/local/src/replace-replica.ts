@@ -11,8 +11,9 @@ export async function replaceReplica(
   { id, ordinal }: { readonly id: string; readonly ordinal: number },
   how: { readonly restart: boolean },
 ): Promise<(status: SetStatus) => boolean> {
-  if (!how.restart)
-    await acceptLosses(home, readDesiredSet(home, id)?.replicas.filter((one) => one.ordinal === ordinal) ?? [])
+  const { replicas = [] } = readDesiredSet(home, id) ?? {}
+  const replaced = replicas.filter((one) => one.ordinal === ordinal)
+  if (!how.restart) await acceptLosses(home, { id, replicas }, replaced)
   const { generation, replica } = wantReplaced(home, id, ordinal, how)
   return (status) => {
     const seen = status.replicas.find((one) => one.ordinal === ordinal)

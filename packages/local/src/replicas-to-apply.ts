@@ -1,5 +1,6 @@
 import { join } from 'node:path'
 import { type RevisionContext, valuesOfRevision } from './revision.ts'
+import { type SecretContext, withSecretFiles } from './secret-variables.ts'
 import { type DesiredReplica, readDesiredSet } from './state/desired-set.ts'
 import { hasFinished, keepFinishedAfterMove } from './state/finished-jobs.ts'
 import { processSetOf, renderReplicas } from './state/render-desired.ts'
@@ -8,10 +9,17 @@ import { type ResolvedSecret, resolveSecrets } from './state/secret-files.ts'
 type RenderOptions = Parameters<typeof renderReplicas>[0]
 
 /** The secrets of a resource with the values of its revision. Throws `LOCAL_SECRET_MISSING`. */
-export function secretsToApply(resource: RenderOptions['resource'], context: RevisionContext): ResolvedSecret[] {
+export function secretsToApply(
+  resource: RenderOptions['resource'],
+  context: SecretContext,
+  prepared?: Pick<RevisionContext, 'environment'>,
+): ResolvedSecret[] {
   const { secrets } = processSetOf(resource)
+  // A rollback may need variables that no prepared release declares.
+  const known = { ...context, environment: prepared?.environment ?? context.environment }
   return resolveSecrets({
     ...context,
+    environment: withSecretFiles(known, [resource], 'keep').environment,
     component: resource.component,
     secrets,
     known: valuesOfRevision(resource, context),

@@ -51,7 +51,7 @@ export function withRevisions(resources: readonly Resource[], options: ReviseOpt
 }
 
 /** A second run would replace the outputs, for example with a new contract. So only its settings and code run such a job again. */
-function hasOutputs({ environment }: ProcessSet): boolean {
+export function hasOutputs({ environment }: ProcessSet): boolean {
   return outputsFileVariable in environment
 }
 
@@ -114,6 +114,12 @@ function wantedValue(
     if (options.missing === 'refuse') throw error
     return wanted.runningValue
   }
+}
+
+/** Whether a secret has so far been deployed only from another source. */
+export function hasOtherSource(id: string, secret: ProcessSecret, revisions: RevisionRecord): boolean {
+  const known = Object.keys(revisions.baselineOf(id).parts).filter((part) => part.startsWith(`${secret.name}/`))
+  return known.length > 0 && !known.includes(partOf(secret))
 }
 
 /** Names a secret with its source, but without a directory: the project may be moved. */
@@ -208,6 +214,21 @@ export function revisionWarnings(resource: Resource, options: ReviseOptions): re
       `${resource.component} gets the ${name} that was installed since its last deploy. No rollback brings the former one back.`,
   )
   return [...clients, ...(warning ? [warning] : []), ...(isKept ? changedSecrets(home, resource, environment) : [])]
+}
+
+/** Warns once for each interpreter that programs keep, although the PATH of the command has another one. */
+export function keptInterpreterWarnings(
+  resources: readonly Resource[],
+  { home, environment }: RevisionContext,
+): readonly string[] {
+  const kept = resources.flatMap((resource) => {
+    const found = interpreterOf(processSetOf(resource), readDesiredSet(home, resource.id), environment['PATH'])
+    return found?.ignored ? { ...resource, clause: `${found.file}, although your PATH has ${found.ignored}` } : []
+  })
+  return [...Map.groupBy(kept, ({ clause }) => clause)].map(([clause, programs]) => {
+    const names = programs.map(({ component }) => component).join(', ')
+    return `${names} ${programs.length === 1 ? 'keeps' : 'keep'} ${clause}. To change it, write that path in \`run\`, or run \`down\` and \`up\`.`
+  })
 }
 
 /** Names the installed clients in which the revision of a resource differs from the one that runs. */

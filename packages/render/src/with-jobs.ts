@@ -55,6 +55,7 @@ function programDigest(component: Component): string {
     signs: _____,
     migrates: ______,
     remoteSigner: _______,
+    replace: ________,
     ...program
   } = withoutDefaults(component, defaultsOf(component.kind))
   return digestOf(program).slice(0, 12)

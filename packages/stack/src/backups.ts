@@ -1,5 +1,6 @@
 import type { Backup } from './components/backup.ts'
 import { nameFrom } from './components/name.ts'
+import type { SecretSource } from './components/secret.ts'
 import { hasPassword } from './copies-address.ts'
 import type { Draft } from './draft.ts'
 import type { Path } from './path.ts'
@@ -34,6 +35,13 @@ export function backupsOf({ components }: Pick<Stack, 'components'>): ReadonlyMa
 
 export function copiesIn(backup: Backup | undefined) {
   return backup?.method === 'archive' ? undefined : backup?.copies
+}
+
+/** Lists the sources of the passwords and credentials of all backups. */
+export function backupSecretsOf(stack: Pick<Stack, 'components'>): readonly SecretSource[] {
+  return [...backupsOf(stack).values()]
+    .flatMap((backup) => copiesIn(backup) ?? [])
+    .flatMap(({ password, secrets }) => [password, ...Object.values(secrets)])
 }
 
 /** Names the backups whose destination contains a password, except those that the `running` stack already sends there. */

@@ -20,6 +20,26 @@ export interface ReleaseQueries {
   whyNoBackups?(): string | undefined
   /** Says why the program of an upgrade could not start. Returns `undefined` if no reason is found. */
   whyUpgradeCannotStart?(node: UpgradedNode): string | undefined
+  /** Finds the completed jobs that need one of these resources, if that has lost its data on all replicas since. */
+  lostSetups?(resources: readonly Resource[]): Promise<readonly LostSetup[]>
+  /** Compares the directory of a service that runs in place with its release, which was deployed at `sinceMs`. */
+  inPlaceChanges?(service: Resource, sinceMs: number): Promise<InPlaceChanges>
+}
+
+export interface LostSetup {
+  /** The ids of the job, and of the resource that has lost its data. */
+  readonly job: string
+  readonly store: string
+  readonly atMs: number
+  /** Whether the data may still exist, on a disk that is not mounted. */
+  readonly isUnmounted: boolean
+}
+
+export interface InPlaceChanges {
+  /** Whether the sources differ from those of the release. */
+  readonly hasEdits: boolean
+  /** The folders of build output that may have been built from other sources. */
+  readonly outputs: readonly string[]
 }
 
 /** A resource that a release changes, by its id. */

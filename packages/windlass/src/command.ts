@@ -31,6 +31,10 @@ export interface CommandContext {
   readonly format: 'text' | 'json'
   /** Whether the text is the short one, which users get without `--verbose`. */
   readonly isBrief?: boolean | undefined
+  /** The stack file that the command names. */
+  readonly stackFile?: string | undefined
+  /** The values of `--env-file`. */
+  readonly envFiles?: readonly string[] | undefined
   /** The value of `--env`. */
   readonly stackEnvironment?: string | undefined
   /** The value of `--timeout`. */

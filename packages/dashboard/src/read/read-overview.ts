@@ -1,6 +1,7 @@
 import { firstLine } from '@windlass/contract/log-text'
 import { systemClock } from '@windlass/facts/clock'
 import { expectedRelease } from '@windlass/rollout/history'
+import { readPublicOutputs } from '@windlass/rollout/public-outputs'
 import type { Release } from '@windlass/rollout/release'
 import { type ReleaseStatusReport, statusIn, statusOf } from '@windlass/rollout/status'
 import type { Stack } from '@windlass/stack/stack'
@@ -34,8 +35,10 @@ export async function readOverview(options: OverviewOptions & { readonly show: S
     // An unreadable history is one of the reasons in the health.
     log.read().catch(() => []),
   ])
+  const outputs = await readPublicOutputs(target, expectedRelease(releases), signal)
   signal.throwIfAborted()
-  return overviewOf(options, { releases, status })
+  const overview = overviewOf(options, { releases, status })
+  return { ...overview, components: overview.components.map((one) => ({ ...one, outputs: outputs?.[one.name] })) }
 }
 
 /**

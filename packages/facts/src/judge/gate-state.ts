@@ -71,9 +71,11 @@ export function worstVerdict(verdicts: readonly GateState[]): GateState {
 }
 
 export const unverifiedKinds = [
+  'build-output',
   'first-start',
   'killed-without-data',
   'kept-documents',
+  'lost-setup',
   'outside-change',
   'route',
   'still-failing',

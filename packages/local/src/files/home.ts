@@ -32,6 +32,7 @@ const directories = [
  * | `volumes/<id>.json` | commands | all data directories that a process set has ever had |
  * | `config/<component>-<hash>.json` | commands | configuration file of a process |
  * | `volumes/<replica>.finished` | supervisor | the revision of a job that has completed |
+ * | `volumes/<replica>.lost` | both | the data that a completed job had set up has vanished |
  * | `volumes/<replica>.paused` | commands | why a replica must not start now |
  * | `volumes/<replica>.stopped` | commands | a user has stopped the replica |
  * | `volumes/<replica>.held`, `.vote` | supervisor | where it had data, and its highest vote |

@@ -74,11 +74,22 @@ export function hasFinished(home: Home, { name, revision, launch }: DesiredRepli
 
 /** Lets the jobs run again that need a set whose data is gone, and those that need them, except for the `kept` ones. */
 export function forgetJobsNeeding(home: Home, id: string, kept: readonly string[] = []): void {
-  for (const file of listFiles(home.volumes).filter((name) => name.endsWith(suffix))) {
-    const replica = basename(file, suffix)
-    const finished = readDocument(recordOf(home, replica), finishedSchema)
-    if (!finished?.needs.includes(id) || kept.includes(finished.id)) continue
-    forgetFinished(home, replica)
-    forgetJobsNeeding(home, finished.id, kept)
-  }
+  for (const { replica } of finishedJobsNeeding(home, id, kept)) forgetFinished(home, replica)
+}
+
+/** Lists the completed jobs that need a set, directly or through other jobs than the `kept` ones. */
+export function finishedJobsNeeding(
+  home: Home,
+  id: string,
+  kept: readonly string[] = [],
+): readonly { readonly id: string; readonly replica: string }[] {
+  const jobs = listFiles(home.volumes)
+    .filter((name) => name.endsWith(suffix))
+    .flatMap((name) => {
+      const finished = readDocument(join(home.volumes, name), finishedSchema)
+      return finished && !kept.includes(finished.id) ? { ...finished, replica: basename(name, suffix) } : []
+    })
+  const reached = new Set([id])
+  for (const need of reached) for (const job of jobs) if (job.needs.includes(need)) reached.add(job.id)
+  return jobs.filter((job) => job.id !== id && reached.has(job.id))
 }

@@ -30,7 +30,7 @@ function setAside(file: string, reason: 'replaced' | 'rolled-back'): void {
 }
 
 /** Sets aside what a later version of a job has written. */
-export function leaveOutputsToRelease({ dataDirectory }: Launch): void {
+export function leaveOutputsToRelease({ dataDirectory }: Pick<Launch, 'dataDirectory'>): void {
   mkdirSync(dataDirectory, { recursive: true, mode: 0o700 })
   const file = outputsFileOf(dataDirectory)
   setAside(file, 'rolled-back')

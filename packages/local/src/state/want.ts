@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync } from 'node:fs'
+import { mkdirSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { unreadyMark } from '@windlass/contract/unready-mark'
 import { deleteOwn } from '@windlass/data/own-files'
@@ -17,7 +17,6 @@ import {
   readDesiredSets,
   writeDesiredSet,
 } from './desired-set.ts'
-import { forgetJobsNeeding } from './finished-jobs.ts'
 import { hiddenValuesFile } from './hidden-values.ts'
 import { configFileOf, holdReplicas } from './render-desired.ts'
 import { revisionRecordFile } from './revision-record.ts'
@@ -52,7 +51,6 @@ export function wantApplied(options: {
   writeFileAtomic(config.path, config.text, { durable: true })
   const replicas = options.replicas === 'hold' ? holdReplicas(applied, before?.replicas ?? []) : applied
   const directories = replicas.map((replica) => replica.launch.dataDirectory)
-  if (!directories.some(existsSync)) forgetJobsNeeding(home, id)
   claimVolumes(home, id, directories)
   for (const directory of set.backup ? directories : []) mkdirSync(directory, { recursive: true, mode: 0o700 })
   for (const { launch } of replicas) if (launch.container) recordContainer(launch.dataDirectory, launch.container)

@@ -7,10 +7,11 @@ import { reserveReplacements } from '../compose/reserved-name.ts'
 import { revokeUsedPermit } from '../compose/start-permit.ts'
 import type { Home } from '../files/home.ts'
 import { containerOf, madeVolumeOf, sharedDirectoryOf } from '../state/container-records.ts'
-import type { DesiredReplica, Launch } from '../state/desired-set.ts'
+import { type DesiredReplica, type Launch, readDesiredSets } from '../state/desired-set.ts'
 import { type DataPlaces, findLostData, recordHeldData } from './held-data.ts'
 import { rememberVote, whyVoteIsLost } from './last-votes.ts'
 import type { RunnerContext, StartObstacle } from './runner-context.ts'
+import { recordTotalLoss } from './total-loss.ts'
 
 /** A disk may be mounted, or a file be put back, at any time. */
 const retryMs = 5_000
@@ -52,11 +53,19 @@ export async function findMissingData(home: Home, replica: DesiredReplica): Prom
       `It wrote to ${newer} after its project was moved. It starts once you have moved those files to ${launch.dataDirectory}.`,
     )
   // The data directory of a replica with backups has a refusal of its own, which ends when the user creates it.
-  const lost = (await lostDataOf(home, replica)).filter((place) => !care.isBackedUp || place !== launch.dataDirectory)
+  const vanished = await lostDataOf(home, replica)
+  const lost = vanished.filter((place) => !care.isBackedUp || place !== launch.dataDirectory)
+  if (lost.length === 0 && vanished.length > 0) await recordEmptyStart(home, replica)
   if (lost.length === 0) return undefined
   const remedy =
     'It starts once the disk is mounted or the data is back; `windlass deploy` starts it without that data.'
   return obstacle('DataLost', `Its data in ${lost.join(', ')} has vanished. ${remedy}`)
+}
+
+async function recordEmptyStart(home: Home, { name }: DesiredReplica): Promise<void> {
+  const set = readDesiredSets(home).find(({ replicas }) => replicas.some((one) => one.name === name))
+  const owners = set?.replicas.map((one) => ({ name: one.name, paths: placesOf(home, one).paths })) ?? []
+  if (set) await recordTotalLoss(home, set.id, owners)
 }
 
 /** Keeps a node from starting with an older vote than its highest. */

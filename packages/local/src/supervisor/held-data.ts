@@ -61,6 +61,15 @@ export async function findLostData(home: Home, replica: string): Promise<string[
   ]
 }
 
+/** The mount points of the disks that held data of a replica and are not mounted now. */
+export function unmountedDisks(home: Home, replica: string): string[] {
+  return readHeld(home, replica).directories.flatMap(({ mountPoint }) => (isMounted(mountPoint) ? [] : mountPoint))
+}
+
+export function isMounted(mountPoint: string): boolean {
+  return directoryAt(mountPoint)?.mountPoint === mountPoint
+}
+
 /** Lets the next start of a replica go without what has vanished. */
 export async function acceptLostData(home: Home, replica: string): Promise<void> {
   if ((await findLostData(home, replica)).length > 0) forgetHeldData(home, replica)

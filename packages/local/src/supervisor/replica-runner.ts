@@ -10,6 +10,7 @@ import { isOfThisBoot } from '../processes/process-identity.ts'
 import { stopContainer } from '../state/container-records.ts'
 import { type DesiredReplica, isOwnProgram, type Launch } from '../state/desired-set.ts'
 import { forgetFinished, hasFinished, recordFinished } from '../state/finished-jobs.ts'
+import { forgetSetupLosses } from '../state/lost-setups.ts'
 import { withSecretVariables } from '../state/secret-files.ts'
 import { exitedDetail, type ProcessExit, type ReplicaStatus } from '../state/set-status.ts'
 import { isStopped, isStoppedOutside } from '../state/stops.ts'
@@ -20,6 +21,7 @@ import { findLostVote, rememberData } from './data-guard.ts'
 import { recordEngineOutage } from './engine-outage.ts'
 import { completed, judgeEnd, restsForGood } from './judge-end.ts'
 import { withLastLines } from './last-lines.ts'
+import { leaveEntry } from './leave-entry.ts'
 import { hasCrashedWithoutNeed } from './needs-return.ts'
 import { followOutsideEnd } from './outside-stops.ts'
 import { networkNames, prepareProgram } from './prepare-program.ts'
@@ -318,6 +320,7 @@ export class ReplicaRunner {
     this.#find({ state: 'progressing', reason: 'Draining', detail })
     if (cause === 'stopped') this.#context.plannedStops.noteStop(this.#set.id, name)
     if (cause === 'exited') void recordEngineOutage(this.#context, run.launch, this.#status.startedAtMs ?? Date.now())
+    if (cause === 'stopped' && run.wasReady && !isStopped(home, name)) await leaveEntry(home, this.#set.id)
     const end = await drainReplica({ ...run, dataDirectory: join(home.data, name), graceMs, stopSignal })
     const byUser = cause === 'exited' ? await followOutsideEnd(this.#context, this.#status, run.launch) : undefined
     if (run.wanted) await rememberData(this.#context, run.wanted)
@@ -356,6 +359,7 @@ export class ReplicaRunner {
     const restarts = this.#status.restarts + (!excused && restMs < forever && this.#loops !== 1 ? 1 : 0)
     const detail =
       finding.state === 'ready' ? finding.detail : withLastLines(this.#context.home, this.#status, finding.detail)
+    if (finding.reason === completed.reason) forgetSetupLosses(this.#context.home, name)
     const judged = { ...finding, detail }
     this.#find(schedule !== undefined && restMs === forever ? this.#schedule(schedule, judged) : judged, {
       ...changes,

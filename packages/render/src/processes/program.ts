@@ -105,10 +105,19 @@ function retried({ retries, deadlineSeconds }: ComponentOf<'job'>): ProcessSet['
 export function programWorkload(program: Program): Pick<Workload, 'replicas' | 'rolling' | 'gates'> {
   return {
     replicas: program.kind === 'job' ? 1 : program.replicas,
-    rolling:
-      program.kind === 'job' ? { kind: 'once', withinMs: program.deadlineSeconds * 1_000 } : { kind: 'together' },
+    rolling: rollingOf(program),
     gates: [{ kind: 'replicas-ready' }, ...(program.kind === 'job' ? outputGates(program) : endpointGates(program))],
   }
+}
+
+/** Two versions of a worker, a signer or a service that migrates may not be safe beside each other. */
+function rollingOf(program: Program): Workload['rolling'] {
+  if (program.kind === 'job') return { kind: 'once', withinMs: program.deadlineSeconds * 1_000 }
+  if (program.kind === 'database' || program.replicas === 1) return { kind: 'together' }
+  const { ports, migrates, signs, replace } = program
+  const servesClients = Object.keys(ports).some((name) => name !== 'metrics')
+  const takesTurns = replace === undefined ? servesClients && !migrates && !signs : replace === 'one-at-a-time'
+  return { kind: takesTurns ? 'in-turn' : 'together' }
 }
 
 function chainUrls({ needs }: Program, components: Stack['components']): TrafficConfig['urls'] {

@@ -6,6 +6,7 @@ import { isBlockOverdue } from '@windlass/facts/voting-power'
 import type { TargetContext } from '../plan/target-context.ts'
 import { isResolvedByRestart } from '../plan/unverified.ts'
 import { brokenOffRelease, expectedRelease, latestRelease } from '../records/history.ts'
+import { unverifiedSetups } from '../records/lost-setups.ts'
 import type { Release } from '../records/release.ts'
 import type { Verdict } from '../records/verdict-schema.ts'
 import { migratedVerdict, readVerdicts } from '../records/verdicts.ts'
@@ -51,10 +52,13 @@ export async function overviewOf(context: TargetContext & Pick<SnapshotOptions, 
   const { findings, problems } = status
   const verdictOf = release && (await readVerdicts({ records: target.records, signal }).catch(() => migratedVerdict))
   const verdict = release && verdictOf?.(release)
+  const hadLoss = release && verdict?.unverified.some(({ kind }) => kind === 'lost-setup')
+  const losses = hadLoss ? await unverifiedSetups(context, release) : []
   // A stop or a failure that still lasts is among the problems.
   const isOpen = (unverifiedCheck: Unverified) =>
     unverifiedCheck.kind !== 'outside-change' &&
     unverifiedCheck.kind !== 'still-failing' &&
+    (unverifiedCheck.kind !== 'lost-setup' || losses.some(({ what }) => what === unverifiedCheck.what)) &&
     !(unverifiedCheck.kind === 'stopped-replica' && observation?.resources.every(({ stopped }) => !stopped)) &&
     !(observation && isResolvedByRestart(unverifiedCheck, observation, release?.finishedAtMs ?? seen.atMs))
   const isEmpty = status.replicas.length === 0 && problems.every(({ cause }) => cause === 'no-release')

@@ -1,6 +1,7 @@
 import type { Member } from '@windlass/facts/quorum'
 import type { ObservedResource } from '@windlass/target/observation'
 import type { Workload } from '@windlass/target/resource'
+import { isRollingService } from './service-turns.ts'
 
 /** Returns the members of a workload in the order of their ordinals. */
 export function membersOf(workload: Workload | undefined, observed: ObservedResource | undefined): readonly Member[] {
@@ -29,5 +30,5 @@ export function quorumOf(workload: Workload | undefined): number {
 
 /** Whether the replicas of a workload stand in for each other, so that they are stopped in turn. */
 export function takesTurns(workload: Workload | undefined): workload is Workload {
-  return quorumOf(workload) > 0 || workload?.rolling.kind === 'in-turn'
+  return quorumOf(workload) > 0 || (workload?.rolling.kind === 'in-turn' && !isRollingService(workload))
 }

@@ -14,6 +14,7 @@ import { changesOnlyBackup, changesSinceApplied, isRenamed, type ResourceStep, s
 import { compareReplicas, failedExtras, type ReplicaComparison, replicaCount, stoppedNotes } from './replica-state.ts'
 import { type ResourceChange, resourceChange } from './resource-change.ts'
 import { planRollingUpdate } from './rolling-waves.ts'
+import { skipsTurns } from './service-turns.ts'
 
 export function planResource(options: ResourceStep): ResourcePlan {
   const { context, resource } = options
@@ -40,7 +41,7 @@ export function planResource(options: ResourceStep): ResourcePlan {
   if (crashing.length > 0) return planNewAttempt(known, crashing)
   if (staysFailed(known)) return { operations: [], exits: options.after }
   if (hadFailed(known) && context.restoresServiceFirst) return putBack(known)
-  if (workload?.rolling.kind === 'in-turn' && workload.replicas > 1)
+  if (workload?.rolling.kind === 'in-turn' && workload.replicas > 1 && !skipsTurns(known))
     return planRolling({ ...known, workload, quorum: 1 })
   if (workload?.rolling.kind !== 'one-at-a-time') return planTogether(known)
   // A rollback may return to a release with an upgrade, whose height the chain has long passed.

@@ -16,7 +16,7 @@ export function componentChanges({ operations, rendered }: RunnablePlan): readon
     // A stopped replica has no gates.
     const isReplaced = (effect === 'updated' || effect === 'restarted') && all.some(({ kind }) => kind === 'gate')
     const keepsRunning = changesOnlyBackup(changes.flatMap(({ difference }) => difference))
-    const hasOutage = isReplaced && !keepsRunning && changes.some((one) => replacesOnlyProcess(one, rendered))
+    const hasOutage = isReplaced && !keepsRunning && changes.some((one) => replacesAllProcesses(one, rendered))
     const isHandedBack = changes.every((one) => one.kind === 'remove' && one.givesBack) || undefined
     return {
       component,
@@ -51,7 +51,9 @@ function effectOf(changes: readonly AnyOperation[], rendered: Rendered): Compone
   return areAll('restart-replica') || areAll('replace-replica') ? 'restarted' : 'updated'
 }
 
-function replacesOnlyProcess({ resource, difference }: AnyOperation, { workloads }: Rendered): boolean {
-  const isAlone = workloads.some((workload) => workload.resource === resource && workload.replicas === 1)
-  return isAlone && resource.startsWith('processes/') && !difference.some(({ path }) => path === 'replicas')
+function replacesAllProcesses({ kind, resource, difference }: AnyOperation, { workloads }: Rendered): boolean {
+  const workload = workloads.find((one) => one.resource === resource)
+  const isAtOnce = workload?.replicas === 1 || (kind === 'apply' && workload?.rolling.kind === 'together')
+  const isScaled = difference.some(({ path }) => /^replicas(\[[^\]]*\])?$/.test(path))
+  return isAtOnce && resource.startsWith('processes/') && !isScaled
 }

@@ -132,7 +132,7 @@ export interface ComponentChange {
   readonly effect: 'created' | 'started' | 'restarted' | 'updated' | 'adopted' | 'done' | 'stopped' | 'removed'
   /** The change is complete after this many operations, including its gates. */
   readonly operations: number
-  /** Whether its only replica ends before the next one starts. */
+  /** Whether all its replicas end before the next ones start. */
   readonly hasOutage: boolean
   /** Whether its objects only leave the release, and keep running. */
   readonly isHandedBack?: true | undefined

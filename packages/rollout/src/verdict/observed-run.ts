@@ -4,6 +4,7 @@ import type { Unverified } from '@windlass/facts/gate-state'
 import type { Observation } from '@windlass/target/observation'
 import type { AnyOperation } from '../plan/action-operation.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
+import { isRollingService } from '../plan/service-turns.ts'
 import { deadlineMs, defaultDeadlines } from '../run/deadlines.ts'
 import type { Failure, RolloutEvent } from '../run/rollout-event.ts'
 import { runOperation } from '../run/run-operation.ts'
@@ -25,7 +26,7 @@ const unreadableMs = 30_000
 
 /**
  * Runs a plan while it observes the replicas that the plan has started. Their times overlap with the rest of the plan. The run
- * only waits before the second node of a chain is replaced, and at its end.
+ * only waits before the second replica of a chain or a local service is replaced, and at its end.
  */
 export class ObservedRun {
   readonly #options: ObservedRunOptions
@@ -48,13 +49,13 @@ export class ObservedRun {
 
   async run(): Promise<RunResult> {
     const { plan, timeoutMs, observeMs } = this.#options
-    const chains = plan.rendered.workloads.filter(chainGateOf).length
+    const waits = plan.rendered.workloads.filter((one) => chainGateOf(one) || isRollingService(one)).length
     this.#keepLooking().catch(() => undefined)
     try {
       const ran = await runPlan({
         ...this.#options,
         // The waits for first nodes do not count against the time limit.
-        timeoutMs: timeoutMs && timeoutMs + chains * observeMs,
+        timeoutMs: timeoutMs && timeoutMs + waits * observeMs,
         signal: this.#signal,
         emit: (event) => this.#follow(event),
         delay: (operation, signal) => this.#delay(operation, signal),
@@ -89,8 +90,10 @@ export class ObservedRun {
     const first = this.#replicas.all.find(({ gate }) => gate.resource === resource)
     // A rollback brings everything back first, and observes it afterwards.
     const isUrgent = this.#options.stage === 'rollback'
-    if (first && !isUrgent && chainGateOf(workload) && (kind === 'replace-replica' || kind === 'restart-replica'))
-      await this.#waitFor([first], operation, signal)
+    const replacesNode = chainGateOf(workload) && (kind === 'replace-replica' || kind === 'restart-replica')
+    const triesVersion =
+      isRollingService(workload) && kind === 'replace-replica' && this.#options.plan.intent?.kind !== 'rollback'
+    if (first && !isUrgent && (replacesNode || triesVersion)) await this.#waitFor([first], operation, signal)
     signal.throwIfAborted()
     this.#running.add(operation)
   }

@@ -8,10 +8,12 @@ import { unverifiedOutsideChanges } from '../findings/second-instances.ts'
 import type { AnyOperation } from '../plan/action-operation.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import type { Plan } from '../plan/plan.ts'
+import { unverifiedSetups } from '../records/lost-setups.ts'
 import type { Release } from '../records/release.ts'
 import { type RunPlanOptions, type RunResult, runPlan } from '../run/run-plan.ts'
 import { entryGate } from './entry-gate.ts'
 import { FollowerGate } from './follower-gate.ts'
+import { unverifiedBuilds } from './in-place-builds.ts'
 import { doubleSigningKeys } from './key-standings.ts'
 import { KilledReplicas } from './killed-replicas.ts'
 import { lastProbes, serviceProbes } from './last-probes.ts'
@@ -90,8 +92,13 @@ async function lastLook(options: VerifiedRunOptions, killed: KilledReplicas): Pr
   if (stage === 'removal') return []
   if (plan.ends === 'applied') return [{ what: 'no gate was awaited', command: 'windlass verify' }]
   const after = await target.observe({ signal })
+  const rerunsJob = plan.operations.some(
+    ({ kind, resource }) => kind === 'restart-replica' && isJob(plan.rendered, resource),
+  )
   const ofPlan = [
     ...(await doubleSigningKeys(options, plan.rendered, after)),
+    ...(stage !== 'action' || rerunsJob ? await unverifiedBuilds(options, plan.rendered) : []),
+    ...(stage !== 'action' ? await unverifiedSetups(options, plan) : []),
     ...unobserved(options, after),
     ...killed.list(after, plan.rendered),
     ...(await lastProbes(options, probedIn(options, after))),

@@ -103,6 +103,9 @@ export const checkLocalIngress = eachComponent(({ draft, system, name }) => {
     tls !== undefined && host.startsWith('*')
       ? refusal(['host'], 'cannot get a certificate here', 'Name each host in an ingress of its own.')
       : [],
+    tls !== undefined && host === 'localhost'
+      ? refusal(['host'], 'cannot get a certificate', 'Name a domain, or remove `tls`.')
+      : [],
     basicAuth === undefined
       ? []
       : refusal(['basicAuth'], 'is not supported on one machine', 'Let the component ask for a password.'),

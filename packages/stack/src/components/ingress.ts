@@ -35,7 +35,10 @@ const tlsSchema = z
 
 const domainSchema = z
   .string()
-  .regex(/^(\*\.)?([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])$/, 'expected a domain name')
+  .regex(
+    /^localhost$|^(\*\.)?([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])$/,
+    'expected a domain name',
+  )
   .max(253)
   .describe('Domain name')
 

@@ -25,6 +25,12 @@ export const serviceSchema = z
     kind: z.literal('service').describe('A program that runs continuously'),
     ...placementFields('application'),
     replicas: replicasSchema.default(1),
+    replace: z
+      .enum(['one-at-a-time', 'together'])
+      .optional()
+      .describe(
+        'On a local target: how replicas are replaced; one at a time if it has ports and neither migrates nor signs',
+      ),
     ...programFields,
     ...releaseDirectoryFields,
     config: z.record(z.string(), z.unknown()).default({}).describe('Passed to the program as a JSON file'),

@@ -151,6 +151,7 @@ function settle(name: string, draft: Draft, { disabled, exists, target }: System
   if (target !== 'local' && 'files' in component) component.files = undefined
   if (target !== 'local' && 'prepare' in component) component.prepare = undefined
   if (target !== 'local' && 'shared' in component) component.shared = undefined
+  if (target !== 'local' && 'replace' in component) component.replace = undefined
   if (target !== 'local' && 'stopSignal' in component) component.stopSignal = undefined
   if (component.kind !== 'detector') return { ...component, ...program }
   const sources = component.sources.map((source) =>

@@ -1,3 +1,4 @@
+import { readPublicOutputs } from '@windlass/rollout/public-outputs'
 import { pinImages, takeComponents } from '@windlass/stack/with-components'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { withImages } from '../images/with-images.ts'
@@ -6,6 +7,7 @@ import { deployWithOutputs } from '../release/deploy-outputs.ts'
 import { deployResult } from '../release/deploy-result.ts'
 import type { DeployFlags } from '../release/deploy-stack.ts'
 import { routeLines, serviceAddresses, serviceAddressLines } from '../release/service-addresses.ts'
+import { withOutputsShown } from '../release/shown-outputs.ts'
 import { stackFiles } from '../release/text-file.ts'
 import { loadWanted, runningStack, sayWarnings } from '../release/wanted-stack.ts'
 import { withImageLines } from '../reporters/image-reporter.ts'
@@ -54,14 +56,18 @@ export async function deploy(options: DeployArguments, context: CommandContext):
     flags: options,
     context,
   })
-  if (result.state !== 'deployed') return withImageLines(deployResult(result, target, context), images)
+  // The release has ended, so a first Ctrl-C must not hide its result.
+  const signal = context.interruption.force
+  const release = result.state === 'deployed' || result.state === 'unchanged' ? result.release : undefined
+  const outputs = await readPublicOutputs(target, release, signal)
+  const completed = (shown: CommandResult) => withImageLines(withOutputsShown(shown, outputs), images)
+  if (result.state !== 'deployed') return completed(deployResult(result, target, context))
   if (stack.target !== 'local')
-    return withImageLines(deployResult(result, target, { ...context, addresses: routeLines(stack) }), images)
-  // The release has succeeded, so a first Ctrl-C must not hide its result.
-  const { resources } = await target.observe({ signal: context.interruption.force })
+    return completed(deployResult(result, target, { ...context, addresses: routeLines(stack) }))
+  const { resources } = await target.observe({ signal })
   const services = serviceAddresses(stack, resources)
   const shown = deployResult(result, target, { ...context, addresses: serviceAddressLines(services) })
-  return withImageLines({ ...shown, data: { ...Object(shown.data), services } }, images)
+  return completed({ ...shown, data: { ...Object(shown.data), services } })
 }
 
 /** Shows what a deploy would change. */

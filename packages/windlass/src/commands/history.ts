@@ -2,6 +2,7 @@ import { type Action, readAction, readActions } from '@windlass/rollout/action-h
 import {
   type DamagedRecord,
   intentText,
+  latestRelease,
   pruneReleases,
   type ReleaseSummary,
   readHistory,
@@ -10,6 +11,7 @@ import {
   shownStatus,
 } from '@windlass/rollout/history'
 import { readJobRuns } from '@windlass/rollout/job-runs'
+import { readPublicOutputs } from '@windlass/rollout/public-outputs'
 import type { Release } from '@windlass/rollout/release'
 import { readReleaseDetails } from '@windlass/rollout/release-details'
 import { type Verdict, versionLines } from '@windlass/rollout/verdict-schema'
@@ -19,6 +21,7 @@ import { onEveryCluster } from '../release/every-cluster.ts'
 import { jointHistoryLines } from '../release/joint-history.ts'
 import { jobRunLine } from '../release/kept-outputs.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
+import { outputLines } from '../release/shown-outputs.ts'
 import { briefHistoryLines, commitLines } from '../reporters/brief-history.ts'
 import { durationText } from '../reporters/duration-text.ts'
 import { tableLines, tableWithNotes } from '../reporters/text-layout.ts'
@@ -85,6 +88,8 @@ async function historyOfTarget(
     verdict: verdictOf(summary),
   }))
   const outputs = await readJobRuns(records, signal)
+  // Only a cluster records every run.
+  const current = outputs.length > 0 ? undefined : await readPublicOutputs(target, latestRelease(releases), signal)
   return done(
     {
       target: target.description,
@@ -98,6 +103,7 @@ async function historyOfTarget(
         ? briefHistoryLines(rows, actions, Date.now())
         : [...releaseTable(rows), ...actionTable(actions)]),
       ...outputs.map(jobRunLine),
+      ...outputLines(current),
       ...damagedLines(damaged),
     ],
   )

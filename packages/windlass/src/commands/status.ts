@@ -1,5 +1,6 @@
 import { systemClock } from '@windlass/facts/clock'
 import { overviewOf } from '@windlass/rollout/overview'
+import { readPublicOutputs } from '@windlass/rollout/public-outputs'
 import { statusOf } from '@windlass/rollout/status'
 import { withoutCondition } from '@windlass/target/observation'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
@@ -8,6 +9,7 @@ import { onEveryCluster } from '../release/every-cluster.ts'
 import { replacedDataNotes } from '../release/replaced-data-notes.ts'
 import { openRunningTarget, type RunningFlags, stackOfRunning } from '../release/running-release.ts'
 import { showUntil } from '../release/show-until.ts'
+import { outputLines, runningOutputs } from '../release/shown-outputs.ts'
 import { undeployedEdits } from '../release/undeployed-edits.ts'
 import { briefStatusLines, undeployedLines } from '../reporters/brief-status.ts'
 import { jointStatusLines, statusLines } from '../reporters/status-lines.ts'
@@ -66,9 +68,11 @@ async function statusOfTarget(
     workloads: report.workloads,
     monitors: report.monitors,
     topics: report.topics,
+    outputs: await runningOutputs(target, context.interruption.drain),
   }
-  if (notes.length === 0) return done(data, statusLines(report))
-  return done({ ...data, notes }, [...statusLines(report), '', ...notes.map((note) => `note: ${note}`)])
+  const lines = [...statusLines(report), ...outputLines(data.outputs)]
+  if (notes.length === 0) return done(data, lines)
+  return done({ ...data, notes }, [...lines, '', ...notes.map((note) => `note: ${note}`)])
 }
 
 async function briefStatus(flags: RunningFlags, target: OpenedTarget, context: CommandContext): Promise<CommandResult> {
@@ -82,6 +86,7 @@ async function briefStatus(flags: RunningFlags, target: OpenedTarget, context: C
   ]
   const lines = [
     ...briefStatusLines(overview, words),
+    ...outputLines(await readPublicOutputs(target, overview.release, context.interruption.drain)),
     ...notes.map((note) => `note: ${note}`),
     ...undeployedLines(edits, words),
   ]

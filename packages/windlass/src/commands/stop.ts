@@ -1,12 +1,14 @@
 import { change } from '@windlass/rollout/change'
 import { consentsOf } from '@windlass/rollout/consent'
 import { startAllIntent, startIntent, stopIntent, stoppedOrStarted } from '@windlass/rollout/replica-intents'
-import { type CommandContext, type CommandResult, done } from '../command.ts'
+import { type CommandContext, type CommandResult, done, exitCode } from '../command.ts'
 import { actionResult, throwFailure, withBriefEnd } from '../release/action-result.ts'
 import { commandWords } from '../release/command-words.ts'
 import { procedureOf } from '../release/procedure.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
-import { servingLine } from '../reporters/brief-result.ts'
+import { undeployedEdits } from '../release/undeployed-edits.ts'
+import { servingLine, startLine } from '../reporters/brief-result.ts'
+import { undeployedLines } from '../reporters/brief-status.ts'
 import { chooseReporter } from '../reporters/choose-reporter.ts'
 import { replicaSelection } from './restart.ts'
 
@@ -49,6 +51,14 @@ async function stopOrStart(command: keyof typeof commands, options: StopFlags, c
   const result = await change(procedure, intent, { consents: consentsOf(options), isDryRun })
   throwFailure(result)
   const names = stoppedOrStarted(result.plan)
+  const words = commandWords(options, undefined, context)
+  const signal = context.interruption.drain
+  const isStart = command === 'start' && !isDryRun
+  if (isStart && names.length === 0 && !target.place && (await target.observe({ signal })).isAllStopped) {
+    const lines = ['Nothing was started: the whole stack is down, as after a reboot.', startLine(words.windlass, false)]
+    return { exitCode: exitCode.failed, data: { target: target.description, started: [], outcome: 'failed' }, lines }
+  }
+  const edits = isStart && result.state === 'done' ? await undeployedEdits(options, target, context) : []
   const idle = named.map((name) => `${name} ${unchanged}`).join('; ') || 'nothing was started'
   const summary = names.length === 0 ? idle : `${outcome} ${names.join(', ')}`
   const others = (target.secondInstances?.() ?? [])
@@ -59,15 +69,18 @@ async function stopOrStart(command: keyof typeof commands, options: StopFlags, c
       what: `the container ${container} runs ${service} outside Windlass`,
       command: 'windlass health',
     }))
-  const again = commandWords(options, undefined, context).windlass(`start ${named.join(' ')}`)
+  const again = words.windlass(`start ${named.join(' ')}`)
   const serving = result.state === 'done' ? [servingLine(result.verdict)] : []
   const lasting = `The stop lasts over deploys and reboots. To end it: ${again}`
-  const next = command === 'stop' && context.isBrief ? [...serving, lasting] : []
+  const next = command === 'stop' && context.isBrief ? [...serving, lasting] : undeployedLines(edits, words)
   const left = [...held].map(([replica, why]) => ({
     what: `${replica} stays stopped, because ${why}`,
     command: `windlass start ${replica}`,
   }))
-  const shown = done({ target: target.description, [outcome]: names }, [summary, ...next])
+  const shown = done(
+    { target: target.description, [outcome]: names, undeployed: edits.length > 0 ? edits : undefined },
+    [summary, ...next],
+  )
   return withBriefEnd(
     actionResult(result, target, { ...shown, unverifiedChecks: [...left, ...others] }),
     result,

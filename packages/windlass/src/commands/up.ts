@@ -9,11 +9,12 @@ import { commandWords } from '../release/command-words.ts'
 import { deployWithOutputs } from '../release/deploy-outputs.ts'
 import { deployResult } from '../release/deploy-result.ts'
 import type { DeployFlags } from '../release/deploy-stack.ts'
-import { nextStepLines, nextSteps } from '../release/next-steps.ts'
+import { nextStepLines, nextSteps, peerPortLines } from '../release/next-steps.ts'
 import { chooseFreePorts } from '../release/port-offset.ts'
 import { removeStack } from '../release/remove-stack.ts'
 import { serviceAddresses, serviceAddressLines } from '../release/service-addresses.ts'
 import { showUntil } from '../release/show-until.ts'
+import { outputLines, runningOutputs } from '../release/shown-outputs.ts'
 import { stackFileHere } from '../release/stack-file.ts'
 import { startedMonitors } from '../release/started-monitors.ts'
 import { loadDescribed, loadWanted, runningStack, sayWarnings } from '../release/wanted-stack.ts'
@@ -91,6 +92,7 @@ export async function up(flags: UpFlags, context: CommandContext): Promise<Comma
     const next = await nextSteps(stack, resources, signal)
     const monitors = await startedMonitors(stack, target, signal)
     const services = serviceAddresses(stack, resources)
+    const outputs = await runningOutputs(target, signal)
     const open = openPorts((await runningStack(target.records, signal)) ?? stack)
     const openLines = open.length === 0 ? [] : ['open to the network:', ...open.map((line) => `  ${line}`)]
     const gap = context.isBrief ? [] : ['']
@@ -99,13 +101,19 @@ export async function up(flags: UpFlags, context: CommandContext): Promise<Comma
       ...gap,
       ...(context.isBrief && result.state === 'deployed' && services.length === 0 ? [servingLine(result.verdict)] : []),
       ...serviceAddressLines(services),
+      ...outputLines(outputs),
       ...nextStepLines(next),
+      ...peerPortLines(stack),
       ...monitorLines(monitors ?? []),
       ...openLines,
       ...(unit ? [`${unit} continues it after a reboot`] : []),
       ...gap,
     ]
-    outcome = { ...outcome, data: { ...Object(outcome.data), next, monitors, services, openPorts: open, unit }, lines }
+    outcome = {
+      ...outcome,
+      data: { ...Object(outcome.data), next, monitors, services, outputs, openPorts: open, unit },
+      lines,
+    }
     if (options.detach) return { ...outcome, lines: [...lines, '`windlass status` shows it, `windlass down` stops it'] }
   }
   if (options.detach || (code !== exitCode.done && code !== exitCode.interrupted)) return outcome

@@ -75,6 +75,8 @@ export function createProgram(host: NodeJS.Process): { run(): Promise<ExitCode> 
         isBrief: !global.json && !global.verbose && ['', '0', 'false'].includes(host.env.WINDLASS_VERBOSE ?? ''),
         terminal: processTerminal({ color: global.color, streams: host }),
         interruption,
+        stackFile: place.file,
+        envFiles: options.envFile,
         stackEnvironment: options.env,
         timeoutSeconds: options.timeout,
         verification: { observeSeconds: options.observe, isStrict: options.strict },

@@ -25,7 +25,7 @@ export function deploying(command: Command): Command {
     .on('option:file', (file: string) => command.setOptionValue('files', collect(file, command.opts()['files'])))
     .option('--env <name>', 'environment of the stack file')
     .option('--profile <name>', 'enable a profile of compose files; may be repeated', collect)
-    .option('--env-file <file>', 'file with the variables of compose files, instead of .env; may be repeated', collect)
+    .option('--env-file <file>', 'file with secrets or compose variables, instead of .env; may be repeated', collect)
     .hook('preAction', refuseTwoFiles)
 }
 

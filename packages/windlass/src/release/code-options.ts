@@ -1,7 +1,7 @@
 import { dirname } from 'node:path'
 import { maySign, signingOf } from '@windlass/contract/signing'
 import type { CodeOptions } from '@windlass/local/prepare-code'
-import { backupsOf, copiesIn } from '@windlass/stack/backups'
+import { backupSecretsOf } from '@windlass/stack/backups'
 import { secretsOf } from '@windlass/stack/references'
 import type { Stack } from '@windlass/stack/stack'
 
@@ -20,10 +20,7 @@ export function codeOptionsOf(
     clients: Object.fromEntries(Object.entries(components).map(([name, component]) => [name, clientsOf(component)])),
     customChains: Object.entries(components).flatMap(([name, one]) => (one.kind === 'chain' && one.facts ? name : [])),
     excluded: [...(stackFile === undefined ? [] : [stackFile]), ...secretFiles],
-    backupSecrets: [...backupsOf({ components }).values()]
-      .flatMap((backup) => copiesIn(backup) ?? [])
-      .flatMap(({ password, secrets }) => [password, ...Object.values(secrets)])
-      .flatMap((source) => (source.from === 'file' ? source.path : [])),
+    backupSecrets: backupSecretsOf({ components }).flatMap((source) => (source.from === 'file' ? source.path : [])),
     directory: stackFile && dirname(stackFile),
     changing,
   }

@@ -1,5 +1,6 @@
 import { stat } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
+import { backupSecretsOf } from '@windlass/stack/backups'
 import {
   type ComposeChoice,
   composeDescription,
@@ -8,6 +9,7 @@ import {
 } from '@windlass/stack/compose-description'
 import { loadStack } from '@windlass/stack/load-stack'
 import { invalidStack } from '@windlass/stack/problem'
+import { secretsOf } from '@windlass/stack/references'
 import type { Stack } from '@windlass/stack/stack'
 import { type CommandContext, usageError } from '../command.ts'
 import { stackFiles, standardInput } from './text-file.ts'
@@ -50,11 +52,21 @@ export async function composeSourceHere(
   return name === undefined ? undefined : composeSource(name, directory, choiceOf(flags))
 }
 
-/** Throws `WINDLASS_USAGE` for a flag that a stack file would ignore. */
-export function refuseComposeFlags({ profile, envFile }: ComposeFlags): void {
-  if (profile === undefined && envFile === undefined) return
+/** Throws `WINDLASS_USAGE` for a flag that was meant for compose, and that a stack would ignore. */
+export function refuseComposeFlags({ profile, envFile }: ComposeFlags, { components }: Stack): void {
   const hint = 'In a stack file, set `profiles` and `envFiles` of a component with `kind: compose`.'
-  throw usageError('--profile and --env-file are for compose files.', hint)
+  if (profile !== undefined) throw usageError('--profile is for compose files.', hint)
+  if (envFile === undefined || !Object.values(components).some(({ kind }) => kind === 'compose')) return
+  if (!hasSecretVariables({ components }))
+    throw usageError('Without compose files, --env-file supplies only secrets, and this stack declares none.', hint)
+}
+
+/** Whether any secret of a stack comes from a variable. */
+export function hasSecretVariables(stack: Pick<Stack, 'components'>): boolean {
+  const ofComponents = Object.values(stack.components)
+    .flatMap(secretsOf)
+    .map(({ source }) => source)
+  return [...ofComponents, ...backupSecretsOf(stack)].some(({ from }) => from === 'env')
 }
 
 /** A pipe can be read only once, so it is left to the loader of stack files. */

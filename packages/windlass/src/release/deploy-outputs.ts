@@ -11,6 +11,7 @@ import { nameIn } from '@windlass/stack/former-name'
 import { jobsUsedBy, outputNamesOf, usedOutputs, withOutputs } from '@windlass/stack/job-outputs'
 import { parseStack, type Stack } from '@windlass/stack/stack'
 import { takeComponents } from '@windlass/stack/with-components'
+import { hasSecretVariables } from './compose-flags.ts'
 import { type DeployOptions, deployCommand, deployStack } from './deploy-stack.ts'
 import { deployAroundUpgrade, type UpgradingResult } from './deploy-upgrade.ts'
 import { runningStack } from './wanted-stack.ts'
@@ -23,8 +24,9 @@ type Outputs = NonNullable<Stack['outputs']>
  * gets a release of its own, in which those that use its outputs stay as they are. The next release gives them the new outputs.
  */
 export function deployWithOutputs(options: DeployOptions): Promise<UpgradingResult> {
+  const envFiles = hasSecretVariables(options.stack) ? options.context.envFiles : undefined
   // The arguments of `set` may be secret.
-  const repeatedBy = options.intent.kind === 'deploy' ? deployCommand(options.flags) : undefined
+  const repeatedBy = options.intent.kind === 'deploy' ? deployCommand(options.flags, envFiles) : undefined
   return deployAroundUpgrade({ repeatedBy, ...options }, deployInStages)
 }
 

@@ -147,18 +147,15 @@ export async function deployStack(options: DeployOptions): Promise<DeployResult>
 }
 
 /** Returns the command that deploys the same stack again. */
-export function deployCommand({
-  image = [],
-  component = [],
-  updateImages,
-  atHalt,
-  backup,
-  rollback,
-}: DeployFlags): Command {
+export function deployCommand(
+  { image = [], component = [], updateImages, atHalt, backup, rollback }: DeployFlags,
+  envFiles: readonly string[] = [],
+): Command {
   return commandOf(
     'deploy',
     ...image.flatMap((reference) => ['--image', reference]),
     ...component.flatMap((name) => ['--component', name]),
+    ...envFiles.flatMap((file) => ['--env-file', file]),
     updateImages && '--update-images',
     atHalt && '--at-halt',
     backup === false && '--no-backup',

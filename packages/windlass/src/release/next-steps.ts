@@ -75,3 +75,16 @@ export function nextStepLines({ chains, detectors }: NextSteps): readonly string
     ...detectors.map(({ component, url }) => `${component}: anomalies at ${url}/api/v1/anomalies`),
   ]
 }
+
+/** Hardhat, Foundry and wallets look for JSON-RPC on this port by default. */
+const usualRpcPort = 8545
+
+/** Warns if a chain has its peers where development tools expect JSON-RPC, as it does by default. */
+export function peerPortLines({ components }: Stack): readonly string[] {
+  return Object.entries(components)
+    .filter(([, one]) => one.kind === 'chain' && one.client === 'windlass' && one.ports.p2p === usualRpcPort)
+    .flatMap(([name]) => [
+      `${name}: port ${usualRpcPort} is for peers. Hardhat and Foundry expect JSON-RPC there:`,
+      `  give them the address above, or set ports: { p2p: 30303, rpc: ${usualRpcPort} }`,
+    ])
+}

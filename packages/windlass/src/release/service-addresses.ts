@@ -8,6 +8,8 @@ interface ServiceAddresses {
   readonly name: string
   /** Maps the name of a port to an address such as `127.0.0.1:8090`. */
   readonly addresses: Readonly<Record<string, string>>
+  /** An entry answers only under the names of its hosts, at these addresses. */
+  readonly urls?: readonly string[] | undefined
 }
 
 /** Lists where the user's own services, databases and nodes listen on this machine. */
@@ -18,9 +20,19 @@ export function serviceAddresses(
   return resources
     .filter(({ component }) => !isBuiltIn(components[component]))
     .flatMap(({ component, replicas }) =>
-      replicas.map(({ name, addresses }) => ({ name: replicas.length === 1 ? component : name, addresses })),
+      replicas.map(({ name, addresses }) => ({
+        name: replicas.length === 1 ? component : name,
+        addresses,
+        urls: components[component]?.kind === 'ingress' ? entryUrls(components) : undefined,
+      })),
     )
     .filter(({ addresses }) => Object.keys(addresses).length > 0)
+}
+
+/** Lists the routes of all entries, except for those below another one. One Caddy serves them all. */
+function entryUrls(components: Stack['components']): readonly string[] {
+  const urls = Object.keys(components).flatMap((name) => routedAddresses(name, { components, target: 'local' }))
+  return urls.filter((url) => !urls.some((other) => other !== url && other.endsWith('/') && url.startsWith(other)))
 }
 
 /** The services of a compose project are no components of the stack file. */
@@ -32,7 +44,8 @@ function isBuiltIn(component: Component | undefined): boolean {
 
 /** `api: http://127.0.0.1:8090, 127.0.0.1:9100 (metrics)`. Only the name of a port tells its protocol. */
 export function serviceAddressLines(services: readonly ServiceAddresses[]): readonly string[] {
-  return services.map(({ name, addresses }) => {
+  return services.map(({ name, addresses, urls = [] }) => {
+    if (urls.length > 0) return `${name}: ${urls.join(', ')}`
     const places = Object.entries(addresses).map(([port, address]) => {
       if (port === 'http' || port === 'https') return `${port}://${address}`
       // The ports of a compose service are named after their numbers in the container.

@@ -50,8 +50,9 @@ async function stackWithoutFile(flags: WantedFlags, records: RecordStore, contex
   const release = latestRelease(await readRecentReleases({ records, signal }))
   const found = release?.description ? undefined : await composeSourceHere(flags, context)
   if (found !== undefined) return composeStack(found, flags, context)
-  refuseComposeFlags({ envFile: flags.envFile })
-  return withUnreadProjects(await releasedStack(records, signal), flags.profile)
+  const released = await releasedStack(records, signal)
+  refuseComposeFlags({ envFile: flags.envFile }, released)
+  return withUnreadProjects(released, flags.profile)
 }
 
 /** The stack of a file as it is written; `undefined` if there is no file. */
@@ -62,10 +63,12 @@ export async function loadDescribed(flags: WantedFlags, context: CommandContext)
     return { stack: await composeStack(ofCompose, flags, context), warnings: ignoredFileWarnings(context) }
   const path = file ?? stackFileHere(context)
   if (path === undefined) return undefined
-  refuseComposeFlags(flags)
   const signal = context.interruption.drain
   const loaded = await loadStack({ path, ...stackFiles, signal, environment: env })
-  if (loaded.ok) return loaded
+  if (loaded.ok) {
+    refuseComposeFlags(flags, loaded.stack)
+    return loaded
+  }
   if (!flags.isSourceOptional) throw invalidStack(loaded.problems)
   const withoutSources = await loadStack({ path, readFile: stackFiles.readFile, signal, environment: env })
   if (!withoutSources.ok) throw invalidStack(loaded.problems)

@@ -10,6 +10,7 @@ import type { Deadlines } from '@windlass/target/deadlines'
 import { type CommandContext, usageError } from '../command.ts'
 import { referenceCaller } from './call-reference.ts'
 import { callRoute } from './call-route.ts'
+import { secretVariables } from './env-files.ts'
 import { keystoreChecker } from './open-keystore.ts'
 import { deadlinesOf, inMs, type OpenedKubernetes, type Timeouts } from './opened-target.ts'
 import { secretReader } from './read-secret.ts'
@@ -36,6 +37,7 @@ export async function openKubernetes(
     refusalMs: refusalSeconds,
   })
   const { environment } = context
+  const secrets = secretVariables(context, 'cluster')
   const access = { kubeconfigs: kubeconfigPaths(environment), context: place.context, environment }
   const opened = await openCluster({ ...access, ...inMs({ attemptMs: requestSeconds }), namespace, stack, limits })
   const { target, questions } = opened
@@ -63,11 +65,11 @@ export async function openKubernetes(
       const { signers, whyIncomplete } = await target.signers(signal)
       return { signers: [...findSigners(undefined), ...signers], whyIncomplete }
     },
-    callReference: referenceCaller(context.environment),
+    callReference: referenceCaller(secrets),
     callRoute,
     podsOfOthers: (signal) => target.existing.podsOfOthers(signal),
-    isWrongPassword: keystoreChecker(environment),
-    readSecret: secretReader(context.environment),
+    isWrongPassword: keystoreChecker(secrets),
+    readSecret: secretReader(secrets),
     capabilities: questions.capabilities,
     place: questions,
     apiRequests: questions.apiRequests,
@@ -91,7 +93,8 @@ function kubeconfigPaths({ KUBECONFIG = '' }: NodeJS.ProcessEnv): readonly strin
 }
 
 /** Sources of the secret values that a description names by variable or file. */
-export function secretPlaces({ environment }: CommandContext) {
+export function secretPlaces(context: CommandContext) {
+  const environment = secretVariables(context, 'cluster')
   return { environment, readFile: (path: string) => readFile(path), isPlaceholder }
 }
 

@@ -7,11 +7,12 @@ import { createLocalTarget, type LocalTarget } from '@windlass/local/local-targe
 import { probeReplica } from '@windlass/local/probe-replica'
 import { findReplacedData } from '@windlass/local/replaced-data'
 import { resticFault } from '@windlass/local/server-facts'
+import { inPlaceChanges } from '@windlass/local/untracked-files'
 import { unverifiedFiles } from '@windlass/local/unverified-files'
 import { whyUpgradeCannotStart } from '@windlass/local/upgrade-program'
-import type { CommandContext } from '../command.ts'
 import { referenceCaller } from './call-reference.ts'
 import { callRoute } from './call-route.ts'
+import { type EnvFileContext, explicitVariables, foundVariables, secretVariables } from './env-files.ts'
 import { keystoreChecker } from './open-keystore.ts'
 import { deadlinesOf, type OpenedTarget, type Timeouts } from './opened-target.ts'
 import { secretReader } from './read-secret.ts'
@@ -25,10 +26,7 @@ const entries: Readonly<Record<string, string>> = {
 }
 
 /** The local target in the state directory, named by its relative path if that is below the working directory. */
-export function openLocal(
-  context: Pick<CommandContext, 'home' | 'directory' | 'environment'>,
-  timeouts: Timeouts = {},
-): LocalTarget & OpenedTarget {
+export function openLocal(context: EnvFileContext, timeouts: Timeouts = {}): LocalTarget & OpenedTarget {
   const { home, directory, environment } = context
   const name = relative(directory, home)
   const target = createLocalTarget({
@@ -40,15 +38,18 @@ export function openLocal(
       restore: async (options) => (await import('@windlass/chain/restore-snapshot')).restoreSnapshot(options),
     },
     environment,
+    readSecretFiles: () => ({ explicit: explicitVariables(context), found: foundVariables(context) }),
     name: !name.startsWith('..') ? name : undefined,
   })
+  // Under `up --watch`, the files may change while the target is open.
+  const secrets = () => secretVariables(context, 'local')
   return {
     ...target,
     deadlines: deadlinesOf(timeouts),
-    callReference: referenceCaller(environment),
-    isWrongPassword: keystoreChecker(environment),
+    callReference: (...request) => referenceCaller(secrets())(...request),
+    isWrongPassword: (path, password) => keystoreChecker(secrets())(path, password),
     whyUpgradeCannotStart: (node) => whyUpgradeCannotStart(node, node.env['PATH'] ?? process.env['PATH']),
-    readSecret: secretReader(environment),
+    readSecret: (source) => secretReader(secrets())(source),
     stagedProgram: (replica, plan) => stagedProgram(home, replica, plan),
     whyNoBackups() {
       const fault = resticFault(target.serverFacts())
@@ -59,6 +60,7 @@ export function openLocal(
     probeReplica: (replica) => probeReplica(home, replica),
     unverifiedFiles: (options) => unverifiedFiles(home, options),
     replacedData: () => findReplacedData(home),
+    inPlaceChanges: (service, sinceMs) => inPlaceChanges(home, service, sinceMs),
     forget: (options) => target.deleteHome(options),
   }
 }

@@ -4,6 +4,7 @@ import type { Component, Replica, Rollout, Use } from '../../dashboard-state.ts'
 import { ActionButton } from '../actions/action-dialog.tsx'
 import { useLive } from '../live-state.ts'
 import { Age } from '../parts/ago.tsx'
+import { CopiedText } from '../parts/copied-text.tsx'
 import { Mark, type Tone, UseBar } from '../parts/mark.tsx'
 import { toneOf } from '../parts/reason.ts'
 import { bytesText, countText, cpuText } from '../words.ts'
@@ -77,6 +78,12 @@ export function ComponentRows(options: {
               </a>
             ))}
             {only && links.length === 0 && <Ports replica={only} />}
+            {Object.entries(component.outputs ?? {}).map(([output, value]) => (
+              <div key={output} class="output">
+                <span class="faint">{output}</span>
+                <CopiedText text={value} />
+              </div>
+            ))}
           </th>
           <td>
             {isFailedJob ? <State state="failed" /> : state}

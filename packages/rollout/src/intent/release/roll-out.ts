@@ -1,3 +1,4 @@
+import type { Unverified } from '@windlass/facts/gate-state'
 import { canonicalJson } from '@windlass/target/canonical-json'
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import type { Observation } from '@windlass/target/observation'
@@ -36,11 +37,13 @@ import {
   type UsableHistory,
   unfinishedReleases,
 } from '../../records/history.ts'
+import { repeatableSetups, unverifiedSetups } from '../../records/lost-setups.ts'
 import { changedBy, type Release } from '../../records/release.ts'
 import { forgetRestoredJobs, undoneJobs } from '../../records/restored-jobs.ts'
 import { verified, withUnverifiedChecks } from '../../records/verdict-schema.ts'
 import { readVerdicts } from '../../records/verdicts.ts'
 import { unverifiedRoutes } from '../../verdict/entry-gate.ts'
+import { unverifiedBuilds } from '../../verdict/in-place-builds.ts'
 import { stoppedValidators } from '../../verdict/unused-changes.ts'
 import { returnWarnings } from './abandoned-canary.ts'
 import { buildFirst } from './build-first.ts'
@@ -48,6 +51,7 @@ import { completeAdoption } from './complete-adoption.ts'
 import { fallbackRelease, recoverRelease, runsWhole, stoppedFallback } from './fallback-release.ts'
 import { awaitHaltHeights } from './halt-height.ts'
 import { impatientProbes } from './impatient-probes.ts'
+import { outageWarnings } from './outage-warnings.ts'
 import { startRelease } from './record-release.ts'
 import type { LockedContext, Preparation, ReleaseEnd, WantedRelease } from './release-context.ts'
 import { restorableRelease } from './restorable-release.ts'
@@ -180,6 +184,15 @@ async function beginRelease(
   return begunRelease({ ...run, rollbackOnFailure, followsRestore }, { timeoutMs, isFirst: !running })
 }
 
+/** A deploy without changes checks these again, instead of repeating the stored verdict. */
+const recheckedKinds: readonly Unverified['kind'][] = [
+  'outside-change',
+  'route',
+  'unchecked-key',
+  'lost-setup',
+  'build-output',
+]
+
 async function unchanged(
   context: LockedContext,
   release: Release,
@@ -191,14 +204,14 @@ async function unchanged(
   const verdictOf = await readVerdicts({ records: target.records, signal })
   // A file that no release holds may have changed, although the plan is empty.
   const unverifiedChecks = [
-    ...(verdictOf(release)?.unverified ?? []).filter(
-      ({ kind }) => kind !== 'outside-change' && kind !== 'route' && kind !== 'unchecked-key',
-    ),
+    ...(verdictOf(release)?.unverified ?? []).filter(({ kind }) => !recheckedKinds.includes(kind)),
     ...(await uncheckedKeys({ ...context, signal }, release, observation)),
     ...(plan.intent.kind === 'rollback' ? stoppedValidators(plan, observation) : []),
     ...unverifiedOutsideChanges(target, release, observation),
     ...unverifiedRoutes(await askRoutes({ ...context, signal }, observation)),
     ...((await target.unverifiedFiles?.({})) ?? []),
+    ...(await unverifiedSetups({ target, signal }, release)),
+    ...(await unverifiedBuilds({ target, signal }, release.rendered)),
   ]
   return {
     result: { state: 'unchanged', plan: { ...plan, warnings }, release },
@@ -264,6 +277,7 @@ async function planFromState(
     (runsAhead(rendered, current, observation) || (restored.length > 0 && current.number !== intent.to))
   const rollback = { destination: wanted, current: describedNow(wanted, releases) }
   const overdue = await overdueJobs(context, rollback, releases)
+  const setups = intent.kind === 'deploy' && !options.dueUpgrade ? await repeatableSetups(context, wanted) : []
   const jobs =
     intent.kind === 'rollback'
       ? rollbackJobs(rollback, {
@@ -272,7 +286,7 @@ async function planFromState(
           reruns: options.reruns,
           overdue,
         })
-      : forcedRuns(rendered, overdue, observation)
+      : forcedRuns(rendered, [...overdue, ...setups.map(({ job }) => job)], observation)
   const planned = planRelease({
     rendered,
     collisions: findHandovers(situation),
@@ -314,6 +328,8 @@ async function planFromState(
       ...kept.warnings,
       ...assumedMigrationWarnings(rollback, kept, options.isDryRun),
       ...overdue.map((job) => overdueWarning(job, kept)),
+      ...setups.map(({ job, store }) => `${job.component} runs again, because the data of ${store} is gone.`),
+      ...(options.isDryRun ? outageWarnings(kept, description, observation) : []),
       ...changedKeyWarnings(situation),
       ...(await arrivingKeyWarnings({ changeContext: context, plan: kept, situation })),
       ...impatientProbes(wanted, lastDeployed(releases)),

@@ -1,0 +1,44 @@
+import { basename, join } from 'node:path'
+import { deleteOwn } from '@windlass/data/own-files'
+import { z } from 'zod'
+import { listFiles, writeFileAtomic } from '../files/atomic-file.ts'
+import type { Home } from '../files/home.ts'
+import { readDocument } from '../files/json-document.ts'
+
+/* Once a component has started without its data, only these records tell that the work of a completed job is missing. */
+
+const lossSchema = z.object({
+  /** The id of the job's process set. */
+  job: z.string(),
+  /** The id of the process set that has lost its data. */
+  store: z.string(),
+  atMs: z.number(),
+  /** The mount points of the missing disks, on which the data may still exist. */
+  unmounted: z.array(z.string()),
+})
+const recordSchema = z.object({ version: z.literal(1), losses: z.array(lossSchema) })
+
+export type SetupLoss = z.infer<typeof lossSchema>
+
+const suffix = '.lost'
+const recordOf = (home: Home, replica: string) => join(home.volumes, `${replica}${suffix}`)
+
+function lossesOf(home: Home, replica: string): readonly SetupLoss[] {
+  return readDocument(recordOf(home, replica), recordSchema)?.losses ?? []
+}
+
+/** Reads the losses of all jobs. */
+export function readSetupLosses(home: Home): readonly SetupLoss[] {
+  return listFiles(home.volumes)
+    .filter((name) => name.endsWith(suffix))
+    .flatMap((name) => lossesOf(home, basename(name, suffix)))
+}
+
+export function recordSetupLoss(home: Home, replica: string, loss: SetupLoss): void {
+  const losses = [...lossesOf(home, replica).filter(({ store }) => store !== loss.store), loss]
+  writeFileAtomic(recordOf(home, replica), JSON.stringify({ version: 1, losses }), { durable: true })
+}
+
+export function forgetSetupLosses(home: Home, replica: string): void {
+  deleteOwn(recordOf(home, replica))
+}

@@ -1,0 +1,19 @@
+import { setTimeout as delay } from 'node:timers/promises'
+import { ifReadable } from '../files/file-facts.ts'
+import type { Home } from '../files/home.ts'
+import { readDesiredSets } from '../state/desired-set.ts'
+
+const inFlightMs = 500
+
+/**
+ * Waits for the requests that Caddy has already sent to a replica, which it now passes over. Most programs drop them at the stop
+ * signal, and Caddy does not repeat a POST.
+ */
+export async function leaveEntry(home: Home, id: string): Promise<void> {
+  const sets = ifReadable(() => readDesiredSets(home)) ?? []
+  const hasPeers = sets.some((set) => set.id === id && set.replicas.length > 1)
+  const isRouted = sets.some(
+    ({ order, replicas }) => replicas[0]?.launch.entry === 'caddy' && order?.needs.includes(id),
+  )
+  if (hasPeers && isRouted) await delay(inFlightMs)
+}

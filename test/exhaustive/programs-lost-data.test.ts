@@ -1,0 +1,60 @@
+import { rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { Place } from '../harness/place.ts'
+import { programProject, serverAnswering } from '../harness/program-project.ts'
+
+/** Deploys a service with data in two replicas, and two jobs that need it and count their runs. */
+async function deployed(place: Place) {
+  const { describe, windlass } = programProject(place)
+  const job = (script: string) => ({ kind: 'job', run: ['sh', '-c', script], files: [], needs: ['api'] })
+  const writing = job('echo >>contracts.log; printf "address=0xabc\\nkey=%s" $((4321 * 1000)) >$WINDLASS_OUTPUTS_FILE')
+  const contracts = { ...writing, outputs: ['address'], secretOutputs: ['key'] }
+  place.write('api/main.js', serverAnswering('1', "fs.writeFileSync(process.env.WINDLASS_DATA_DIR + '/rows', '')"))
+  describe({ replicas: 2 }, { seed: job('echo >>seed.log'), contracts })
+  return {
+    windlass,
+    output: await windlass('deploy'),
+    runs: () => ['seed.log', 'contracts.log'].map((name) => place.read(name).length),
+    deleteData(...replicas: readonly string[]) {
+      for (const name of replicas) rmSync(join(place.home, 'data', name), { recursive: true })
+    },
+  }
+}
+
+test('a deploy repeats a job once all replicas have lost their data, unless the job has outputs', async () => {
+  await using place = await Place.make()
+  const { windlass, output, runs, deleteData } = await deployed(place)
+  for (const text of [output, await windlass('status'), await windlass('history')]) {
+    expect(text).toContain('contracts.address: 0xabc')
+    expect(text).not.toMatch(/contracts\.key|4321000/)
+  }
+  const lose = async (...replicas: readonly string[]) => {
+    await windlass('stop api')
+    deleteData(...replicas)
+    await windlass('start api')
+  }
+  await lose('api-1')
+  expect(await windlass('deploy')).toMatch(/^0 .*is verified/s)
+  await lose('api-0', 'api-1')
+  expect(runs()).toEqual([1, 1])
+
+  expect(await windlass('deploy')).toMatch(/^0 .*seed runs again.*not verified.*restart contracts/s)
+  expect(await windlass('deploy')).toMatch(/nothing to do.*restart contracts/s)
+  expect(runs()).toEqual([2, 1])
+  await windlass('restart contracts')
+  expect((await windlass('status')) + (await windlass('deploy'))).not.toContain('restart contracts')
+  expect(runs()).toEqual([2, 2])
+})
+
+test('no job runs again for an unmounted disk', async () => {
+  await using place = await Place.make()
+  const { windlass, runs, deleteData } = await deployed(place)
+  await windlass('down --yes')
+  // Mounting needs root, so the records only claim that the data was on a disk of its own.
+  for (const record of ['home/volumes/api-0.held', 'home/volumes/api-1.held'])
+    place.write(record, place.read(record).replace(/"mountPoint":"[^"]*"/, `"mountPoint":"${place.home}/data"`))
+  deleteData('api-0', 'api-1', 'seed-0', 'contracts-0')
+  expect(await windlass('deploy')).toMatch(/not verified: .*mount its disk/)
+  expect(runs()).toEqual([1, 1])
+})

@@ -1,0 +1,74 @@
+import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { parse } from 'yaml'
+import { statusesDuring } from '../harness/steady-client.ts'
+import { Reader, readGuide } from './runner/reader.ts'
+
+const page = 'docs/setup/programs.md'
+
+/** PostgreSQL refuses to run as root, so there it gets another user id, in a user namespace. */
+async function providePostgres(reader: Reader): Promise<void> {
+  const [installed = '/usr/bin'] = globSync('/usr/lib/postgresql/*/bin')
+  const asUser = process.getuid?.() === 0 ? 'unshare --map-user=65534 --map-group=65534' : ''
+  const bin = join(reader.directory, '../bin')
+  mkdirSync(bin)
+  for (const name of ['initdb', 'postgres'])
+    writeFileSync(join(bin, name), `#!/bin/sh\nexec ${asUser} ${installed}/${name} "$@"\n`, { mode: 0o755 })
+  await reader.run(`export PATH="${bin}:$PATH"`)
+}
+
+test('clients get the old page, contract and packages after each rollback, and lose no request', async () => {
+  const reader = new Reader()
+  await providePostgres(reader)
+  const steps = readGuide(page)
+  const startOf = (heading: string) => steps.findIndex(({ section }) => section === heading)
+  const [firstChange, stop] = [startOf('Roll back a page'), startOf('Stop it')]
+  await reader.follow(steps.slice(0, firstChange))
+
+  const addresses: string[] = []
+  const statuses = await statusesDuring('http://localhost:8080/api/visits', async () => {
+    for (const step of steps.slice(firstChange, stop)) {
+      await reader.follow([step])
+      const { address } = JSON.parse(await reader.run('curl -s localhost:8080/api/book'))
+      expect(await reader.run('curl -s localhost:8080')).toContain(`Contract ${address}`)
+      if (address !== addresses.at(-1)) addresses.push(address)
+    }
+  })
+  expect(statuses).toEqual([200])
+  expect(addresses).toEqual([addresses[0], expect.any(String), addresses[0]])
+
+  await reader.run('npm install --prefix api express@4')
+  await reader.run('windlass stop node && rm -r .windlass/data/node-0')
+  await reader.run('windlass start node', 1)
+  expect(await reader.run('windlass deploy --observe 0')).toContain('contracts runs again')
+  expect(await reader.run('curl -s localhost:8080/api/book')).toContain('First edition')
+  await reader.follow(steps.slice(stop))
+})
+
+/** Version 2.1 of the package has removed its `json`. */
+const pythonApi = `from http.server import BaseHTTPRequestHandler, HTTPServer
+from itsdangerous import __version__, json
+
+class Handler(BaseHTTPRequestHandler):
+    def do_GET(self):
+        self.send_response(200)
+        self.end_headers()
+        self.wfile.write(json.dumps(__version__).encode())
+
+HTTPServer(('127.0.0.1', 8090), Handler).serve_forever()
+`
+
+test('a breaking upgrade in a virtual environment is rolled back', async () => {
+  const reader = new Reader()
+  const markdown = readFileSync(join(import.meta.dirname, '../..', page), 'utf8')
+  const { api } = parse(/^## Python$.*?```yaml\n(.*?)```/ms.exec(markdown)?.[1] ?? '')
+  const stack = { name: 'python', components: { api: { ...api, ports: { http: 8090 } } } }
+  mkdirSync(join(reader.directory, 'api'))
+  writeFileSync(join(reader.directory, 'windlass.yaml'), JSON.stringify(stack))
+  writeFileSync(join(reader.directory, 'api/api.py'), pythonApi)
+  await reader.run('echo itsdangerous==2.0.1 >api/requirements.txt && windlass up --detach')
+  const failure = await reader.run('echo itsdangerous==2.2.0 >api/requirements.txt && windlass deploy', 3)
+  expect(failure).toMatch(/ImportError.*serves again and is verified/s)
+  expect(await reader.run('curl -s 127.0.0.1:8090')).toBe('"2.0.1"')
+})
