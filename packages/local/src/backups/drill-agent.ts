@@ -10,7 +10,7 @@ import { probe } from '../launch/probe.ts'
 import { type LoopbackRequest, loopbackRequest } from '../processes/loopback-request.ts'
 import { signalGroup } from '../processes/process-identity.ts'
 import type { ProcessProbe } from '../state/desired-set.ts'
-import type { PlacedCommand } from './replica-command.ts'
+import type { PlacedCommand } from './placed-command.ts'
 
 /** A drill or a load sends these requests to its agent. The agent answers a failure with `problem`. */
 export type AgentRequest =

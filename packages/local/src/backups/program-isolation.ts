@@ -3,7 +3,7 @@ import { userInfo } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { ifReadable, isDirectory } from '../files/file-facts.ts'
-import type { PlacedCommand } from './replica-command.ts'
+import type { PlacedCommand } from './placed-command.ts'
 
 const script = fileURLToPath(new URL('./isolate.sh', import.meta.url))
 const unshare = '/usr/bin/unshare'

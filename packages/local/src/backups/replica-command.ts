@@ -3,12 +3,7 @@ import { dataDirectoryVariable } from '../files/home.ts'
 import type { Launch } from '../state/desired-set.ts'
 import type { BackupContext } from './backup-context.ts'
 import type { DataMount } from './compose-mounts.ts'
-
-export interface PlacedCommand {
-  readonly command: readonly string[]
-  readonly env: Readonly<Record<string, string>>
-  readonly cwd: string
-}
+import type { PlacedCommand } from './placed-command.ts'
 
 export interface ReplicaCommand {
   readonly command: readonly string[]

@@ -8,7 +8,7 @@ import { maskValues } from '@windlass/contract/secret-names'
 import { deleteOwn } from '@windlass/data/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
 import { systemCode } from '@windlass/errors/describe-error'
-import type { PlacedCommand } from './replica-command.ts'
+import type { PlacedCommand } from './placed-command.ts'
 import { runOnKill } from './run-on-kill.ts'
 
 /** A restic repository with its credentials. */

@@ -1,7 +1,7 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { LocalBackup } from '@windlass/target/local-backup'
 import { type Mark, type Origin, originTagOf, ownTags, type Snapshot } from './copy-tags.ts'
-import type { PlacedCommand } from './replica-command.ts'
+import type { PlacedCommand } from './placed-command.ts'
 import { type Repository, type ResticRun, restic, resticExit } from './restic.ts'
 
 /** The name of the only file in the copy of a dump. */

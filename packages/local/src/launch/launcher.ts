@@ -74,7 +74,7 @@ export async function runClient(spec: ContainerSpec): Promise<EngineClient | und
 }
 
 /** Returns the arguments of the engine's `create` or `run`, and writes the files of mounted texts. */
-export function engineArguments(spec: ContainerSpec): string[] {
+function engineArguments(spec: ContainerSpec): string[] {
   const { name, image, entrypoint, published = [], networks = [], shownVariables = {}, passedVariables = {} } = spec
   const [first, ...later] = networks
   const [program = '', ...firstWords] = entrypoint ?? []
