@@ -21,7 +21,7 @@ export interface StackFinding {
 }
 
 /** A longer list of names is of no use, and a file may have a mistake in each of thousands of components. */
-const maxAllowed = 40
+const maxAllowed = 50
 
 /** The allowed values, unless they are many, and the one nearest to `name`, for a {@link StackFinding}. */
 export function alternatives(name: string, allowed: readonly string[]): Pick<StackFinding, 'allowed' | 'nearest'> {
