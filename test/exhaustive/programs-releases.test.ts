@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { existsSync, globSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
+import { existsSync, globSync, readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { identifyProcess } from '../../packages/local/src/processes/process-identity.ts'
@@ -109,6 +109,29 @@ test('the first release directory is refused until the data of the program is sh
   expect(await get()).toBe('xxxx')
   expect(await windlass('rollback')).toMatch(/^0 /)
   expect(await get()).toBe('xxxxxx')
+})
+
+test('a shared file that is saved by renaming is never left behind unnoticed', async () => {
+  await using place = await Place.make()
+  const { describe, windlass, get } = programProject(place)
+  const save = "fs.writeFileSync('new', fs.readFileSync('db.json') + 'x'); fs.renameSync('new', 'db.json')"
+  place.write('api/db.json', 'a')
+  place.write('api/main.js', serverAnswering("String(fs.readFileSync('db.json'))", save))
+  describe({ prepare: [], shared: ['db.json'] })
+  expect(await windlass('deploy')).toContain('not verified: api has replaced its link')
+
+  place.write('api/main.js', serverAnswering("String(fs.readFileSync('db.json'))"))
+  describe({ prepare: [], shared: ['db.json', 'uploads'] })
+  const [, from = '', to = ''] = /^1 .* move (\S+) to (\S+)\. Then/s.exec(await windlass('deploy')) ?? []
+  await windlass('stop api')
+  renameSync(from, to)
+  await windlass('deploy')
+  await windlass('start api')
+  expect(await get()).toBe('ax')
+
+  expect(await windlass('rollback')).toMatch(/not verified: api does not see \S+uploads/)
+  expect(await get()).toBe('axx')
+  rmSync(from)
 })
 
 test('pruning spares the rollback target, shared paths and what a program wrote', async () => {

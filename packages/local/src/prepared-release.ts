@@ -21,6 +21,7 @@ import { refuseUnreachableHost } from './processes/container-network.ts'
 import { findContainerRuntime } from './processes/container-runtime.ts'
 import { refuseLeftData, releaseAdvice } from './release-advice.ts'
 import { type PlannedBuild, planBuild } from './releases/plan-build.ts'
+import { refuseReplacedLinks } from './releases/stranded-data.ts'
 import {
   keptInterpreterWarnings,
   type RevisionContext,
@@ -160,6 +161,7 @@ async function readBuild(
     interpreter: interpreterOf(processSetOf(resource), readDesiredSet(home, id), environment['PATH'])?.file,
   })
   await refuseLeftData(home, build)
+  refuseReplacedLinks(home, build)
   return build
 }
 

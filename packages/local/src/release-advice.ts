@@ -121,11 +121,13 @@ export async function refuseLeftData(home: Home, build: PlannedBuild): Promise<v
     .filter((path) => isInside(path, manifest.rule.directory) && existsSync(path) && !isSettled(path))
     .map((path) => relative(directory, path))
   if (left.length === 0) return
+  const others = uncopiedEntries(home, sources).filter((path) => !left.includes(path))
+  const reminder = others.length > 0 ? ` Also share any of these that hold data: ${listed(others)}.` : ''
   throw new CodedError(
     'LOCAL_DATA_LEFT_BEHIND',
     `Nothing was changed: with \`prepare\`, ${component} would leave behind data that was written in its directory: ${listed(left)}.`,
     {
-      hint: `To keep using it, add it to \`shared\`, as in \`shared: [${left[0]}]\`. If ${component} does not need it, exclude it, as in \`files: ['!${left[0]}']\`.`,
+      hint: `To keep using it, add it to \`shared\`, as in \`shared: [${left[0]}]\`. If ${component} does not need it, exclude it, as in \`files: ['!${left[0]}']\`.${reminder}`,
       details: { component, paths: left },
     },
   )

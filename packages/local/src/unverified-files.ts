@@ -14,6 +14,7 @@ import { mountedScripts, overlaysOf, unheldSettings } from './compose/mounted-fi
 import { mountedVersion } from './compose/prepare-project.ts'
 import { entriesOf, fileAt, hashFile, ifReadable, isDirectory, isInside, upFrom } from './files/file-facts.ts'
 import { type Home, homeAt } from './files/home.ts'
+import { replacedLinks, sharedOnlyLater } from './releases/stranded-data.ts'
 import { appliedRelease, type DesiredReplica, readDesiredSets } from './state/desired-set.ts'
 import { finishedAtMs } from './state/finished-jobs.ts'
 import { appOf, type BuiltRelease } from './state/release-directories.ts'
@@ -45,13 +46,26 @@ export async function unverifiedFiles(
       found.push(staleBytecode(component, manifest), leavesRunDirectory(home, replica, manifest))
       if (rollbackSinceMs !== undefined) found.push(await notRolledBack(home, component, manifest))
     }
-  for (const set of readDesiredSets(home)) found.push(borrowedPackages(set.component, appliedRelease(home, set)))
+  for (const set of readDesiredSets(home)) {
+    const release = appliedRelease(home, set)
+    if (release === undefined) continue
+    found.push(borrowedPackages(set.component, release), strandedData(home, set.component, release))
+    const unshared = rollbackSinceMs === undefined ? [] : sharedOnlyLater(home, release)
+    const what = `${set.component} does not see ${listed(unshared)}, which only later releases share`
+    if (unshared.length > 0) found.push([{ what, command: 'windlass deploy' }])
+  }
   return found.flat()
 }
 
+function strandedData(home: Home, component: string, release: BuiltRelease): Found {
+  return replacedLinks(home, release.path).map(({ path, target }) => ({
+    what: `${component} has replaced its link to ${target}, so other releases lack its data until you move ${path} there`,
+    command: 'windlass verify',
+  }))
+}
+
 /** Node.js also looks for packages above a release directory, where it may find those of the user's project. */
-function borrowedPackages(component: string, release: BuiltRelease | undefined): Found {
-  if (release === undefined) return []
+function borrowedPackages(component: string, release: BuiltRelease): Found {
   const borrowed = Object.keys(Object(packageIn(release.directory)['dependencies'])).filter((name) => {
     const holder = upFrom(release.directory).find((above) => isDirectory(join(above, 'node_modules', name)))
     return holder !== undefined && !isInside(holder, appOf(release.path))

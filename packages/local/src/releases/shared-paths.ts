@@ -2,7 +2,9 @@ import { lstatSync, mkdirSync, symlinkSync } from 'node:fs'
 import { dirname, extname, resolve } from 'node:path'
 import { deleteOwnEntry } from '@windlass/data/own-files'
 import { isInside } from '../files/file-facts.ts'
-import type { SourceRule } from '../state/release-directories.ts'
+import type { Home } from '../files/home.ts'
+import type { Launch } from '../state/desired-set.ts'
+import { readBuiltRelease, releasePath, runsFromRelease, type SourceRule } from '../state/release-directories.ts'
 
 /**
  * Links the shared paths of a release to those in the user's directory. A missing one is created as a directory, unless its name has
@@ -21,4 +23,13 @@ export function linkSharedPaths(releaseDirectory: string, { directory, shared }:
     mkdirSync(dirname(link), { recursive: true })
     symlinkSync(target, link)
   }
+}
+
+/** Creates the links that a program or the user has removed from a release, so that it does not start without its data. */
+export function restoreSharedLinks(home: Home, id: string, launch: Launch): void {
+  const release = runsFromRelease(launch) ? readBuiltRelease(releasePath(home, id, launch.content)) : undefined
+  if (release === undefined) return
+  const { directory, sources } = release
+  const isMissing = (name: string) => !lstatSync(resolve(directory, name), { throwIfNoEntry: false })
+  if (sources.rule.shared.some(isMissing)) linkSharedPaths(directory, sources.rule)
 }

@@ -7,6 +7,7 @@ import { connectContainer } from '../launch/launcher.ts'
 import { beginRun, logPathOf, rotateBySize } from '../logs/log-files.ts'
 import { joinStackNetwork } from '../processes/container-network.ts'
 import { isOfThisBoot } from '../processes/process-identity.ts'
+import { restoreSharedLinks } from '../releases/shared-paths.ts'
 import { stopContainer } from '../state/container-records.ts'
 import { type DesiredReplica, isOwnProgram, type Launch } from '../state/desired-set.ts'
 import { forgetFinished, hasFinished, recordFinished } from '../state/finished-jobs.ts'
@@ -216,6 +217,7 @@ export class ReplicaRunner {
       if (this.#wanted !== wanted) return
       if (obstacle !== undefined) return this.#holdBack(obstacle)
       const launch = withSecretVariables(home, wanted.launch)
+      restoreSharedLinks(home, this.#set.id, launch)
       const program = await prepareProgram({ ...wanted, launch }, this.#context, { set: this.#set, place: this.#place })
       using _ = await this.#context.addresses.reserve(wanted, () => this.#run?.hasEnded === false)
       const lostVote = await findLostVote(home, wanted)

@@ -1,0 +1,59 @@
+import { existsSync, lstatSync } from 'node:fs'
+import { dirname, resolve } from 'node:path'
+import { CodedError } from '@windlass/errors/coded-error'
+import { inRealDirectory, isInside, realDirectory } from '../files/file-facts.ts'
+import type { Home } from '../files/home.ts'
+import { type BuiltRelease, listReleasePaths, readBuiltRelease, releasePath } from '../state/release-directories.ts'
+import type { PlannedBuild } from './plan-build.ts'
+
+/* Finds shared data that a release does not see. */
+
+/** A shared path whose link a program has replaced with its data, as when it saves by renaming a temporary file. */
+interface ReplacedLink {
+  readonly release: string
+  readonly path: string
+  /** The path in the user's directory, which now has older data. */
+  readonly target: string
+}
+
+function releasesBeside(home: Home, release: string): readonly BuiltRelease[] {
+  return listReleasePaths(home)
+    .filter((path) => dirname(path) === dirname(release))
+    .flatMap((path) => readBuiltRelease(path) ?? [])
+}
+
+/** Lists the replaced links in all release directories of the component to which `release` belongs. */
+export function replacedLinks(home: Home, release: string): readonly ReplacedLink[] {
+  return releasesBeside(home, release).flatMap(({ path: root, directory, sources: { rule } }) =>
+    rule.shared
+      .map((name) => ({ release: root, path: resolve(directory, name), target: resolve(rule.directory, name) }))
+      .filter(({ path }) => lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === false)
+      // A path within a shared directory has no link of its own.
+      .filter(({ path }) => isInside(inRealDirectory(path), realDirectory(root))),
+  )
+}
+
+/** Lists the existing paths that later builds share, and that `release` does not link to. */
+export function sharedOnlyLater(home: Home, release: BuiltRelease): readonly string[] {
+  const targetsOf = ({ sources: { rule } }: BuiltRelease) => rule.shared.map((name) => resolve(rule.directory, name))
+  const later = releasesBeside(home, release.path).filter(({ builtAtMs }) => builtAtMs > release.builtAtMs)
+  return [...new Set(later.flatMap(targetsOf))].filter(
+    (path) => existsSync(path) && !targetsOf(release).some((own) => isInside(path, own)),
+  )
+}
+
+/** Throws `LOCAL_DATA_LEFT_BEHIND` if a build would start without the data behind a replaced link. */
+export function refuseReplacedLinks(home: Home, { id, component, content }: PlannedBuild): void {
+  const next = releasePath(home, id, content)
+  const replaced = replacedLinks(home, next).filter(({ release }) => release !== next)
+  if (replaced.length === 0) return
+  const moves = replaced.map(({ path, target }) => `${path} to ${target}`).join(', and ')
+  throw new CodedError(
+    'LOCAL_DATA_LEFT_BEHIND',
+    `Nothing was changed: ${component} has replaced the link to a shared file, so its next release would start with older data.`,
+    {
+      hint: `Run \`windlass stop ${component}\`, and move ${moves}. Then deploy, and run \`windlass start ${component}\`. To prevent this, keep the file in a shared directory or in WINDLASS_DATA_DIR.`,
+      details: { component, paths: replaced.map(({ path }) => path) },
+    },
+  )
+}
