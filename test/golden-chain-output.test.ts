@@ -3,7 +3,7 @@ import { overviewOf } from '../packages/rollout/src/findings/overview.ts'
 import { planStop } from '../packages/rollout/src/intent/plan-stop.ts'
 import { commandOf } from '../packages/rollout/src/plan/command.ts'
 import { componentChanges } from '../packages/rollout/src/run/component-changes.ts'
-import { chainRelease, type RollOutArguments } from '../packages/rollout/testing/simulated-release.ts'
+import { chainRelease, type RollOutArguments, stackOf } from '../packages/rollout/testing/simulated-release.ts'
 import { simulate } from '../packages/rollout/testing/simulation.ts'
 import { deployResult } from '../packages/windlass/src/release/deploy-result.ts'
 import { briefReporter } from '../packages/windlass/src/reporters/brief-reporter.ts'
@@ -13,7 +13,11 @@ import { recordedTerminal } from '../packages/windlass/testing/recorded-terminal
 import { expectGoldenScreen } from './harness/golden-screen.ts'
 
 const windlass = (command: string) => `windlass ${command}`
-const settings = { command: commandOf('deploy'), observe: { defaultMs: 20_000 }, description: { name: 'demo' } }
+const settings = {
+  command: commandOf('deploy'),
+  observe: { defaultMs: 20_000 },
+  description: { ...stackOf({}), name: 'demo' },
+}
 
 test('releases of a simulated chain are reported as in their golden files, in few lines', async () => {
   const simulation = simulate()

@@ -6,6 +6,7 @@ import type { DeployResult } from '../../../packages/rollout/src/intent/release/
 import type { RollOutOptions } from '../../../packages/rollout/src/intent/release/roll-out.ts'
 import { releaseIntent } from '../../../packages/rollout/src/intent/release-intent.ts'
 import { describePlan, type PlanDescription } from '../../../packages/rollout/src/plan/describe-plan.ts'
+import { stackOf } from '../../../packages/rollout/testing/simulated-release.ts'
 import type { Rendered, Resource, Workload } from '../../../packages/target/src/resource.ts'
 import type { ReleasePlace } from './release-place.ts'
 
@@ -25,7 +26,7 @@ export async function deployRelease(
     releaseIntent(
       {
         rendered,
-        description: rendered.resources.map(({ digest }) => digest),
+        description: stackOf({}),
         environment: 'test',
         intent: { kind: 'deploy' },
       },
