@@ -54,13 +54,20 @@ export async function overviewOf(context: TargetContext & Pick<SnapshotOptions, 
   const verdict = release && verdictOf?.(release)
   const hadLoss = release && verdict?.unverified.some(({ kind }) => kind === 'lost-setup')
   const losses = hadLoss ? await unverifiedSetups(context, release) : []
-  // A stop or a failure that still lasts is among the problems.
-  const isOpen = (unverifiedCheck: Unverified) =>
-    unverifiedCheck.kind !== 'outside-change' &&
-    unverifiedCheck.kind !== 'still-failing' &&
-    (unverifiedCheck.kind !== 'lost-setup' || losses.some(({ what }) => what === unverifiedCheck.what)) &&
-    !(unverifiedCheck.kind === 'stopped-replica' && observation?.resources.every(({ stopped }) => !stopped)) &&
-    !(observation && isResolvedByRestart(unverifiedCheck, observation, release?.finishedAtMs ?? seen.atMs))
+  const isOpen = (check: Unverified): boolean => {
+    switch (check.kind) {
+      // If these still last, they are among the problems.
+      case 'outside-change':
+      case 'still-failing':
+        return false
+      case 'lost-setup':
+        return losses.some(({ what }) => what === check.what)
+      case 'stopped-replica':
+        return !observation?.resources.every(({ stopped }) => !stopped)
+      default:
+        return !(observation && isResolvedByRestart(check, observation, release?.finishedAtMs ?? seen.atMs))
+    }
+  }
   const isEmpty = status.replicas.length === 0 && problems.every(({ cause }) => cause === 'no-release')
   return {
     ...status,
