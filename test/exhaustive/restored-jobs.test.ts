@@ -68,7 +68,7 @@ test('a restore names the job that its data has missed, and the command that it 
   const describe = await startDatabase(place)
   describe({ isMigrated: true })
   await place.done(['deploy'])
-  expect((await place.done(['backup', 'list'])).stdout).toMatch(/RELEASE\ndb-0 .* 1\n/)
+  expect((await place.done(['backup', 'list'])).stdout).toMatch(/RELEASE +MACHINE +CONTENT\ndb-0 .* 1 +\S+ +files\n/)
   const { stderr } = await place.done(['restore', 'db', '--yes'])
   expect(stderr).toMatch(/may lack what migrate wrote in release 2.*`windlass restart migrate`/)
   expect(place.read(rows)).toBe('rows')

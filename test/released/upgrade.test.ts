@@ -9,26 +9,29 @@ import { ReleasedProject } from './released-project.ts'
 const root = process.env['PREVIOUS_RELEASE'] ?? ''
 const port = 8095
 
-const server = (version: string) => `const { readFileSync } = require('node:fs')
+const server = `const { readFileSync } = require('node:fs')
 require('node:http')
-  .createServer((_, response) => response.end('${version}: ' + readFileSync(process.env.WINDLASS_DATA_DIR + '/note')))
+  .createServer((_, response) => response.end(process.env.VERSION + ': ' + readFileSync(process.env.WINDLASS_DATA_DIR + '/note')))
   .listen(${port}, '127.0.0.1')
 `
 
-/** Adds a service with data and a backup to a template, which has none. Removes the components that need a container engine. */
-function completeTemplate(project: ReleasedProject): void {
+/** Adds a watcher and a service with a backup to a template. Removes the components that need a container engine. */
+function completeTemplate(project: ReleasedProject, version: string): void {
   const file = project.path('windlass.yaml')
   const stack = parseDocument(readFileSync(file, 'utf8'))
   if (stack.deleteIn(['components', 'database'])) stack.setIn(['components', 'web', 'needs'], ['node'])
   stack.setIn(['components', 'notes'], {
     kind: 'database',
     run: [process.execPath, 'notes.cjs'],
+    env: { VERSION: version },
     ports: { http: port },
     backup: {
+      method: 'copy',
       stop: true,
       copies: { to: project.path('.copies'), password: { from: 'literal', value: 'test', test: true } },
     },
   })
+  stack.setIn(['components', 'watcher'], { kind: 'watcher' })
   writeFileSync(file, String(stack))
 }
 
@@ -45,8 +48,8 @@ test.for(['local', 'programs', 'cometbft'])(
     const note = project.path('.windlass/data/notes-0/note')
 
     await previous('init', '--from', template)
-    completeTemplate(project)
-    writeFileSync(project.path('notes.cjs'), server('old'))
+    completeTemplate(project, 'old')
+    writeFileSync(project.path('notes.cjs'), server)
     await previous('up', '--detach')
     writeFileSync(note, 'saved')
     await previous('backup', 'notes')
@@ -57,7 +60,8 @@ test.for(['local', 'programs', 'cometbft'])(
     await project.done('deploy')
     expect(processes()).toEqual(before)
 
-    writeFileSync(project.path('notes.cjs'), server('new'))
+    // An edited file would also change the web server of `programs`, which serves the whole directory.
+    completeTemplate(project, 'new')
     await project.done('deploy')
     expect(await served()).toBe('new: edited')
     await project.done('rollback', '--yes')
