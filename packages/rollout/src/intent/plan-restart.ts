@@ -8,7 +8,7 @@ import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { gateOperations } from '../plan/gate-operations.ts'
 import { membersOf, quorumOf } from '../plan/members.ts'
 import { operationOn, type PlanContext, planContext } from '../plan/plan-context.ts'
-import { stoppedNotes } from '../plan/replica-state.ts'
+import { hasFixedOrdinals, stoppedNotes } from '../plan/replica-state.ts'
 import { orderResources } from '../plan/resource-order.ts'
 import { followersIn } from './followers.ts'
 
@@ -117,11 +117,6 @@ function restartSteps(restarted: Restarted, chosen: readonly ObservedReplica[]):
     )
     return [wave.map((one) => restartOperation(resource, one, quorumOf(workload))), gates]
   })
-}
-
-/** The replicas of a Deployment are numbered by their age, so a restart changes their ordinals. */
-function hasFixedOrdinals(workload: Workload | undefined): boolean {
-  return workload?.rolling.kind === 'one-at-a-time' || workload?.rolling.kind === 'in-turn'
 }
 
 function restartOperation(resource: Resource, { ordinal, name }: ObservedReplica, quorum: number): AnyOperation {

@@ -45,6 +45,8 @@ interface EarlierReleases {
   readonly unproven?: ReadonlySet<string>
   /** Ids of resources that were not ready before a failed release began. Its rollback answers for them only if they were touched. */
   readonly unwellBefore?: ReadonlySet<string>
+  /** Ids of resources that are put back without replacing a replica, because their revision has never served. */
+  readonly heldIds?: ReadonlySet<string>
   /** Ids of the jobs that a rollback waits for: builds, and migrations whose work a restore has removed. */
   readonly dueJobs?: ReadonlySet<string>
   /** Ids of the jobs that are put back without running again. */
@@ -98,6 +100,7 @@ export function planContext({ earlier = {}, policy, intent, ...options }: PlanRe
     keptIds: new Set(),
     unproven: new Set(),
     unwellBefore: new Set(),
+    heldIds: new Set(),
     dueJobs: new Set(),
     sparedJobs: new Set(),
     rerunJobs: [],

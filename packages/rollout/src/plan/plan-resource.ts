@@ -40,6 +40,7 @@ export function planResource(options: ResourceStep): ResourcePlan {
   const crashing = change.drift === undefined ? crashingOnOldSettings(known) : []
   if (crashing.length > 0) return planNewAttempt(known, crashing)
   if (staysFailed(known)) return { operations: [], exits: options.after }
+  if (context.heldIds.has(resource.id)) return putBackAroundReplicas(known)
   if (hadFailed(known) && context.restoresServiceFirst) return putBack(known)
   if (workload?.rolling.kind === 'in-turn' && workload.replicas > 1 && !skipsTurns(known))
     return planRolling({ ...known, workload, quorum: 1 })
@@ -117,6 +118,15 @@ function planNewAttempt(options: ChangeStep, ordinals: readonly number[]): Resou
 function putBack(options: ChangeStep): ResourcePlan {
   const sequence = operationSequence(options)
   sequence.apply({ reason: 'is put back as it was' }, 'all')
+  return sequence.end()
+}
+
+/** Restores the description of a resource, and keeps its replicas on the revisions that they run. */
+function putBackAroundReplicas(options: ChangeStep): ResourcePlan {
+  const sequence = operationSequence(options)
+  if (applyCause(options, undefined))
+    sequence.apply({ reason: 'is put back as it was, and keeps its replicas' }, 'hold')
+  sequence.gate({ kind: 'component' })
   return sequence.end()
 }
 

@@ -62,6 +62,11 @@ export function unstoppedOrdinals(count: number, observed: ObservedResource | un
   return ordinals.filter((ordinal) => !observed?.stopped?.some((replica) => replica.ordinal === ordinal))
 }
 
+/** Whether each replica keeps its ordinal, and so can be replaced alone. Those of a Deployment are numbered by their age. */
+export function hasFixedOrdinals(workload: Workload | undefined): boolean {
+  return workload?.rolling.kind === 'one-at-a-time' || workload?.rolling.kind === 'in-turn'
+}
+
 /** Whether a user has stopped all replicas of a resource. */
 export function isAllStopped(observed: ObservedResource | undefined): boolean {
   return observed?.stopped !== undefined && observed.replicas.length === 0

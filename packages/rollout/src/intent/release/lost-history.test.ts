@@ -115,6 +115,27 @@ it('a rollback refers only to objects that were created', async () => {
   })
 })
 
+it('a rollback replaces no serving replica by a revision that only a killed command had applied', async () => {
+  const { deploy, world, digests } = simulate()
+  await deploy(good)
+  const before = digests()
+  const killed = new SimulatedTarget(world, (_, method) => (method === 'replaceReplica' ? 'kill-before' : undefined))
+  await Promise.race([
+    deploy(chainRelease({ node: { version: 2, behaviour: 'crash' } }), { target: killed }),
+    killed.killed,
+  ])
+  lose(world, 'all')
+  // The record that this deploy recovers cannot describe the serving nodes, because it wants other ones.
+  const refusing = new SimulatedTarget(world)
+  refusing.apply = () => Promise.reject(new Error('forbidden'))
+  await deploy(chainRelease({ node: { version: 3 } }), { target: refusing })
+
+  const target = new SimulatedTarget(world)
+  target.replaceReplica = () => Promise.reject(new Error('forbidden'))
+  expect(await deploy(chainRelease({ node: { version: 3 } }), { target })).toMatchObject({ state: 'rolled-back' })
+  expect(digests()).toEqual(before)
+})
+
 /** A component keeps its kind over all releases. The gates of a chain would take most of the time. */
 const shapes = { a: 'rolling', b: 'together', c: 'together', d: 'rolling', e: 'rolling', f: 'plain' } as const
 const components = randomRelease.map((random) =>
