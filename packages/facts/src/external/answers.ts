@@ -44,7 +44,7 @@ export const areAllWell: Question = async (chain) => {
   const { keys } = validators
   const findings = withKeyFindings(ofNodes, { validators })
   const isFault = ({ state, cause }: NodeFinding) =>
-    cause !== 'reference-differs' && (state === 'degraded' || state === 'unhealthy')
+    cause !== 'reference-differs' && state !== 'healthy' && state !== 'unknown'
   const reasons = findings.map((finding) => finding.facts)
   if (answeringNodes(facts).length === 0) return { answer: 'cannot-tell', reasons, facts }
   if (findings.some(isFault)) return { answer: 'no', reasons, facts, keys }

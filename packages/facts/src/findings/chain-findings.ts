@@ -27,11 +27,10 @@ export function stallFindings(chain: ObservedChain): readonly NodeFinding[] {
   // These nodes are cut off or stuck, and their network may well make blocks.
   if (isLeftBehind(facts) || (facts.nodes.length === 1 && isCutOff(chain))) return []
   const stall = isAdvancing ? undefined : stallAtOneLook(facts, spec)
-  if (!seesNetwork(facts, spec))
-    return stall ? [{ cause: 'no-blocks', state: 'unhealthy', component, facts: describeStall(stall) }] : []
+  if (!seesNetwork(facts, spec)) return stall ? [{ cause: 'no-blocks', component, facts: describeStall(stall) }] : []
   const isFresh = (headAgeMs(facts) ?? Number.POSITIVE_INFINITY) < 2_000 * spec.blockTimeSeconds
   const lack = isAdvancing || isFresh || !facts.voters ? undefined : lackOfPower({ facts, spec }, [])
-  const found = { cause: 'stalled-network', state: 'unhealthy', component } as const
+  const found = { cause: 'stalled-network', component } as const
   if (lack !== undefined)
     return [{ ...found, facts: `${stall ? describeStall(stall) : 'no block is made'}: ${lack}`, likely: tooFewVoters }]
   if (stall === undefined) return []
@@ -81,16 +80,16 @@ function syncProblem(node: AnsweringNode, { facts, advancing }: ObservedChain): 
 }
 
 /** A chain is down for its operator if none of its nodes gets blocks, and a validator that gets none is punished. */
-function severityOf(cause: NodeFinding['cause'], node: NodeFacts, { facts }: ObservedChain): NodeFinding['state'] {
+function isOutage(cause: NodeFinding['cause'], node: NodeFacts, { facts }: ObservedChain): boolean {
   const isStuck = cause === 'stands-still' || (cause === 'cannot-peer' && powerOf(node))
-  return isStuck && (facts.nodes.length === 1 || isLeftBehind(facts)) ? 'unhealthy' : 'degraded'
+  return Boolean(isStuck) && (facts.nodes.length === 1 || isLeftBehind(facts))
 }
 
 function powerFindings(chain: ObservedChain): readonly NodeFinding[] {
   const { component, before } = chain
   return answeringNodes(chain.facts).flatMap((node): readonly NodeFinding[] => {
     const facts = whyPowerLost(node, before?.[node.name], viewOf(node, chain))
-    return facts ? [{ cause: 'power-lost', state: 'unhealthy', component, replica: node.name, facts }] : []
+    return facts ? [{ cause: 'power-lost', component, replica: node.name, facts }] : []
   })
 }
 
@@ -156,7 +155,8 @@ export function nodeFindings(chain: ObservedChain, suspects: readonly number[] =
     .toSorted((a, b) => isSuspect(b) - isSuspect(a))
     .flatMap((node): readonly NodeFinding[] => {
       const found = problem(node)
-      return found ? [{ ...found, state: severityOf(found.cause, node, chain), component, replica: node.name }] : []
+      const state = found && isOutage(found.cause, node, chain) ? 'unhealthy' : undefined
+      return found ? [{ ...found, state, component, replica: node.name }] : []
     })
   return [
     ...(conflict ? [forkFinding(chain, conflict)] : []),
@@ -169,9 +169,7 @@ export function nodeFindings(chain: ObservedChain, suspects: readonly number[] =
     ...(facts.uncompared
       ? [{ cause: 'not-seen', state: 'healthy', component, facts: `${component} was ${facts.uncompared}` } as const]
       : []),
-    ...(chain.unknownForks ?? []).map(
-      (facts) => ({ cause: 'forked', state: 'degraded', component, facts, likely: tooOld }) as const,
-    ),
+    ...(chain.unknownForks ?? []).map((facts) => ({ cause: 'forked', component, facts, likely: tooOld }) as const),
   ]
 }
 
@@ -180,7 +178,7 @@ function referenceFindings({ component, facts }: ObservedChain): readonly NodeFi
   // A gate fails the release that brings a dispute, so one that is left rolls nothing back.
   const found = { cause: 'reference-differs', component, suspects: [] } as const
   const dispute = describeDispute(facts)
-  if (dispute !== undefined) return [{ ...found, state: 'degraded', facts: dispute }]
+  if (dispute !== undefined) return [{ ...found, facts: dispute }]
   return (facts.referenceNotes ?? []).map((note) => ({ ...found, state: 'healthy', facts: `${component}: ${note}` }))
 }
 
@@ -237,7 +235,6 @@ function forkFinding({ component, spec }: ObservedChain, conflict: RuleConflict)
   const [first] = minority
   return {
     cause: 'forked',
-    state: 'degraded',
     component,
     replica: first?.name,
     facts: shortHashes(hashes.length > 1 ? `${facts}. At that height: ${compared}` : facts),

@@ -8,7 +8,7 @@ import {
 } from '../keys/validator-key.ts'
 import type { ObservedChain } from './ask-chains.ts'
 import type { KeysSeen } from './ask-keys.ts'
-import type { FindingOf, NodeFinding } from './node-finding.ts'
+import type { Detected, FindingOf, NodeFinding } from './node-finding.ts'
 
 interface KeyContext {
   readonly validators?: KeysSeen | undefined
@@ -18,7 +18,7 @@ interface KeyContext {
 }
 
 /** Adds the problems of keys to those of their nodes. The word of the chain replaces the guess why a node has lost its power. */
-export function withKeyFindings<Other extends FindingOf<string>>(
+export function withKeyFindings<Other extends Detected<FindingOf<string>>>(
   ofNodes: readonly Other[],
   { validators, chains = [], stopped = [] }: KeyContext,
 ): readonly (Other | NodeFinding)[] {
@@ -33,11 +33,11 @@ export function withKeyFindings<Other extends FindingOf<string>>(
     const found = { component, replica, facts: groupInWords(group), suspects: [] }
     if (isRetired || !(isPunished(key) || key.state === 'jailed'))
       return { ...found, cause: 'key-idle', state: 'healthy' }
-    if (isPunished(key)) return { ...found, cause: 'key-slashed', state: 'unhealthy' }
-    return { ...found, cause: 'key-jailed', state: 'unhealthy', likely: stopAsCause(key) }
+    if (isPunished(key)) return { ...found, cause: 'key-slashed' }
+    return { ...found, cause: 'key-jailed', likely: stopAsCause(key) }
   })
   const isExplained = (one: Other) =>
-    lostPower.includes(one) && states.some(({ replica, state }) => replica === one.replica && state === 'unhealthy')
+    lostPower.includes(one) && states.some(({ replica, cause }) => replica === one.replica && cause !== 'key-idle')
   const attesting = keys.filter(
     ({ component, duties }) => duties?.kind === 'attestations' && !stopped.includes(component),
   )
@@ -66,7 +66,7 @@ export function withKeyFindings<Other extends FindingOf<string>>(
 function duplicateVotes(key: ValidatorKey): readonly NodeFinding[] {
   const { component, replica, state, duplicateVoteHeight } = key
   if (!duplicateVoteHeight || state !== 'active') return []
-  return [{ cause: 'key-slashed', state: 'unhealthy', component, replica, facts: groupInWords([key]), suspects: [] }]
+  return [{ cause: 'key-slashed', component, replica, facts: groupInWords([key]), suspects: [] }]
 }
 
 /** Notes a key that has moved. That is how a spare takes over, so it is no fault. */
@@ -90,7 +90,7 @@ function missedBlocks({ component, id, replica, isStopped, duties, allowance }: 
   }
   const outlook =
     allowance && `. The chain allows ${allowance.misses} more, so it can be jailed in ${spanInWords(allowance.leftMs)}`
-  const state = allowance && allowance.misses <= missed ? 'unhealthy' : 'degraded'
+  const state = allowance && allowance.misses <= missed ? 'unhealthy' : undefined
   return [
     {
       cause: 'blocks-missed',
@@ -112,6 +112,6 @@ function missedAttestations(component: string, keys: readonly ValidatorKey[]): r
   const failing = keys.filter(({ duties }) => duties?.isFailing).map(({ id }) => id)
   if (failing.length === 0) return []
   const facts = `${component} misses the attestations of ${failing.length} of ${keys.length} keys: ${keysInWords(failing)}`
-  const state = failing.length > usualFailingShare * keys.length ? 'degraded' : 'healthy'
+  const state = failing.length > usualFailingShare * keys.length ? undefined : 'healthy'
   return [{ cause: 'duties-missed', state, component, facts }]
 }

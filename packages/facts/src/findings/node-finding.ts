@@ -28,8 +28,15 @@ export interface FindingOf<Name extends string> {
   readonly suspects?: readonly string[] | undefined
 }
 
-/** The answers of nodes can show problems with these causes. */
-export type NodeFinding = FindingOf<
+/** A finding as a detector reports it. Without a `state`, it has the severity that the table of causes gives. */
+export type Detected<Found extends FindingOf<string>> = Omit<Found, 'state'> & {
+  readonly state?: Found['state'] | undefined
+}
+
+/** The answers of nodes can show problems with these causes. One without a `state` is always a fault. */
+export type NodeFinding = Detected<FindingOf<NodeCause>>
+
+type NodeCause =
   | 'behind'
   | 'blocks-missed'
   | 'cannot-peer'
@@ -47,7 +54,6 @@ export type NodeFinding = FindingOf<
   | 'reference-differs'
   | 'stalled-network'
   | 'stands-still'
->
 
 /** `node-0, node-1 and node-2` */
 export function listed(names: readonly string[]): string {

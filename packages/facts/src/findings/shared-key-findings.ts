@@ -28,7 +28,7 @@ export function sharedKeyFindings(chains: readonly ObservedChain[], recorded?: N
     const pair = nodes.filter((one) => one === node || twins.includes(one))
     // Other pairs have always counted for `health --ignore-external`.
     const suspects = pair.some((one) => one.spec.custom?.signs === false) ? pair.map((one) => one.component) : undefined
-    if (facts !== undefined) return [{ ...found, state: 'unhealthy', facts, suspects }]
+    if (facts !== undefined) return [{ ...found, facts, suspects }]
     const note = `${replica} and ${twin.name} report one validator key. If they share a remote signer, set \`remoteSigner: true\`; otherwise stop one of them`
     return [{ ...found, state: 'healthy', facts: note }]
   })
@@ -48,7 +48,7 @@ export function stoppedKeyFindings(
       return [
         {
           cause: 'key-shared',
-          state: fault ? 'unhealthy' : 'healthy',
+          state: fault ? undefined : 'healthy',
           component: chain.component,
           replica: node.name,
           isDeployedByOthers: chain.spec.external !== undefined,

@@ -1,10 +1,10 @@
-import type { NodeFinding } from '@windlass/facts/node-finding'
+import type { FindingOf } from '@windlass/facts/node-finding'
 import { type Command, commandOf } from '../plan/command.ts'
 
 /** How `health`, `diagnose` and the watcher treat the findings of one cause. */
 interface CausePolicy {
-  /** The state of the release with such a finding. With `varies`, the detector must give it, as those of `facts` do. */
-  readonly severity: NodeFinding['state'] | 'varies'
+  /** The state of the release with such a finding. A detector gives another only if its case is better or worse than usual. */
+  readonly severity: FindingOf<string>['state']
   /**
    * When the watcher sends a message. `if-lasting`: after `afterSeconds`. `late`: after minutes, because it usually passes.
    * `at-once`: at the first poll that finds it critical, even during a change, because stake is at risk.
@@ -42,7 +42,7 @@ export interface Step {
   readonly kubectl?: string
 }
 
-type Subject = Pick<NodeFinding, 'component' | 'workload' | 'replica' | 'subject'>
+type Subject = Pick<FindingOf<string>, 'component' | 'workload' | 'replica' | 'subject'>
 type Text = string | ((finding: Subject) => string)
 type StepFor = (finding: Subject) => Step
 
@@ -53,11 +53,7 @@ export interface CauseRow extends CausePolicy {
 }
 
 /** Makes a row of the table of causes. */
-export function row<Severity extends CausePolicy['severity']>(
-  policy: CausePolicy & { readonly severity: Severity },
-  likely: string,
-  ...steps: readonly [StepFor, ...StepFor[]]
-): CauseRow & { readonly severity: Severity } {
+export function row(policy: CausePolicy, likely: string, ...steps: readonly [StepFor, ...StepFor[]]): CauseRow {
   return { ...policy, likely, next: (finding) => steps.map((step) => step(finding)) }
 }
 

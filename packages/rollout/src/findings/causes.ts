@@ -77,7 +77,7 @@ export const causes = {
     ),
   ),
   'memory-high': row(
-    { severity: 'varies', notify: 'late', runbook: 'container-memory-high', topic: 'running-replica' },
+    { severity: 'healthy', notify: 'late', runbook: 'container-memory-high', topic: 'running-replica' },
     'The limit is close to what it needs, or it leaks memory. It is killed at the limit.',
     ...raiseLimit,
   ),
@@ -88,7 +88,7 @@ export const causes = {
   ),
   'endpoint-silent': row(
     {
-      severity: 'varies',
+      severity: 'degraded',
       notify: 'if-lasting',
       runbook: 'component-unavailable',
       effectRank: 2,
@@ -285,7 +285,7 @@ export const causes = {
   ),
   'not-seen': row(
     {
-      severity: 'varies',
+      severity: 'healthy',
       notify: 'if-lasting',
       runbook: null,
       whileHealthy: 'note',
@@ -304,9 +304,6 @@ export const causes = {
 }
 
 export type Cause = keyof typeof causes
-
-/** The causes whose row gives the state of a finding. */
-export type RatedCause = { [Name in Cause]: (typeof causes)[Name]['severity'] extends 'varies' ? never : Name }[Cause]
 
 export function isCause(cause: string): cause is Cause {
   return Object.hasOwn(causes, cause)

@@ -3,7 +3,7 @@ import { component, replica, row, run, task, workload } from './cause-row.ts'
 /** The causes that concern the nodes of a chain. */
 export const chainCauses = {
   forked: row(
-    { severity: 'varies', notify: 'if-lasting', runbook: 'chain-forked', topic: 'running-replica' },
+    { severity: 'degraded', notify: 'if-lasting', runbook: 'chain-forked', topic: 'running-replica' },
     'It was started with other rules: a different `consensus` setting, or without an upgrade of the others.',
     run('Compare the heights of the nodes.', 'status'),
     run(
@@ -13,7 +13,7 @@ export const chainCauses = {
   ),
   diverged: row(
     {
-      severity: 'varies',
+      severity: 'degraded',
       notify: 'late',
       runbook: 'chain-forked',
       topic: 'running-replica',
@@ -25,7 +25,7 @@ export const chainCauses = {
   ),
   'reference-differs': row(
     {
-      severity: 'varies',
+      severity: 'degraded',
       notify: 'if-lasting',
       runbook: 'chain-forked',
       whileHealthy: 'note',
@@ -39,24 +39,24 @@ export const chainCauses = {
     run('If your nodes are wrong, deploy the fix.', 'deploy', '--accept-reference-mismatch'),
   ),
   'no-blocks': row(
-    { severity: 'varies', notify: 'if-lasting', runbook: 'chain-node-behind', traits: ['reason-in-log'] },
+    { severity: 'unhealthy', notify: 'if-lasting', runbook: 'chain-node-behind', traits: ['reason-in-log'] },
     'The node is stuck, has lost its signer or has missed an upgrade, or else the whole network stands still.',
     run('Read its last error.', 'logs', workload),
     task('Compare its height with an explorer, and set `reference`.'),
   ),
   'stalled-network': row(
-    { severity: 'varies', notify: 'if-lasting', runbook: 'chain-stalled', traits: ['reason-in-log'] },
+    { severity: 'unhealthy', notify: 'if-lasting', runbook: 'chain-stalled', traits: ['reason-in-log'] },
     'No node mines, the difficulty is too high for those that do, too few signers run, or too few nodes are connected.',
     run('Read the logs of the nodes.', 'logs', workload),
     run('Deploy the fix; a stalled chain needs this option.', 'deploy', '--accept-stalled-network'),
   ),
   'blocks-missed': row(
-    { severity: 'varies', notify: 'at-once', runbook: null, topic: 'running-replica' },
+    { severity: 'degraded', notify: 'at-once', runbook: null, topic: 'running-replica' },
     'Its signer fails or is slow, its clock is wrong, or its votes reach the network too late.',
     run('Read its log.', 'logs', replica),
   ),
   'key-jailed': row(
-    { severity: 'varies', notify: 'at-once', runbook: null, topic: 'running-replica', traits: ['not-serving'] },
+    { severity: 'unhealthy', notify: 'at-once', runbook: null, topic: 'running-replica', traits: ['not-serving'] },
     'It has missed too many blocks, or its own stake has fallen below its minimum.',
     run('Make sure that its node follows the chain.', 'status'),
     task(
@@ -65,7 +65,7 @@ export const chainCauses = {
   ),
   // Slashing never ends, so the watcher reports it once, as a change of the key.
   'key-slashed': row(
-    { severity: 'varies', notify: 'never', runbook: null, traits: ['not-serving'] },
+    { severity: 'unhealthy', notify: 'never', runbook: null, traits: ['not-serving'] },
     'The key has signed in two places. Stop the keys that run with it until you know the second place.',
     run('Stop the other keys, if Windlass runs them.', 'stop', component),
     task('Find the second signer and end it. Then take the key out of the stack: it can never sign again.'),
@@ -78,7 +78,7 @@ export const chainCauses = {
     run('End the other signer for good, or deploy without those keys. Only then start it.', 'start', component),
   ),
   'key-idle': row(
-    { severity: 'varies', notify: 'if-lasting', runbook: null, whileHealthy: 'note' },
+    { severity: 'healthy', notify: 'if-lasting', runbook: null, whileHealthy: 'note' },
     'The chain gives the key no duties yet, or it is leaving.',
     run('See its state.', 'status'),
   ),
@@ -89,7 +89,7 @@ export const chainCauses = {
   ),
   'duties-missed': row(
     {
-      severity: 'varies',
+      severity: 'degraded',
       notify: 'late',
       runbook: 'validator-misses-attestations',
       whileHealthy: 'note',
@@ -99,13 +99,13 @@ export const chainCauses = {
     run('Read its log.', 'logs', workload),
   ),
   'key-shared': row(
-    { severity: 'varies', notify: 'if-lasting', runbook: null, whileHealthy: 'note', topic: 'running-replica' },
+    { severity: 'unhealthy', notify: 'if-lasting', runbook: null, whileHealthy: 'note', topic: 'running-replica' },
     'Its start script, a secret or a copied volume gives two nodes the same key.',
     task('Stop one of the two nodes, and give it a key of its own before it starts again.'),
   ),
   'cannot-peer': row(
     {
-      severity: 'varies',
+      severity: 'degraded',
       notify: 'if-lasting',
       runbook: 'chain-peers-low',
       topic: 'running-replica',
@@ -117,7 +117,7 @@ export const chainCauses = {
   ),
   behind: row(
     {
-      severity: 'varies',
+      severity: 'degraded',
       notify: 'if-lasting',
       runbook: 'chain-node-behind',
       topic: 'running-replica',
@@ -130,7 +130,7 @@ export const chainCauses = {
   ),
   'stands-still': row(
     {
-      severity: 'varies',
+      severity: 'degraded',
       notify: 'if-lasting',
       runbook: 'chain-node-behind',
       topic: 'running-replica',
@@ -143,14 +143,14 @@ export const chainCauses = {
     ),
   ),
   'power-lost': row(
-    { severity: 'varies', notify: 'if-lasting', runbook: null, topic: 'running-replica' },
+    { severity: 'unhealthy', notify: 'if-lasting', runbook: null, topic: 'running-replica' },
     'The chain has jailed the validator or dropped it from the active set, or the node has started with another key.',
     run('Read its log, and look the validator up on the chain.', 'logs', replica),
     task('If it is no longer meant to vote, set `signs: false` and deploy.'),
   ),
   'not-answering': row(
     {
-      severity: 'varies',
+      severity: 'degraded',
       notify: 'if-lasting',
       runbook: 'chain-node-down',
       effectRank: 3,

@@ -13,7 +13,7 @@ import type { Failure } from '../run/rollout-event.ts'
 import { runbookOf } from './advice.ts'
 import { type Cause, hasTrait } from './causes.ts'
 import { bySpecificity } from './essential-findings.ts'
-import type { Finding } from './finding.ts'
+import { type Finding, withSeverity } from './finding.ts'
 import { explainCondition, problemOf, replicaFindings } from './replica-findings.ts'
 
 /** Input of a diagnosis. */
@@ -100,7 +100,7 @@ function explanationIn(input: DiagnosisInput): Explanation | undefined {
     (cause === 'not-ready' && replicas.some(({ name, readiness }) => name === replica && readiness.state !== 'failed'))
   const findings = [
     ...(observed ? replicaFindings(rendered, observed, replicas) : []),
-    ...(chain ? nodeFindings(chain, failure.ordinals) : []),
+    ...(chain ? nodeFindings(chain, failure.ordinals).map(withSeverity) : []),
   ].filter((finding) => !isPassing(finding))
   const found =
     findings.find(({ cause }) => cause === 'stuck-rollout') ??

@@ -10,9 +10,9 @@ import { serves, stoppedNeed } from '../plan/replica-state.ts'
 import { workloadsOf } from '../plan/workloads.ts'
 import { brokenOffRelease, expectedRelease } from '../records/history.ts'
 import { statusInWords } from '../records/release.ts'
-import { hasTrait, type RatedCause } from './causes.ts'
+import { type Cause, hasTrait } from './causes.ts'
 import { crashFindings } from './crash-findings.ts'
-import { type Finding, findingFor, withWorkload } from './finding.ts'
+import { type Finding, findingFor, withSeverity, withWorkload } from './finding.ts'
 import { followerFindings } from './followers.ts'
 import { endpointFindings } from './network-findings.ts'
 import { resourceFindings, strandedFindings } from './resource-findings.ts'
@@ -66,8 +66,8 @@ function findingsIn(snapshot: ReleaseSnapshot): readonly Finding[] {
     ...ofResources.filter(({ cause }) => !(isStarting && cause === 'stopped')),
     ...(observation ? crashFindings(observation) : []),
     ...chains.map((chain) => ({ before: snapshot.baseline?.nodes, ...chain })).flatMap(chainFindings),
-    ...sharedKeyFindings(chains, snapshot.baseline?.nodes),
-    ...stoppedKeyFindings(chains, stoppedNames(observation), snapshot.baseline?.nodes),
+    ...sharedKeyFindings(chains, snapshot.baseline?.nodes).map(withSeverity),
+    ...stoppedKeyFindings(chains, stoppedNames(observation), snapshot.baseline?.nodes).map(withSeverity),
     ...(endpoints ? endpointFindings(endpoints) : []),
     ...(snapshot.services ?? []),
     ...followerFindings(snapshot.followers ?? []),
@@ -94,7 +94,7 @@ function stopFindings({ observation }: ReleaseSnapshot): readonly Finding[] {
 }
 
 function chainFindings(chain: ObservedChain): readonly Finding[] {
-  const findings = [...stallFindings(chain), ...nodeFindings(chain)]
+  const findings = [...stallFindings(chain), ...nodeFindings(chain)].map(withSeverity)
   if (!chain.spec.external) return findings
   // No replica shows that such a chain has lost all of its nodes.
   const isDown = chain.facts.nodes.every((node) => node.state === 'silent' && !node.isUnseen)
@@ -125,7 +125,7 @@ function releaseFindings(snapshot: ReleaseSnapshot): readonly Finding[] {
   const { releases, observation, openChange } = snapshot
   if (releases === undefined) return []
   const findings: Finding[] = []
-  const add = (cause: RatedCause, facts: string, state?: Finding['state']) =>
+  const add = (cause: Cause, facts: string, state?: Finding['state']) =>
     findings.push(findingFor(cause, { state, facts }))
   if (releases.length === 0 && observation?.resources.some(({ replicas }) => replicas.some(serves)))
     add('history-lost', 'workloads run here, but the release history is missing')
@@ -143,7 +143,7 @@ function brokenOffFinding({ releases = [], holder, openChange }: ReleaseSnapshot
   if (newest === undefined) return undefined
   const { number, status, by, paragraph } = newest
   const what = newest.intent.kind === 'remove' ? 'the removal' : `release ${number}`
-  const found = (cause: RatedCause, facts: string) => findingFor(cause, { facts })
+  const found = (cause: Cause, facts: string) => findingFor(cause, { facts })
   if (status !== 'running')
     return found('release-failed', `${what} ${statusInWords[status]}${paragraph ? `: ${firstLine(paragraph)}` : ''}`)
   if (holder === undefined)

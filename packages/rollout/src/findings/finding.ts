@@ -1,7 +1,7 @@
-import type { FindingOf } from '@windlass/facts/node-finding'
+import type { Detected, FindingOf } from '@windlass/facts/node-finding'
 import type { Command } from '../plan/command.ts'
 import type { ReleaseWorkload } from '../plan/workloads.ts'
-import { type Cause, causes, type RatedCause } from './causes.ts'
+import { type Cause, causes } from './causes.ts'
 
 /** One problem of a release. Each is detected once; `health`, `diagnose` and failed deploys all report these. */
 export interface Finding extends FindingOf<Cause> {
@@ -12,11 +12,13 @@ export interface Finding extends FindingOf<Cause> {
 }
 
 /** Makes a finding with the severity of its cause, unless `seen` has a state of its own. */
-export function findingFor(
-  cause: RatedCause,
-  seen: Omit<Finding, 'cause' | 'state'> & { readonly state?: Finding['state'] | undefined },
-): Finding {
+export function findingFor(cause: Cause, seen: Omit<Detected<Finding>, 'cause'>): Finding {
   return { cause, ...seen, state: seen.state ?? causes[cause].severity }
+}
+
+/** Gives a finding of `facts` the severity of its cause. */
+export function withSeverity(detected: Detected<Finding>): Finding {
+  return findingFor(detected.cause, detected)
 }
 
 /** Adds the name of its workload to a finding, if the component may have several. */

@@ -2,11 +2,11 @@ import { type Blocker, type Condition, crashOf } from '@windlass/target/conditio
 import type { ObservedResource, Readiness } from '@windlass/target/observation'
 import { isJobWorkload, type Rendered } from '@windlass/target/resource'
 import { serves } from '../plan/replica-state.ts'
-import type { RatedCause } from './causes.ts'
+import type { Cause } from './causes.ts'
 import { type Finding, findingFor } from './finding.ts'
 
 interface Explanation {
-  readonly cause: RatedCause
+  readonly cause: Cause
   /** `since` says why the replica does not run, and `does` says what it does instead. */
   readonly since?: string
   readonly does?: string
@@ -83,7 +83,7 @@ export function problemOf(
   name: string,
   readiness: Omit<Readiness, 'sinceMs'>,
   { isJob = false } = {},
-): { readonly cause: RatedCause; readonly facts: string } {
+): { readonly cause: Cause; readonly facts: string } {
   const { state, reason, detail } = readiness
   const known = explainCondition(readiness.condition)
   const { cause = 'not-ready', since } = known ?? {}

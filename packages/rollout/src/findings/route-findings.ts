@@ -29,12 +29,10 @@ function findingOf(
       return findingFor('certificate-missing', ofHost)
     case 'untaken':
       // Some controllers serve an entry without ever reporting an address.
-      return route.absentClass
-        ? findingFor('entry-untaken', ofHost)
-        : { ...ofHost, cause: 'not-seen', state: 'healthy' }
+      return route.absentClass ? findingFor('entry-untaken', ofHost) : findingFor('not-seen', ofHost)
     case 'silent':
     case 'unseen':
-      return { ...ofHost, cause: 'not-seen', state: 'healthy' }
+      return findingFor('not-seen', ofHost)
     case 'answers':
     case 'unserved':
       return undefined

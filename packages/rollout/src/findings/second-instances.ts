@@ -4,7 +4,7 @@ import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
 import type { Observation } from '@windlass/target/observation'
 import type { Target } from '@windlass/target/target'
 import { unverifiedOutsideStops } from '../plan/outside-stops.ts'
-import type { Finding } from './finding.ts'
+import { type Finding, findingFor } from './finding.ts'
 
 /**
  * Finds the containers that compose runs beside a signer, as `docker compose run` does, or in the place of a stopped node. A stopped
@@ -23,7 +23,7 @@ export function secondInstanceFindings(
   const instances = nodes.length > 0 ? secondInstances() : []
   if (instances === undefined) {
     const facts = 'a second instance of a node would not be seen, because the engine does not list its containers'
-    return [{ cause: 'not-seen', state: 'healthy', facts }]
+    return [findingFor('not-seen', { facts })]
   }
   return instances.flatMap(({ service, container }): readonly Finding[] => {
     const node = nodes.find(({ name }) => name === service)

@@ -39,5 +39,5 @@ async function askService({ id, component, body }: Resource, release: Required<A
     return [findingFor('service-leads-nowhere', { component, subject, facts, likely })]
   }
   const facts = `Service ${subject} was not seen to reach its pods: ${answer.detail}`
-  return [{ cause: 'not-seen', state: 'healthy', component, subject, facts }]
+  return [findingFor('not-seen', { component, subject, facts })]
 }

@@ -3,14 +3,14 @@ import { powerOf } from '@windlass/facts/voting-power'
 import { hasDoppelganger } from '@windlass/target/condition'
 import type { ObservedResource } from '@windlass/target/observation'
 import { isAllStopped } from '../plan/replica-state.ts'
-import { type Finding, findingFor } from './finding.ts'
+import { type Finding, findingFor, withSeverity } from './finding.ts'
 import type { ReleaseSnapshot } from './snapshot.ts'
 
 /** Adds the problems of the keys of a release to its other findings. */
 export function withSignerFindings(findings: readonly Finding[], snapshot: ReleaseSnapshot): readonly Finding[] {
   const { resources = [] } = snapshot.observation ?? {}
   const stopped = resources.filter(isAllStopped).map(({ component }) => component)
-  return [...resources.flatMap(doppelgangers), ...withKeyFindings(findings, { ...snapshot, stopped })]
+  return [...resources.flatMap(doppelgangers), ...withKeyFindings(findings, { ...snapshot, stopped }).map(withSeverity)]
 }
 
 function doppelgangers({ component, stopped = [] }: ObservedResource): readonly Finding[] {

@@ -16,7 +16,7 @@ import { type Release, watcherIn } from '../records/release.ts'
 import { readAbandonedChange } from '../records/standing-change.ts'
 import type { NodeVersions, Verdict } from '../records/verdict-schema.ts'
 import { readVerdicts } from '../records/verdicts.ts'
-import type { RatedCause } from './causes.ts'
+import type { Cause } from './causes.ts'
 import { askVersions } from './client-versions.ts'
 import { askDetectors, type SeenMonitor } from './detector-findings.ts'
 import { type Finding, findingFor } from './finding.ts'
@@ -68,7 +68,7 @@ export interface ReleaseSnapshot {
 }
 
 /** Maps the code of a failed read to its cause. Any other code means that the target does not answer. */
-const causes: ReadonlyMap<string, RatedCause> = new Map([
+const causes: ReadonlyMap<string, Cause> = new Map([
   ['ROLLOUT_RECORD_INVALID', 'record-damaged'],
   ['CLUSTER_FORBIDDEN', 'access-refused'],
   ['CLUSTER_UNAUTHENTICATED', 'access-refused'],
@@ -107,7 +107,7 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
   const { target, clock, signal, depth, withinMs = defaultWithinMs } = options
   const endMs = clock.nowMs() + withinMs
   const gaps: Finding[] = []
-  const miss = (facts: string, cause: RatedCause = 'target-away') => gaps.push(findingFor(cause, { facts }))
+  const miss = (facts: string, cause: Cause = 'target-away') => gaps.push(findingFor(cause, { facts }))
   const attempt = async <T>(
     what: string,
     task: (signal: AbortSignal) => Promise<T>,

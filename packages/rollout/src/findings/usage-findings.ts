@@ -3,7 +3,7 @@ import { spanText } from '@windlass/facts/node-phase'
 import type { ContainerUse, Survey, VolumeUse } from '@windlass/target/survey'
 import { bytesText } from '../capacity/container-advice.ts'
 import type { Baseline } from '../gates/baseline-record.ts'
-import { causes, type RatedCause } from './causes.ts'
+import type { Cause } from './causes.ts'
 import { type Finding, findingFor } from './finding.ts'
 
 /** Share of its memory limit at which a container is about to be killed. */
@@ -39,7 +39,7 @@ function timeLeftMs(volume: VolumeUse, nowMs: number, disks: Baseline['disks']):
 
 function volumeFindings(volume: VolumeUse, leftMs: number | undefined): readonly Finding[] {
   const { name, component, state, detail, expandable, capacityBytes = 0, availableBytes = 0 } = volume
-  const found = (cause: RatedCause, facts: string) => [
+  const found = (cause: Cause, facts: string) => [
     findingFor(cause, { component: component || undefined, subject: name, facts }),
   ]
   if (state === 'lost') return found('volume-lost', `the claim ${name} lost its volume: ${detail}`)
@@ -56,22 +56,18 @@ function volumeFindings(volume: VolumeUse, leftMs: number | undefined): readonly
 
 function containerFindings({ component, replica, container, used, limits }: ContainerUse): readonly Finding[] {
   const findings: Finding[] = []
-  const add = (cause: Finding['cause'], state: Finding['state'], use: string) => {
+  const add = (cause: Cause, use: string, state?: Finding['state']) => {
     const facts = `${container} of ${replica} uses ${use}`
-    findings.push({ cause, state, component, replica, subject: container, facts })
+    findings.push(findingFor(cause, { state, component, replica, subject: container, facts }))
   }
   const memory = shareOf(used.memoryBytes, limits.memoryBytes)
   if (memory >= alertBounds.ofLimit) {
     const bytes = `${bytesText(used.memoryBytes ?? 0)} of ${bytesText(limits.memoryBytes ?? 0)}`
     const percent = `${Math.floor(memory * 100)} % of its memory limit (${bytes})`
-    add('memory-high', memory >= memoryAtLimit ? 'degraded' : 'healthy', `${percent}, and is killed at 100 %`)
+    add('memory-high', `${percent}, and is killed at 100 %`, memory >= memoryAtLimit ? 'degraded' : undefined)
   }
   if (shareOf(used.cpuMillis, limits.cpuMillis) >= alertBounds.ofLimit)
-    add(
-      'cpu-high',
-      causes['cpu-high'].severity,
-      `${used.cpuMillis}m of its CPU limit of ${limits.cpuMillis}m, and is throttled`,
-    )
+    add('cpu-high', `${used.cpuMillis}m of its CPU limit of ${limits.cpuMillis}m, and is throttled`)
   return findings
 }
 

@@ -8,6 +8,7 @@ import { answering, recorded } from '../../testing/recorded-facts.ts'
 import { SimulatedClock } from '../../testing/simulated-clock.ts'
 import { chainGate } from '../../testing/simulated-release.ts'
 import { SimulatedTarget } from '../../testing/simulated-target.ts'
+import { withSeverity } from '../findings/finding.ts'
 import { SimulatedWorld } from '../../testing/simulated-world.ts'
 import { whyOtherHistory, whyOtherKey } from './earlier-nodes.ts'
 
@@ -66,14 +67,17 @@ it('reports a key that the nodes of two components share', () => {
 
 it('does not claim that two addresses with one key are two nodes', () => {
   const external = ['node-0', 'node-1'].map((name) => ({ name, addresses: {} }))
-  expect(sharedKeyFindings([{ ...chainOf(node(0, 'a'), node(1, 'a')), spec: { ...spec, external } }])).toMatchObject([
+  const chain = { ...chainOf(node(0, 'a'), node(1, 'a')), spec: { ...spec, external } }
+  expect(sharedKeyFindings([chain]).map(withSeverity)).toMatchObject([
     { state: 'unhealthy', facts: expect.stringContaining('If both addresses lead to one node, name it only once') },
   ])
 })
 
 it('reports a shared key unless a remote signer has it, and counts its power once', () => {
   const chain = chainOf(node(0, 'a'), node(1, 'a'), node(2, 'b'), node(3, 'c'))
-  expect(sharedKeyFindings([chain])).toMatchObject([{ cause: 'key-shared', state: 'unhealthy', replica: 'node-1' }])
+  expect(sharedKeyFindings([chain]).map(withSeverity)).toMatchObject([
+    { cause: 'key-shared', state: 'unhealthy', replica: 'node-1' },
+  ])
   expect(sharedKeyFindings([{ ...chain, spec: remote }])).toEqual([])
   const facts = { ...chain.facts, voters: ['a', 'b', 'c'].map((id) => ({ id, power: 1 })) }
   expect(lackOfPower({ facts, spec }, [0])).toBeUndefined()
@@ -111,5 +115,7 @@ it.each([
     { id: 'a', power },
     { id: 'stranger', power: 100 - power },
   ]
-  expect(stallFindings({ ...chain, facts: { ...chain.facts, voters } })).toMatchObject([{ cause, state: 'unhealthy' }])
+  expect(stallFindings({ ...chain, facts: { ...chain.facts, voters } }).map(withSeverity)).toMatchObject([
+    { cause, state: 'unhealthy' },
+  ])
 })
