@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { observationOf } from '../packages/cluster/src/observe/observation.ts'
+import { failed } from '../packages/cluster/src/readiness/judge.ts'
 import type { ObservedObjects } from '../packages/cluster/src/readiness/object-index.ts'
 import { seenOfRecord } from '../packages/cluster/testing/see-release.ts'
 import { essentialFindings } from '../packages/rollout/src/findings/essential-findings.ts'
@@ -62,6 +63,11 @@ function withDoppelganger({ resources, ...rest }: Observation): Observation {
     return { ...one, desiredReplicas: 0, replicas: [], stopped }
   })
   return { ...rest, resources: halted }
+}
+
+function withFailedRun({ resources, ...rest }: Observation): Observation {
+  const readiness = failed('LastRunFailed', 'exited with code 4', 0)
+  return { ...rest, resources: resources.map((one) => ({ ...one, readiness })) }
 }
 
 function renderedAs(form: string, { resources }: Observation): Rendered {
@@ -139,6 +145,7 @@ describe.each(['rendered', 'adopted'])('a workload that is %s', (form) => {
     ['a pod on every machine', recorded('a-daemonset'), healthy],
     ['no desired replicas', recorded('a-deployment-of-no-replicas'), healthy],
     ['an idle schedule', recorded('a-cronjob'), healthy],
+    ['a failed run', withFailedRun(recorded('a-cronjob')), degraded('run-failed', 30)],
     ['a pod that still starts', unready(1, 'creation'), degraded('probe-fails', 300)],
     ['a pod that has lost its readiness', unready(1, 'now'), degraded('probe-fails', 30)],
     [

@@ -78,6 +78,7 @@ const conditionsByReason: Readonly<Record<string, Condition>> = {
   Completed: { kind: 'completed' },
   Succeeded: { kind: 'completed' },
   RunFailed: { kind: 'scheduled-run-failed' },
+  LastRunFailed: { kind: 'scheduled-run-failed' },
   Exited: { kind: 'exited' },
   BackOff: { kind: 'crashed', phase: 'waiting' },
   Restarting: { kind: 'crashed', phase: 'retrying' },

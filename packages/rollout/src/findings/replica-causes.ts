@@ -33,6 +33,12 @@ export const replicaCauses = {
     run('See what the last releases changed.', 'history'),
     run('Or roll back to the previous release.', 'rollback'),
   ),
+  'run-failed': row(
+    { severity: 'degraded', notify: 'if-lasting', runbook: null, effectRank: 5 },
+    'The program ended with an error, or ran out of time. This is reported until a later run succeeds.',
+    run('Read the log of the run.', 'logs', workload),
+    kubectl('List the runs.', 'get jobs'),
+  ),
   'out-of-memory': row(
     { severity: 'degraded', notify: 'if-lasting', runbook: 'container-memory-high' },
     'The memory limit is too low, or the program leaks memory.',

@@ -105,6 +105,9 @@ function unready(rendered: Rendered, observed: ObservedResource, workload?: Rele
   const isRefused = isBlockedBy(observed, 'refusal', 'admission', 'limit-range', 'quota')
   const isOwn = replicas.length === 0 || digest === '' || isRefused || !isCounted
   if (state === 'ready' || !isOwn) return replicaProblems
+  // The pod of a CronJob's run is no replica, and is not restarted like one that crashes.
+  if (hasCondition(observed, 'scheduled-run-failed'))
+    return [findingFor('run-failed', { component, facts: problemOf(id, readiness).facts }), ...replicaProblems]
   const isNamespaceEnding = area === 'namespace' && hasCondition(observed, 'terminating')
   const own: Finding = {
     cause: isNamespaceEnding ? 'namespace-terminating' : problemOf(id, readiness).cause,
