@@ -64,6 +64,8 @@ export interface Component {
   readonly phase: string
   /** Whether it has programs: access from outside, for example, consists of settings only. */
   readonly runs: boolean
+  /** What `status` says of its workloads that have no replicas: `scheduled`. */
+  readonly idleState?: string | undefined
   /** Whether more replicas would share its work. Those of a database would each have other data. */
   readonly canScale: boolean
   /** A browser reaches it at these addresses, those of the entry first. */

@@ -2,7 +2,7 @@ import { keepsData } from '@windlass/contract/keeps-data'
 import { worstState } from '@windlass/rollout/finding'
 import type { ReleaseHealth } from '@windlass/rollout/health'
 import type { Release } from '@windlass/rollout/release'
-import { type ReleaseStatusReport, type ReplicaStatus, stateOf } from '@windlass/rollout/status'
+import { idleStateOf, type ReleaseStatusReport, type ReplicaStatus, stateOf } from '@windlass/rollout/status'
 import type { Stack } from '@windlass/stack/stack'
 import { phases, type Workload } from '@windlass/target/resource'
 import type { Amounts } from '@windlass/target/survey'
@@ -64,6 +64,7 @@ export function presentComponents(options: {
       const workloads = maker?.rendered.workloads.filter(({ component }) => component === name) ?? []
       const findings = findingsOf.get(name) ?? []
       const worst = worstState(findings)
+      const idle = status?.workloads?.filter(({ component, pods }) => component === name && pods.length === 0)
       return {
         name,
         kind,
@@ -72,6 +73,7 @@ export function presentComponents(options: {
           external[name]?.client ??
           (made.length === 0 ? 'running' : tried.has(name) ? 'new version' : 'left over'),
         runs: workloads.length > 0 || replicas.length > 0,
+        idleState: [...new Set(idle?.map(idleStateOf))].join(', ') || undefined,
         canScale: canScale(described[name]),
         links: linksOf(name, { components: described, target }, replicas),
         problem: worst === 'healthy' ? undefined : worst,

@@ -114,6 +114,18 @@ test('what serves during an update is ready, and no number exceeds the wanted on
   )
 })
 
+test.each([
+  ['rendered', { metadata: { labels: { 'app.kubernetes.io/managed-by': 'windlass' } } }],
+  ['adopted', {}],
+])('a CronJob that is %s is shown as scheduled', async (_, body) => {
+  const job = { id: 'batch/v1/CronJob/shop-report', component: 'report', digest: '1' }
+  const made: Rendered = { resources: [{ ...job, phase: 'core', needs: [], body }], workloads: [] }
+  const seen = { ...observationOf(), resources: [{ ...job, readiness, replicas: [] }] }
+  const early: Overview[] = []
+  void read(targetWith([release(1, made)], Promise.resolve(seen)), (overview) => early.push(overview))
+  await vi.waitFor(() => expect(early.at(-1)?.components).toMatchObject([{ name: 'report', idleState: 'scheduled' }]))
+})
+
 test('the reason that only repeats the failure of a release is marked', async () => {
   const releases = [release(1, rendered('app')), release(2, rendered('app'), { status: 'failed' })]
   const early: Overview[] = []

@@ -1,12 +1,15 @@
 import { answeringNodes } from '@windlass/facts/chain-facts'
 import { whyNotServing } from '@windlass/facts/chain-problems'
 import {
+  type Observation,
   type ObservedReplica,
   type Readiness,
   type ReportedReadiness,
   withCondition,
   withoutCondition,
 } from '@windlass/target/observation'
+import type { Rendered } from '@windlass/target/resource'
+import { workloadsAmong } from '@windlass/target/workload-names'
 import { serves } from '../plan/replica-state.ts'
 import type { TargetContext } from '../plan/target-context.ts'
 import { workloadsOf } from '../plan/workloads.ts'
@@ -41,7 +44,7 @@ export interface ReplicaStatus {
   readonly addresses: Readonly<Record<string, string>>
 }
 
-/** One workload of manifests or a chart, as a row of a table. A missing object has no readiness. */
+/** One workload of manifests or a chart, or one scheduled job of a cluster, as a row of a table. A missing object has no readiness. */
 interface WorkloadStatus {
   readonly resource: string
   readonly component: string
@@ -60,7 +63,7 @@ export interface ReleaseStatusReport {
   readonly problems: readonly Finding[]
   /** The list follows the description, then the ordinals. It is empty if the target could not be observed. */
   readonly replicas: readonly ReplicaStatus[]
-  /** The workloads of manifests and charts; omitted if there are none. */
+  /** The workloads of manifests and charts, and the scheduled jobs of a cluster; omitted if there are none. */
   readonly workloads?: readonly WorkloadStatus[] | undefined
   /** The status of each monitor; omitted if there are none. */
   readonly monitors?: ReleaseSnapshot['monitors']
@@ -110,21 +113,14 @@ export async function sightOfMonitor(
 
 /** The status as far as one snapshot shows it. */
 export function statusIn(seen: ReleaseSnapshot, releases = seen.releases ?? []): ReleaseStatusReport {
-  const all = seen.observation ? workloadsOf(expectedRelease(releases)?.rendered, seen.observation) : []
-  const adopted = all.flatMap(({ resource, component, adoptedKind: kind, name, observed }) => {
-    const readiness = observed && withoutCondition(observed.readiness)
-    const { replicas = [] } = observed ?? {}
-    const pods = replicas.map((replica) => replica.name)
-    return kind ? { resource, component, kind, name, readiness, pods, serving: replicas.filter(serves).length } : []
-  })
-  const workloads = adopted.length > 0 ? adopted : undefined
+  const workloads = seen.observation ? workloadRows(expectedRelease(releases)?.rendered, seen.observation) : []
   const findings = findProblems(seen).filter(({ state }) => state !== 'healthy')
   return {
     health: judgeHealth(seen),
     findings,
     problems: essentialFindings(findings),
     replicas: [...replicaRows(seen, releases), ...externalRows(seen)],
-    workloads,
+    workloads: workloads.length > 0 ? workloads : undefined,
     monitors: seen.monitors,
     topics: seen.topics,
   }
@@ -136,6 +132,30 @@ export function stateOf(replica: ReplicaStatus): Readiness['state'] | 'stopped' 
   if (condition.kind === 'stopped') return 'stopped'
   if (state === 'ready' && condition.kind === 'completed') return 'done'
   return serves(replica) ? 'ready' : state
+}
+
+/** Returns the state that `status` and the page show for a workload that has no replicas. */
+export function idleStateOf({ kind, readiness }: WorkloadStatus): string {
+  if (readiness?.state !== 'ready') return readiness?.state ?? 'missing'
+  return kind === 'CronJob' ? 'scheduled' : 'no replicas'
+}
+
+function workloadRows(rendered: Rendered | undefined, observation: Observation): WorkloadStatus[] {
+  const all = workloadsOf(rendered, observation)
+  const adopted = all.flatMap(({ resource: id, component, adoptedKind: kind, name }) =>
+    kind ? { id, component, kind, name } : [],
+  )
+  // The CronJob of a component that has other workloads makes its backups.
+  const scheduled = workloadsAmong(rendered?.resources ?? [])
+    .filter(({ kind, component }) => kind === 'CronJob' && !all.some((one) => one.component === component))
+    .map((job) => ({ ...job, name: job.component }))
+  return [...adopted, ...scheduled].map(({ id: resource, component, kind, name }) => {
+    const observed = observation.resources.find(({ id }) => id === resource)
+    const readiness = observed && withoutCondition(observed.readiness)
+    const { replicas = [] } = observed ?? {}
+    const pods = replicas.map((replica) => replica.name)
+    return { resource, component, kind, name, readiness, pods, serving: replicas.filter(serves).length }
+  })
 }
 
 /** Only the answers of an external node are known, not its process. */

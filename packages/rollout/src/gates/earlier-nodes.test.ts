@@ -8,8 +8,8 @@ import { answering, recorded } from '../../testing/recorded-facts.ts'
 import { SimulatedClock } from '../../testing/simulated-clock.ts'
 import { chainGate } from '../../testing/simulated-release.ts'
 import { SimulatedTarget } from '../../testing/simulated-target.ts'
-import { withSeverity } from '../findings/finding.ts'
 import { SimulatedWorld } from '../../testing/simulated-world.ts'
+import { withSeverity } from '../findings/finding.ts'
 import { whyOtherHistory, whyOtherKey } from './earlier-nodes.ts'
 
 const requests = {

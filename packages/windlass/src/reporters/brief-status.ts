@@ -1,7 +1,7 @@
 import { adviceOn, type CommandWords, nextSteps } from '@windlass/rollout/advice'
 import type { Overview } from '@windlass/rollout/overview'
 import { partsOfFinding } from '@windlass/rollout/paragraph'
-import { type ReplicaStatus, stateOf } from '@windlass/rollout/status'
+import { idleStateOf, type ReplicaStatus, stateOf } from '@windlass/rollout/status'
 import { isRisk } from '@windlass/rollout/unverified'
 import { verdictLines, verified, versionLines } from '@windlass/rollout/verdict-schema'
 import type { Condition } from '@windlass/target/condition'
@@ -29,10 +29,7 @@ export function briefStatusLines(overview: Overview, words: CommandWords): reado
     ...replicas.map((replica) => replicaCells(replica, replicas)),
     ...workloads
       .filter(({ kind, component, pods }) => kind === 'CronJob' || (pods.length === 0 && !stopped.has(component)))
-      .map(({ name, kind, readiness }) => {
-        const idle = kind === 'CronJob' ? 'scheduled' : 'no replicas'
-        return [name, readiness?.state === 'ready' ? idle : (readiness?.state ?? 'missing')]
-      }),
+      .map((workload) => [workload.name, idleStateOf(workload)]),
   ]
   const state = health.isStopped ? 'stopped' : health.state === 'unknown' ? 'in an unknown state' : health.state
   const unverified = typeof health.release === 'object' ? (verdict?.unverified.filter(isRisk) ?? []) : []

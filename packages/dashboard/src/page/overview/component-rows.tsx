@@ -137,8 +137,14 @@ function Count(
   options: Alarmed & { readonly component: Component; readonly isRead: boolean; readonly isChanging: boolean },
 ) {
   const { component, isRead, isChanging, alarm } = options
-  const { runs, wanted } = component
-  if (!runs) return alarm ? <Mark tone={alarm} /> : <span class="faint">only settings</span>
+  const { runs, idleState, wanted } = component
+  if (!runs && !alarm) return <span class="faint">{idleState ?? 'only settings'}</span>
+  if (!runs && alarm)
+    return (
+      <>
+        <Mark tone={alarm} /> {idleState}
+      </>
+    )
   if (!isRead) return <Mark tone="busy" />
   if (isStopped(component)) return <State state="stopped" alarm={alarm} />
   if (wanted > 0 && !isPermanent(component) && isWhole(component) && !isChanging)

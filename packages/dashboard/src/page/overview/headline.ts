@@ -46,6 +46,9 @@ function releaseHeadline(overview: Overview, rollout: Rollout | null | undefined
     case 'checking':
       return { tone: 'busy', sentence: `${name} runs. Checking whether it works …` }
     case 'degraded':
+      // Adopted workloads that are scaled to zero are no outage, but they do not serve either.
+      if (overview.components.every(({ runs }) => !runs))
+        return { tone: 'warn', sentence: `${name} runs no replicas, and has ${problems}.` }
       return {
         tone: 'warn',
         sentence: outage ?? `${name} serves, with ${problems}${reducedText(overview)}.`,
