@@ -47,6 +47,32 @@ test('a deploy repeats a job once all replicas have lost their data, unless the 
   expect(runs()).toEqual([2, 2])
 })
 
+test('a rollback to outputs from before a loss is not verified, and one to later outputs is', async () => {
+  await using place = await Place.make()
+  const { describe, windlass } = programProject(place)
+  const script = 'echo >>runs.log; echo address=$(wc -l <runs.log) >$WINDLASS_OUTPUTS_FILE'
+  const contracts = { kind: 'job', run: ['sh', '-c', script], files: [], needs: ['api'], outputs: ['address'] }
+  const user = { kind: 'service', run: ['sleep', '600'], files: [], env: { ADDRESS: '$(contracts.address)' } }
+  place.write('api/main.js', serverAnswering('1', "fs.writeFileSync(process.env.WINDLASS_DATA_DIR + '/rows', '')"))
+  describe({}, { contracts, user })
+  await windlass('deploy')
+  await windlass('stop api')
+  rmSync(join(place.home, 'data', 'api-0'), { recursive: true })
+  await windlass('start api')
+  await windlass('deploy')
+  await windlass('restart contracts')
+  expect(await windlass('deploy')).toMatch(/^0 .*address: 2.*is verified/s)
+
+  const outdated = /not verified: the outputs of contracts .* from before api lost its data.* deploy`/
+  expect(await windlass('rollback 2')).toMatch(outdated)
+  expect(await windlass('status')).toMatch(outdated)
+  expect(await windlass('deploy')).toMatch(/^0 .*address: 2.*is verified/s)
+
+  await windlass('restart contracts')
+  expect(await windlass('deploy')).toMatch(/^0 .*address: 3.*is verified/s)
+  expect(await windlass('rollback')).toMatch(/^0 .*is verified/s)
+})
+
 test('no job runs again for an unmounted disk', async () => {
   await using place = await Place.make()
   const { windlass, runs, deleteData } = await deployed(place)

@@ -29,7 +29,7 @@ import { killHome } from './kill-home.ts'
 import { createLeaseLock } from './lease-lock.ts'
 import { localBuilds } from './local-builds.ts'
 import { keptLogs, readLogs } from './logs/read-logs.ts'
-import { acceptLossesOfApplied, findLostSetups, lostDataWarnings } from './lost-data.ts'
+import { acceptLossesOfApplied, findLostSetups, findRepeatedSetups, lostDataWarnings } from './lost-data.ts'
 import { forgottenProcessNotes, notesOf } from './notes.ts'
 import { observeHome, watchHome } from './observe.ts'
 import { createOneOff, type OneOff } from './one-off.ts'
@@ -234,6 +234,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
 
     inspectData: async ({ claim }) => inspectData(home, claim),
     lostSetups: (resources) => findLostSetups(home, resources),
+    repeatedSetups: () => findRepeatedSetups(home),
     findKeys,
     findVoters: (claim) => findVoters(home, claim),
     unseenVotes: () => unseenVotes(home),

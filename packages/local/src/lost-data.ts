@@ -1,14 +1,14 @@
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import type { Mount } from '@windlass/contract/container-settings'
-import type { LostSetup } from '@windlass/target/release-queries'
+import type { LostSetup, RepeatedSetup } from '@windlass/target/release-queries'
 import type { Resource } from '@windlass/target/resource'
 import type { Home } from './files/home.ts'
 import { isRunning } from './processes/process-identity.ts'
 import type { DesiredReplica } from './state/desired-set.ts'
 import { finishedJobsNeeding, forgetJobsNeeding } from './state/finished-jobs.ts'
-import { leaveOutputsToRelease } from './state/job-outputs.ts'
-import { readSetupLosses } from './state/lost-setups.ts'
+import { leaveOutputsToRelease, readOutputsSince } from './state/job-outputs.ts'
+import { readRepeatedLosses, readSetupLosses, type SetupLoss } from './state/lost-setups.ts'
 import { processSetOf } from './state/render-desired.ts'
 import { readSetStatus } from './state/set-status.ts'
 import { isStopped } from './state/stops.ts'
@@ -33,7 +33,7 @@ export async function lostDataWarnings(home: Home, wanted: readonly Resource[]):
 
 /** Finds the completed jobs whose work is missing: a component has started without its data, or will in the next deploy. */
 export async function findLostSetups(home: Home, resources: readonly Resource[]): Promise<readonly LostSetup[]> {
-  const losses = readSetupLosses(home).filter(({ unmounted }) => unmounted.length === 0 || !unmounted.every(isMounted))
+  const losses = readSetupLosses(home).filter(isLasting)
   for (const resource of resources) {
     const owners = ownersIn(resource)
     // A process keeps working with the deleted files that it has open, and a deploy starts no stopped one.
@@ -42,6 +42,23 @@ export async function findLostSetups(home: Home, resources: readonly Resource[])
       losses.push(...(await findTotalLoss(home, resource.id, owners)))
   }
   return losses.map(({ job, store, atMs, unmounted }) => ({ job, store, atMs, isUnmounted: unmounted.length > 0 }))
+}
+
+/** Finds the losses after which a job has run again, with the outputs that it has written since. */
+export function findRepeatedSetups(home: Home): readonly RepeatedSetup[] {
+  return readRepeatedLosses(home)
+    .filter(isLasting)
+    .map(({ job, store, atMs, repeatedAtMs }) => ({
+      job,
+      store,
+      atMs,
+      outputs: readOutputsSince(home, job, repeatedAtMs),
+    }))
+}
+
+/** Data that was only on unmounted disks is back once they are mounted. */
+function isLasting({ unmounted }: SetupLoss): boolean {
+  return unmounted.length === 0 || !unmounted.every(isMounted)
 }
 
 /** Lets the `starting` ones of the replicas of a set go without the data that they have lost, because a deploy has warned of that. */

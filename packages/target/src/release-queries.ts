@@ -22,6 +22,8 @@ export interface ReleaseQueries {
   whyUpgradeCannotStart?(node: UpgradedNode): string | undefined
   /** Finds the completed jobs that need one of these resources, if that has lost its data on all replicas since. */
   lostSetups?(resources: readonly Resource[]): Promise<readonly LostSetup[]>
+  /** Finds the jobs that have run again after such a loss. */
+  repeatedSetups?(): readonly RepeatedSetup[]
   /** Compares the directory of a service that runs in place with its release, which was deployed at `sinceMs`. */
   inPlaceChanges?(service: Resource, sinceMs: number): Promise<InPlaceChanges>
 }
@@ -33,6 +35,11 @@ export interface LostSetup {
   readonly atMs: number
   /** Whether the data may still exist, on a disk that is not mounted. */
   readonly isUnmounted: boolean
+}
+
+export interface RepeatedSetup extends Omit<LostSetup, 'isUnmounted'> {
+  /** The text of the outputs of each run since the loss. */
+  readonly outputs: readonly string[]
 }
 
 export interface InPlaceChanges {

@@ -1,7 +1,7 @@
 import { chmodSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { outputsFileVariable, secretOutputsVariable, writtenOutputs } from '@windlass/contract/job-outputs'
-import { readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
+import { listFiles, readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
 import { dataDirectoryOf, type Home } from '../files/home.ts'
 import { type DesiredSet, type Launch, readDesiredSets } from './desired-set.ts'
 
@@ -47,6 +47,15 @@ export function hasOnlyRollbackNote(dataDirectory: string): boolean {
 export function readOutputs(home: Home, id: string): string | null {
   const text = readFileIfPresent(outputsFileOf(dataDirectoryOf(home, id, 0))) ?? ''
   return text === onRecord ? null : text
+}
+
+/** Reads the last outputs of a job, and those that were set aside after a time. */
+export function readOutputsSince(home: Home, id: string, sinceMs: number): readonly string[] {
+  const directory = dataDirectoryOf(home, id, 0)
+  const replaced = listFiles(directory)
+    .filter((name) => Number(/^outputs\.[a-z-]+-(\d+)$/.exec(name)?.[1]) > sinceMs)
+    .map((name) => readFileIfPresent(join(directory, name)))
+  return [...replaced, readOutputs(home, id)].flatMap((text) => text || [])
 }
 
 /** The secret outputs in the files of jobs. No release has those of a job that has just failed. */

@@ -17,11 +17,19 @@ const lossSchema = z.object({
   unmounted: z.array(z.string()),
 })
 const recordSchema = z.object({ version: z.literal(1), losses: z.array(lossSchema) })
+const repeatedSchema = z.object({
+  version: z.literal(1),
+  /** `repeatedAtMs` is the time at which the job first completed again. */
+  losses: z.array(lossSchema.extend({ repeatedAtMs: z.number() })),
+})
 
 export type SetupLoss = z.infer<typeof lossSchema>
+type RepeatedLoss = z.infer<typeof repeatedSchema>['losses'][number]
 
 const suffix = '.lost'
 const recordOf = (home: Home, replica: string) => join(home.volumes, `${replica}${suffix}`)
+const repeatedSuffix = '.repeated'
+const repeatedRecordOf = (home: Home, replica: string) => join(home.volumes, `${replica}${repeatedSuffix}`)
 
 function lossesOf(home: Home, replica: string): readonly SetupLoss[] {
   return readDocument(recordOf(home, replica), recordSchema)?.losses ?? []
@@ -39,6 +47,30 @@ export function recordSetupLoss(home: Home, replica: string, loss: SetupLoss): v
   writeFileAtomic(recordOf(home, replica), JSON.stringify({ version: 1, losses }), { durable: true })
 }
 
+function repeatedLossesOf(home: Home, replica: string): readonly RepeatedLoss[] {
+  return readDocument(repeatedRecordOf(home, replica), repeatedSchema)?.losses ?? []
+}
+
+/** Reads the losses after which a job has completed again. */
+export function readRepeatedLosses(home: Home): readonly RepeatedLoss[] {
+  return listFiles(home.volumes)
+    .filter((name) => name.endsWith(repeatedSuffix))
+    .flatMap((name) => repeatedLossesOf(home, basename(name, repeatedSuffix)))
+}
+
+/** Records that a job has completed after its losses. They stay known, because a rollback can bring back its earlier outputs. */
+export function recordSetupRepeated(home: Home, replica: string): void {
+  const open = lossesOf(home, replica)
+  if (open.length === 0) return
+  const losses = [
+    ...repeatedLossesOf(home, replica).filter(({ store }) => !open.some((loss) => loss.store === store)),
+    ...open.map((loss) => ({ ...loss, repeatedAtMs: Date.now() })),
+  ]
+  writeFileAtomic(repeatedRecordOf(home, replica), JSON.stringify({ version: 1, losses }), { durable: true })
+  deleteOwn(recordOf(home, replica))
+}
+
 export function forgetSetupLosses(home: Home, replica: string): void {
+  deleteOwn(repeatedRecordOf(home, replica))
   deleteOwn(recordOf(home, replica))
 }

@@ -11,7 +11,7 @@ import { restoreSharedLinks } from '../releases/shared-paths.ts'
 import { stopContainer } from '../state/container-records.ts'
 import { type DesiredReplica, isOwnProgram, type Launch } from '../state/desired-set.ts'
 import { forgetFinished, hasFinished, recordFinished } from '../state/finished-jobs.ts'
-import { forgetSetupLosses } from '../state/lost-setups.ts'
+import { recordSetupRepeated } from '../state/lost-setups.ts'
 import { withSecretVariables } from '../state/secret-files.ts'
 import { exitedDetail, type ProcessExit, type ReplicaStatus } from '../state/set-status.ts'
 import { isStopped, isStoppedOutside } from '../state/stops.ts'
@@ -361,7 +361,7 @@ export class ReplicaRunner {
     const restarts = this.#status.restarts + (!excused && restMs < forever && this.#loops !== 1 ? 1 : 0)
     const detail =
       finding.state === 'ready' ? finding.detail : withLastLines(this.#context.home, this.#status, finding.detail)
-    if (finding.reason === completed.reason) forgetSetupLosses(this.#context.home, name)
+    if (finding.reason === completed.reason) recordSetupRepeated(this.#context.home, name)
     const judged = { ...finding, detail }
     this.#find(schedule !== undefined && restMs === forever ? this.#schedule(schedule, judged) : judged, {
       ...changes,

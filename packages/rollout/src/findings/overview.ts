@@ -68,11 +68,13 @@ export async function overviewOf(context: TargetContext & Pick<SnapshotOptions, 
         return !(observation && isResolvedByRestart(check, observation, release?.finishedAtMs ?? seen.atMs))
     }
   }
+  // The command that helps after a loss changes once the job has run.
+  const updated = (check: Unverified) => losses.find(({ what }) => what === check.what) ?? check
   const isEmpty = status.replicas.length === 0 && problems.every(({ cause }) => cause === 'no-release')
   return {
     ...status,
     release,
-    verdict: verdict && { ...verdict, unverified: verdict.unverified.filter(isOpen) },
+    verdict: verdict && { ...verdict, unverified: verdict.unverified.filter(isOpen).map(updated) },
     isStopped: isEmpty && newest?.status === 'removed' && expectedRelease(releases) === undefined,
     rolledBack: lastRolledBack(releases),
     halts: (seen.chains ?? []).flatMap((chain) => haltOf(chain, findings) ?? []),

@@ -1,11 +1,14 @@
+import { writtenOutputs } from '@windlass/contract/job-outputs'
 import { variableOfKey } from '@windlass/contract/process-environment'
 import type { Unverified } from '@windlass/facts/gate-state'
-import { outputNamesOf } from '@windlass/stack/job-outputs'
+import { outputNamesOf, usedOutputs } from '@windlass/stack/job-outputs'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
 import type { DescribedRelease } from '@windlass/target/holders-of'
-import { isJobWorkload, type Resource } from '@windlass/target/resource'
+import type { LostSetup } from '@windlass/target/release-queries'
+import { isJobWorkload, type Rendered, type Resource } from '@windlass/target/resource'
 import { readRestore } from '../plan/restore-record.ts'
 import type { TargetContext } from '../plan/target-context.ts'
+import { readHistory } from './history.ts'
 
 /* A completed job has set up data in the components that it needs, such as tables or a contract. That data can vanish. */
 
@@ -37,18 +40,73 @@ export async function repeatableSetups(context: Context, release: DescribedRelea
   return [...new Map(losses.filter(({ job }) => mayRepeat(job)).map((loss) => [loss.job, loss])).values()]
 }
 
-/** Lists the jobs whose work may be missing. */
+/** Lists the jobs whose work may be missing, or whose outputs in the release are from before a loss. */
 export async function unverifiedSetups(
   context: Context,
   release: Pick<DescribedRelease, 'rendered'>,
 ): Promise<readonly Unverified[]> {
-  return (await findLosses(context, release)).map(({ job: { component }, store, isUnmounted }) => ({
-    what: isUnmounted
-      ? `${store} lacks what ${component} has set up, unless you mount its disk and restart it`
-      : `${store} has lost its data since ${component} ran, so what that set up may be gone`,
-    command: `windlass restart ${component}`,
-    kind: 'lost-setup',
-  }))
+  const losses = await findLosses(context, release)
+  const missing = losses.map(
+    ({ job: { component }, store, isUnmounted }): Unverified => ({
+      what: isUnmounted
+        ? `${store} lacks what ${component} has set up, unless you mount its disk and restart it`
+        : `${store} has lost its data since ${component} ran, so what that set up may be gone`,
+      command: `windlass restart ${component}`,
+      kind: 'lost-setup',
+    }),
+  )
+  return [...missing, ...(await outdatedOutputs(context, release.rendered, losses))]
+}
+
+/** Lists the jobs that have run again after a loss, while the release still uses their outputs from before it. */
+async function outdatedOutputs(
+  context: Context,
+  rendered: Rendered,
+  open: readonly Loss[],
+): Promise<readonly Unverified[]> {
+  const { target, signal } = context
+  const repeated = (target.repeatedSetups?.() ?? []).filter(({ job }) => !open.some((loss) => loss.job.id === job))
+  const stack = repeated.length > 0 ? await stackOf(context, rendered) : undefined
+  if (stack === undefined) return []
+  const found: Unverified[] = []
+  for (const setup of repeated) {
+    const [job, store] = [setup.job, setup.store].map(
+      (id) => rendered.resources.find((one) => one.id === id)?.component,
+    )
+    if (job === undefined || store === undefined || usesOneOf(stack, job, setup.outputs)) continue
+    if (await isRestored(context, store, setup)) continue
+    // A deploy passes on the last outputs of the job, unless a rollback has put an earlier version of the job back.
+    const last = await target.readOutputs?.({ component: job, resource: setup.job, signal })
+    found.push({
+      what: `the outputs of ${job} in this release are from before ${store} lost its data, so what they name may be gone`,
+      command: last ? 'windlass deploy' : `windlass restart ${job}`,
+      kind: 'lost-setup',
+    })
+  }
+  return found
+}
+
+/** Returns the stack from which these resources were last rendered. */
+async function stackOf({ target, signal }: Context, rendered: Rendered): Promise<Stack | undefined> {
+  const digestsOf = ({ resources }: Rendered) => resources.map(({ digest }) => digest).join()
+  const { releases } = await readHistory({ records: target.records, signal })
+  const release = releases.findLast((one) => digestsOf(one.rendered) === digestsOf(rendered))
+  return stackSchema.safeParse(release?.description).data
+}
+
+/** Whether one of these runs of a job has written the outputs that a stack uses. A stack does not hold the secret ones. */
+function usesOneOf({ components, outputs }: Stack, job: string, runs: readonly string[]): boolean {
+  const settings = components[job]
+  const secret = (settings?.kind === 'job' && settings.secretOutputs) || []
+  const names = Object.values(components)
+    .flatMap(usedOutputs)
+    .flatMap((used) => (used.job === job && !secret.includes(used.name) ? used.name : []))
+  // Earlier versions have stored values with their quotes.
+  const written = runs.flatMap((text) => [false, true].map((isVerbatim) => writtenOutputs(text, names, { isVerbatim })))
+  return (
+    names.length === 0 ||
+    written.some(({ values }) => names.every((name) => values.get(name) === outputs?.[job]?.[name]))
+  )
 }
 
 /**
@@ -62,19 +120,26 @@ function isClosedChain(name: string, stack: Stack | undefined): boolean {
 }
 
 async function findLosses(
-  { target, signal }: Context,
+  context: Context,
   { rendered }: Pick<DescribedRelease, 'rendered'>,
 ): Promise<readonly Loss[]> {
   const { resources } = rendered
   if (!resources.some(({ id }) => isJobWorkload(rendered, id))) return []
   const losses: Loss[] = []
-  for (const lost of (await target.lostSetups?.(resources)) ?? []) {
+  for (const lost of (await context.target.lostSetups?.(resources)) ?? []) {
     const job = resources.find(({ id }) => id === lost.job && isJobWorkload(rendered, id))
     const store = resources.find(({ id }) => id === lost.store)?.component
     if (job === undefined || store === undefined) continue
-    const restore = await readRestore({ records: target.records, purpose: 'restore', component: store, signal })
-    const isRestored = restore?.state === 'restored' && restore.startedAtMs > lost.atMs
-    if (!isRestored) losses.push({ job, store, isUnmounted: lost.isUnmounted })
+    if (!(await isRestored(context, store, lost))) losses.push({ job, store, isUnmounted: lost.isUnmounted })
   }
   return losses
+}
+
+async function isRestored(
+  { target, signal }: Context,
+  store: string,
+  { atMs }: Pick<LostSetup, 'atMs'>,
+): Promise<boolean> {
+  const restore = await readRestore({ records: target.records, purpose: 'restore', component: store, signal })
+  return restore?.state === 'restored' && restore.startedAtMs > atMs
 }
