@@ -111,6 +111,16 @@ test('the first release directory is refused until the data of the program is sh
   expect(await get()).toBe('xxxxxx')
 })
 
+test('a plan names the data that is no longer shared', async () => {
+  await using place = await Place.make()
+  const { describe, windlass } = programProject(place)
+  place.write('api/main.js', serverAnswering('1'))
+  describe({ prepare: [], shared: ['uploads', 'store/rows', 'unused.db'] })
+  await windlass('deploy')
+  describe({ prepare: [], shared: ['store'] })
+  expect(await windlass('plan')).toContain('api no longer shares uploads, so')
+})
+
 test('a shared file that is saved by renaming is never left behind unnoticed', async () => {
   await using place = await Place.make()
   const { describe, windlass, get } = programProject(place)

@@ -40,6 +40,7 @@ export async function releaseAdvice(
   const written = previous ? await listWritten(previous) : []
   const warnings = [
     ...(build ? sourceWarnings(home, build) : []),
+    ...(build && previous ? unsharedWarnings(build, previous) : []),
     ...(stored ? dotenvWarnings(component, stored, previous) : []),
   ]
   if (written.length > 0)
@@ -61,6 +62,18 @@ function sourceWarnings(home: Home, build: PlannedBuild): readonly string[] {
     uncopied.length > 0 &&
       `${component} moves to a release directory without ${listed(uncopied)}. If it keeps data there, list that under \`shared\`.`,
   ].filter((one) => typeof one === 'string')
+}
+
+/** Names the existing paths that the running release shares, and a build does not. */
+function unsharedWarnings({ component, sources: { rule } }: PlannedBuild, previous: BuiltRelease): readonly string[] {
+  const targetsOf = ({ directory, shared }: Sources['rule']) => shared.map((name) => resolve(directory, name))
+  const unshared = targetsOf(previous.sources.rule)
+    .filter((path) => existsSync(path) && !targetsOf(rule).some((next) => isInside(path, next)))
+    .map((path) => relative(rule.directory, path))
+  if (unshared.length === 0) return []
+  return [
+    `${component} no longer shares ${listed(unshared)}, so that data stays behind in your directory. To keep using it, list it under \`shared\`.`,
+  ]
 }
 
 /** Lists what lies beside the sources without being one. Windlass does not watch what programs write to ignored paths. */
