@@ -121,6 +121,21 @@ test('a plan names the data that is no longer shared', async () => {
   expect(await windlass('plan')).toContain('api no longer shares uploads, so')
 })
 
+test('status names a stack file whose deploy has ended after the release of a job', async () => {
+  await using place = await Place.make()
+  const { describe, windlass } = programProject(place)
+  const run = ['sh', '-c', 'echo address=0xabc >$WINDLASS_OUTPUTS_FILE']
+  const contracts = { kind: 'job', run, files: [], outputs: ['address'] }
+  place.write('api/main.js', serverAnswering('1'))
+  place.write('api/build.sh', 'exit 1')
+  describe({ prepare, env: { ADDRESS: '$(contracts.address)' } }, { contracts })
+  expect(await windlass('deploy')).toMatch(/^1 .*could not be prepared/s)
+  expect(await windlass('status')).toContain('Not deployed: windlass.yaml')
+  place.write('api/build.sh', '')
+  await windlass('deploy')
+  expect(await windlass('status')).not.toContain('Not deployed')
+})
+
 test('a shared file that is saved by renaming is never left behind unnoticed', async () => {
   await using place = await Place.make()
   const { describe, windlass, get } = programProject(place)

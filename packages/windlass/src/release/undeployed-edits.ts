@@ -3,6 +3,7 @@ import { relative, resolve } from 'node:path'
 import { isCodedError } from '@windlass/errors/coded-error'
 import { expectedRelease, readRecentReleases } from '@windlass/rollout/history'
 import type { Release } from '@windlass/rollout/release'
+import { outputNamesOf } from '@windlass/stack/job-outputs'
 import { withRunningDefaults } from '@windlass/stack/running-defaults'
 import { parseStack, type Stack } from '@windlass/stack/stack'
 import { canonicalJson } from '@windlass/target/canonical-json'
@@ -74,15 +75,21 @@ async function editedStackFile(
   const file = flags.file ?? stackFileHere(context)
   if (file === undefined || file === '-') return []
   const path = resolve(context.directory, file)
-  if (!mayBeNewer(path, release)) return []
   const running = parseStack(release.description)
+  const isNewer = mayBeNewer(path, release)
+  // A deploy that ends after the release of its jobs has not added the components that use their outputs.
+  const mayBeHalfway = Object.values(running.components).some((component) => outputNamesOf(component).length > 0)
+  if (!isNewer && !mayBeHalfway) return []
   try {
     const { stack } = await loadWanted({ file, env: flags.env ?? running.environment, isSourceOptional: true }, context)
     const wanted = stack.unwritten ? withRunningDefaults(stack, running, Date.now()) : stack
-    return stack.name === running.name && hasOtherSettings(wanted, running) ? [path] : []
+    const hasEdits = isNewer
+      ? hasOtherSettings(wanted, running)
+      : Object.keys(wanted.components).some((name) => !(name in running.components))
+    return stack.name === running.name && hasEdits ? [path] : []
   } catch (error) {
     // No release was made from a file that is invalid.
-    if (isCodedError(error, 'STACK_INVALID')) return [path]
+    if (isNewer && isCodedError(error, 'STACK_INVALID')) return [path]
     throw error
   }
 }
