@@ -31,6 +31,11 @@ export function lagOf({ height, chainHeight }: FollowerSample): number {
   return Math.max(0, chainHeight - height)
 }
 
+/** Whether a follower is so far above the head that the two heights cannot be compared, as after a reset of the chain. */
+export function isAhead({ height, chainHeight }: FollowerSample, { maxLagBlocks }: FollowerSpec): boolean {
+  return height - chainHeight > maxLagBlocks + jitterBlocks
+}
+
 /** Adds a sample. A height below the start of the measurement means a reindexing, which begins a new one. */
 export function addSample(
   progress: FollowerProgress | undefined,

@@ -6,6 +6,7 @@ import {
   describeFollower,
   type FollowerProgress,
   followerState,
+  isAhead,
   lagOf,
 } from '@windlass/facts/follower-progress'
 import { sourceOf } from '@windlass/facts/node-source'
@@ -24,7 +25,7 @@ export interface Follower {
   readonly digest: string
   readonly spec: FollowerSpec
   readonly progress?: FollowerProgress | undefined
-  /** Why the last query gave no sample. `isOwnFault` is false if the chain or the target is to blame. */
+  /** Why the last query gave no sample. `isOwnFault` is false if the chain or the target may be to blame. */
   readonly unknown?: { readonly reason: string; readonly isOwnFault: boolean } | undefined
   /** Whether it was sampled long enough to tell that it is not catching up. */
   readonly isMeasured?: boolean | undefined
@@ -63,10 +64,11 @@ export async function sampleFollowers(
       if (own.state === 'silent') return { ...follower, unknown: { reason: own.reason, isOwnFault: !own.isUnseen } }
       if (chainHeight === undefined)
         return { ...follower, unknown: { reason: `no node of ${spec.chain} responds`, isOwnFault: false } }
-      return {
-        ...follower,
-        progress: addSample(progress, { atMs: clock.nowMs(), height: own.height, chainHeight }, spec),
-      }
+      const sample = { atMs: clock.nowMs(), height: own.height, chainHeight }
+      if (!isAhead(sample, spec)) return { ...follower, progress: addSample(progress, sample, spec) }
+      // The nodes may only be syncing, so the follower is not blamed.
+      const reason = `it reports height ${own.height}, but ${spec.chain} is only at ${chainHeight}`
+      return { ...follower, unknown: { reason, isOwnFault: false } }
     })
   })
   return Promise.all(sampled)

@@ -67,6 +67,9 @@ test.each<[string, string, Parameters<typeof upgrade>]>([
   ['stands still within a long stall time', 'not-verified', [keepsUp, stuck, { stallSeconds: 900 }]],
   ['is slower than the chain', 'not-verified', [keepsUp, (head) => Math.floor(head / 2)]],
   ['reports no height', 'not-verified', [keepsUp, () => undefined]],
+  ['stands still far above the head', 'not-verified', [keepsUp, () => 5_000]],
+  ['waits like the old version for a node that syncs', 'not-verified', [() => 5_000, () => 5_000]],
+  ['sees each block before the node', 'verified', [keepsUp, (head) => head + 1, { maxLagBlocks: 0 }]],
   ['reads finalized blocks', 'verified', [finalized, finalized, { maxLagBlocks: 170, stallSeconds: 340 }]],
 ])('the release of an indexer that %s is %s', async (_, outcome, scenario) => {
   const state = outcome === 'failed' ? 'rolled-back' : 'deployed'
@@ -80,6 +83,17 @@ test('an indexer that is catching up passes, with its rate and remaining time', 
     /catching up: \d+ blocks behind node, it adds [\d.]+ a second, about [45] minutes remain/,
   )
   expect(result.events).toContainEqual(expect.objectContaining({ type: 'follower-progress', reason }))
+})
+
+test('an indexer far above the head has no lag in the status, and raises no alarm', async () => {
+  const watcher = await watched()
+  let indexer = keepsUp
+  serveHeights(watcher, () => indexer)
+  await watcher.deploy(releaseOf(2))
+  indexer = () => 5_000
+  await watcher.watchFor(240_000)
+  expect(watcher.types().filter((type) => type !== 'release')).toEqual([])
+  expect(statusIn(await watcher.snapshot()).replicas.at(-1)?.lagBlocks).toBeUndefined()
 })
 
 test('the watcher reports an indexer only after its stall time, and the status has its lag', async () => {
