@@ -109,6 +109,14 @@ test('the preset keeps databases, roles and settings through a drill, an undo, a
   expect([await orders(), await settings()]).toEqual(['third', original])
 })
 
+test('a preset that cannot log in names the variables of its login', async (context) => {
+  await using place = await Place.make()
+  const { sql } = await startPostgres(context, place)
+  place.write('home/data/db-0/cluster/pg_hba.conf', 'local template1 all scram-sha-256\nlocal all all trust\n')
+  await sql('select pg_reload_conf()')
+  expect(await outputOf(place, ['backup'], 1)).toMatch(/no password supplied.*PGUSER and PGPASSWORD/s)
+})
+
 test('a dump or a load that fails or is killed halfway changes nothing, and a load cannot reach the live server', async (context) => {
   await using place = await Place.make()
   // Each command passes half of the dump through, and then runs the script that the test has written.

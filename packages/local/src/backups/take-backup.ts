@@ -21,7 +21,7 @@ import { deleteOldCopies, openRepository } from './copies.ts'
 import type { Snapshot } from './copy-tags.ts'
 import { dataPlaceOf } from './data-place.ts'
 import { dataTool } from './data-tool.ts'
-import { dumpCommandOf } from './dump-commands.ts'
+import { type DumpKind, dumpCommandOf } from './dump-commands.ts'
 import { outsideLinks } from './outside-links.ts'
 import type { PlacedCommand } from './placed-command.ts'
 import { recordUsed, refuseDeletedMount, refuseLinkedData, refuseMissingDisk, refuseSeveralMounts } from './refusals.ts'
@@ -158,6 +158,13 @@ async function copyInUse(work: Work): Promise<void> {
   if (!hasChanged) await writeMark(work.repository, { mark: 'unchanged', id }, work)
 }
 
+const dumpNeeds: Readonly<Record<DumpKind, string>> = {
+  postgres: "the preset must be able to log in with the replica's PGUSER and PGPASSWORD",
+  mongodb:
+    "the preset must be able to log in with the replica's MONGO_INITDB_ROOT_USERNAME and MONGO_INITDB_ROOT_PASSWORD",
+  custom: 'the dump must go to the standard output',
+}
+
 async function dump(work: Work): Promise<void> {
   const { context, backup, replica } = work
   const places = dumpedAmong(placesOf(work))
@@ -171,7 +178,7 @@ async function dump(work: Work): Promise<void> {
       if (!isCodedError(error, 'LOCAL_BACKUP_FAILED')) throw error
       throw failed(
         `The dump of ${replica.name} has failed, and is no backup: ${maskSecrets(context.home, error.message)}`,
-        'The database must run, the dump must go to the standard output, and the destination needs room.',
+        `The database must run, ${dumpNeeds[backup.preset ?? 'custom']}, and the destination needs room.`,
       )
     }),
   )
