@@ -35,6 +35,8 @@ export class SimulatedCosmos {
   references: string[] | undefined = ['first', 'second']
   /** If set, the stack has a sentry, which syncs for this long after each start. */
   sentrySyncMs: number | undefined
+  /** The voting power of the other validators. The key has 10. */
+  othersPower = 90
   hasSignedTwice = false
   /** When the node last began to run. */
   startedAtMs = 0
@@ -43,6 +45,7 @@ export class SimulatedCosmos {
   #ownKey: string | undefined
   #hasSpare = false
   #isHalted = false
+  #cutOffHeight: number | undefined
 
   constructor() {
     const { world, target } = this.simulation
@@ -65,6 +68,12 @@ export class SimulatedCosmos {
   halt(): void {
     this.#makeBlocks()
     this.#isHalted = true
+  }
+
+  /** Takes the peers from the sentry, which stays at its height. */
+  cutOffSentry(): void {
+    this.#makeBlocks()
+    this.#cutOffHeight = this.#blocks.length
   }
 
   /** Returns the outcome of a deploy, or the code of its refusal. */
@@ -137,6 +146,9 @@ export class SimulatedCosmos {
     const startedAtMs = world.processes().find(({ name }) => name === 'sentry-0')?.startedAtMs ?? 0
     const progress = (clock.nowMs() - startedAtMs) / (this.sentrySyncMs ?? 1)
     const identity = { id: 'SENTRY', power: 0 }
+    const peers = this.#cutOffHeight ? [] : [{ node_info: { id: 'PUBLIC' } }]
+    if (path === '/net_info') return this.#respond(path, { n_peers: String(peers.length), peers })
+    if (path === '/status' && this.#cutOffHeight) return this.#respond(`/status?height=${this.#cutOffHeight}`, identity)
     if (progress >= 1 && !this.#isHalted) return this.#respond(path, identity)
     const height = this.#isHalted ? this.#blocks.length : 1 + Math.floor(progress * 100)
     const status = { ...identity, sync_info: { latest_block_height: height, catching_up: true } }
@@ -150,7 +162,11 @@ export class SimulatedCosmos {
     const time = new Date(atMs)
     const block = { hash: `block-${height}`, time, signers, block_metas: [{ header: { time } }] }
     const status = { sync_info: { latest_block_height: height }, network: 'main', id: this.#ownKey, power: 10 }
-    return { status: 200, body: JSON.stringify({ result: { ...block, ...status, ...overrides } }) }
+    const validators = [
+      { address: 'OTHERS', voting_power: String(this.othersPower) },
+      { address: 'KEY', voting_power: '10' },
+    ]
+    return { status: 200, body: JSON.stringify({ result: { ...block, ...status, validators, ...overrides } }) }
   }
 }
 

@@ -5,6 +5,7 @@ import type { AskedNode, Head } from '../ask/node-report.ts'
 import { sourceOf } from '../ask/node-source.ts'
 import { withDeadline } from '../clock.ts'
 import { askCommits, type Commit, isBlockAfter, newestVoteHeight } from './commits.ts'
+import { askStackPosition } from './stack-position.ts'
 
 /** A node that can report the commits of a CometBFT chain. */
 export type Witness = AskedNode & { readonly name: string }
@@ -18,12 +19,14 @@ export interface VoteQuery {
   readonly endedAtMs?: number | undefined
   /** The chain IDs that the node is known by. If there are none, every witness counts. */
   readonly networks: readonly string[]
+  /** All keys of the stack, which show whether the chain needs it. Without them, it is assumed to. */
+  readonly stackKeys?: readonly string[] | undefined
 }
 
 type Testimony =
   | { readonly state: 'current' | 'halted'; readonly height: number; readonly foreignKeys: readonly string[] }
-  /** A `joining` node is syncing, and has either no block or a recent one. */
-  | { readonly state: 'silent' | 'behind' | 'joining'; readonly reason: string }
+  /** A `joining` node is syncing and has a recent block. An `empty` one is syncing and has none. */
+  | { readonly state: 'silent' | 'behind' | 'joining' | 'empty'; readonly reason: string }
   | { readonly state: 'unrelated' }
 
 /** A signer that misses some blocks still shows in this many. */
@@ -46,6 +49,29 @@ export async function askForeignVotes(
   limitMs = longestCheckMs,
 ): Promise<SignsElsewhere> {
   const testimonies = await Promise.all(witnesses.map((witness) => askWitness(witness, query, limitMs)))
+  const answer = answerOf(witnesses, testimonies)
+  const { stackKeys } = query
+  const inState = (...states: Testimony['state'][]) =>
+    witnesses.filter((_, index) => states.some((state) => state === testimonies[index]?.state))
+  const [readable, lagging] = [inState('current', 'halted'), inState('behind', 'joining')]
+  const isConfirmed = readable.some(({ reference }) => reference !== undefined)
+  const isSettled = answer.state === 'yes' || (answer.state === 'unknown' && !answer.isPartial)
+  if (stackKeys === undefined || isConfirmed || isSettled) return answer
+
+  // If the chain runs without this stack, nodes that lag or are cut off have missed the blocks that matter.
+  const nodes = [...readable, ...lagging].map((node) => ({ ...node, callMs: callLimitsMs.least }))
+  const { isDispensable, isCutOff } = await askStackPosition(nodes, stackKeys)
+  if (!isDispensable || (readable.length > 0 && !isCutOff)) return answer
+  const reasons = readable.map(({ name }) => `${name}: it has no peer outside this stack`)
+  return { state: 'unknown', reason: [...reasonsOf(witnesses, testimonies), ...reasons].join('; '), isPartial: false }
+}
+
+function reasonsOf(witnesses: readonly Witness[], testimonies: readonly Testimony[]): readonly string[] {
+  return testimonies.flatMap((one, index) => ('reason' in one ? `${witnesses[index]?.name}: ${one.reason}` : []))
+}
+
+/** Combines the testimonies, which are in the order of their witnesses. */
+function answerOf(witnesses: readonly Witness[], testimonies: readonly Testimony[]): SignsElsewhere {
   const readable = testimonies.filter((one) => 'height' in one)
   const bestHeight = Math.max(0, ...readable.map(({ height }) => height))
   // A witness that has halted below the others knows only the past.
@@ -53,16 +79,14 @@ export async function askForeignVotes(
   const keys = [...new Set(credible.flatMap(({ foreignKeys }) => foreignKeys))]
   if (keys.length > 0) return { state: 'yes', keys }
 
-  const reasons = testimonies.flatMap((one, index) =>
-    'reason' in one ? `${witnesses[index]?.name}: ${one.reason}` : [],
-  )
+  const reasons = reasonsOf(witnesses, testimonies)
   if (reasons.length === 0 || credible.some(({ state }) => state === 'current')) return { state: 'no' }
   const reason = reasons.join('; ')
   const ofReferences = testimonies.filter((_, index) => witnesses[index]?.reference !== undefined)
   if (credible.length === 0) {
     // The nodes of a private network may be unable to catch up until this one has started.
     const isPartial = testimonies.some(
-      ({ state }) => state === 'joining' || (state === 'behind' && ofReferences.length === 0),
+      ({ state }) => state === 'joining' || state === 'empty' || (state === 'behind' && ofReferences.length === 0),
     )
     return { state: 'unknown', reason, isPartial }
   }
@@ -158,7 +182,7 @@ function whyUnfit(
   if (!head.isSyncing) return undefined
   // A node of a new chain that waits for peers looks like one in a state sync.
   return head.height === 0
-    ? { state: 'joining', reason: 'it has no block yet' }
+    ? { state: 'empty', reason: 'it has no block yet' }
     : { state: 'behind', reason: 'it is still syncing' }
 }
 

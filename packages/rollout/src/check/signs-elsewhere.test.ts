@@ -160,6 +160,41 @@ describe.each([
   })
 })
 
+describe.each([
+  ['silent references', ['first', 'second']],
+  ['no reference', undefined],
+])('after a stop, with a sentry and %s', (_, references) => {
+  async function stoppedBesideSentry() {
+    const chain = Object.assign(new SimulatedCosmos(), { references, sentrySyncMs: 1 })
+    await occasions['a stopped key'](chain)
+    Object.assign(chain.faults, silent)
+    return chain
+  }
+
+  test.each<[string, (chain: SimulatedCosmos) => unknown]>([
+    ['is cut off', (chain) => chain.cutOffSentry()],
+    ['is far behind', (chain) => Object.assign(chain, { sentrySyncMs: 1e9 })],
+  ])('the start is refused if the sentry %s', async (_, fail) => {
+    const chain = await stoppedBesideSentry()
+    fail(chain)
+    chain.setSpare(true)
+    await chain.simulation.pause()
+    expect([await chain.run('start'), chain.hasSignedTwice]).toEqual(['WINDLASS_KEY_UNCHECKED', false])
+  })
+
+  test('an idle key passes', async () => {
+    const chain = await stoppedBesideSentry()
+    expect(await chain.run('start')).toMatch(/verified(?!.*could not check)/)
+  })
+
+  test('a key with a third of the power starts, because its sentry cannot catch up without it', async () => {
+    const chain = await stoppedBesideSentry()
+    chain.othersPower = 20
+    chain.halt()
+    expect(await chain.run('start')).toMatch(unchecked)
+  })
+})
+
 test('references that hang are waited for only once', async () => {
   const chain = new SimulatedCosmos()
   const start = await occasions['a key after down'](chain)

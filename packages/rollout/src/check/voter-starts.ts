@@ -1,4 +1,5 @@
 import type { ChainGateSpec } from '@windlass/contract/gate-spec'
+import { maySign } from '@windlass/contract/signing'
 import { askForeignVotes, type VoteQuery } from '@windlass/facts/foreign-votes'
 import type { NodeBaselines } from '@windlass/facts/node-baseline'
 import { claimsExcept, type Holder } from '@windlass/target/claim'
@@ -94,7 +95,7 @@ async function askStart(facts: VoterFacts, replica: StartingReplica): Promise<Ke
   }
   if (query.keys.length === 0) return undefined
 
-  const known = [...signers.flatMap(({ keys }) => keys), ...Object.values(recorded).map(({ id }) => id)]
+  const known = [...signers.flatMap(({ keys }) => keys), ...Object.values(recorded).flatMap(({ id }) => id ?? [])]
   const isNew = query.keys.some((key) => !known.includes(key))
   // Every full node has a key too.
   const isFullNode = !isNew && !isValidator && !holder.mayHavePower
@@ -105,10 +106,26 @@ async function askStart(facts: VoterFacts, replica: StartingReplica): Promise<Ke
   }
   // The time is only a fallback: after a boot, a stop dates from later than the node's end.
   const endedAtMs = query.lastVoteHeight ? undefined : (stopped?.readiness.sinceMs ?? latestEndMs(situation, holder))
-  const answer = await askForeignVotes(witnesses, { ...query, endedAtMs: isNew ? undefined : endedAtMs })
+  const answer = await askForeignVotes(witnesses, {
+    ...query,
+    endedAtMs: isNew ? undefined : endedAtMs,
+    stackKeys: [...known, ...query.keys, ...keysInFiles(facts)],
+  })
   if (answer.state === 'unknown' && isFullNode) return undefined
   // Sentries that were stopped with the signer owe no answer, or the restart of a whole network could be refused.
   return { name, answer, needsAnswer: isNew || (stopped !== undefined && !late), remedy }
+}
+
+/** The keys in the files of all replicas, including those that have never run. */
+function keysInFiles({ changeContext, situation }: VoterFacts): readonly string[] {
+  return situation.wanted
+    .filter(({ signs }) => maySign(signs))
+    .flatMap((holder) =>
+      holder.addresses
+        .filter(({ kind }) => kind === 'replica')
+        .flatMap(({ name }) => voterFilesOf(changeContext, holder, name)),
+    )
+    .map(({ id }) => id)
 }
 
 /** Selects the keys that a running replica would gain with its restart. */
