@@ -98,4 +98,6 @@ export interface Unverified {
   readonly kind?: UnverifiedKind | undefined
   /** The replica that has an `unchecked-key`, or its workload if the replicas had no names yet. */
   readonly replica?: string | undefined
+  /** The pods that have `unread-settings`. */
+  readonly pods?: readonly string[] | undefined
 }

@@ -37,8 +37,14 @@ export function unverifiedIn(paragraph: string | undefined): readonly Unverified
     const [, what, command] = linePattern.exec(line) ?? []
     if (what === undefined || command === undefined) return []
     const [kind] = formerWords.find(([, words]) => words.test(what)) ?? []
-    return { what, command, kind }
+    return withFormerPods({ what, command, kind })
   })
+}
+
+/** Up to format 6, only the words of an unverified check named its pods. */
+export function withFormerPods(check: Unverified): Unverified {
+  if (check.kind !== 'unread-settings' || check.pods !== undefined) return check
+  return { ...check, pods: check.what.split(' since the start of ')[1]?.split(', ') }
 }
 
 const harmlessRemarks: Partial<Record<UnverifiedKind, string>> = {
@@ -57,8 +63,7 @@ export function isRisk(unverified: Unverified): boolean {
 }
 
 /** Whether an unverified check of the time `atMs` concerns pods with outdated settings, all of which have been replaced since. */
-export function isResolvedByRestart({ kind, what }: Unverified, { resources }: Observation, atMs: number): boolean {
-  const pods = kind === 'unread-settings' ? what.split(' since the start of ')[1]?.split(', ') : undefined
+export function isResolvedByRestart({ pods }: Unverified, { resources }: Observation, atMs: number): boolean {
   if (pods === undefined) return false
   return resources
     .flatMap(({ replicas }) => replicas)

@@ -28,6 +28,7 @@ const unverifiedCheckSchema = z.object({
   command: z.string(),
   kind: z.enum(unverifiedKinds).optional().catch(undefined),
   replica: z.string().optional(),
+  pods: z.array(z.string()).readonly().optional(),
 })
 
 const causeSchema = z.object({

@@ -2,7 +2,7 @@ import { digestOf } from '@windlass/target/canonical-json'
 import { z } from 'zod'
 import type { StoredRecords } from '../plan/open-change.ts'
 import { isDamage } from '../plan/record-damage.ts'
-import { unverifiedIn } from '../plan/unverified.ts'
+import { unverifiedIn, withFormerPods } from '../plan/unverified.ts'
 import type { Action } from './action-history.ts'
 import type { Release } from './release.ts'
 import { failed, type Verdict, verdictSchema, verified, withUnverifiedChecks } from './verdict-schema.ts'
@@ -43,7 +43,10 @@ async function readRecord({ records, signal }: StoredRecords) {
 
 export async function readVerdicts(stored: StoredRecords): Promise<Verdicts> {
   const byDigest = new Map((await readRecord(stored)).map(({ digest, verdict }) => [digest, verdict]))
-  return (entry) => byDigest.get(fingerprintOf(entry)) ?? migratedVerdict(entry)
+  return (entry) => {
+    const verdict = byDigest.get(fingerprintOf(entry))
+    return verdict ? { ...verdict, unverified: verdict.unverified.map(withFormerPods) } : migratedVerdict(entry)
+  }
 }
 
 export async function writeVerdict(stored: StoredRecords, entry: HistoryEntry, verdict: Verdict): Promise<void> {

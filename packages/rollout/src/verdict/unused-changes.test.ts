@@ -7,6 +7,8 @@ import { revertedKeyWarnings } from '../plan/reverted-secrets.ts'
 import { isResolvedByRestart } from '../plan/unverified.ts'
 import { writeRelease } from '../records/history.ts'
 import type { Release } from '../records/release.ts'
+import { verified, withUnverifiedChecks } from '../records/verdict-schema.ts'
+import { readVerdicts, writeVerdict } from '../records/verdicts.ts'
 import { rolledBackFromMs, unusedChanges } from './unused-changes.ts'
 
 test('pods from before the releases that a rollback takes back have its settings, unless they had missed those too', async () => {
@@ -68,8 +70,21 @@ test.each([
 test('the advice to restart holds only for a pod that is older than the release', () => {
   const { unverifiedChecks, observation } = afterRotation('data.API_KEY', { secretRef: { name: 'logins' } })
   const resolvedFor = (releaseMs: number) =>
-    unverifiedChecks.map((unverifiedCheck) => isResolvedByRestart(unverifiedCheck, observation, releaseMs))
+    unverifiedChecks.map((unverifiedCheck) =>
+      isResolvedByRestart({ ...unverifiedCheck, what: 'noise' }, observation, releaseMs),
+    )
   expect([resolvedFor(10), resolvedFor(1)]).toEqual([[false], [true]])
+})
+
+test('a verdict that an earlier version has stored gets its pods from its words', async () => {
+  const { deploy, releases, target } = simulate()
+  await deploy(quorumRelease({ version: 1 }))
+  const [release] = (await releases()) as [Release]
+  const what = 'ConfigMap settings has changed since the start of api-0, api-1'
+  const stored = { records: target.records, signal: new AbortController().signal }
+  const former = withUnverifiedChecks(verified, [{ what, command: 'windlass restart api', kind: 'unread-settings' }])
+  await writeVerdict(stored, release, former)
+  expect((await readVerdicts(stored))(release)?.unverified).toMatchObject([{ pods: ['api-0', 'api-1'] }])
 })
 
 test('a rollback names the keys that it reverts', () => {

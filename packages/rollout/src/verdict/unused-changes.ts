@@ -159,9 +159,10 @@ function unreadSettings(operation: AnyOperation, { rendered, observation, isOlde
     }
     const pods = observation.resources.find((resource) => resource.id === id)?.replicas.filter(isOlder) ?? []
     if (pods.length === 0) return []
-    const what = `${kind} ${name} has changed since the start of ${pods.map((pod) => pod.name).join(', ')}`
+    const names = pods.map((pod) => pod.name)
+    const what = `${kind} ${name} has changed since the start of ${names.join(', ')}`
     const command = `windlass restart ${commandNameOf({ id, component }, rendered.resources)}`
-    return [{ what, command, kind: 'unread-settings' }]
+    return [{ what, command, kind: 'unread-settings', pods: names }]
   })
 }
 
