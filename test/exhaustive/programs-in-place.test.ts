@@ -39,6 +39,23 @@ test.each([
   expect(await get()).toBe('one')
 })
 
+test('edits that a deploy has built without replacing the service are part of the release', async () => {
+  await using place = await Place.make()
+  const { describe, windlass, get } = site(place)
+  describe({ files: ['main.js'] }, { build: { ...build, args: ['src/page.js'], migrates: false } })
+  for (const text of ['one', 'two']) {
+    place.write('api/src/page.js', text)
+    expect(await windlass('deploy')).toMatch(/^0 .*is verified/s)
+  }
+  expect(await windlass('restart build')).toMatch(/^0 .*is verified/s)
+  expect(await get()).toBe('two')
+  expect(await windlass('rollback')).toMatch(doubt)
+
+  await windlass('deploy')
+  place.write('api/src/more.js', 'three')
+  expect(await windlass('restart build')).toMatch(doubt)
+})
+
 test('commands name the edits that they leave undeployed', async () => {
   await using place = await Place.make()
   const { describe, windlass } = programProject(place)

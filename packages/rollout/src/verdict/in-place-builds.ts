@@ -56,8 +56,7 @@ async function whyOutputMayDiffer(
   })
   if (skipped) return `a rollback skipped ${skipped.component}, which may be its build unless it has \`migrates: true\``
 
-  const deploys = changes.filter(({ kind, rendered }) => kind === 'deploy' && rendered && hasVersion(rendered, service))
-  const origin = deploys.findLast((change) => operationOn(change, service)) ?? deploys[0]
+  const origin = originOf(service, builds, changes)
   if (origin === undefined) return undefined
   const later = changes.slice(changes.indexOf(origin) + 1)
   const rerun = builds.filter((job) => {
@@ -72,6 +71,21 @@ async function whyOutputMayDiffer(
   if (rerun.length > 0 && untracked === undefined) return undefined
   if (untracked && hasEdits) return `${untracked.component} has run with your present files`
   return outputs.length > 0 ? `${outputs.join(', ')} changed after its deploy` : undefined
+}
+
+/** Finds the deploy that made the build output which a service should serve. */
+function originOf(service: Resource, builds: readonly Resource[], changes: readonly Change[]): Change | undefined {
+  const deploys = changes.filter(({ kind, rendered }) => kind === 'deploy' && rendered && hasVersion(rendered, service))
+  // A deploy may run the builds and leave the service alone. That counts until a rollback takes it back.
+  const sinceRollback = changes.slice(changes.findLastIndex(({ kind }) => kind === 'rollback') + 1)
+  const hasRebuilt = (change: Change) =>
+    sinceRollback.includes(change) && builds.length > 0 && builds.every((job) => runsJob(change, job))
+  return deploys.findLast((change) => operationOn(change, service) || hasRebuilt(change)) ?? deploys[0]
+}
+
+function runsJob(change: Change, job: Resource): boolean {
+  const operation = operationOn(change, job)
+  return operation?.kind === 'apply' && !operation.hasRun
 }
 
 /** Lists the jobs before a service that are declared as builds, or that nothing shows to be migrations. */
