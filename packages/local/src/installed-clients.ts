@@ -2,14 +2,14 @@ import { readlinkSync, realpathSync } from 'node:fs'
 import { basename, dirname, resolve } from 'node:path'
 import type { ProcessSet } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
-import { isInstalledProgram, namedFiles, packageIn } from './code/named-files.ts'
+import { isInstalledProgram, isRunner, namedFiles, packageIn } from './code/named-files.ts'
 import { currentPrograms } from './cosmovisor.ts'
-import { fileAt, hashFile, ifReadable, isInside } from './files/file-facts.ts'
+import { fileAt, hashFile, ifReadable, inRealDirectory, isInside } from './files/file-facts.ts'
 import { dataDirectoryOf, type Home } from './files/home.ts'
 import { findOnPath } from './interpreter.ts'
 import { processesOf } from './processes/stray-processes.ts'
 import { processSetOf } from './state/render-desired.ts'
-import { binaryBehind } from './upgrade-program.ts'
+import { likelyBinaryBehind } from './upgrade-program.ts'
 
 interface InstalledClient {
   /** The content is undefined for a client that is not found. */
@@ -65,10 +65,15 @@ function startedPrograms(
   { program, directory, files = [] }: ProcessSet,
   path: string,
 ): readonly { readonly name: string; readonly file: string | undefined }[] {
-  const name = directory && binaryBehind({ file: program, directory, path })
-  if (!name || !isInstalledProgram([name], directory) || (name === program && !isInstalled(name))) return []
-  if (files.some((listed) => isInside(name, resolve(directory, listed)))) return []
-  return [{ name, file: name.includes('/') ? name : findOnPath(name, path) }]
+  const name = directory && likelyBinaryBehind({ file: program, directory, path })
+  if (!name || isRunner(name)) return []
+  const file = name.includes('/') ? resolve(directory, name) : findOnPath(name, path)
+  const isCode =
+    name === program
+      ? !isInstalledProgram([name], directory) || !isInstalled(name)
+      : file !== undefined && namedFiles([program], directory).includes(inRealDirectory(file))
+  const isListed = files.some((listed) => isInside(resolve(directory, name), resolve(directory, listed)))
+  return isCode || (isListed && name.includes('/')) ? [] : [{ name, file }]
 }
 
 /** The program of an npm package is a stub that is the same in all versions. */

@@ -36,3 +36,11 @@ export function binaryBehind(program: Parameters<typeof scriptOf>[0]): string | 
   // A script that names the file twice may install it.
   return script?.indexOf(binary) === script?.lastIndexOf(binary) ? binary : undefined
 }
+
+/** Like {@link binaryBehind}, but also follows `exec NAME` and `exec ./PATH` if the script keeps its PATH and directory. */
+export function likelyBinaryBehind(program: Parameters<typeof scriptOf>[0]): string | undefined {
+  const script = scriptOf(program) ?? ''
+  const name = /^exec +(["']?)([\w.][\w./@+-]*)\1(?=\s|$)/m.exec(script)?.[2]
+  const isCertain = name !== undefined && !wrapper.test(name) && !/\bPATH=|\bcd\s/.test(script)
+  return binaryBehind(program) ?? (isCertain ? name : undefined)
+}

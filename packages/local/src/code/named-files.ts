@@ -13,10 +13,15 @@ const runners = new RegExp(
     .join('|')})$`,
 )
 
+/** Whether a program runs the code of its working directory, as `node` does. */
+export function isRunner(program: string): boolean {
+  return runners.test(basename(program))
+}
+
 /** Whether a command starts an installed program such as `redis-server`, and not code of its directory. */
 export function isInstalledProgram(command: readonly string[], directory: string): boolean {
   const [program = ''] = command
-  if (runners.test(basename(program))) return false
+  if (isRunner(program)) return false
   return !namedFiles(command, directory).some((path) => {
     const stats = fileAt(path)
     return isInside(path, directory) && isSource(path, stats && isExecutable(stats))
