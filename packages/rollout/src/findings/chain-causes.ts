@@ -67,7 +67,11 @@ export const chainCauses = {
   'key-slashed': row(
     { severity: 'unhealthy', notify: 'never', runbook: null, traits: ['not-serving'] },
     'The key has signed in two places. Stop the keys that run with it until you know the second place.',
-    run('Stop the other keys, if Windlass runs them.', 'stop', component),
+    run(
+      'If Windlass runs the node with this key, stop it. That also stops any keys that run with it.',
+      'stop',
+      component,
+    ),
     task('Find the second signer and end it. Then take the key out of the stack: it can never sign again.'),
   ),
   doppelganger: row(
