@@ -37,6 +37,7 @@ const actions = ['restart', 'stop', 'start', 'backup', 'restore', 'drill', 'resy
 const exemptions: readonly (readonly [commands: string[], consents: Consent[], reason: string])[] = [
   [['rollback', 'abort', 'failover'], ['stalled-network', 'reference-mismatch'], 'a recovery always accepts these'],
   [['failover'], ['cancel-upgrade'], 'it neither rolls back nor drops an upgrade from the file'],
+  [actions, ['start-stopped'], 'they bring back no removed node'],
   [['start', 'drill'], ['quorum-loss', 'abandon-migration', 'missed-proposal'], 'they stop nothing'],
   [['stop'], ['abandon-migration'], 'giving the replica up is its purpose'],
   [['stop', 'restore'], ['missed-proposal'], 'they never wait for a proposal'],

@@ -77,7 +77,7 @@ export class SimulatedCosmos {
   }
 
   /** Returns the outcome of a deploy, or the code of its refusal. */
-  up(custom: object = {}): Promise<string> {
+  up(custom: object = {}, ...consents: Consent[]): Promise<string> {
     const sentries = this.sentrySyncMs === undefined ? [] : [{ name: 'sentry', described: { signs: false } }]
     const { description, rendered } = signingStack([{ name: 'a', key: 'key', volume: 'data-a-0' }, ...sentries])
     const gate: ChainGateSpec = {
@@ -92,7 +92,7 @@ export class SimulatedCosmos {
       ...one,
       gates: [...one.gates, one.component === 'sentry' ? sentryGate : gate],
     }))
-    return outcomeOf(this.simulation.deploy({ ...rendered, workloads }, { description }))
+    return outcomeOf(this.simulation.deploy({ ...rendered, workloads }, { description, consents: new Set(consents) }))
   }
 
   run(command: 'stop' | 'start' | 'restart', ...consents: Consent[]): Promise<string> {

@@ -39,7 +39,10 @@ export function checkPlan<Plan extends RunnablePlan & Partial<Pick<Checked, 'obs
     Object.values(rules).flatMap((rule) => [...rule(holder, effects, situation)]),
   )
   // The user cannot accept the risk `still-running`, because the earlier holder can always be stopped first.
-  const isAccepted = (risk: Risk) => risk.isAccepted || (acceptsDoubleSigning && risk.kind !== 'still-running')
+  const isAccepted = (risk: Risk) =>
+    risk.isAccepted ||
+    (acceptsDoubleSigning && risk.kind !== 'still-running') ||
+    (consents.has('start-stopped') && risk.kind === 'stopped-key' && risk.isRemoved)
   const refused = risks.filter((risk) => !risk.isWarning && !isAccepted(risk))
   const warned = risks.filter((risk) => !refused.some(({ holder }) => holder === risk.holder))
   const sentencesOf = (chosen: readonly Risk[]) => [...new Set(chosen.map((risk) => warningOf(risk, situation)))]

@@ -57,6 +57,14 @@ export function stoppedSigners(situation: Situation, holder: Holder): readonly P
   })
 }
 
+/** Whether a user has stopped a node that was then removed, as by `down`, so that `start` no longer finds it. */
+export function hasRemovedStop(situation: Situation, holder: Holder): boolean {
+  // The beacon nodes of an Ethereum validator are removed with it, so nothing could be asked about its keys.
+  if (!holder.isChain || holder.slashingHistory) return false
+  if (hasStopped(situation, holder) || replicasOf(situation, holder).length > 0) return false
+  return stoppedSigners(situation, holder).some(({ id }) => id === holder.id)
+}
+
 /** Whether the only sign that `holder` has the key of a past signer is that it came after it, with other secrets. */
 export function isMereSuccessor(signer: PastSigner, holder: Holder): boolean {
   return !linksOf(holder).some((isLinked) => isLinked(signer)) && !hidesKey(signer) && !hidesKey(holder)

@@ -13,7 +13,9 @@ export type Risk = {
   readonly isAccepted?: boolean
 } & (
   | { readonly kind: 'lost-machine' | 'overlap' | 'older-votes' | 'removed-key' | 'retired-key' | 'more-replicas' }
-  | { readonly kind: 'same-program' | 'shared-votes' | 'stopped-key'; readonly other: Holder }
+  | { readonly kind: 'same-program' | 'shared-votes'; readonly other: Holder }
+  /** `isRemoved` says that the holder itself was stopped and then removed, so that `start` cannot bring it back. */
+  | { readonly kind: 'stopped-key'; readonly other: Holder; readonly isRemoved?: boolean }
   | { readonly kind: 'outsider'; readonly pod: string; readonly claims: readonly Claim[] }
   | { readonly kind: 'moved-mount'; readonly volume: string; readonly from: string; readonly to: string }
   | { readonly kind: 'copied-state'; readonly original: string }
@@ -62,13 +64,19 @@ export function riskInWords(risk: Risk, situation: Situation): Words {
           why: `${name} would start, although you have stopped it and it may sign`,
           hint: `If it holds no key, set \`signs: false\`. If its key runs nowhere else, ${consent}.`,
         }
+      if (risk.isRemoved)
+        return {
+          code: 'WINDLASS_KEY_SIGNS',
+          why: `${name} would start, although you have stopped it`,
+          hint: `If its key runs nowhere else and its last vote is in place, pass ${flagOf('start-stopped')}. That keeps the checks of \`windlass start\`, which ${flagOf('double-signing')} skips.`,
+        }
       return {
         code: 'WINDLASS_KEY_SIGNS',
         why:
           risk.other.name === name
             ? `${name} would start, although you have stopped it`
             : `${name} would start with the key of ${risk.other.name}, which you have stopped`,
-        hint: `If its key runs nowhere else and its last vote is in place, ${consent}.`,
+        hint: `If its key runs nowhere else and its last vote is in place, ${consent}, which does not ask the chain.`,
       }
     case 'outsider':
       return {

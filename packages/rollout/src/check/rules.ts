@@ -2,6 +2,7 @@ import { maySign } from '@windlass/contract/signing'
 import { type Claim, claimsExcept, type Holder, sharedClaims } from '@windlass/target/claim'
 import {
   cannotHaveVoted,
+  hasRemovedStop,
   isMereSuccessor,
   movedMount,
   signersWithLaterVotes,
@@ -108,8 +109,10 @@ export const rules: { [Kind in Risk['kind']]: Rule<Kind> } = {
     }
     if (!mayHaveVoted(holder)) return
     const keepsStop = hasStopped(situation, holder) && !plan.removes(holder)
-    for (const other of stoppedSigners(situation, holder))
-      if (other.id !== holder.id || !keepsStop) yield { kind: 'stopped-key', holder, other }
+    for (const other of stoppedSigners(situation, holder)) {
+      const isRemoved = other.id === holder.id && hasRemovedStop(situation, holder)
+      if (other.id !== holder.id || !keepsStop) yield { kind: 'stopped-key', holder, other, isRemoved }
+    }
   },
 
   /** A signer on a machine that does not answer is not replaced. */

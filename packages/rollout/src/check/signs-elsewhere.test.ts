@@ -29,6 +29,12 @@ const occasions = {
     await chain.down()
     return () => chain.up()
   },
+  async 'a stopped key after down'(chain: SimulatedCosmos) {
+    await chain.up()
+    await chain.run('stop')
+    await chain.down()
+    return () => chain.up({}, 'start-stopped')
+  },
 }
 
 afterEach(() => vi.restoreAllMocks())
@@ -232,4 +238,19 @@ test('`verify` does not pass a key whose check was incomplete', async () => {
   chain.files = []
   await chain.up()
   expect(await adviceOfVerify(chain)).toHaveLength(1)
+})
+
+test('a key that was stopped before down starts only with consent, and once its sentry has answered', async () => {
+  const chain = new SimulatedCosmos()
+  Object.assign(chain, { references: undefined, sentrySyncMs: 5_000 })
+  const start = await occasions['a stopped key after down'](chain)
+  expect(await chain.up()).toBe('WINDLASS_KEY_SIGNS')
+  expect(await start()).not.toMatch(/WINDLASS|could not check/)
+
+  await chain.run('stop')
+  await chain.down()
+  chain.cutOffSentry()
+  chain.setSpare(true)
+  await start()
+  expect([await chain.up(), chain.hasSignedTwice]).toEqual(['WINDLASS_KEY_SIGNS', false])
 })

@@ -11,6 +11,7 @@ import { chainGateOf, haltUpgradeOf } from '../plan/chain-gate.ts'
 import { lastDeployed } from '../records/history.ts'
 import type { ChangeFacts } from './apply-rules.ts'
 import { type KeyStart, latestEndMs, runningKeys, type StartingReplica, startingReplicas } from './key-start.ts'
+import { hasRemovedStop } from './past-signers.ts'
 import { startingSentries } from './starting-sentries.ts'
 import { holdsVotingKeys, voteQueryOf, voterFilesOf, witnessesOf } from './starting-voters.ts'
 
@@ -113,7 +114,8 @@ async function askStart(facts: VoterFacts, replica: StartingReplica): Promise<Ke
   })
   if (answer.state === 'unknown' && isFullNode) return undefined
   // Sentries that were stopped with the signer owe no answer, or the restart of a whole network could be refused.
-  return { name, answer, needsAnswer: isNew || (stopped !== undefined && !late), remedy }
+  const isStopped = stopped !== undefined && !late
+  return { name, answer, needsAnswer: isNew || isStopped || hasRemovedStop(situation, holder), remedy }
 }
 
 /** The keys in the files of all replicas, including those that have never run. */

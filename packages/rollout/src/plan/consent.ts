@@ -2,6 +2,8 @@
 export type Consent =
   /** A key may start although it may run elsewhere, or without its last vote. */
   | 'double-signing'
+  /** A release may start a node that the user had stopped before its removal. The chain is still asked about its key. */
+  | 'start-stopped'
   /** Nodes may stop although too few others remain. */
   | 'quorum-loss'
   /** A validator may be interrupted although it is about to propose a block. */
@@ -25,6 +27,7 @@ export const noConsents: Consents = new Set()
 
 const flags = {
   'double-signing': { flag: '--accept-double-signing', option: 'acceptDoubleSigning' },
+  'start-stopped': { flag: '--start-stopped', option: 'startStopped' },
   'quorum-loss': { flag: '--accept-quorum-loss', option: 'acceptQuorumLoss' },
   'missed-proposal': { flag: '--accept-missed-proposal', option: 'acceptMissedProposal' },
   'abandon-migration': { flag: '--abandon-migration', option: 'abandonMigration' },

@@ -31,7 +31,8 @@ const usualOptions: Readonly<Record<string, readonly string[]>> = {
 }
 
 /** A refusal names the consent that lifts it, so users need not find these in the help. */
-const alwaysRare = /^--(accept-.*|abandon-migration|cancel-upgrade|force-conflicts|no-backup|no-rollback|observe)$/
+const alwaysRare =
+  /^--(accept-.*|abandon-migration|cancel-upgrade|force-conflicts|no-backup|no-rollback|start-stopped|observe)$/
 const rareHeading = 'Rare options:'
 
 /** Lays out the help of a command: its examples, the usual options, then the rare ones. */
