@@ -7,6 +7,7 @@ import {
   type StreamStatus,
   streamStatusPath,
 } from '../packages/contract/src/stream-status.ts'
+import { withConsumers } from '../packages/detect/src/publish/whole-stream.ts'
 import { unseenHealth } from '../packages/rollout/src/findings/health.ts'
 import { chainRelease } from '../packages/rollout/testing/simulated-release.ts'
 import { simulate } from '../packages/rollout/testing/simulation.ts'
@@ -86,4 +87,22 @@ test('late monitors, and those that cannot match, degrade the health but roll no
   const report = await health()
   expect(report.reasons).toHaveLength(2)
   expect([healthExitCode(report, {}), healthExitCode(report, { ignoreExternal: true })]).toEqual([1, 0])
+})
+
+test.each([
+  ['source-blind', 'degraded'],
+  ['monitor-cannot-match', 'degraded'],
+  ['receiver-down', 'degraded'],
+  ['impaired', 'healthy'],
+] as const)('a detector with the condition %s is %s whatever its words, also as a consumer', async (kind, state) => {
+  const { world, health } = await blindAfter({})
+  const call = world.call.bind(world)
+  const well: StreamStatus = { model: null, sources: [], transactionsScored: 1, anomalies: 0 }
+  const impaired = { ...well, problems: ['qz7'], conditions: [{ kind, subject: 'vault', text: 'qz7' }] }
+  const report = { version: 1, name: 'consumer-0', atMs: 0, isLast: false, status: impaired } as const
+  for (const status of [impaired, withConsumers(well, [report], 0)]) {
+    world.call = (options) =>
+      options.request.path === streamStatusPath ? { status: 200, body: JSON.stringify(status) } : call(options)
+    expect((await health()).state).toBe(state)
+  }
 })

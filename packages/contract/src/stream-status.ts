@@ -90,6 +90,16 @@ const monitorStatusSchema = z.object({
   problem: z.string().optional(),
 })
 
+/** A problem of a detector that is ready. A kind that a later version has added counts as `impaired`. */
+const detectorConditionSchema = z.object({
+  kind: z.enum(['source-blind', 'monitor-cannot-match', 'receiver-down', 'impaired']).catch('impaired'),
+  /** The name of the source or the monitor. */
+  subject: z.string().optional(),
+  /** The consumer that has reported the problem to a replica of the API. */
+  consumer: z.string().optional(),
+  text: z.string(),
+})
+
 /** The body of {@link streamStatusPath}. */
 export const streamStatusSchema = z.object({
   /** `null` until the first model is trained. */
@@ -109,6 +119,8 @@ export const streamStatusSchema = z.object({
   anomalies: z.int().min(0).nullable(),
   /** The problems of a detector that is ready, each in one sentence: a refused write, a source that stopped. */
   problems: z.array(z.string()).optional(),
+  /** The detector's own `problems` as data. Read them with {@link conditionsOf}. */
+  conditions: z.array(detectorConditionSchema).optional(),
   /** Those of the `problems` that are about webhooks for which alerts wait. */
   undelivered: z.array(z.string()).readonly().optional(),
   /** The field is present if a replica of the API shows the sources and counts that its consumers have reported. */
@@ -117,8 +129,8 @@ export const streamStatusSchema = z.object({
       running: z.array(z.string()),
       /** The age of the oldest report that is shown. */
       reportAgeMs: z.number(),
-      /** Those of the `problems` that are about consumers. Every replica of the API shows the same. */
-      problems: z.array(z.string()),
+      /** The consumers' share of the `problems`. Every replica of the API shows the same. */
+      conditions: z.array(detectorConditionSchema).default([]),
     })
     .optional(),
   /** Circumstances that are no fault but affect the alerts, such as a chain without prices of its own. */
@@ -126,6 +138,7 @@ export const streamStatusSchema = z.object({
 })
 
 export type BlockRange = z.output<typeof blockRangeSchema>
+export type DetectorCondition = z.output<typeof detectorConditionSchema>
 export type MonitorStatus = z.output<typeof monitorStatusSchema>
 export type Forecast = z.output<typeof forecastSchema>
 export type SourceStatus = z.output<typeof sourceStatusSchema>
@@ -141,4 +154,19 @@ export function blindText({ name, blind }: Pick<SourceStatus, 'name' | 'blind'>)
 /** Describes a monitor that cannot match, as `problems` and `health` do. */
 export function cannotMatchText({ name, problem }: MonitorStatus): string | undefined {
   return problem && `monitor ${name} cannot match: ${problem}`
+}
+
+/** Returns a detector's own problems. Images up to 0.2.0 report only their sentences. */
+export function conditionsOf(
+  status: Pick<StreamStatus, 'conditions' | 'problems' | 'sources' | 'monitors' | 'undelivered'>,
+): readonly DetectorCondition[] {
+  const { conditions, problems = [], sources, monitors, undelivered } = status
+  if (conditions !== undefined) return conditions
+  return problems.map((text) => {
+    const source = sources.find((one) => blindText(one) === text)
+    if (source) return { kind: 'source-blind', subject: source.name, text }
+    const monitor = monitors?.find((one) => cannotMatchText(one) === text)
+    if (monitor) return { kind: 'monitor-cannot-match', subject: monitor.name, text }
+    return { kind: undelivered?.includes(text) ? 'receiver-down' : 'impaired', text }
+  })
 }

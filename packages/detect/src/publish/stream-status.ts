@@ -1,4 +1,10 @@
-import { blindText, cannotMatchText, type SourceStatus, type StreamStatus } from '@windlass/contract/stream-status'
+import {
+  blindText,
+  cannotMatchText,
+  type DetectorCondition,
+  type SourceStatus,
+  type StreamStatus,
+} from '@windlass/contract/stream-status'
 import { describeError } from '@windlass/errors/describe-error'
 import type { Detector } from '../analyse/detector.ts'
 import { type Source, workOf } from '../read/sources/source.ts'
@@ -17,6 +23,17 @@ export async function streamStatus(
   const monitors = detector.sight?.statuses
   const sources = joinSources(detector.sources.map((source) => sourceStatus(detector, source)))
   const notes = [...priceNotes, ...detector.sources.flatMap(({ state }) => state.note ?? [])]
+  const failedChecks = checks.filter(({ isDegraded }) => isDegraded)
+  const found = [
+    ...failedChecks.flatMap(({ name, reason }) => condition('impaired', `${name}: ${reason}`)),
+    ...sources.flatMap((source) => condition('source-blind', blindText(source), source.name)),
+    ...detector.monitorProblems.flatMap((text) => condition('impaired', text)),
+    ...(monitors ?? []).flatMap((monitor) => condition('monitor-cannot-match', cannotMatchText(monitor), monitor.name)),
+    ...(detector.sight?.impairments ?? []).flatMap((text) => condition('impaired', text)),
+    ...undelivered.flatMap((text) => condition('receiver-down', text)),
+  ]
+  // A monitor has one status for each source.
+  const conditions = [...new Map(found.map((one) => [one.text, one])).values()]
   return {
     model:
       current === undefined
@@ -26,17 +43,15 @@ export async function streamStatus(
     monitors,
     transactionsScored: sources.reduce((sum, { transactionsScored }) => sum + transactionsScored, 0),
     anomalies: await sizeOf(scorer.anomalies),
-    problems: [
-      ...checks.filter(({ isDegraded }) => isDegraded).map(({ name, reason }) => `${name}: ${reason}`),
-      ...sources.flatMap((source) => blindText(source) ?? []),
-      ...detector.monitorProblems,
-      ...new Set(monitors?.flatMap((monitor) => cannotMatchText(monitor) ?? [])),
-      ...(detector.sight?.impairments ?? []),
-      ...undelivered,
-    ],
+    problems: conditions.map(({ text }) => text),
+    conditions,
     undelivered: undelivered.length > 0 ? undelivered : undefined,
     notes: notes.length > 0 ? notes : undefined,
   }
+}
+
+function condition(kind: DetectorCondition['kind'], text: string | undefined, subject?: string): DetectorCondition[] {
+  return text === undefined ? [] : [{ kind, subject, text }]
 }
 
 function sourceStatus(detector: Detector, source: Source): SourceStatus {

@@ -1,4 +1,10 @@
-import type { MonitorStatus, SourceStatus, StreamStatus } from '@windlass/contract/stream-status'
+import {
+  conditionsOf,
+  type DetectorCondition,
+  type MonitorStatus,
+  type SourceStatus,
+  type StreamStatus,
+} from '@windlass/contract/stream-status'
 import { pause } from '../read/waiting/wait.ts'
 import type { ConsumerReport, ConsumerReports } from '../store/redis/consumer-reports.ts'
 
@@ -23,13 +29,13 @@ export async function keepReporting(options: {
   const { name, reports, status, now, signal } = options
   let isFirst = true
   const publish = async () => {
-    const { sources, monitors, problems, notes } = await status()
+    const { sources, monitors, problems, conditions, notes } = await status()
     await reports.publish({
       version: 1,
       name,
       atMs: now(),
       isLast: signal.aborted,
-      status: { sources, monitors, problems, notes },
+      status: { sources, monitors, problems, conditions, notes },
     })
     if (!isFirst) return
     // Each new pod has another name, so the reports of earlier ones would accumulate.
@@ -54,9 +60,11 @@ export function withConsumers(own: StreamStatus, reports: readonly ConsumerRepor
   const shown = running.length > 0 ? running : latest
   const sources = joinSources(shown.flatMap(({ status }) => status.sources))
   const monitors = activeMonitors(shown.flatMap(({ status }) => status.monitors ?? []))
-  const problems = isSilent
-    ? [`no consumer has reported since ${new Date(latestMs).toISOString()}; the lag and the counts are from then`]
-    : running.flatMap(({ name, status }) => status.problems?.map((problem) => `${name}: ${problem}`) ?? [])
+  const silence = `no consumer has reported since ${new Date(latestMs).toISOString()}; the lag and the counts are from then`
+  const conditions: DetectorCondition[] = isSilent
+    ? [{ kind: 'impaired', text: silence }]
+    : running.flatMap(({ name, status }) => conditionsOf(status).map((one) => ({ ...one, consumer: name })))
+  const problems = conditions.map(({ consumer, text }) => (consumer === undefined ? text : `${consumer}: ${text}`))
   const notes = [...new Set([own, ...shown.map(({ status }) => status)].flatMap((status) => status.notes ?? []))]
   return {
     ...own,
@@ -68,7 +76,7 @@ export function withConsumers(own: StreamStatus, reports: readonly ConsumerRepor
     consumers: {
       running: running.map(({ name }) => name),
       reportAgeMs: Math.max(0, ...shown.map(({ atMs }) => nowMs - atMs)),
-      problems,
+      conditions,
     },
   }
 }

@@ -1,8 +1,8 @@
 import { alertBounds } from '@windlass/contract/alert-bounds'
 import type { CallReply } from '@windlass/contract/caller'
 import {
-  blindText,
-  cannotMatchText,
+  conditionsOf,
+  type DetectorCondition,
   type MonitorStatus,
   type StreamStatus,
   streamStatusPath,
@@ -157,8 +157,16 @@ export async function readDetectors(
 /** A cluster has no gate of its own for a detector, which is known there by the route that its gate asks. */
 const detectorPaths: readonly string[] = ['/api/v1/anomalies', streamStatusPath]
 
+interface AskedDetector {
+  readonly component: string
+  readonly replica: string
+  /** Whether a gate of the release has seen it score transactions. */
+  readonly isGated: boolean
+  readonly status: StreamStatus
+}
+
 /** Returns the status of each ready detector that answers. */
-async function askStatuses(options: AskedRelease) {
+async function askStatuses(options: AskedRelease): Promise<readonly AskedDetector[]> {
   const { rendered, observation } = options
   const detectors = rendered.workloads.flatMap(({ component, resource, gates }) => {
     const isGated = gates.some(({ kind }) => kind === 'detector-scores')
@@ -189,22 +197,7 @@ export async function askDetectors(options: AskedRelease): Promise<{
   readonly topics: readonly string[]
 }> {
   const statuses = await askStatuses(options)
-  const findings = statuses.flatMap(
-    ({ component, replica, isGated, status: { problems = [], sources, monitors, undelivered, consumers } }) =>
-      problems
-        .filter((text) => !consumers?.problems.includes(text))
-        .map((text): Finding => {
-          if (undelivered?.includes(text)) return receiverFinding(component, replica, text)
-          const facts = `${replica}: ${text}`
-          const source = sources.find((one) => blindText(one) === text)
-          const subject = (source ?? monitors?.find((one) => cannotMatchText(one) === text))?.name
-          if (subject === undefined) return findingFor('detector-impaired', { component, replica, facts })
-          // Only a source that the release has verified can be a reason to roll it back.
-          const cause = isGated && source !== undefined && !source.blind?.isLate ? 'source-away' : 'monitor-blind'
-          const suspects = cause === 'source-away' ? [component] : []
-          return findingFor(cause, { component, replica, subject, facts, suspects })
-        }),
-  )
+  const own = statuses.flatMap((asked) => conditionsOf(asked.status).map((one) => conditionFinding(one, asked)))
   // Every replica of an API reports the same about the consumers.
   const streams = statuses.filter(
     (one) =>
@@ -212,28 +205,32 @@ export async function askDetectors(options: AskedRelease): Promise<{
       one === statuses.find(({ component, status }) => component === one.component && status.consumers),
   )
   const monitors = streams.flatMap(({ replica, status }) => (status.monitors ?? []).map((one) => ({ ...one, replica })))
-  const relayed = streams.flatMap((api) => relayedFindings(api, options.observation))
+  const relayed = streams.flatMap((api) => relayedFindings(api, statuses, options.observation))
   const topics = [...new Set(streams.flatMap(({ status }) => topicLines(status)))]
-  return { findings: [...findings, ...relayed], monitors, topics }
+  return { findings: [...own, ...relayed], monitors, topics }
 }
 
-/** Returns the problems that a replica of the API reports for its consumers. */
-function relayedFindings(
-  {
-    component,
-    replica,
-    status,
-  }: { readonly component: string; readonly replica: string; readonly status: StreamStatus },
-  { resources }: Observation,
-): readonly Finding[] {
-  const { problems = [], running = [] } = status.consumers ?? {}
-  return problems.map((facts) => {
-    const consumer = running.find((name) => facts.startsWith(`${name}: `))
-    const monitor = status.monitors?.find((one) => facts === `${consumer}: ${cannotMatchText(one)}`)
-    if (monitor) return findingFor('monitor-blind', { component, replica, subject: monitor.name, facts, suspects: [] })
-    const owner = resources.find(({ replicas }) => replicas.some(({ name }) => name === consumer))
-    return findingFor('detector-impaired', { component: owner?.component ?? component, facts })
+/** Returns the problems that a replica of the API reports for those consumers that were not asked themselves. */
+function relayedFindings(api: AskedDetector, asked: readonly AskedDetector[], { resources }: Observation): Finding[] {
+  return (api.status.consumers?.conditions ?? []).flatMap((condition) => {
+    const { consumer, text: facts } = condition
+    if (consumer === undefined) return findingFor('detector-impaired', { component: api.component, facts })
+    if (asked.some(({ replica }) => replica === consumer)) return []
+    const { component } = resources.find(({ replicas }) => replicas.some(({ name }) => name === consumer)) ?? api
+    return conditionFinding(condition, { ...api, component, replica: consumer, isGated: false })
   })
+}
+
+function conditionFinding({ kind, subject = '', text }: DetectorCondition, detector: AskedDetector): Finding {
+  const { component, replica, isGated, status } = detector
+  const facts = `${replica}: ${text}`
+  if (kind === 'receiver-down') return receiverFinding(component, replica, text)
+  if (kind === 'impaired') return findingFor('detector-impaired', { component, replica, facts })
+  // Only a source that the release has verified can be a reason to roll it back.
+  const isAway =
+    isGated && kind === 'source-blind' && !status.sources.find(({ name }) => name === subject)?.blind?.isLate
+  const suspects = isAway ? [component] : []
+  return findingFor(isAway ? 'source-away' : 'monitor-blind', { component, replica, subject, facts, suspects })
 }
 
 function statusIn(reply: CallReply): StreamStatus | undefined {
