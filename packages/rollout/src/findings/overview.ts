@@ -56,25 +56,22 @@ export async function overviewOf(context: TargetContext & Pick<SnapshotOptions, 
   const losses = hadLoss ? await unverifiedSetups(context, release) : []
   const isOpen = (check: Unverified): boolean => {
     switch (check.kind) {
-      // If these still last, they are among the problems.
+      // If these still last, they are among the problems or the present losses.
       case 'outside-change':
       case 'still-failing':
-        return false
       case 'lost-setup':
-        return losses.some(({ what }) => what === check.what)
+        return false
       case 'stopped-replica':
         return !observation?.resources.every(({ stopped }) => !stopped)
       default:
         return !(observation && isResolvedByRestart(check, observation, release?.finishedAtMs ?? seen.atMs))
     }
   }
-  // The command that helps after a loss changes once the job has run.
-  const updated = (check: Unverified) => losses.find(({ what }) => what === check.what) ?? check
   const isEmpty = status.replicas.length === 0 && problems.every(({ cause }) => cause === 'no-release')
   return {
     ...status,
     release,
-    verdict: verdict && { ...verdict, unverified: verdict.unverified.filter(isOpen).map(updated) },
+    verdict: verdict && { ...verdict, unverified: [...verdict.unverified.filter(isOpen), ...losses] },
     isStopped: isEmpty && newest?.status === 'removed' && expectedRelease(releases) === undefined,
     rolledBack: lastRolledBack(releases),
     halts: (seen.chains ?? []).flatMap((chain) => haltOf(chain, findings) ?? []),

@@ -1,6 +1,7 @@
 import { jsonIn } from '@windlass/contract/json-text'
 import type { ProcessSet } from '@windlass/target/process-set'
 import { fieldDifference } from '../plan/field-difference.ts'
+import { isCreation } from '../plan/operation-effect.ts'
 import type { FieldChange, Operation } from '../plan/plan.ts'
 import { objectName } from '../plan/plan-context.ts'
 import { withoutContentHash } from '../plan/secrets.ts'
@@ -143,8 +144,7 @@ function operationsInWords(operations: readonly Operation[]): readonly string[] 
   if (done.length === 0) return []
   if (done.every(({ kind }) => kind === 'remove')) return ['removed']
   if (done.every(({ kind }) => kind === 'replace-replica')) return ['restarted']
-  // A stored operation has no effect, only its sentence.
-  if (done.every(({ reason }) => reason.includes(' is created'))) return ['created']
+  if (done.every(isCreation)) return ['created']
   return done.map(({ resource }) =>
     resource.startsWith('processes/') ? 'updated' : objectName(withoutContentHash(resource)),
   )
