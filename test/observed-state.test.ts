@@ -8,13 +8,15 @@ import { seenOfRecord } from '../packages/cluster/testing/see-release.ts'
 import { essentialFindings } from '../packages/rollout/src/findings/essential-findings.ts'
 import { findProblems } from '../packages/rollout/src/findings/find-problems.ts'
 import { judgeHealth } from '../packages/rollout/src/findings/health.ts'
+import { runGate } from '../packages/rollout/src/gates/run-gate.ts'
 import { planRelease } from '../packages/rollout/src/plan/plan-release.ts'
+import { workloadsOf } from '../packages/rollout/src/plan/workloads.ts'
 import type { Release } from '../packages/rollout/src/records/release.ts'
 import { Watch } from '../packages/rollout/src/watch/watch.ts'
 import { watchStateSchema } from '../packages/rollout/src/watch/watch-state.ts'
 import { chainRelease } from '../packages/rollout/testing/simulated-release.ts'
 import { simulate } from '../packages/rollout/testing/simulation.ts'
-import { type Observation, stoppedReadiness } from '../packages/target/src/observation.ts'
+import { type Observation, type ObservedResource, stoppedReadiness } from '../packages/target/src/observation.ts'
 import type { Rendered } from '../packages/target/src/resource.ts'
 import { deployResult } from '../packages/windlass/src/release/deploy-result.ts'
 
@@ -70,26 +72,36 @@ function withFailedRun({ resources, ...rest }: Observation): Observation {
   return { ...rest, resources: resources.map((one) => ({ ...one, readiness })) }
 }
 
-function renderedAs(form: string, { resources }: Observation): Rendered {
+function renderedAs(form: string, { resources }: Observation, replicas?: number): Rendered {
+  const replicasOf = ({ desiredReplicas = 0, stopped = [] }: ObservedResource) =>
+    replicas ?? desiredReplicas + stopped.length
   return {
-    resources: resources.map(({ id, component, digest }) => ({
-      id,
-      component,
-      digest,
+    resources: resources.map((observed) => ({
+      id: observed.id,
+      component: observed.component,
+      digest: observed.digest,
       phase: 'core',
       needs: [],
-      body: {},
+      body: { spec: { replicas: replicasOf(observed) } },
     })),
-    workloads: (form === 'adopted' ? [] : resources).map(
-      ({ id: resource, component, desiredReplicas = 0, stopped = [] }) => ({
-        resource,
-        component,
-        replicas: desiredReplicas + stopped.length,
-        rolling: { kind: 'together' },
-        gates: [],
-      }),
-    ),
+    // A scheduled job has no rollout in either form.
+    workloads: (form === 'adopted' ? [] : resources.filter(({ id }) => !id.includes('/CronJob/'))).map((observed) => ({
+      resource: observed.id,
+      component: observed.component,
+      replicas: replicasOf(observed),
+      rolling: { kind: 'together' },
+      gates: [],
+    })),
   }
+}
+
+/** Returns the first verdict of the gate that waits for a release's first resource. */
+async function gateVerdict(rendered: Rendered, observation: Observation) {
+  const gate = { kind: 'replicas-ready' }
+  const operation = { resource: rendered.resources[0]?.id, gate, scope: { kind: 'all' }, after: [] }
+  for await (const { state } of runGate({ rendered, operation, target: { watch: () => [observation] } } as never))
+    return state
+  return undefined
 }
 
 /** Returns what `health`, `diagnose`, the watcher and the planner decide if a state lasts for six minutes. */
@@ -141,32 +153,56 @@ const degraded = (cause: string, seconds: number) => ({
 
 describe.each(['rendered', 'adopted'])('a workload that is %s', (form) => {
   test.each([
-    ['ready pods', recorded('a-deployment'), healthy],
-    ['a pod on every machine', recorded('a-daemonset'), healthy],
-    ['no desired replicas', recorded('a-deployment-of-no-replicas'), healthy],
-    ['an idle schedule', recorded('a-cronjob'), healthy],
-    ['a failed run', withFailedRun(recorded('a-cronjob')), degraded('run-failed', 30)],
-    ['a pod that still starts', unready(1, 'creation'), degraded('probe-fails', 300)],
-    ['a pod that has lost its readiness', unready(1, 'now'), degraded('probe-fails', 30)],
+    ['ready pods', recorded('a-deployment'), healthy, 'pass'],
+    ['a pod on every machine', recorded('a-daemonset'), healthy, 'pass'],
+    ['no desired replicas', recorded('a-deployment-of-no-replicas'), healthy, 'pass'],
+    ['an idle schedule', recorded('a-cronjob'), healthy, 'pass'],
+    ['a failed run', withFailedRun(recorded('a-cronjob')), degraded('run-failed', 30), 'fail'],
+    ['a pod that still starts', unready(1, 'creation'), degraded('probe-fails', 300), 'waiting'],
+    ['a pod that has lost its readiness', unready(1, 'now'), degraded('probe-fails', 30), 'waiting'],
     [
       'a pod too few',
       recorded('a-deployment', (seen) => Object.assign(seen, { pods: seen.pods.slice(1) })),
       degraded('replicas-missing', 300),
+      'waiting',
     ],
-    ['no ready pod', unready(2, 'now'), outage('probe-fails')],
-    ['a crash loop', recorded('a-crash-at-the-start'), outage('crash')],
-    ['a wrong image', recorded('an-image-that-does-not-exist'), outage('image-not-found')],
-    ['a missing Secret', recorded('a-secret-that-is-not-there'), outage('secret-missing')],
-    ['a volume of a missing Secret', recorded('a-volume-of-a-secret-that-is-not-there'), outage('secret-missing')],
-    ['no room', recorded('a-request-that-no-machine-can-take'), outage('unschedulable')],
-    ['refused pods', recorded('pods-that-admission-refuses'), outage('admission-refused')],
-    ['a doppelganger', withDoppelganger(recorded('a-deployment')), outage('doppelganger', 0)],
-  ])('is judged with %s, whatever the details say', (_, observation, expected) => {
+    ['no ready pod', unready(2, 'now'), outage('probe-fails'), 'waiting'],
+    ['a crash loop', recorded('a-crash-at-the-start'), outage('crash'), 'fail'],
+    ['a wrong image', recorded('an-image-that-does-not-exist'), outage('image-not-found'), 'fail'],
+    ['a missing Secret', recorded('a-secret-that-is-not-there'), outage('secret-missing'), 'fail'],
+    [
+      'a volume of a missing Secret',
+      recorded('a-volume-of-a-secret-that-is-not-there'),
+      outage('secret-missing'),
+      'fail',
+    ],
+    ['no room', recorded('a-request-that-no-machine-can-take'), outage('unschedulable'), 'waiting'],
+    ['refused pods', recorded('pods-that-admission-refuses'), outage('admission-refused'), 'fail'],
+    ['a doppelganger', withDoppelganger(recorded('a-deployment')), outage('doppelganger', 0), 'fail'],
+  ])('is judged with %s, whatever the details say', async (_, observation, expected, verdict) => {
     const rendered = renderedAs(form, observation)
     const decided = decisions(rendered, observation)
     expect(decided).toMatchObject(expected)
     for (const noise of noises) expect(decisions(rendered, withNoise(observation, noise)), noise).toEqual(decided)
+    for (const noise of noises) expect(await gateVerdict(rendered, withNoise(observation, noise)), noise).toBe(verdict)
   })
+
+  test('is down if it was scaled to zero although the release gives it replicas', () => {
+    const observation = recorded('a-deployment-of-no-replicas')
+    expect(decisions(renderedAs(form, observation, 2), observation)).toMatchObject(outage('replicas-missing'))
+  })
+})
+
+test.each([
+  ['has no number of replicas', {}, 'another'],
+  ['has an autoscaler in the release', { replicas: 2 }, undefined],
+])('an adopted workload that %s may be scaled to zero', (_, spec, scaled) => {
+  const observation = recorded('a-deployment-of-no-replicas')
+  const [workload] = renderedAs('adopted', observation).resources
+  const scaleTargetRef = { name: scaled ?? workload.id.split('/').at(-1) }
+  const autoscaler = { ...workload, id: 'keda.sh/v1alpha1/ScaledObject/idle', body: { spec: { scaleTargetRef } } }
+  const resources = [{ ...workload, body: { spec } }, autoscaler]
+  expect(workloadsOf({ resources, workloads: [] }, observation)).toMatchObject([{ desired: 0, needed: 0 }])
 })
 
 test('a recorded pod whose probe never passes does not count as ready before', () => {

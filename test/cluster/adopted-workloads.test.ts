@@ -58,4 +58,10 @@ test('commands take the name of an adopted workload, and leave the others alone'
   await place.ends(0, 'start', 'api')
   expect(await pods('app=api')).not.toBe('')
   expect(await pods('app!=api')).toBe(others)
+
+  await kubectl(place.namespace, 'scale', 'deployment/api', '--replicas=0')
+  await expect.poll(() => pods('app=api'), { timeout: 60_000 }).toBe('')
+  expect((await place.ends(2, 'health')).stdout).toContain('0 of 1 replicas of api serve')
+  await place.ends(0, 'deploy')
+  await place.ends(0, 'health')
 })

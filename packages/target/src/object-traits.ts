@@ -6,6 +6,7 @@ import { type Rendered, type Resource, secretSourcesAnnotation } from './resourc
 interface Controller {
   readonly spec?: {
     readonly replicas?: number
+    readonly scaleTargetRef?: { readonly kind?: string; readonly name?: string }
     readonly paused?: boolean
     readonly updateStrategy?: { readonly type?: string; readonly rollingUpdate?: { readonly partition?: number } }
     readonly volumeClaimTemplates?: readonly { readonly metadata?: { readonly name?: string } }[]
@@ -23,6 +24,12 @@ export function scalingOf(body: unknown): { readonly replicas: number | undefine
   const { replicas, volumeClaimTemplates, persistentVolumeClaimRetentionPolicy } = (body as Controller).spec ?? {}
   const hasVolumes = Boolean(volumeClaimTemplates?.length)
   return { replicas, deletesVolumes: hasVolumes && persistentVolumeClaimRetentionPolicy?.whenScaled === 'Delete' }
+}
+
+/** Whether an object, such as a HorizontalPodAutoscaler or a ScaledObject of KEDA, scales the workload with this id. */
+export function isAutoscaledBy(id: string, body: unknown): boolean {
+  const { kind = 'Deployment', name } = (body as Controller).spec?.scaleTargetRef ?? {}
+  return name !== undefined && id.endsWith(`/${kind}/${name}`)
 }
 
 /** Says why a controller keeps a new template from some pods, and from which. The words follow its name in a sentence. */

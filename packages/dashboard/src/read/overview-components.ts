@@ -64,7 +64,8 @@ export function presentComponents(options: {
       const workloads = maker?.rendered.workloads.filter(({ component }) => component === name) ?? []
       const findings = findingsOf.get(name) ?? []
       const worst = worstState(findings)
-      const idle = status?.workloads?.filter(({ component, pods }) => component === name && pods.length === 0)
+      const objects = status?.workloads?.filter(({ component }) => component === name) ?? []
+      const idle = objects.filter(({ pods }) => pods.length === 0)
       return {
         name,
         kind,
@@ -73,11 +74,14 @@ export function presentComponents(options: {
           external[name]?.client ??
           (made.length === 0 ? 'running' : tried.has(name) ? 'new version' : 'left over'),
         runs: workloads.length > 0 || replicas.length > 0,
-        idleState: [...new Set(idle?.map(idleStateOf))].join(', ') || undefined,
+        idleState: [...new Set(idle.map(idleStateOf))].join(', ') || undefined,
         canScale: canScale(described[name]),
         links: linksOf(name, { components: described, target }, replicas),
         problem: worst === 'healthy' ? undefined : worst,
-        wanted: wantedReplicas(workloads, replicas.length),
+        wanted: objects.reduce(
+          (total, { desired }) => total + desired,
+          wantedReplicas(workloads, replicas.length - objects.flatMap(({ pods }) => pods).length),
+        ),
         replicas: replicas.map((replica) => ({
           ...replicaOf(replica, used.get(replica.replica) ?? {}, changedAtMs.get(name)),
           hasProblem: findings.some((finding) => finding.replica === replica.replica),
@@ -93,7 +97,7 @@ function canScale(component: Stack['components'][string] | undefined): boolean {
   return component.kind === 'chain' || !(keepsData(component) || hasBackup)
 }
 
-/** Only the running replicas are known of a chart, or if the release cannot be read; an autoscaler sets its own number. */
+/** Only the running replicas are known if the release cannot be read; an autoscaler sets its own number. */
 function wantedReplicas(workloads: readonly Workload[], present: number): number {
   if (workloads.length === 0) return present
   const least = workloads.reduce((total, { replicas }) => total + replicas, 0)

@@ -69,14 +69,13 @@ function wantedFindings(
   if (observed === undefined)
     return [findingFor('missing', { state: stateIfMissing, component, facts: `${id} is not there` })]
   // The owner of an adopted workload may keep pods on an older template, as with `OnDelete`.
-  const outdated =
-    workload && !workload.adoptedKind
-      ? observed.replicas
-          .filter((replica) => replica.digest !== digest)
-          .map(({ name }) => `${name} runs another revision`)
-      : observed.digest === digest
-        ? []
-        : [`${id} is of another revision`]
+  const outdated = workload?.rollout
+    ? observed.replicas
+        .filter((replica) => replica.digest !== digest)
+        .map(({ name }) => `${name} runs another revision`)
+    : observed.digest === digest
+      ? []
+      : [`${id} is of another revision`]
   return [
     ...(workload === undefined ? [] : countFindings(workload, observed)),
     ...outdated.map((facts) => findingFor(isUnfinished ? 'unfinished' : 'drifted', { component, facts })),

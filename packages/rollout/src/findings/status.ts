@@ -9,7 +9,6 @@ import {
   withoutCondition,
 } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
-import { workloadsAmong } from '@windlass/target/workload-names'
 import { serves } from '../plan/replica-state.ts'
 import type { TargetContext } from '../plan/target-context.ts'
 import { workloadsOf } from '../plan/workloads.ts'
@@ -53,6 +52,7 @@ interface WorkloadStatus {
   readonly readiness?: ReportedReadiness | undefined
   readonly pods: readonly string[]
   readonly serving: number
+  readonly desired: number
 }
 
 export interface ReleaseStatusReport {
@@ -141,20 +141,12 @@ export function idleStateOf({ kind, readiness }: WorkloadStatus): string {
 }
 
 function workloadRows(rendered: Rendered | undefined, observation: Observation): WorkloadStatus[] {
-  const all = workloadsOf(rendered, observation)
-  const adopted = all.flatMap(({ resource: id, component, adoptedKind: kind, name }) =>
-    kind ? { id, component, kind, name } : [],
-  )
-  // The CronJob of a component that has other workloads makes its backups.
-  const scheduled = workloadsAmong(rendered?.resources ?? [])
-    .filter(({ kind, component }) => kind === 'CronJob' && !all.some((one) => one.component === component))
-    .map((job) => ({ ...job, name: job.component }))
-  return [...adopted, ...scheduled].map(({ id: resource, component, kind, name }) => {
-    const observed = observation.resources.find(({ id }) => id === resource)
+  return workloadsOf(rendered, observation).flatMap(({ resource, component, kind, name, desired, observed }) => {
+    if (kind === undefined) return []
     const readiness = observed && withoutCondition(observed.readiness)
     const { replicas = [] } = observed ?? {}
     const pods = replicas.map((replica) => replica.name)
-    return { resource, component, kind, name, readiness, pods, serving: replicas.filter(serves).length }
+    return { resource, component, kind, name, readiness, pods, serving: replicas.filter(serves).length, desired }
   })
 }
 

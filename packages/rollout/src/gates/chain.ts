@@ -9,7 +9,7 @@ import { networkHeightOf } from '@windlass/facts/node-phase'
 import type { ObservedResource } from '@windlass/target/observation'
 import { failedExtras, replicaCount } from '../plan/replica-state.ts'
 import { readBaseline } from './baseline-record.ts'
-import { type Gate, scopedOrdinals, workloadOf } from './gate.ts'
+import { type Gate, rolloutOf, scopedOrdinals } from './gate.ts'
 import { harmOfRelease } from './harm-of-release.ts'
 
 /**
@@ -18,7 +18,7 @@ import { harmOfRelease } from './harm-of-release.ts'
 export const chain: Gate<ChainGateSpec> = async function* (context) {
   const { target, clock, signal, operation, earlier } = context
   const { component, gate, scope, stalledNetwork } = operation
-  const workload = workloadOf(context)
+  const workload = rolloutOf(context)
   const observe = async () => (await target.observe({ signal })).resources.find(({ id }) => id === operation.resource)
   const namesOf = (seen: ObservedResource | undefined) =>
     new Map(seen?.replicas.map((replica) => [replica.ordinal, replica.name]))

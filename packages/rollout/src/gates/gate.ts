@@ -6,6 +6,7 @@ import type { KeyedNode } from '@windlass/facts/shared-keys'
 import type { Rendered, Workload } from '@windlass/target/resource'
 import type { OperationOf } from '../plan/plan.ts'
 import type { TargetContext } from '../plan/target-context.ts'
+import { workloadsOf } from '../plan/workloads.ts'
 
 /** Input of a gate. */
 export interface GateContext<Spec extends GateSpec = GateSpec> extends TargetContext {
@@ -22,15 +23,16 @@ export interface GateContext<Spec extends GateSpec = GateSpec> extends TargetCon
 /** Yields reports until the gate passes, fails, or `signal` aborts. A gate never changes anything. */
 export type Gate<Spec extends GateSpec> = (context: GateContext<Spec>) => AsyncIterable<GateReport>
 
-export function workloadOf(context: GateContext): Workload | undefined {
-  return context.rendered.workloads.find((workload) => workload.resource === context.operation.resource)
+/** Returns the rollout of the workload that a gate judges. Without one, the gate judges the resource as a whole. */
+export function rolloutOf({ rendered, operation }: GateContext): Workload | undefined {
+  return workloadsOf(rendered).find(({ resource }) => resource === operation.resource)?.rollout
 }
 
 /** Ordinals that the gate judges; for an autoscaled workload, only of replicas that always exist. */
 export function scopedOrdinals(context: GateContext): readonly number[] {
   const { scope } = context.operation
   if (scope.kind === 'replicas') return scope.ordinals
-  return Array.from({ length: workloadOf(context)?.replicas ?? 0 }, (_, ordinal) => ordinal)
+  return Array.from({ length: rolloutOf(context)?.replicas ?? 0 }, (_, ordinal) => ordinal)
 }
 
 /** Requests a path of the gate's port from every replica in scope. */

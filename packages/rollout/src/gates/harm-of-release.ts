@@ -9,6 +9,7 @@ import {
   twinsOf,
   whySharingKey,
 } from '@windlass/facts/shared-keys'
+import { workloadsOf } from '../plan/workloads.ts'
 import type { Baseline } from './baseline-record.ts'
 import { harmCondition, whyOtherHistory, whyOtherKey } from './earlier-nodes.ts'
 import type { GateContext } from './gate.ts'
@@ -25,7 +26,9 @@ export async function harmOfRelease(
   const { component, gate: spec } = context.operation
   const all = keyedNodes({ facts, spec })
   const nodes = all.filter(({ ordinal }) => subjects.includes(ordinal))
-  const others = context.rendered.workloads.filter(({ resource }) => resource !== context.operation.resource)
+  const others = workloadsOf(context.rendered).flatMap(({ resource, rollout }) =>
+    rollout && resource !== context.operation.resource ? rollout : [],
+  )
   const elsewhere = namesKeys(spec) && nodes.length > 0 ? await askKeys(context, others).catch(() => undefined) : []
   const everywhere = [...all, ...(elsewhere ?? [])]
   for (const node of nodes) {

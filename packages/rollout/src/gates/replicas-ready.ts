@@ -7,7 +7,7 @@ import type { Resource, Workload } from '@windlass/target/resource'
 import { storeAwayAt, storesBeside } from '../plan/absent-stores.ts'
 import { objectName } from '../plan/plan-context.ts'
 import { failedExtras, replicaCount } from '../plan/replica-state.ts'
-import { type Gate, type GateContext, workloadOf } from './gate.ts'
+import { type Gate, type GateContext, rolloutOf } from './gate.ts'
 
 type Spec = Extract<GateSpec, { kind: 'replicas-ready' }>
 
@@ -19,7 +19,7 @@ export const replicasReady: Gate<Spec> = async function* (context) {
   const { target, signal, operation, rendered } = context
   const resource = rendered.resources.find((candidate) => candidate.id === operation.resource)
   if (!resource) return
-  const workload = workloadOf(context)
+  const workload = rolloutOf(context)
   /** A replica that this plan starts may still be reported as stopped at first. */
   const unstopped = new Set<string>()
   const followsStart = operation.after.includes(`start:${resource.id}`)
@@ -31,7 +31,8 @@ export const replicasReady: Gate<Spec> = async function* (context) {
     const observed = observation.resources.find((candidate) => candidate.id === resource.id)
     const ordinals = workload && ordinalsNow(context, workload, observed)
     for (const { name } of observed?.replicas ?? []) unstopped.add(name)
-    const stopped = observed?.stopped?.find((one) => staysStopped(one) && ordinals?.includes(one.ordinal))
+    const isJudged = (one: ObservedReplica) => ordinals?.includes(one.ordinal) ?? hasDoppelganger(one)
+    const stopped = observed?.stopped?.find((one) => staysStopped(one) && isJudged(one))
     const excuse = excuseOfCrashes(observed, stores, observation)
     if (stopped) yield { state: 'fail', reason: `${stopped.name} ${stopped.readiness.detail}` }
     else if (excuse) yield { state: 'waiting', reason: excuse }

@@ -1,6 +1,6 @@
-import { isMadeByWindlass, scalingOf } from '@windlass/target/object-traits'
+import { isAutoscaledBy, isMadeByWindlass, scalingOf } from '@windlass/target/object-traits'
 import type { Observation, ObservedResource } from '@windlass/target/observation'
-import type { Rendered } from '@windlass/target/resource'
+import type { Rendered, Resource, Workload } from '@windlass/target/resource'
 import { workloadsAmong } from '@windlass/target/workload-names'
 import { replicaCount, unstoppedOrdinals } from './replica-state.ts'
 
@@ -10,8 +10,11 @@ export interface ReleaseWorkload {
   readonly component: string
   /** The name in messages. An adopted component may have many workloads, each with the name of its object. */
   readonly name: string
-  /** The kind of an adopted object, such as `Deployment`. A release describes the nodes of an adopted chain like its own. */
-  readonly adoptedKind?: string
+  /** How Windlass replaces and checks the replicas. It does so for the nodes of an adopted chain too. */
+  readonly rollout?: Workload
+  /** The kind of the object, such as `Deployment`, if there is no `rollout` and Kubernetes alone replaces the pods. */
+  readonly kind?: string
+  readonly isAdopted: boolean
   readonly isJob: boolean
   /** How many replicas should run now, without those that a user has stopped. */
   readonly desired: number
@@ -24,23 +27,51 @@ export interface ReleaseWorkload {
 export function workloadsOf(rendered: Rendered | undefined, observation?: Observation): readonly ReleaseWorkload[] {
   const { workloads = [], resources = [] } = rendered ?? {}
   const observedById = new Map(observation?.resources.map((one) => [one.id, one]))
-  const described = workloads.map((workload): ReleaseWorkload => {
-    const { resource, component, rolling } = workload
+  const rolledOut = workloads.map((rollout): ReleaseWorkload => {
+    const { resource, component, rolling } = rollout
     const observed = observedById.get(resource)
-    const desired = unstoppedOrdinals(replicaCount(workload, observed), observed).length
+    const desired = unstoppedOrdinals(replicaCount(rollout, observed), observed).length
     const needed = Math.min(rolling.kind === 'one-at-a-time' ? rolling.quorum : 1, desired)
-    return { resource, component, name: component, isJob: rolling.kind === 'once', desired, needed, observed }
+    const isJob = rolling.kind === 'once'
+    return { resource, component, name: component, rollout, isAdopted: false, isJob, desired, needed, observed }
   })
-  const others = resources.filter(
-    ({ id, body }) => !isMadeByWindlass(body) && !workloads.some((one) => one.resource === id),
-  )
-  const adopted = workloadsAmong(others).map(({ id: resource, component, kind: adoptedKind, name }) => {
-    const observed = observedById.get(resource)
-    const isJob = adoptedKind === 'CronJob'
-    const { replicas = isJob ? 0 : 1 } = scalingOf(others.find(({ id }) => id === resource)?.body)
-    // Any autoscaler may set the number, also to zero.
-    const desired = observed?.desiredReplicas ?? observed?.replicas.length ?? replicas
-    return { resource, component, name, adoptedKind, isJob, desired, needed: Math.min(1, desired), observed }
+  const others = workloadsAmong(resources).flatMap(({ id, component, kind, name }): ReleaseWorkload | [] => {
+    const resource = resources.find((one) => one.id === id)
+    if (resource === undefined || workloads.some((one) => one.resource === id)) return []
+    const isAdopted = !isMadeByWindlass(resource.body)
+    const isJob = kind === 'CronJob'
+    // Of Windlass's own objects, only a scheduled job is a workload without a rollout. A CronJob beside one makes backups.
+    if (!isAdopted && (!isJob || workloads.some((one) => one.component === component))) return []
+    const observed = observedById.get(id)
+    const desired = isJob ? 0 : desiredPods(resource, resources, observed)
+    const needed = Math.min(1, desired)
+    return {
+      resource: id,
+      component,
+      name: isAdopted ? name : component,
+      kind,
+      isAdopted,
+      isJob,
+      desired,
+      needed,
+      observed,
+    }
   })
-  return [...described, ...adopted]
+  return [...rolledOut, ...others]
+}
+
+/**
+ * Returns the number of pods that the controller aims at. If the manifest fixes that number, zero is an outage as it is for a
+ * component, unless `windlass stop` has set it.
+ */
+function desiredPods(
+  resource: Resource,
+  resources: readonly Resource[],
+  observed: ObservedResource | undefined,
+): number {
+  const { replicas } = scalingOf(resource.body)
+  if (observed === undefined) return replicas ?? 1
+  const current = observed.desiredReplicas ?? observed.replicas.length
+  if (current > 0 || observed.stopped || observed.digest !== resource.digest) return current
+  return resources.some(({ body }) => isAutoscaledBy(resource.id, body)) ? 0 : (replicas ?? 0)
 }

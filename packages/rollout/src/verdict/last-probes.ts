@@ -25,7 +25,7 @@ export async function serviceProbes(
   { rendered, operations }: Release,
   observation: Observation,
 ): Promise<readonly Unverified[]> {
-  const adopted = new Set(workloadsOf(rendered, observation).flatMap((one) => (one.adoptedKind ? one.component : [])))
+  const adopted = new Set(workloadsOf(rendered, observation).flatMap((one) => (one.isAdopted ? one.component : [])))
   const names = operations
     .filter((one) => one.kind === 'apply' && adopted.has(one.component) && !(one.joins && one.difference.length === 0))
     .flatMap(({ resource }) => /^v1\/Service\/(.+)$/.exec(resource)?.[1] ?? [])

@@ -100,9 +100,9 @@ function changedWithoutPods({ rendered, operations, observation, createdAtMs }: 
     one.resource === workload.id
       ? one.kind === 'apply' && !one.joins && one.difference.some(({ path }) => isPodField(path))
       : changesValues(one) && readsSettings(workload, one.resource, changedKeys(one))
-  return workloadsOf(rendered, observation).flatMap(({ resource, adoptedKind: kind, name, observed }) => {
+  return workloadsOf(rendered, observation).flatMap(({ resource, isAdopted, kind, name, observed }) => {
     const workload = rendered.resources.find(({ id }) => id === resource)
-    if (!kind || !workload || !observed || observed.stopped) return []
+    if (!isAdopted || !workload || !observed || observed.stopped) return []
     const { condition } = observed.readiness
     const hasRun =
       observed.replicas.length > 0 || (condition.kind === 'ready' && (condition.lastSuccessMs ?? 0) > createdAtMs)
@@ -114,8 +114,8 @@ function changedWithoutPods({ rendered, operations, observation, createdAtMs }: 
 /** A plan does not wait for an adopted workload that had failed before and that it leaves unchanged. */
 function stillFailing({ rendered, observation }: Changes): readonly Unverified[] {
   return workloadsOf(rendered, observation)
-    .filter(({ adoptedKind, isJob, observed }) => adoptedKind && !isJob && observed?.readiness.state === 'failed')
-    .map(({ resource: id, adoptedKind: kind, name, component, observed }) => ({
+    .filter(({ isAdopted, isJob, observed }) => isAdopted && !isJob && observed?.readiness.state === 'failed')
+    .map(({ resource: id, kind, name, component, observed }) => ({
       what: `${kind} ${name} is still failing (${observed?.readiness.reason})`,
       command: `windlass restart ${commandNameOf({ id, component }, rendered.resources)}`,
       kind: 'still-failing',
