@@ -190,7 +190,7 @@ export function codeNotes(home: Home, from: string, edits: EditNotes = 'per-repl
   return [
     ...running,
     ...(edits === 'once' && editedSources.size > 0
-      ? [`Your edit of ${listed([...editedSources])} is kept, but does not run.`]
+      ? [`Your edit to ${listed([...editedSources])} is still on disk, but is not deployed.`]
       : []),
     ...keptPlaces(home).map(
       (place) =>

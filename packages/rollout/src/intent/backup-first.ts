@@ -27,6 +27,8 @@ export const backupFirst: Preparation = async (facts) => {
   const all = volumes.backedUp(rendered)
   const running = namesIn(current.description ?? description)
   const changes = changedData({ rendered: plan.rendered, description }, current, plan.operations)
+  /** The components without the setting `backup`, by the reason why they should have one. */
+  const unprotected = new Map<string, string[]>()
   for (const [wanted, { why, isLikely, deservesBackup }] of changes) {
     const component = nameIn(running, namesIn(description), wanted) ?? wanted
     const backedUp = all.find((found) => found.component === component)
@@ -41,12 +43,11 @@ export const backupFirst: Preparation = async (facts) => {
     const isHalted = haltUpgrades(plan, current).includes(wanted)
     // A copy may stop a node for hours, so it is taken unasked only where a migration is likely.
     if (backedUp === undefined || !(isLikely || backedUp.places[0] === 'snapshot')) {
-      const command = `\`windlass backup ${component}\``
       // Only the reader of a plan can still follow this advice.
-      const advice = isDryRun ? ` If you have no recent backup, run ${command}.` : ''
+      const advice = isDryRun ? ` If you have no recent backup, run \`windlass backup ${component}\`.` : ''
       if (backedUp) say(`${component} is not backed up first: ${why}.${advice}`)
       else if (deservesBackup && (await hasData({ target, signal }, current, component)))
-        say(`${component} has no \`backup\` to return to: ${why}. With that setting, ${command} takes one.`)
+        unprotected.set(why, [...(unprotected.get(why) ?? []), component])
       // After a failed release the newest backup may hold migrated data, and at a halt every second counts.
       if (backedUp && !isDryRun && !isRetry && !isHalted && plan.intent.kind !== 'rollback')
         await recordEarlierBackup(
@@ -83,6 +84,10 @@ export const backupFirst: Preparation = async (facts) => {
     // A failed release may have migrated this data. Its backup must not replace the one from before that.
     if (plan.intent.kind === 'rollback' && plan.intent.to === current.number) continue
     await recordBackup({ volumes, records, backedUp, request }, owner, { isRetry })
+  }
+  for (const [why, names] of unprotected) {
+    const subject = `${names.length > 1 ? 'Each of ' : ''}${names.join(', ')}`
+    say(`${subject} lacks a backup to return to: ${why}. To take one, set \`backup\` and run \`windlass backup\`.`)
   }
 }
 

@@ -48,9 +48,9 @@ export function withFormerPods(check: Unverified): Unverified {
 }
 
 const harmlessRemarks: Partial<Record<UnverifiedKind, string>> = {
-  'first-start': 'Everything is ready. On a fresh start, Windlass does not wait to observe whether it stays up.',
+  'first-start': 'Everything is ready. A fresh start skips the observation period.',
   'killed-without-data': 'Old pods without volumes did not stop in time, and were killed.',
-  'kept-documents': 'Only documents, such as the README, were not rolled back.',
+  'kept-documents': 'Documentation files, such as the README, were not rolled back.',
 }
 
 /** Returns a plain remark for an entry that is no risk on which a user could act, and `undefined` for all others. */

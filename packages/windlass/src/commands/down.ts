@@ -59,7 +59,7 @@ async function stopNotes(
   const signers = (release ? holdersOf(release) : []).filter(({ signs }) => signs === 'yes' || signs === 'maybe')
   const maySign = resources.some(({ id, stopped }) => stopped && signers.some(({ resource }) => resource === id))
   return [
-    `The next start includes ${names.join(', ')} again, because a \`stop\` does not last over \`down\`.`,
+    `\`down\` clears earlier stops, so the next start includes ${names.join(', ')} again.`,
     ...(maySign ? ['If Windlass knows that a stopped key has voted, it refuses that start until you consent.'] : []),
   ]
 }

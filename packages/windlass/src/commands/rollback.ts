@@ -100,7 +100,9 @@ export async function rollBackTarget(options: RollbackFlags, context: CommandCon
     const addresses = isBriefSuccess ? await addressesOf(wanted.description, target, context) : []
     const noted = await withTargetNotes(result, target, context)
     const { data, lines, ...rest } = deployResult(noted, target, { ...context, addresses })
-    const next = isBriefSuccess ? [`Your files are unchanged. Correct them before you run: ${windlass('deploy')}`] : []
+    const next = isBriefSuccess
+      ? [`The rollback did not change your files. Fix or revert them, then run: ${windlass('deploy')}`]
+      : []
     const secrets = kept && result.state === 'deployed' ? ['The Secrets have kept their present values.'] : []
     return { ...rest, lines: [...lines, ...secrets, ...next], data: { ...Object(data), backups } }
   }

@@ -71,7 +71,7 @@ async function stopOrStart(command: keyof typeof commands, options: StopFlags, c
     }))
   const again = words.windlass(`start ${named.join(' ')}`)
   const serving = result.state === 'done' ? [servingLine(result.verdict)] : []
-  const lasting = `The stop lasts over deploys and reboots. To end it: ${again}`
+  const lasting = `The stop persists across deploys and reboots. To undo it: ${again}`
   const next = command === 'stop' && context.isBrief ? [...serving, lasting] : undeployedLines(edits, words)
   const left = [...held].map(([replica, why]) => ({
     what: `${replica} stays stopped, because ${why}`,

@@ -9,7 +9,7 @@ Start    init      write a stack file
 Change   plan      check the file and show what would change
          deploy    apply your edits, verify them, or roll back
          rollback  return to an earlier release
-         restart   restart without your edits; also stop, start
+         restart   restart without deploying edits; also stop, start
 Look     status    what runs, what is wrong, and what helps
          logs      what the programs print
          history   what each release changed

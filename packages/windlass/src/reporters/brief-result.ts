@@ -62,5 +62,5 @@ export function servingLine({ serving }: Verdict): string {
   const names = serving.map(({ component, replicas }) =>
     replicas === 1 ? component : `${component} (${replicas} replicas)`,
   )
-  return names.length === 0 ? 'Windlass serves nothing now.' : `Serving now: ${names.join(', ')}.`
+  return names.length === 0 ? 'Nothing is serving now.' : `Serving now: ${names.join(', ')}.`
 }
