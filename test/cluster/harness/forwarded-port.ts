@@ -36,5 +36,5 @@ export async function askPod({ path, body, ...place }: PodPort & { path: string;
   const response = await fetch(forwarded.url + path, body === undefined ? {} : post)
   if (!response.ok) throw new Error(`${place.pod}:${place.port}${path} answers ${response.status}`)
   const isJson = response.headers.get('content-type')?.startsWith('application/json')
-  return isJson ? response.json() : response.text()
+  return await (isJson ? response.json() : response.text())
 }
