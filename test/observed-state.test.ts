@@ -194,15 +194,32 @@ describe.each(['rendered', 'adopted'])('a workload that is %s', (form) => {
 })
 
 test.each([
-  ['has no number of replicas', {}, 'another'],
-  ['has an autoscaler in the release', { replicas: 2 }, undefined],
-])('an adopted workload that %s may be scaled to zero', (_, spec, scaled) => {
-  const observation = recorded('a-deployment-of-no-replicas')
-  const [workload] = renderedAs('adopted', observation).resources
-  const scaleTargetRef = { name: scaled ?? workload.id.split('/').at(-1) }
-  const autoscaler = { ...workload, id: 'keda.sh/v1alpha1/ScaledObject/idle', body: { spec: { scaleTargetRef } } }
-  const resources = [{ ...workload, body: { spec } }, autoscaler]
-  expect(workloadsOf({ resources, workloads: [] }, observation)).toMatchObject([{ desired: 0, needed: 0 }])
+  ['no number of replicas', {}, undefined, 0],
+  ['a ScaledObject', { replicas: 2 }, 'keda.sh/v1alpha1/ScaledObject/idle', 0],
+  ['a HorizontalPodAutoscaler', {}, 'autoscaling/v2/HorizontalPodAutoscaler/busy', 1],
+  ['zero replicas and a HorizontalPodAutoscaler', { replicas: 0 }, 'autoscaling/v2/HorizontalPodAutoscaler/busy', 0],
+])(
+  'an adopted workload with %s that is scaled to zero lacks only the pods that its files ask for',
+  (_, spec, id, desired) => {
+    const observation = recorded('a-deployment-of-no-replicas')
+    const [workload] = renderedAs('adopted', observation).resources
+    const scaleTargetRef = { kind: 'Deployment', name: workload.id.split('/').at(-1) }
+    const autoscalers = id ? [{ ...workload, id, body: { spec: { scaleTargetRef } } }] : []
+    const resources = [{ ...workload, body: { spec } }, ...autoscalers]
+    expect(workloadsOf({ resources, workloads: [] }, observation)).toMatchObject([{ desired }])
+  },
+)
+
+test("Windlass's own CronJob is a workload as a scheduled job, but not as the backup of an adopted workload", () => {
+  const [adopted] = renderedAs('adopted', recorded('a-deployment')).resources
+  const body = { metadata: { labels: { 'app.kubernetes.io/managed-by': 'windlass' } } }
+  const backup = { ...adopted, id: 'batch/v1/CronJob/backup', body }
+  const job = { ...backup, id: 'batch/v1/CronJob/report', component: 'report' }
+  const listed = workloadsOf({ resources: [adopted, backup, job], workloads: [] })
+  expect(listed.map(({ resource, isAdopted }) => [resource, isAdopted])).toEqual([
+    [adopted.id, true],
+    [job.id, false],
+  ])
 })
 
 test('a recorded pod whose probe never passes does not count as ready before', () => {

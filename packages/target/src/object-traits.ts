@@ -6,11 +6,18 @@ import { type Rendered, type Resource, secretSourcesAnnotation } from './resourc
 interface Controller {
   readonly spec?: {
     readonly replicas?: number
-    readonly scaleTargetRef?: { readonly kind?: string; readonly name?: string }
     readonly paused?: boolean
     readonly updateStrategy?: { readonly type?: string; readonly rollingUpdate?: { readonly partition?: number } }
     readonly volumeClaimTemplates?: readonly { readonly metadata?: { readonly name?: string } }[]
     readonly persistentVolumeClaimRetentionPolicy?: { readonly whenScaled?: string }
+  }
+}
+
+interface Autoscaler {
+  readonly spec?: {
+    readonly scaleTargetRef?: { readonly kind?: string; readonly name?: string }
+    readonly minReplicas?: number
+    readonly minReplicaCount?: number
   }
 }
 
@@ -26,10 +33,14 @@ export function scalingOf(body: unknown): { readonly replicas: number | undefine
   return { replicas, deletesVolumes: hasVolumes && persistentVolumeClaimRetentionPolicy?.whenScaled === 'Delete' }
 }
 
-/** Whether an object, such as a HorizontalPodAutoscaler or a ScaledObject of KEDA, scales the workload with this id. */
-export function isAutoscaledBy(id: string, body: unknown): boolean {
-  const { kind = 'Deployment', name } = (body as Controller).spec?.scaleTargetRef ?? {}
-  return name !== undefined && id.endsWith(`/${kind}/${name}`)
+/** Returns the fewest replicas that a HorizontalPodAutoscaler, or a ScaledObject of KEDA, allows the workload with this id. */
+export function autoscalerMinimumOf(id: string, resources: readonly Resource[]): number | undefined {
+  for (const { id: autoscaler, body } of resources) {
+    const { scaleTargetRef, minReplicas = 1, minReplicaCount = 0 } = (Object(body) as Autoscaler).spec ?? {}
+    if (scaleTargetRef && id.endsWith(`/${scaleTargetRef.kind ?? 'Deployment'}/${scaleTargetRef.name}`))
+      return autoscaler.includes('/HorizontalPodAutoscaler/') ? minReplicas : minReplicaCount
+  }
+  return undefined
 }
 
 /** Says why a controller keeps a new template from some pods, and from which. The words follow its name in a sentence. */

@@ -12,7 +12,9 @@ export function aftermathLines(aftermath: Aftermath, evidence: Evidence, rendere
     lines.push(servingSentence(evidence.diagnosis, input, false))
   if (evidence.diagnosis.cause === 'forked') lines.push('Compare the version and the consensus settings of the nodes.')
   const handling = completeRollback(aftermath) ?? aftermathSentence(aftermath, input)
-  lines.push(aftermath.kind === 'left' ? `Release ${evidence.release} remains partly deployed. ${handling}` : handling)
+  lines.push(
+    aftermath.kind === 'left' ? `Release ${evidence.release} is left as it was when it failed. ${handling}` : handling,
+  )
   if (aftermath.kind === 'migrating') lines.push(`The last line of ${aftermath.replicas[0]}: ${aftermath.lastLine}`)
   return lines.filter((line) => line !== '')
 }

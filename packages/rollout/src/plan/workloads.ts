@@ -1,4 +1,4 @@
-import { isAutoscaledBy, isMadeByWindlass, scalingOf } from '@windlass/target/object-traits'
+import { autoscalerMinimumOf, isMadeByWindlass, scalingOf } from '@windlass/target/object-traits'
 import type { Observation, ObservedResource } from '@windlass/target/observation'
 import type { Rendered, Resource, Workload } from '@windlass/target/resource'
 import { workloadsAmong } from '@windlass/target/workload-names'
@@ -40,8 +40,7 @@ export function workloadsOf(rendered: Rendered | undefined, observation?: Observ
     if (resource === undefined || workloads.some((one) => one.resource === id)) return []
     const isAdopted = !isMadeByWindlass(resource.body)
     const isJob = kind === 'CronJob'
-    // Of Windlass's own objects, only a scheduled job is a workload without a rollout. A CronJob beside one makes backups.
-    if (!isAdopted && (!isJob || workloads.some((one) => one.component === component))) return []
+    if (!isAdopted && !isJob) return []
     const observed = observedById.get(id)
     const desired = isJob ? 0 : desiredPods(resource, resources, observed)
     const needed = Math.min(1, desired)
@@ -57,12 +56,16 @@ export function workloadsOf(rendered: Rendered | undefined, observation?: Observ
       observed,
     }
   })
-  return [...rolledOut, ...others]
+  const all = [...rolledOut, ...others]
+  // Windlass's own CronJob is a scheduled job only in a component without other workloads. Beside them it makes backups.
+  const isOwnCronJob = ({ rollout, isAdopted }: ReleaseWorkload) => rollout === undefined && !isAdopted
+  const occupied = new Set(all.filter((one) => !isOwnCronJob(one)).map(({ component }) => component))
+  return all.filter((one) => !isOwnCronJob(one) || !occupied.has(one.component))
 }
 
 /**
- * Returns the number of pods that the controller aims at. If the manifest fixes that number, zero is an outage as it is for a
- * component, unless `windlass stop` has set it.
+ * Returns the number of pods that the controller aims at. Zero is an outage, as it is for a component, if the manifest or its
+ * autoscaler asks for more and `windlass stop` has not set it.
  */
 function desiredPods(
   resource: Resource,
@@ -72,6 +75,6 @@ function desiredPods(
   const { replicas } = scalingOf(resource.body)
   if (observed === undefined) return replicas ?? 1
   const current = observed.desiredReplicas ?? observed.replicas.length
-  if (current > 0 || observed.stopped || observed.digest !== resource.digest) return current
-  return resources.some(({ body }) => isAutoscaledBy(resource.id, body)) ? 0 : (replicas ?? 0)
+  if (current > 0 || replicas === 0 || observed.stopped || observed.digest !== resource.digest) return current
+  return autoscalerMinimumOf(resource.id, resources) ?? replicas ?? 0
 }
