@@ -17,7 +17,7 @@ import { watchStateSchema } from '../packages/rollout/src/watch/watch-state.ts'
 import { chainRelease } from '../packages/rollout/testing/simulated-release.ts'
 import { simulate } from '../packages/rollout/testing/simulation.ts'
 import { type Observation, type ObservedResource, stoppedReadiness } from '../packages/target/src/observation.ts'
-import type { Rendered } from '../packages/target/src/resource.ts'
+import type { Rendered, Resource } from '../packages/target/src/resource.ts'
 import { deployResult } from '../packages/windlass/src/release/deploy-result.ts'
 
 /** Apart from the first two, these would mislead code that reads the words. */
@@ -202,7 +202,7 @@ test.each([
   'an adopted workload with %s that is scaled to zero lacks only the pods that its files ask for',
   (_, spec, id, desired) => {
     const observation = recorded('a-deployment-of-no-replicas')
-    const [workload] = renderedAs('adopted', observation).resources
+    const workload = renderedAs('adopted', observation).resources[0] as Resource
     const scaleTargetRef = { kind: 'Deployment', name: workload.id.split('/').at(-1) }
     const autoscalers = id ? [{ ...workload, id, body: { spec: { scaleTargetRef } } }] : []
     const resources = [{ ...workload, body: { spec } }, ...autoscalers]
@@ -211,7 +211,7 @@ test.each([
 )
 
 test("Windlass's own CronJob is a workload as a scheduled job, but not as the backup of an adopted workload", () => {
-  const [adopted] = renderedAs('adopted', recorded('a-deployment')).resources
+  const adopted = renderedAs('adopted', recorded('a-deployment')).resources[0] as Resource
   const body = { metadata: { labels: { 'app.kubernetes.io/managed-by': 'windlass' } } }
   const backup = { ...adopted, id: 'batch/v1/CronJob/backup', body }
   const job = { ...backup, id: 'batch/v1/CronJob/report', component: 'report' }
