@@ -72,6 +72,8 @@ function withFailedRun({ resources, ...rest }: Observation): Observation {
   return { ...rest, resources: resources.map((one) => ({ ...one, readiness })) }
 }
 
+const ownLabels = { metadata: { labels: { 'app.kubernetes.io/managed-by': 'windlass' } } }
+
 function renderedAs(form: string, { resources }: Observation, replicas?: number): Rendered {
   const replicasOf = ({ desiredReplicas = 0, stopped = [] }: ObservedResource) =>
     replicas ?? desiredReplicas + stopped.length
@@ -82,10 +84,10 @@ function renderedAs(form: string, { resources }: Observation, replicas?: number)
       digest: observed.digest,
       phase: 'core',
       needs: [],
-      body: { spec: { replicas: replicasOf(observed) } },
+      body: { ...(form === 'adopted' ? {} : ownLabels), spec: { replicas: replicasOf(observed) } },
     })),
-    // A scheduled job has no rollout in either form.
-    workloads: (form === 'adopted' ? [] : resources.filter(({ id }) => !id.includes('/CronJob/'))).map((observed) => ({
+    // A scheduled job has no rollout in any form.
+    workloads: (form !== 'rendered' ? [] : resources.filter(({ id }) => !id.includes('/CronJob/'))).map((observed) => ({
       resource: observed.id,
       component: observed.component,
       replicas: replicasOf(observed),
@@ -151,7 +153,7 @@ const degraded = (cause: string, seconds: number) => ({
   messages: [`warning after ${seconds} s`],
 })
 
-describe.each(['rendered', 'adopted'])('a workload that is %s', (form) => {
+describe.each(['rendered', 'adopted', 'inline'])('a workload that is %s', (form) => {
   test.each([
     ['ready pods', recorded('a-deployment'), healthy, 'pass'],
     ['a pod on every machine', recorded('a-daemonset'), healthy, 'pass'],
@@ -212,8 +214,7 @@ test.each([
 
 test("Windlass's own CronJob is a workload as a scheduled job, but not as the backup of an adopted workload", () => {
   const adopted = renderedAs('adopted', recorded('a-deployment')).resources[0] as Resource
-  const body = { metadata: { labels: { 'app.kubernetes.io/managed-by': 'windlass' } } }
-  const backup = { ...adopted, id: 'batch/v1/CronJob/backup', body }
+  const backup = { ...adopted, id: 'batch/v1/CronJob/backup', body: ownLabels }
   const job = { ...backup, id: 'batch/v1/CronJob/report', component: 'report' }
   const listed = workloadsOf({ resources: [adopted, backup, job], workloads: [] })
   expect(listed.map(({ resource, isAdopted }) => [resource, isAdopted])).toEqual([

@@ -141,8 +141,9 @@ export function idleStateOf({ kind, readiness }: WorkloadStatus): string {
 }
 
 function workloadRows(rendered: Rendered | undefined, observation: Observation): WorkloadStatus[] {
-  return workloadsOf(rendered, observation).flatMap(({ resource, component, kind, name, desired, observed }) => {
-    if (kind === undefined) return []
+  return workloadsOf(rendered, observation).flatMap((workload) => {
+    const { resource, component, kind, name, desired, observed } = workload
+    if (kind === undefined || !(workload.isAdopted || workload.isJob)) return []
     const readiness = observed && withoutCondition(observed.readiness)
     const { replicas = [] } = observed ?? {}
     const pods = replicas.map((replica) => replica.name)

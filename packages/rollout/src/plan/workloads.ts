@@ -14,6 +14,7 @@ export interface ReleaseWorkload {
   readonly rollout?: Workload
   /** The kind of the object, such as `Deployment`, if there is no `rollout` and Kubernetes alone replaces the pods. */
   readonly kind?: string
+  /** Whether another tool may have made it. Inline objects and the charts that Windlass installed itself are not adopted. */
   readonly isAdopted: boolean
   readonly isJob: boolean
   /** How many replicas should run now, without those that a user has stopped. */
@@ -40,14 +41,13 @@ export function workloadsOf(rendered: Rendered | undefined, observation?: Observ
     if (resource === undefined || workloads.some((one) => one.resource === id)) return []
     const isAdopted = !isMadeByWindlass(resource.body)
     const isJob = kind === 'CronJob'
-    if (!isAdopted && !isJob) return []
     const observed = observedById.get(id)
     const desired = isJob ? 0 : desiredPods(resource, resources, observed)
     const needed = Math.min(1, desired)
     return {
       resource: id,
       component,
-      name: isAdopted ? name : component,
+      name: isJob && !isAdopted ? component : name,
       kind,
       isAdopted,
       isJob,
@@ -57,10 +57,9 @@ export function workloadsOf(rendered: Rendered | undefined, observation?: Observ
     }
   })
   const all = [...rolledOut, ...others]
-  // Windlass's own CronJob is a scheduled job only in a component without other workloads. Beside them it makes backups.
-  const isOwnCronJob = ({ rollout, isAdopted }: ReleaseWorkload) => rollout === undefined && !isAdopted
-  const occupied = new Set(all.filter((one) => !isOwnCronJob(one)).map(({ component }) => component))
-  return all.filter((one) => !isOwnCronJob(one) || !occupied.has(one.component))
+  // Beside a rollout or an adopted workload, a CronJob of Windlass makes backups.
+  const backedUp = new Set(all.flatMap(({ component, rollout, isAdopted }) => (rollout || isAdopted ? component : [])))
+  return all.filter(({ component, kind, isAdopted }) => kind !== 'CronJob' || isAdopted || !backedUp.has(component))
 }
 
 /**
