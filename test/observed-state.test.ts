@@ -8,6 +8,7 @@ import { seenOfRecord } from '../packages/cluster/testing/see-release.ts'
 import { essentialFindings } from '../packages/rollout/src/findings/essential-findings.ts'
 import { findProblems } from '../packages/rollout/src/findings/find-problems.ts'
 import { judgeHealth } from '../packages/rollout/src/findings/health.ts'
+import { resourceFindings } from '../packages/rollout/src/findings/resource-findings.ts'
 import { runGate } from '../packages/rollout/src/gates/run-gate.ts'
 import { planRelease } from '../packages/rollout/src/plan/plan-release.ts'
 import { workloadsOf } from '../packages/rollout/src/plan/workloads.ts'
@@ -193,6 +194,14 @@ describe.each(['rendered', 'adopted', 'inline'])('a workload that is %s', (form)
     const observation = recorded('a-deployment-of-no-replicas')
     expect(decisions(renderedAs(form, observation, 2), observation)).toMatchObject(outage('replicas-missing'))
   })
+})
+
+test('an adopted workload that was scaled to zero names the command that starts it', () => {
+  const observation = recorded('a-deployment-of-no-replicas')
+  const rendered = renderedAs('adopted', observation, 2)
+  expect(resourceFindings({ rendered, observation, isUnfinished: false })).toMatchObject([
+    { likely: expect.stringMatching(/`kubectl scale deployment \S+ --replicas 2`/) },
+  ])
 })
 
 test.each([

@@ -83,12 +83,17 @@ function wantedFindings(
   ]
 }
 
-function countFindings(workload: ReleaseWorkload, { replicas }: ObservedResource): readonly Finding[] {
-  const { component, name, desired, needed } = workload
+function countFindings(workload: ReleaseWorkload, { replicas, desiredReplicas }: ObservedResource): readonly Finding[] {
+  const { component, name, kind, desired, needed } = workload
   const serving = replicas.filter(serves).length
   const ofAll = `of ${desired} replicas${name === component ? '' : ` of ${name}`}`
   const outage = `${serving} ${ofAll} serve, ${needed} ${needed === 1 ? 'is' : 'are'} needed`
   const present = `${replicas.length} ${ofAll} are there`
+  if (kind !== undefined && desiredReplicas === 0 && serving < needed) {
+    const command = `kubectl scale ${kind.toLowerCase()} ${name} --replicas ${desired}`
+    const likely = `It was scaled to zero, and nothing starts it again. In its namespace, run \`${command}\`.`
+    return [findingFor('replicas-missing', { state: 'unhealthy', component, facts: outage, likely })]
+  }
   return [
     ...(serving < needed ? [findingFor('replicas-missing', { state: 'unhealthy', component, facts: outage })] : []),
     ...(replicas.length === desired ? [] : [findingFor('replicas-missing', { component, facts: present })]),
