@@ -29,8 +29,20 @@ export const backupFirst: Preparation = async (facts) => {
   const changes = changedData({ rendered: plan.rendered, description }, current, plan.operations)
   /** The components without the setting `backup`, by the reason why they should have one. */
   const unprotected = new Map<string, string[]>()
-  for (const [wanted, { why, isLikely, deservesBackup }] of changes) {
-    const component = nameIn(running, namesIn(description), wanted) ?? wanted
+  const runningName = (wanted: string) => nameIn(running, namesIn(description), wanted) ?? wanted
+  for (const [wanted, { why, deservesBackup }] of changes) {
+    const component = runningName(wanted)
+    const isLeftOut =
+      all.some((one) => one.component === component) || migrations.some(({ others }) => others.includes(wanted))
+    if (deservesBackup && !isLeftOut && (await hasData({ target, signal }, current, component)))
+      unprotected.set(why, [...(unprotected.get(why) ?? []), component])
+  }
+  for (const [why, names] of unprotected) {
+    const subject = `${names.length > 1 ? 'Each of ' : ''}${names.join(', ')}`
+    say(`${subject} lacks a backup to return to: ${why}. To take one, set \`backup\` and run \`windlass backup\`.`)
+  }
+  for (const [wanted, { why, isLikely }] of changes) {
+    const component = runningName(wanted)
     const backedUp = all.find((found) => found.component === component)
     // The backup could stop that replica, and would hold data that is half migrated.
     if (migrations.some(({ resource, others }) => resource === backedUp?.resource || others.includes(wanted))) {
@@ -46,8 +58,6 @@ export const backupFirst: Preparation = async (facts) => {
       // Only the reader of a plan can still follow this advice.
       const advice = isDryRun ? ` If you have no recent backup, run \`windlass backup ${component}\`.` : ''
       if (backedUp) say(`${component} is not backed up first: ${why}.${advice}`)
-      else if (deservesBackup && (await hasData({ target, signal }, current, component)))
-        unprotected.set(why, [...(unprotected.get(why) ?? []), component])
       // After a failed release the newest backup may hold migrated data, and at a halt every second counts.
       if (backedUp && !isDryRun && !isRetry && !isHalted && plan.intent.kind !== 'rollback')
         await recordEarlierBackup(
@@ -84,10 +94,6 @@ export const backupFirst: Preparation = async (facts) => {
     // A failed release may have migrated this data. Its backup must not replace the one from before that.
     if (plan.intent.kind === 'rollback' && plan.intent.to === current.number) continue
     await recordBackup({ volumes, records, backedUp, request }, owner, { isRetry })
-  }
-  for (const [why, names] of unprotected) {
-    const subject = `${names.length > 1 ? 'Each of ' : ''}${names.join(', ')}`
-    say(`${subject} lacks a backup to return to: ${why}. To take one, set \`backup\` and run \`windlass backup\`.`)
   }
 }
 
