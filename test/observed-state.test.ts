@@ -5,14 +5,17 @@ import { observationOf } from '../packages/cluster/src/observe/observation.ts'
 import { failed } from '../packages/cluster/src/readiness/judge.ts'
 import type { ObservedObjects } from '../packages/cluster/src/readiness/object-index.ts'
 import { seenOfRecord } from '../packages/cluster/testing/see-release.ts'
+import { nextSteps } from '../packages/rollout/src/findings/advice.ts'
 import { essentialFindings } from '../packages/rollout/src/findings/essential-findings.ts'
 import { findProblems } from '../packages/rollout/src/findings/find-problems.ts'
 import { judgeHealth } from '../packages/rollout/src/findings/health.ts'
-import { resourceFindings } from '../packages/rollout/src/findings/resource-findings.ts'
+import { idleStateOf, statusIn } from '../packages/rollout/src/findings/status.ts'
 import { runGate } from '../packages/rollout/src/gates/run-gate.ts'
+import { commandOf } from '../packages/rollout/src/plan/command.ts'
 import { planRelease } from '../packages/rollout/src/plan/plan-release.ts'
 import { workloadsOf } from '../packages/rollout/src/plan/workloads.ts'
 import type { Release } from '../packages/rollout/src/records/release.ts'
+import { unusedChanges } from '../packages/rollout/src/verdict/unused-changes.ts'
 import { Watch } from '../packages/rollout/src/watch/watch.ts'
 import { watchStateSchema } from '../packages/rollout/src/watch/watch-state.ts'
 import { chainRelease } from '../packages/rollout/testing/simulated-release.ts'
@@ -107,9 +110,9 @@ async function gateVerdict(rendered: Rendered, observation: Observation) {
   return undefined
 }
 
-/** Returns what `health`, `diagnose`, the watcher and the planner decide if a state lasts for six minutes. */
-function decisions(rendered: Rendered, observation: Observation) {
-  const intent = { kind: 'deploy' } as const
+const intent = { kind: 'deploy' } as const
+
+function snapshotOf(rendered: Rendered, observation: Observation) {
   const release: Release = {
     number: 1,
     status: 'deployed',
@@ -122,7 +125,12 @@ function decisions(rendered: Rendered, observation: Observation) {
     rendered,
   }
   const unasked = { gaps: [], chains: [], endpoints: undefined, survey: undefined, holder: 'free' } as const
-  const snapshot = { ...unasked, atMs: observation.atMs, releases: [release], observation }
+  return { ...unasked, atMs: observation.atMs, releases: [release], observation }
+}
+
+/** Returns what `health`, `diagnose`, the watcher and the planner decide if a state lasts for six minutes. */
+function decisions(rendered: Rendered, observation: Observation) {
+  const snapshot = snapshotOf(rendered, observation)
   const messages: string[] = []
   const watch = new Watch({
     state: watchStateSchema.parse({ sinceMs: snapshot.atMs }),
@@ -192,16 +200,30 @@ describe.each(['rendered', 'adopted', 'inline'])('a workload that is %s', (form)
 
   test('is down if it was scaled to zero although the release gives it replicas', () => {
     const observation = recorded('a-deployment-of-no-replicas')
-    expect(decisions(renderedAs(form, observation, 2), observation)).toMatchObject(outage('replicas-missing'))
+    expect(decisions(renderedAs(form, observation, 2), observation)).toMatchObject(outage('scaled-to-zero'))
+  })
+
+  test('keeps a row in the status after it was scaled to zero, with the step that starts it', () => {
+    const observation = recorded('a-deployment-of-no-replicas')
+    const { workloads = [], problems } = statusIn(snapshotOf(renderedAs(form, observation, 2), observation))
+    expect(workloads.map(idleStateOf)).toEqual(['scaled to zero'])
+    const name = observation.resources[0]?.id.split('/').at(-1)
+    const step =
+      form === 'rendered' ? { command: { name: 'deploy' } } : { kubectl: `scale deployment/${name} --replicas 1` }
+    expect(problems.flatMap(nextSteps)[0]).toMatchObject(step)
+    const continuedBy = commandOf('restore', 'db')
+    expect(problems.flatMap((problem) => nextSteps({ ...problem, continuedBy }))[0]?.command).toEqual(continuedBy)
   })
 })
 
-test('an adopted workload that was scaled to zero names the command that starts it', () => {
+test.each(['adopted', 'inline'])('a deploy is not verified while an %s workload stays scaled to zero', (form) => {
   const observation = recorded('a-deployment-of-no-replicas')
-  const rendered = renderedAs('adopted', observation, 2)
-  expect(resourceFindings({ rendered, observation, isUnfinished: false })).toMatchObject([
-    { likely: expect.stringMatching(/`kubectl scale deployment \S+ --replicas 2`/) },
-  ])
+  const unverified = (replicas: number) => {
+    const rendered = renderedAs(form, observation, replicas)
+    return unusedChanges({ rendered, observation, operations: [], createdAtMs: 0, isOlder: () => false })
+  }
+  expect(unverified(2)).toMatchObject([{ kind: 'still-failing', command: 'windlass diagnose' }])
+  expect(unverified(0)).toEqual([])
 })
 
 test.each([

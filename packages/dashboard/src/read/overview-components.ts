@@ -65,6 +65,7 @@ export function presentComponents(options: {
       const findings = findingsOf.get(name) ?? []
       const worst = worstState(findings)
       const objects = status?.workloads?.filter(({ component }) => component === name) ?? []
+      const withoutRollout = objects.filter(({ resource }) => !workloads.some((one) => one.resource === resource))
       const idle = objects.filter(({ pods }) => pods.length === 0)
       return {
         name,
@@ -73,12 +74,12 @@ export function presentComponents(options: {
           phaseOf.get(name) ??
           external[name]?.client ??
           (made.length === 0 ? 'running' : tried.has(name) ? 'new version' : 'left over'),
-        runs: workloads.length > 0 || replicas.length > 0,
+        runs: workloads.length > 0 || replicas.length > 0 || objects.some(({ desired }) => desired > 0),
         idleState: [...new Set(idle.map(idleStateOf))].join(', ') || undefined,
         canScale: canScale(described[name]),
         links: linksOf(name, { components: described, target }, replicas),
         problem: worst === 'healthy' ? undefined : worst,
-        wanted: objects.reduce(
+        wanted: withoutRollout.reduce(
           (total, { desired }) => total + desired,
           wantedReplicas(workloads, replicas.length - objects.flatMap(({ pods }) => pods).length),
         ),

@@ -126,6 +126,18 @@ test.each([
   await vi.waitFor(() => expect(early.at(-1)?.components).toMatchObject([{ name: 'report', idleState: 'scheduled' }]))
 })
 
+test('an adopted workload that was scaled to zero is still meant to run', async () => {
+  const api = { id: 'apps/v1/Deployment/api', component: 'chart', digest: '1' }
+  const body = { spec: { replicas: 2 } }
+  const made: Rendered = { resources: [{ ...api, phase: 'core', needs: [], body }], workloads: [] }
+  const seen = { ...observationOf(), resources: [{ ...api, readiness, replicas: [], desiredReplicas: 0 }] }
+  const early: Overview[] = []
+  void read(targetWith([release(1, made)], Promise.resolve(seen)), (overview) => early.push(overview))
+  await vi.waitFor(() =>
+    expect(early.at(-1)?.components).toMatchObject([{ runs: true, wanted: 2, idleState: 'scaled to zero' }]),
+  )
+})
+
 test('the reason that only repeats the failure of a release is marked', async () => {
   const releases = [release(1, rendered('app')), release(2, rendered('app'), { status: 'failed' })]
   const early: Overview[] = []

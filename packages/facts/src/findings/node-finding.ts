@@ -12,8 +12,8 @@ export interface FindingOf<Name extends string> {
   readonly replica?: string | undefined
   /** Whether others deploy the node, so that no command of Windlass can show its log or repair it. */
   readonly isDeployedByOthers?: boolean
-  /** Name of the affected claim, container, cache or source. */
-  readonly subject?: string
+  /** Name of the affected claim, container, object, cache or source. */
+  readonly subject?: string | undefined
   /** The observed facts, as a sentence without its full stop; log lines may follow on lines of their own. */
   readonly facts: string
   /** If the facts quote a program, this has a short sentence and the quoted line apart. */

@@ -42,7 +42,9 @@ export interface Step {
   readonly kubectl?: string
 }
 
-type Subject = Pick<FindingOf<string>, 'component' | 'workload' | 'replica' | 'subject'>
+type Subject = Pick<FindingOf<string>, 'component' | 'workload' | 'replica' | 'subject'> & {
+  readonly continuedBy?: Command
+}
 type Text = string | ((finding: Subject) => string)
 type StepFor = (finding: Subject) => Step
 

@@ -22,6 +22,11 @@ const raiseLimit = [
   ),
 ] as const
 
+const startOneReplica = kubectl(
+  'Start one replica; its autoscaler then adds the others.',
+  (it) => `scale ${it.subject} --replicas 1`,
+)
+
 /** Every cause that findings name. The keys are stable, for programs. */
 export const causes = {
   ...replicaCauses,
@@ -242,6 +247,13 @@ export const causes = {
     { severity: 'degraded', notify: 'if-lasting', runbook: null, effectRank: 6 },
     'Replicas were lost and are being recreated, or their controller does not work.',
     kubectl('Read the latest events.', 'get events --sort-by=.lastTimestamp'),
+    run('Check again.', 'status'),
+  ),
+  'scaled-to-zero': row(
+    { severity: 'unhealthy', notify: 'if-lasting', runbook: 'component-missing', effectRank: 6 },
+    'It was scaled to zero, and nothing starts it again, not even an autoscaler.',
+    // `kubectl` skips all checks. So it is not advised for a rollout, which has no subject and may sign, or in an unfinished restore.
+    (it) => (it.subject && !it.continuedBy ? startOneReplica : run('Deploy again to start it.', 'deploy'))(it),
     run('Check again.', 'status'),
   ),
   'kind-unknown': row(

@@ -37,7 +37,8 @@ export function findProblems(snapshot: ReleaseSnapshot): readonly Finding[] {
 /** A plain deploy continues only a plain deploy, and it repairs nothing while programs and data have moved apart. */
 function withContinuation(finding: Finding, { openChange }: ReleaseSnapshot): Finding {
   if (openChange?.command === undefined || commandText(openChange.command) === 'deploy') return finding
-  const isConcerned = finding.cause === 'cut-off' || openChange.isIndivisible
+  // A restore stops the workload whose volumes it replaces.
+  const isConcerned = finding.cause === 'cut-off' || finding.cause === 'scaled-to-zero' || openChange.isIndivisible
   return isConcerned ? { ...finding, continuedBy: openChange.command } : finding
 }
 

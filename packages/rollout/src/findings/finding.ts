@@ -23,7 +23,8 @@ export function withSeverity(detected: Detected<Finding>): Finding {
 
 /** Adds the name of its workload to a finding, if the component may have several. */
 export function withWorkload(finding: Finding, workload: ReleaseWorkload | undefined): Finding {
-  return workload?.isAdopted ? { ...finding, workload: workload.name } : finding
+  const hasOwnName = workload !== undefined && (workload.isAdopted || workload.name !== workload.component)
+  return hasOwnName ? { ...finding, workload: workload.name } : finding
 }
 
 /** The worst state found; known problems come before `unknown`. Without findings it is `healthy`. */

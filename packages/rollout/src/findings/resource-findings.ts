@@ -5,7 +5,7 @@ import { fieldDifference, shortenedChange } from '../plan/field-difference.ts'
 import { isHidden } from '../plan/hidden-resources.ts'
 import { serves } from '../plan/replica-state.ts'
 import { drifted } from '../plan/resource-change.ts'
-import { type ReleaseWorkload, workloadsOf } from '../plan/workloads.ts'
+import { isScaledToZero, type ReleaseWorkload, workloadsOf } from '../plan/workloads.ts'
 import { type Finding, findingFor, withWorkload } from './finding.ts'
 import { problemOf, replicaFindings } from './replica-findings.ts'
 
@@ -83,17 +83,16 @@ function wantedFindings(
   ]
 }
 
-function countFindings(workload: ReleaseWorkload, { replicas, desiredReplicas }: ObservedResource): readonly Finding[] {
+function countFindings(workload: ReleaseWorkload, { replicas }: ObservedResource): readonly Finding[] {
   const { component, name, kind, desired, needed } = workload
   const serving = replicas.filter(serves).length
   const ofAll = `of ${desired} replicas${name === component ? '' : ` of ${name}`}`
   const outage = `${serving} ${ofAll} serve, ${needed} ${needed === 1 ? 'is' : 'are'} needed`
   const present = `${replicas.length} ${ofAll} are there`
-  if (kind !== undefined && desiredReplicas === 0 && serving < needed) {
-    const command = `kubectl scale ${kind.toLowerCase()} ${name} --replicas ${desired}`
-    const likely = `It was scaled to zero, and nothing starts it again. In its namespace, run \`${command}\`.`
-    return [findingFor('replicas-missing', { state: 'unhealthy', component, facts: outage, likely })]
-  }
+  if (isScaledToZero(workload) && serving < needed)
+    return [
+      findingFor('scaled-to-zero', { component, subject: kind && `${kind.toLowerCase()}/${name}`, facts: outage }),
+    ]
   return [
     ...(serving < needed ? [findingFor('replicas-missing', { state: 'unhealthy', component, facts: outage })] : []),
     ...(replicas.length === desired ? [] : [findingFor('replicas-missing', { component, facts: present })]),

@@ -9,6 +9,7 @@ import {
   withoutCondition,
 } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
+import { workloadsAmong } from '@windlass/target/workload-names'
 import { serves } from '../plan/replica-state.ts'
 import type { TargetContext } from '../plan/target-context.ts'
 import { workloadsOf } from '../plan/workloads.ts'
@@ -43,7 +44,7 @@ export interface ReplicaStatus {
   readonly addresses: Readonly<Record<string, string>>
 }
 
-/** One workload of manifests or a chart, or one scheduled job of a cluster, as a row of a table. A missing object has no readiness. */
+/** One workload of a cluster, as a row of a table. A missing object has no readiness. */
 interface WorkloadStatus {
   readonly resource: string
   readonly component: string
@@ -53,6 +54,8 @@ interface WorkloadStatus {
   readonly pods: readonly string[]
   readonly serving: number
   readonly desired: number
+  /** Whether its replicas have rows of their own because `windlass stop` has stopped them. */
+  readonly isStopped?: true | undefined
 }
 
 export interface ReleaseStatusReport {
@@ -63,7 +66,7 @@ export interface ReleaseStatusReport {
   readonly problems: readonly Finding[]
   /** The list follows the description, then the ordinals. It is empty if the target could not be observed. */
   readonly replicas: readonly ReplicaStatus[]
-  /** The workloads of manifests and charts, and the scheduled jobs of a cluster; omitted if there are none. */
+  /** The workloads of a cluster that have no rollout, or lack all their pods; omitted if there are none. */
   readonly workloads?: readonly WorkloadStatus[] | undefined
   /** The status of each monitor; omitted if there are none. */
   readonly monitors?: ReleaseSnapshot['monitors']
@@ -135,19 +138,24 @@ export function stateOf(replica: ReplicaStatus): Readiness['state'] | 'stopped' 
 }
 
 /** Returns the state that `status` and the page show for a workload that has no replicas. */
-export function idleStateOf({ kind, readiness }: WorkloadStatus): string {
+export function idleStateOf({ kind, readiness, desired }: WorkloadStatus): string {
   if (readiness?.state !== 'ready') return readiness?.state ?? 'missing'
-  return kind === 'CronJob' ? 'scheduled' : 'no replicas'
+  if (kind === 'CronJob') return 'scheduled'
+  return desired > 0 ? 'scaled to zero' : 'no replicas'
 }
 
 function workloadRows(rendered: Rendered | undefined, observation: Observation): WorkloadStatus[] {
   return workloadsOf(rendered, observation).flatMap((workload) => {
-    const { resource, component, kind, name, desired, observed } = workload
-    if (kind === undefined || !(workload.isAdopted || workload.isJob)) return []
-    const readiness = observed && withoutCondition(observed.readiness)
+    const { resource, component, name, rollout, desired, observed } = workload
     const { replicas = [] } = observed ?? {}
+    const kind = workloadsAmong([{ id: resource, component }])[0]?.kind
+    // The rows of its replicas show a workload with a rollout.
+    if (kind === undefined || (rollout && (replicas.length > 0 || desired === 0))) return []
+    const readiness = observed && withoutCondition(observed.readiness)
     const pods = replicas.map((replica) => replica.name)
-    return { resource, component, kind, name, readiness, pods, serving: replicas.filter(serves).length, desired }
+    const serving = replicas.filter(serves).length
+    const isStopped = observed?.stopped?.length ? true : undefined
+    return { resource, component, kind, name, readiness, pods, serving, desired, isStopped }
   })
 }
 

@@ -62,6 +62,11 @@ export function workloadsOf(rendered: Rendered | undefined, observation?: Observ
   return all.filter(({ component, kind, isAdopted }) => kind !== 'CronJob' || isAdopted || !backedUp.has(component))
 }
 
+/** Whether the controller of a workload aims at no pods although the release asks for some. */
+export function isScaledToZero({ needed, observed }: ReleaseWorkload): boolean {
+  return needed > 0 && observed?.desiredReplicas === 0
+}
+
 /**
  * Returns the number of pods that the controller aims at. Zero is an outage, as it is for a component, if the manifest or its
  * autoscaler asks for more and `windlass stop` has not set it.

@@ -12,7 +12,7 @@ import type { CheckedPlan } from '../plan/clearance.ts'
 import { objectName } from '../plan/plan-context.ts'
 import { isAllStopped } from '../plan/replica-state.ts'
 import type { TargetContext } from '../plan/target-context.ts'
-import { workloadsOf } from '../plan/workloads.ts'
+import { isScaledToZero, workloadsOf } from '../plan/workloads.ts'
 import { readHistory } from '../records/history.ts'
 import type { Release } from '../records/release.ts'
 import { readVerdicts } from '../records/verdicts.ts'
@@ -94,15 +94,15 @@ function jobsWithoutService({ rendered, operations, observation }: Changes): rea
   )
 }
 
-/** Lists the adopted CronJobs, and workloads without replicas, that have not run since their pods or settings changed. */
+/** Lists the adopted CronJobs, and the workloads without a rollout or replicas, that have not run since their pods or settings changed. */
 function changedWithoutPods({ rendered, operations, observation, createdAtMs }: Changes): readonly Unverified[] {
   const changesPods = (one: AnyOperation, workload: Resource) =>
     one.resource === workload.id
       ? one.kind === 'apply' && !one.joins && one.difference.some(({ path }) => isPodField(path))
       : changesValues(one) && readsSettings(workload, one.resource, changedKeys(one))
-  return workloadsOf(rendered, observation).flatMap(({ resource, isAdopted, kind, name, observed }) => {
+  return workloadsOf(rendered, observation).flatMap(({ resource, isAdopted, isJob, kind, name, observed }) => {
     const workload = rendered.resources.find(({ id }) => id === resource)
-    if (!isAdopted || !workload || !observed || observed.stopped) return []
+    if (kind === undefined || (isJob && !isAdopted) || !workload || !observed || observed.stopped) return []
     const { condition } = observed.readiness
     const hasRun =
       observed.replicas.length > 0 || (condition.kind === 'ready' && (condition.lastSuccessMs ?? 0) > createdAtMs)
@@ -111,15 +111,20 @@ function changedWithoutPods({ rendered, operations, observation, createdAtMs }: 
   })
 }
 
-/** A plan does not wait for an adopted workload that had failed before and that it leaves unchanged. */
+/** Lists the workloads without a rollout that are still down. A plan does not repair those that it leaves unchanged. */
 function stillFailing({ rendered, observation }: Changes): readonly Unverified[] {
-  return workloadsOf(rendered, observation)
-    .filter(({ isAdopted, isJob, observed }) => isAdopted && !isJob && observed?.readiness.state === 'failed')
-    .map(({ resource: id, kind, name, component, observed }) => ({
-      what: `${kind} ${name} is still failing (${observed?.readiness.reason})`,
+  return workloadsOf(rendered, observation).flatMap((workload): Unverified | [] => {
+    const { resource: id, kind, name, component, isJob, observed } = workload
+    if (kind === undefined || isJob) return []
+    if (isScaledToZero(workload))
+      return { what: `${kind} ${name} is still scaled to zero`, command: 'windlass diagnose', kind: 'still-failing' }
+    if (observed?.readiness.state !== 'failed') return []
+    return {
+      what: `${kind} ${name} is still failing (${observed.readiness.reason})`,
       command: `windlass restart ${commandNameOf({ id, component }, rendered.resources)}`,
       kind: 'still-failing',
-    }))
+    }
+  })
 }
 
 /**

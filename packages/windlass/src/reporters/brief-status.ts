@@ -23,12 +23,10 @@ export function briefStatusLines(overview: Overview, words: CommandWords): reado
     const start = startLine(words.windlass, words.kubectl !== undefined)
     return [`${name} is stopped: release ${release.number} ran last`, start]
   }
-  // Stopped replicas have rows of their own.
-  const stopped = new Set(replicas.filter((one) => stateOf(one) === 'stopped').map(({ component }) => component))
   const rows = [
     ...replicas.map((replica) => replicaCells(replica, replicas)),
     ...workloads
-      .filter(({ kind, component, pods }) => kind === 'CronJob' || (pods.length === 0 && !stopped.has(component)))
+      .filter(({ kind, pods, isStopped }) => kind === 'CronJob' || (pods.length === 0 && !isStopped))
       .map((workload) => [workload.name, idleStateOf(workload)]),
   ]
   const state = health.isStopped ? 'stopped' : health.state === 'unknown' ? 'in an unknown state' : health.state

@@ -1,5 +1,5 @@
 import type { HealthReason, ReleaseHealth } from '@windlass/rollout/health'
-import type { ReleaseStatusReport, ReplicaStatus } from '@windlass/rollout/status'
+import { idleStateOf, type ReleaseStatusReport, type ReplicaStatus } from '@windlass/rollout/status'
 import { versionLines } from '@windlass/rollout/verdict-schema'
 import { type ReportedReadiness, stoppedReason } from '@windlass/target/observation'
 import { durationText } from './duration-text.ts'
@@ -13,13 +13,12 @@ const header = ['REPLICA', 'STATE', 'RELEASE', 'FOR', 'RESTARTS', 'MEMORY', 'HEI
 /** The replicas as a table, below the health of the release. */
 export function statusLines(report: ReleaseStatusReport): readonly string[] {
   const { health, replicas, workloads = [], monitors = [] } = report
-  const workloadRows = workloads.map(({ name, kind, component, readiness, serving, pods }) => [
-    name,
-    kind,
-    component,
-    readiness ? stateText(readiness) : 'missing',
-    kind === 'CronJob' ? '-' : `${serving} of ${pods.length}`,
-  ])
+  const workloadRows = workloads.map((workload) => {
+    const { name, kind, component, readiness, serving, pods, desired } = workload
+    const isDown = readiness?.state === 'ready' && pods.length === 0 && desired > 0
+    const state = readiness === undefined || isDown ? idleStateOf(workload) : stateText(readiness)
+    return [name, kind, component, state, kind === 'CronJob' ? '-' : `${serving} of ${Math.max(pods.length, desired)}`]
+  })
   const tables = [
     [header, ...replicas.map(replicaCells)],
     [['WORKLOAD', 'KIND', 'COMPONENT', 'STATE', 'SERVING'], ...workloadRows],
