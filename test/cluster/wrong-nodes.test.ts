@@ -92,7 +92,10 @@ test('the rolling update of the StatefulSet of the manual stops at the first wro
     )
   await expect.poll(verdict, patiently).toMatch(/node-2 (has other blocks|is \d+ blocks behind)/)
   expect(await run('get', 'statefulset', 'node', '-o', 'jsonpath={.status.updatedReplicas}')).toBe('1')
-  expect(await podsBehind(place.namespace, 'rpc')).toBe('01')
+  const serving = await podsBehind(place.namespace, 'rpc')
+  const verdicts = await run('logs', '--selector=app=node', '--container=judge', '--prefix', '--tail=20')
+  const failedProbes = await run('get', 'events', '--field-selector=reason=Unhealthy')
+  expect(serving, `${verdicts}\n${failedProbes}`).toBe('01')
 
   await apply(good)
   await run('delete', 'pod', 'node-2', '--ignore-not-found', '--wait=false')
