@@ -66,6 +66,8 @@ export interface Component {
   readonly runs: boolean
   /** What `status` says of its workloads that have no replicas: `scheduled`. */
   readonly idleState?: string | undefined
+  /** The names of its workloads of which no pod serves although some should. */
+  readonly downWorkloads?: readonly string[] | undefined
   /** Whether more replicas would share its work. Those of a database would each have other data. */
   readonly canScale: boolean
   /** A browser reaches it at these addresses, those of the entry first. */

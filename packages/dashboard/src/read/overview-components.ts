@@ -66,6 +66,7 @@ export function presentComponents(options: {
       const worst = worstState(findings)
       const objects = status?.workloads?.filter(({ component }) => component === name) ?? []
       const withoutRollout = objects.filter(({ resource }) => !workloads.some((one) => one.resource === resource))
+      const down = withoutRollout.filter(({ serving, desired }) => serving === 0 && desired > 0)
       const idle = objects.filter(({ pods }) => pods.length === 0)
       return {
         name,
@@ -76,6 +77,7 @@ export function presentComponents(options: {
           (made.length === 0 ? 'running' : tried.has(name) ? 'new version' : 'left over'),
         runs: workloads.length > 0 || replicas.length > 0 || objects.some(({ desired }) => desired > 0),
         idleState: [...new Set(idle.map(idleStateOf))].join(', ') || undefined,
+        downWorkloads: down.length > 0 ? down.map((one) => one.name) : undefined,
         canScale: canScale(described[name]),
         links: linksOf(name, { components: described, target }, replicas),
         problem: worst === 'healthy' ? undefined : worst,

@@ -134,7 +134,9 @@ test('an adopted workload that was scaled to zero is still meant to run', async 
   const early: Overview[] = []
   void read(targetWith([release(1, made)], Promise.resolve(seen)), (overview) => early.push(overview))
   await vi.waitFor(() =>
-    expect(early.at(-1)?.components).toMatchObject([{ runs: true, wanted: 2, idleState: 'scaled to zero' }]),
+    expect(early.at(-1)?.components).toMatchObject([
+      { runs: true, wanted: 2, idleState: 'scaled to zero', downWorkloads: ['api'] },
+    ]),
   )
 })
 

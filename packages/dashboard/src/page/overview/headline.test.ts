@@ -18,3 +18,19 @@ test('does not say that a release serves whose adopted workloads are all scaled 
     sentence: 'Release 1 runs no replicas, and has 1 problem.',
   })
 })
+
+test('names a workload that is down beside one that serves', () => {
+  const replica = { name: 'web-0', ordinal: 0, state: 'ready', sinceMs: 0, restarts: 0, addresses: {} } as const
+  const app = { name: 'app', phase: 'core', runs: true, canScale: false, links: [], wanted: 2, replicas: [replica] }
+  const overview: Overview = {
+    target: 'simulated',
+    allowsChanges: false,
+    release: 1,
+    state: 'unhealthy',
+    reasons: [{ state: 'unhealthy', component: 'app', reason: '0 of 1 replicas of api serve' }],
+    notes: [],
+    checks: [],
+    components: [{ ...app, downWorkloads: ['api'] }],
+  }
+  expect(headlineOf({ state: { overview }, problems: {} }).sentence).toBe('api does not serve; the rest runs.')
+})

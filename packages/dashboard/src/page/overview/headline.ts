@@ -91,14 +91,15 @@ function failureHeadline(rollout: Rollout, overview: Overview): Headline {
   }
 }
 
-/** Names the components of which no replica serves. */
+/** Names the components, and the workloads of the others, of which no replica serves. */
 function outageSentence({ components }: Overview): string | undefined {
   const permanent = components.filter(isPermanent)
   const down = permanent.filter((one) => !one.replicas.some(({ state }) => state === 'ready' || state === 'unknown'))
-  if (down.length === 0) return undefined
-  const [isOne, names] = [down.length === 1, listText(down.map(({ name }) => name))]
+  const all = permanent.flatMap((one) => (down.includes(one) ? one.name : (one.downWorkloads ?? [])))
+  if (all.length === 0) return undefined
+  const [isOne, names] = [all.length === 1, listText(all)]
   const rest = down.length < permanent.length ? '; the rest runs' : ''
-  if (down.every(isStopped)) return `${names} ${isOne ? 'is' : 'are'} stopped${rest}.`
+  if (all.length === down.length && down.every(isStopped)) return `${names} ${isOne ? 'is' : 'are'} stopped${rest}.`
   return `${names} ${isOne ? 'does' : 'do'} not serve${rest}.`
 }
 
