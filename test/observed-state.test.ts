@@ -11,6 +11,8 @@ import { findProblems } from '../packages/rollout/src/findings/find-problems.ts'
 import { judgeHealth } from '../packages/rollout/src/findings/health.ts'
 import { idleStateOf, statusIn } from '../packages/rollout/src/findings/status.ts'
 import { runGate } from '../packages/rollout/src/gates/run-gate.ts'
+import { planRestart } from '../packages/rollout/src/intent/plan-restart.ts'
+import { planStart, planStop } from '../packages/rollout/src/intent/plan-stop.ts'
 import { commandOf } from '../packages/rollout/src/plan/command.ts'
 import { planRelease } from '../packages/rollout/src/plan/plan-release.ts'
 import { workloadsOf } from '../packages/rollout/src/plan/workloads.ts'
@@ -201,6 +203,16 @@ describe.each(['rendered', 'adopted', 'inline'])('a workload that is %s', (form)
   test('is down if it was scaled to zero although the release gives it replicas', () => {
     const observation = recorded('a-deployment-of-no-replicas')
     expect(decisions(renderedAs(form, observation, 2), observation)).toMatchObject(outage('scaled-to-zero'))
+  })
+
+  test('is stopped with all its replicas after it was scaled to zero, and no restart or start counts as verified', () => {
+    const observation = recorded('a-deployment-of-no-replicas')
+    const options = { rendered: renderedAs(form, observation, 2), observation }
+    expect(planStop(options).operations).toMatchObject([{ replicas: [{ ordinal: 0 }, { ordinal: 1 }] }])
+    for (const plan of [planRestart, planStart]) {
+      expect(plan(options).unverified).toMatchObject([{ command: 'windlass diagnose' }])
+      expect(plan({ ...options, rendered: renderedAs(form, observation, 0) }).unverified).toEqual([])
+    }
   })
 
   test('keeps a row in the status after it was scaled to zero, with the step that starts it', () => {

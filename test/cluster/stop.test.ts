@@ -36,6 +36,37 @@ test('a service and the middle replica of a database stay stopped over releases'
   await place.ends(0, 'health')
 })
 
+test('a stop holds for workloads at zero, and ends for those that others have started', { tags: 'rare' }, async () => {
+  const api = { ...program, kind: 'service', replicas: 2 }
+  const db = { ...api, storage: { size: '1Gi' } }
+  await using place = await CommandPlace.make({ stack: { components: { api, db } } })
+  const scale = (count: number, ...names: string[]) =>
+    kubectl(place.namespace, 'scale', ...names, `--replicas=${count}`)
+  const desired = () =>
+    kubectl(place.namespace, 'get', 'deployments,statefulsets', '-o', 'jsonpath={.items[*].spec.replicas}')
+  await place.ends(0, 'deploy')
+  await scale(0, 'deployment/tested-api', 'statefulset/tested-db')
+  expect((await place.run('restart', 'api')).stdout).toContain('api is still scaled to zero')
+  await place.ends(0, 'stop', 'api', 'db')
+  await place.ends(0, 'deploy')
+  expect(await desired()).toBe('0 0')
+  await place.ends(0, 'start', 'api', 'db')
+  expect(await desired()).toBe('2 2')
+  await place.ends(0, 'health')
+
+  for (const ending of [
+    ['start', 'api'],
+    ['set', 'config', 'api', 'version=2'],
+  ]) {
+    await place.ends(0, 'stop', 'api')
+    await scale(2, 'deployment/tested-api')
+    await place.ends(0, ...ending)
+    await scale(0, 'deployment/tested-api')
+    await expect.poll(async () => (await place.run('health')).exitCode).toBe(2)
+    await place.ends(0, 'deploy')
+  }
+})
+
 /** A node that adds a block each second, and votes once at its start. */
 const node = `fs.writeFileSync('/data/vote', '{"height": 7}'); process.on('SIGTERM', process.exit)
 http.createServer(({ url }, reply) => reply.end(JSON.stringify({ height: Math.floor(Date.now() / 1000), hash: url }))).listen(8080)`

@@ -52,6 +52,8 @@ export interface ObservedResource {
   readonly replicas: readonly ObservedReplica[]
   /** How many replicas its controller aims at now, without stopped ones. Only a cluster tells. */
   readonly desiredReplicas?: number | undefined
+  /** Whether it still has the mark of a stop, although others have scaled it up since. */
+  readonly isStartedOutside?: true | undefined
   /** The replicas that a user has stopped and that have ended. They are not among `replicas`. */
   readonly stopped?: readonly ObservedReplica[] | undefined
 }

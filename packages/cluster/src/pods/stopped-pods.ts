@@ -35,6 +35,11 @@ export function stoppedCount(workload: LiveObject | undefined): number | undefin
   return count !== undefined && (workload as Scaled).spec?.replicas === 0 ? Number(count) : undefined
 }
 
+/** Whether a workload was stopped as a whole and then scaled up by others. Its mark would make a later outage look like that stop. */
+export function isStartedOutside(workload: LiveObject): boolean {
+  return workload.metadata.annotations?.[stoppedMark] !== undefined && stoppedCount(workload) === undefined
+}
+
 interface Scaled {
   readonly metadata: { readonly annotations?: Readonly<Record<string, string>> | undefined }
   readonly spec?: { readonly replicas?: number }

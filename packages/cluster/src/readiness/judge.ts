@@ -7,6 +7,7 @@ export interface Judgement {
   readonly readiness: Readiness
   readonly replicas: readonly ObservedReplica[]
   readonly desiredReplicas?: number
+  readonly isStartedOutside?: true | undefined
   readonly stopped?: readonly ObservedReplica[] | undefined
 }
 

@@ -16,7 +16,13 @@ import {
 import { appliedAtMs, digestAnnotation, restartBudgetAnnotation } from '../api/ownership.ts'
 import { inOrder, presentPods } from '../pods/component-pods.ts'
 import { type LiveStatefulSet, ordinalOf, revisionOf } from '../pods/stateful-set.ts'
-import { hasFoundDoppelganger, hasPodEnded, isStoppedPod, stoppedCount } from '../pods/stopped-pods.ts'
+import {
+  hasFoundDoppelganger,
+  hasPodEnded,
+  isStartedOutside,
+  isStoppedPod,
+  stoppedCount,
+} from '../pods/stopped-pods.ts'
 import { failed, progressing, ready, type WorkloadJudge, worst } from './judge.ts'
 import { refusalIn, unreachableHostsIn } from './messages.ts'
 import type { ObjectIndex } from './object-index.ts'
@@ -196,7 +202,11 @@ interface Replicas {
 }
 
 function judgeCount(workload: LiveObject, index: ObjectIndex, counted: Replicas) {
-  return { desiredReplicas: counted.wanted, readiness: workloadReadiness(workload, index, counted) }
+  return {
+    desiredReplicas: counted.wanted,
+    readiness: workloadReadiness(workload, index, counted),
+    isStartedOutside: isStartedOutside(workload) || undefined,
+  }
 }
 
 /** The readiness of a workload, by that of its replicas and by their number. */

@@ -13,7 +13,7 @@ import { type Action, actionRecordName, nextActionNumber, readActions, writeActi
 import { expectedRelease, latestRelease, readUsableReleases } from '../records/history.ts'
 import { Journal } from '../records/journal.ts'
 import type { Release } from '../records/release.ts'
-import { verified } from '../records/verdict-schema.ts'
+import { verified, withUnverifiedChecks } from '../records/verdict-schema.ts'
 import { busyError } from '../records/with-lock.ts'
 import type { Failure } from '../run/rollout-event.ts'
 import { discardFilled } from '../run/volume-operations.ts'
@@ -92,7 +92,7 @@ export function actionIntent(wanted: WantedAction): ActionIntent {
         ask: async (checked) => (isEmpty || !agrees || (await agrees(checked)) ? undefined : { state: 'declined' }),
         begin: async (held, checked) =>
           isEmpty
-            ? { result: { state: 'unchanged' }, verdict: verified }
+            ? { result: { state: 'unchanged' }, verdict: withUnverifiedChecks(verified, plan.unverified ?? []) }
             : beginAction(held, wanted, { plan: checked, release }),
       }
     },
@@ -141,8 +141,8 @@ async function beginAction(
       if (failedFills.has(failure?.code)) await discardFilled(plan, target, lost)
       if (state === 'done') await wanted.afterwards?.({ target, signal: lost }, plan)
       const fault = state === 'done' ? await wanted.finding?.() : undefined
-      const unverifiedChecks =
-        (state === 'done' && (await wanted.unverifiedChecks?.({ target, clock, signal: lost }, plan))) || []
+      const unseen = state === 'done' ? await wanted.unverifiedChecks?.({ target, clock, signal: lost }, plan) : []
+      const unverifiedChecks = state === 'done' ? [...(plan.unverified ?? []), ...(unseen ?? [])] : []
       const action: Action = {
         ...started,
         status: fault === undefined ? state : 'failed',

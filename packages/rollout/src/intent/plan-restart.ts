@@ -1,5 +1,6 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { GateScope } from '@windlass/facts/gate-scope'
+import type { Unverified } from '@windlass/facts/gate-state'
 import { mayServe } from '@windlass/facts/quorum'
 import type { Observation, ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import type { Rendered, Resource, Workload } from '@windlass/target/resource'
@@ -10,6 +11,7 @@ import { membersOf, quorumOf } from '../plan/members.ts'
 import { operationOn, type PlanContext, planContext } from '../plan/plan-context.ts'
 import { hasFixedOrdinals, stoppedNotes } from '../plan/replica-state.ts'
 import { orderResources } from '../plan/resource-order.ts'
+import { isScaledToZero, leftAtZero, workloadsOf } from '../plan/workloads.ts'
 import { followersIn } from './followers.ts'
 
 /** The replicas that one name on the command line means. */
@@ -32,7 +34,10 @@ export interface RestartOptions extends ReplicaChoice {
 }
 
 /** Returns the choices that mean this resource, or replicas of it. */
-export function choicesOf(options: RestartOptions, { id, component }: Resource): readonly ReplicaChoice[] {
+export function choicesOf(
+  options: RestartOptions,
+  { id, component }: Pick<Resource, 'id' | 'component'>,
+): readonly ReplicaChoice[] {
   return [options, ...(options.further ?? [])].filter(
     (choice) => (choice.component ?? component) === component && (choice.resource ?? id) === id,
   )
@@ -74,7 +79,17 @@ export function planRestart(options: RestartOptions): RunnablePlan {
       after = step.map(({ id }) => id)
     }
   }
-  return { rendered, operations, warnings: [...context.warnings, ...stoppedNotes(observation.resources)] }
+  const warnings = [...context.warnings, ...stoppedNotes(observation.resources)]
+  return { rendered, operations, warnings, unverified: chosenAtZero(options) }
+}
+
+/** Lists the chosen workloads that others have scaled to zero. Neither a restart nor a start gives them replicas. */
+export function chosenAtZero(options: RestartOptions): readonly Unverified[] {
+  return workloadsOf(options.rendered, options.observation)
+    .filter(
+      (one) => isScaledToZero(one) && choicesOf(options, { id: one.resource, component: one.component }).length > 0,
+    )
+    .map(leftAtZero)
 }
 
 interface Restarted {

@@ -6,11 +6,19 @@ import { chainGateOf } from '../plan/chain-gate.ts'
 import { consentsOf } from '../plan/consent.ts'
 import { gateOperations } from '../plan/gate-operations.ts'
 import { membersOf } from '../plan/members.ts'
-import { operationOn, planContext } from '../plan/plan-context.ts'
+import { objectName, operationOn, planContext } from '../plan/plan-context.ts'
 import { isAllStopped } from '../plan/replica-state.ts'
 import { orderResources } from '../plan/resource-order.ts'
+import { isScaledToZero, workloadsOf } from '../plan/workloads.ts'
 import { followersIn } from './followers.ts'
-import { choicesOf, isChosen, type ReplicaChoice, type RestartOptions, restartedKinds } from './plan-restart.ts'
+import {
+  choicesOf,
+  chosenAtZero,
+  isChosen,
+  type ReplicaChoice,
+  type RestartOptions,
+  restartedKinds,
+} from './plan-restart.ts'
 
 type Replica = Pick<ObservedReplica, 'ordinal' | 'name'>
 
@@ -31,7 +39,8 @@ export function planStop(options: RestartOptions): RunnablePlan {
   for (const { resource, workload, observed, choices } of stoppable.toReversed()) {
     // To stop what was stopped through Docker confirms that stop.
     const confirmed = observed.stopped?.filter(({ isStoppedOutside }) => !isStoppedOutside)
-    const running = membersOf(workload, observed).filter((member) => !isAmong(confirmed, member))
+    const members = [...membersOf(workload, observed), ...absentPods(options, resource)]
+    const running = members.filter((member) => !isAmong(confirmed, member))
     const replicas = chosenOf(running, choices)
     // A workload without replicas may still have pods that drain.
     const isSettled = isAllStopped(observed) && confirmed?.length === observed.stopped?.length
@@ -61,8 +70,12 @@ export function planStart(options: RestartOptions, only?: ReadonlySet<string>): 
   const operations: AnyOperation[] = []
   for (const { resource, workload, observed, choices } of stoppableOf(options)) {
     const replicas = chosenOf(observed.stopped ?? [], choices).filter(({ name }) => only?.has(name) ?? true)
-    if (replicas.length === 0) continue
     const id = `start:${resource.id}`
+    if (replicas.length === 0 && observed.isStartedOutside) {
+      const reason = `ending the stop of ${objectName(resource.id)}, which runs already`
+      operations.push({ id, kind: 'start-replicas', ...operationOn(resource, []), reason, replicas })
+    }
+    if (replicas.length === 0) continue
     const reason = `starting ${namesOf(replicas)}`
     // A node does not wait, because the gates of its peers may need its vote.
     const needed = chainGateOf(workload) ? [] : resource.needs
@@ -81,7 +94,7 @@ export function planStart(options: RestartOptions, only?: ReadonlySet<string>): 
     for (const follower of rendered.resources.flatMap((other) => followersIn(other, rendered.resources, names)))
       context.warnings.push(`${follower} is attached to the stopped container: run \`windlass restart ${follower}\`.`)
   }
-  return { rendered, operations, warnings: context.warnings }
+  return { rendered, operations, warnings: context.warnings, unverified: chosenAtZero(options) }
 }
 
 /** The resources of the chosen components whose replicas run permanently, in the order of a deploy. */
@@ -102,6 +115,17 @@ function stoppableOf(options: RestartOptions): readonly Stoppable[] {
   throw new CodedError('ROLLOUT_NOT_STOPPABLE', `The release has no replicas of ${component} that run permanently.`, {
     hint: 'Nothing was changed. To switch a job off, set `enabled: false` and deploy; `windlass restart` runs it again.',
   })
+}
+
+/** Lists the pods that a workload without a rollout has lost by being scaled to zero. `start` brings back as many. */
+function absentPods({ rendered, observation }: RestartOptions, { id }: Resource): readonly Replica[] {
+  const workload = workloadsOf(rendered, observation).find(({ resource }) => resource === id)
+  if (workload === undefined || workload.rollout || !isScaledToZero(workload)) return []
+  const pods = Array.from({ length: workload.desired }, (_, ordinal) => ({
+    ordinal,
+    name: `${workload.name}-${ordinal}`,
+  }))
+  return pods.filter((pod) => !isAmong(workload.observed?.replicas, pod))
 }
 
 /** The quorum is judged for each component, but the nodes of several may vote on one chain. */

@@ -1,4 +1,5 @@
 import type { Upload } from '@windlass/data/upload'
+import type { Unverified } from '@windlass/facts/gate-state'
 import { z } from 'zod'
 import { type Operation, operationFields, operationSchema, type Plan } from './plan.ts'
 import { keptFilesSchema, purposeSchema, restoreSchema } from './restore-record.ts'
@@ -88,6 +89,8 @@ export interface RunnablePlan
   extends Pick<Plan, 'rendered' | 'warnings' | 'halted' | 'resuming' | 'bystanders' | 'rerunJobs' | 'clientSwitches'>,
     Partial<Pick<Plan, 'intent'>> {
   readonly operations: readonly AnyOperation[]
+  /** What the user has asked for, but the plan cannot do. */
+  readonly unverified?: readonly Unverified[] | undefined
   /** The field is set if the backups of the plan precede a release, which waits for them. */
   readonly beforeRelease?: { readonly isHalted: boolean } | undefined
   /** A resync needs this to fetch its source. It is no part of the operations, because they are stored. */

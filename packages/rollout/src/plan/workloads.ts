@@ -1,3 +1,4 @@
+import type { Unverified } from '@windlass/facts/gate-state'
 import { autoscalerMinimumOf, isMadeByWindlass, scalingOf } from '@windlass/target/object-traits'
 import type { Observation, ObservedResource } from '@windlass/target/observation'
 import type { Rendered, Resource, Workload } from '@windlass/target/resource'
@@ -65,6 +66,11 @@ export function workloadsOf(rendered: Rendered | undefined, observation?: Observ
 /** Whether the controller of a workload aims at no pods although the release asks for some. */
 export function isScaledToZero({ needed, observed }: ReleaseWorkload): boolean {
   return needed > 0 && observed?.desiredReplicas === 0
+}
+
+/** Reports a workload that a change leaves at zero. */
+export function leftAtZero({ name }: ReleaseWorkload): Unverified {
+  return { what: `${name} is still scaled to zero`, command: 'windlass diagnose', kind: 'still-failing' }
 }
 
 /**

@@ -12,7 +12,7 @@ import type { CheckedPlan } from '../plan/clearance.ts'
 import { objectName } from '../plan/plan-context.ts'
 import { isAllStopped } from '../plan/replica-state.ts'
 import type { TargetContext } from '../plan/target-context.ts'
-import { isScaledToZero, workloadsOf } from '../plan/workloads.ts'
+import { isScaledToZero, leftAtZero, workloadsOf } from '../plan/workloads.ts'
 import { readHistory } from '../records/history.ts'
 import type { Release } from '../records/release.ts'
 import { readVerdicts } from '../records/verdicts.ts'
@@ -100,9 +100,11 @@ function changedWithoutPods({ rendered, operations, observation, createdAtMs }: 
     one.resource === workload.id
       ? one.kind === 'apply' && !one.joins && one.difference.some(({ path }) => isPodField(path))
       : changesValues(one) && readsSettings(workload, one.resource, changedKeys(one))
-  return workloadsOf(rendered, observation).flatMap(({ resource, isAdopted, isJob, kind, name, observed }) => {
+  return workloadsOf(rendered, observation).flatMap((listed) => {
+    const { resource, isAdopted, isJob, kind, name, observed } = listed
     const workload = rendered.resources.find(({ id }) => id === resource)
     if (kind === undefined || (isJob && !isAdopted) || !workload || !observed || observed.stopped) return []
+    if (isScaledToZero(listed)) return []
     const { condition } = observed.readiness
     const hasRun =
       observed.replicas.length > 0 || (condition.kind === 'ready' && (condition.lastSuccessMs ?? 0) > createdAtMs)
@@ -116,8 +118,7 @@ function stillFailing({ rendered, observation }: Changes): readonly Unverified[]
   return workloadsOf(rendered, observation).flatMap((workload): Unverified | [] => {
     const { resource: id, kind, name, component, isJob, observed } = workload
     if (kind === undefined || isJob) return []
-    if (isScaledToZero(workload))
-      return { what: `${kind} ${name} is still scaled to zero`, command: 'windlass diagnose', kind: 'still-failing' }
+    if (isScaledToZero(workload)) return leftAtZero(workload)
     if (observed?.readiness.state !== 'failed') return []
     return {
       what: `${kind} ${name} is still failing (${observed.readiness.reason})`,

@@ -29,7 +29,7 @@ import {
 } from '../../pods/stateful-set.ts'
 import { hasFoundDoppelganger, isStoppedPod, keepingStopped } from '../../pods/stopped-pods.ts'
 import { deletePod, listDetached } from '../remove/delete-exactly.ts'
-import { passOverStopped, removeGateFromTemplate } from '../replace/stop-replicas.ts'
+import { passOverStopped, removeGateFromTemplate, removeOutdatedMark } from '../replace/stop-replicas.ts'
 import { sizedClaims, withKeptSize } from './claim-sizes.ts'
 import { immutableError } from './immutable.ts'
 import { type ApplyOptions, applyObject, takeAddedFields } from './server-side-apply.ts'
@@ -62,6 +62,7 @@ export async function applyResource(
   const hasClaims = (described['spec'] as LiveStatefulSet['spec'])?.volumeClaimTemplates !== undefined
   const mayBeStopped = kind === 'StatefulSet' || kind === 'Deployment'
   const before = adopts || hasClaims || mayBeStopped ? await readObject({ connection, path, signal }) : undefined
+  if (before && !isTerminating(before)) await removeOutdatedMark({ connection, path, live: before, signal })
   const sized = withClaimsLike(before && !isTerminating(before) ? before : undefined, withKeptSize(described, claims))
   const object = keepingStopped(before, adopts && before ? withFormerState(sized, before) : sized)
   const request = { connection, path, object, takes, signal }

@@ -3,7 +3,7 @@ import { startPermit } from '@windlass/target/ethereum-operations'
 import type { ChosenReplicas } from '@windlass/target/target'
 import { createObject, patchObject } from '../../api/live/collection.ts'
 import { informer, untilObject } from '../../api/live/informer.ts'
-import { isTerminating, parseResourceId } from '../../api/live/live-object.ts'
+import { isTerminating, type LiveObject, parseResourceId } from '../../api/live/live-object.ts'
 import type { NamespaceScope } from '../../api/ownership.ts'
 import { podsPath } from '../../pods/component-pods.ts'
 import {
@@ -19,6 +19,7 @@ import {
 import {
   hasFoundDoppelganger,
   hasPodEnded,
+  isStartedOutside,
   isStoppedPod,
   stoppedCount,
   stoppedMark,
@@ -36,12 +37,15 @@ interface WorkloadRequest extends NamedRequest {
 export async function stopPods(scope: NamespaceScope, choice: ChosenReplicas): Promise<void> {
   const request = await readWorkload(scope, choice)
   const { live, name, connection, signal } = request
-  if (live.spec?.podManagementPolicy === 'Parallel') return gatePods(request, choice.ordinals)
-  const { replicas = 1, persistentVolumeClaimRetentionPolicy: retention } = live.spec ?? {}
+  const { replicas = 1, podManagementPolicy, persistentVolumeClaimRetentionPolicy: retention } = live.spec ?? {}
+  if (podManagementPolicy === 'Parallel' && replicas > 0) return gatePods(request, choice.ordinals)
   requireAll(name, replicas, choice)
-  if (retention?.whenScaled === 'Delete')
+  if (replicas > 0 && retention?.whenScaled === 'Delete')
     throw cannotStop(`Kubernetes would delete the volumes of ${name}.`, 'Deploy it with `whenScaled: Retain` first.')
-  if (replicas > 0) await patch(request, { [stoppedMark]: String(replicas) }, { replicas: 0 })
+  // A workload that others have scaled to zero needs the mark too, or the next deploy would start it.
+  const count = replicas || choice.ordinals.length
+  if (count > 0 && stoppedCount(live) === undefined)
+    await patch(request, { [stoppedMark]: String(count) }, { replicas: 0 })
   const collection = podsCollectionOf(request, live)
   for await (const { objects } of informer<LivePod>({ connection, collection, signal }))
     if (![...objects.values()].some((pod) => mayRunFor(name, pod))) return
@@ -53,12 +57,25 @@ export async function startPods(scope: NamespaceScope, choice: ChosenReplicas): 
   const request = await readWorkload(scope, choice)
   const replicas = stoppedCount(request.live)
   if (replicas === undefined) {
+    await removeOutdatedMark(request)
     await removeGateFromTemplate(request)
     await permitSigning(request)
     return deleteGated(request, (ordinal) => choice.ordinals.includes(ordinal))
   }
   requireAll(request.name, replicas, choice)
   await patch(request, { [stoppedMark]: null }, { replicas })
+}
+
+/** Ends the stop of a workload that others have scaled up. */
+export async function removeOutdatedMark({
+  connection,
+  path,
+  live,
+  signal,
+}: Pick<WorkloadRequest, 'connection' | 'path' | 'signal'> & { readonly live: LiveObject }): Promise<void> {
+  if (!isStartedOutside(live)) return
+  const metadata = { uid: live.metadata.uid, annotations: { [stoppedMark]: null } }
+  await patchObject(connection, path, { metadata }, { signal })
 }
 
 /** Lets a validator that has found a doppelganger sign again. The ConfigMap is deleted with its StatefulSet. */
@@ -166,7 +183,7 @@ async function patch({ connection, path, live, signal }: WorkloadRequest, annota
 function requireAll(name: string, replicas: number, { ordinals }: ChosenReplicas): void {
   if (ordinals.length >= replicas) return
   throw cannotStop(
-    `The pods of ${name} stop and start only together, because it is no StatefulSet with \`podManagementPolicy: Parallel\`.`,
+    `The pods of ${name} stop and start only together, because it is no StatefulSet with \`podManagementPolicy: Parallel\`, or was stopped at zero replicas.`,
     `Name ${name} instead of its pod, or change its number of replicas.`,
   )
 }
