@@ -215,6 +215,28 @@ describe.each(['rendered', 'adopted', 'inline'])('a workload that is %s', (form)
     }
   })
 
+  test('is left alone at zero if only a replica of its component is chosen', () => {
+    const observation = recorded('a-deployment-of-no-replicas')
+    const options = { rendered: renderedAs(form, observation, 2), observation, replica: form === 'rendered' ? 2 : 0 }
+    expect(planStop(options).operations).toEqual([])
+    expect(planRestart(options).unverified).toEqual([])
+  })
+
+  test('asks for a start, which is not verified, if others have scaled it up during a stop', () => {
+    const running = recorded('a-deployment')
+    const resources = running.resources.map((one) => ({ ...one, isStartedOutside: true as const }))
+    const observation = { ...running, resources }
+    const rendered = renderedAs(form, observation)
+    expect(judgeHealth(snapshotOf(rendered, observation))).toMatchObject({
+      state: 'healthy',
+      notes: [expect.stringContaining('Run `windlass start')],
+    })
+    expect(planStart({ rendered, observation })).toMatchObject({
+      operations: [{ kind: 'start-replicas', replicas: [] }],
+      unverified: [{ command: 'windlass verify' }],
+    })
+  })
+
   test('keeps a row in the status after it was scaled to zero, with the step that starts it', () => {
     const observation = recorded('a-deployment-of-no-replicas')
     const { workloads = [], problems } = statusIn(snapshotOf(renderedAs(form, observation, 2), observation))

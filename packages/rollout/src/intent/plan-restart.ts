@@ -1,6 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { GateScope } from '@windlass/facts/gate-scope'
-import type { Unverified } from '@windlass/facts/gate-state'
 import { mayServe } from '@windlass/facts/quorum'
 import type { Observation, ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import type { Rendered, Resource, Workload } from '@windlass/target/resource'
@@ -11,7 +10,7 @@ import { membersOf, quorumOf } from '../plan/members.ts'
 import { operationOn, type PlanContext, planContext } from '../plan/plan-context.ts'
 import { hasFixedOrdinals, stoppedNotes } from '../plan/replica-state.ts'
 import { orderResources } from '../plan/resource-order.ts'
-import { isScaledToZero, leftAtZero, workloadsOf } from '../plan/workloads.ts'
+import { isScaledToZero, leftAtZero, type ReleaseWorkload, workloadsOf } from '../plan/workloads.ts'
 import { followersIn } from './followers.ts'
 
 /** The replicas that one name on the command line means. */
@@ -80,16 +79,16 @@ export function planRestart(options: RestartOptions): RunnablePlan {
     }
   }
   const warnings = [...context.warnings, ...stoppedNotes(observation.resources)]
-  return { rendered, operations, warnings, unverified: chosenAtZero(options) }
+  return { rendered, operations, warnings, unverified: chosenAtZero(options).map(leftAtZero) }
 }
 
 /** Lists the chosen workloads that others have scaled to zero. Neither a restart nor a start gives them replicas. */
-export function chosenAtZero(options: RestartOptions): readonly Unverified[] {
-  return workloadsOf(options.rendered, options.observation)
-    .filter(
-      (one) => isScaledToZero(one) && choicesOf(options, { id: one.resource, component: one.component }).length > 0,
-    )
-    .map(leftAtZero)
+export function chosenAtZero(options: RestartOptions): readonly ReleaseWorkload[] {
+  return workloadsOf(options.rendered, options.observation).filter((workload) => {
+    const choices = choicesOf(options, { id: workload.resource, component: workload.component })
+    // A chosen replica belongs to another workload of the component.
+    return isScaledToZero(workload) && choices.some(({ replica }) => replica === undefined)
+  })
 }
 
 interface Restarted {

@@ -9,7 +9,7 @@ import { membersOf } from '../plan/members.ts'
 import { objectName, operationOn, planContext } from '../plan/plan-context.ts'
 import { isAllStopped } from '../plan/replica-state.ts'
 import { orderResources } from '../plan/resource-order.ts'
-import { isScaledToZero, workloadsOf } from '../plan/workloads.ts'
+import { leftAtZero } from '../plan/workloads.ts'
 import { followersIn } from './followers.ts'
 import {
   choicesOf,
@@ -67,12 +67,18 @@ export function planStop(options: RestartOptions): RunnablePlan {
 export function planStart(options: RestartOptions, only?: ReadonlySet<string>): RunnablePlan {
   const { rendered, observation } = options
   const context = planContext({ rendered, observation, intent: { kind: 'deploy' } })
+  const unverified = chosenAtZero(options).map(leftAtZero)
   const operations: AnyOperation[] = []
   for (const { resource, workload, observed, choices } of stoppableOf(options)) {
     const replicas = chosenOf(observed.stopped ?? [], choices).filter(({ name }) => only?.has(name) ?? true)
     const id = `start:${resource.id}`
     if (replicas.length === 0 && observed.isStartedOutside) {
-      const reason = `ending the stop of ${objectName(resource.id)}, which runs already`
+      const name = objectName(resource.id)
+      unverified.push({
+        what: `${name} was started outside Windlass, so no gate has checked it`,
+        command: 'windlass verify',
+      })
+      const reason = `ending the stop of ${name}, which runs already`
       operations.push({ id, kind: 'start-replicas', ...operationOn(resource, []), reason, replicas })
     }
     if (replicas.length === 0) continue
@@ -94,7 +100,7 @@ export function planStart(options: RestartOptions, only?: ReadonlySet<string>): 
     for (const follower of rendered.resources.flatMap((other) => followersIn(other, rendered.resources, names)))
       context.warnings.push(`${follower} is attached to the stopped container: run \`windlass restart ${follower}\`.`)
   }
-  return { rendered, operations, warnings: context.warnings, unverified: chosenAtZero(options) }
+  return { rendered, operations, warnings: context.warnings, unverified }
 }
 
 /** The resources of the chosen components whose replicas run permanently, in the order of a deploy. */
@@ -118,9 +124,9 @@ function stoppableOf(options: RestartOptions): readonly Stoppable[] {
 }
 
 /** Lists the pods that a workload without a rollout has lost by being scaled to zero. `start` brings back as many. */
-function absentPods({ rendered, observation }: RestartOptions, { id }: Resource): readonly Replica[] {
-  const workload = workloadsOf(rendered, observation).find(({ resource }) => resource === id)
-  if (workload === undefined || workload.rollout || !isScaledToZero(workload)) return []
+function absentPods(options: RestartOptions, { id }: Resource): readonly Replica[] {
+  const workload = chosenAtZero(options).find(({ resource }) => resource === id)
+  if (workload === undefined || workload.rollout) return []
   const pods = Array.from({ length: workload.desired }, (_, ordinal) => ({
     ordinal,
     name: `${workload.name}-${ordinal}`,

@@ -29,7 +29,7 @@ export function planResource(options: ResourceStep): ResourcePlan {
   const known = { ...options, workload, change, unrepaired }
   if (change.way === 'leave') return { operations: [], exits: options.after }
   if (observed?.stopped) {
-    context.warnings.push(...stoppedNotes([{ ...observed, component: resource.component }]))
+    context.warnings.push(...stoppedNotes([{ ...observed, component: resource.component }], context.rendered.resources))
     if (change.way === 'recreate' || change.way === 'around-replicas') return refuseRecreation(options)
   }
   // Objects without a `Workload`, such as those of a Helm chart, may be workloads too.

@@ -85,13 +85,18 @@ export function stoppedNeed(
   return stopped && commandNameOf(stopped, observed)
 }
 
-/** One sentence for each resource with stopped replicas. */
-export function stoppedNotes(resources: readonly ObservedResource[]): string[] {
-  return resources.flatMap(({ id, component, stopped }) =>
-    stopped
-      ? `Stopped until \`windlass start ${commandNameOf({ id, component }, resources)}\`: ${stopped.map(({ name }) => name).join(', ')}.`
-      : [],
-  )
+/** One sentence for each resource with stopped replicas, or with a stop that others have overridden. Names are unique among `all`. */
+export function stoppedNotes(
+  resources: readonly ObservedResource[],
+  all: readonly Pick<Resource, 'id' | 'component'>[] = resources,
+): string[] {
+  return resources.flatMap(({ id, component, stopped, isStartedOutside }) => {
+    if (!stopped && !isStartedOutside) return []
+    const name = commandNameOf({ id, component }, all)
+    const start = `\`windlass start ${name}\``
+    if (stopped) return `Stopped until ${start}: ${stopped.map((replica) => replica.name).join(', ')}.`
+    return `${name} was scaled up during its stop. Run ${start}, or a later scale to zero counts as that stop.`
+  })
 }
 
 /** Whether the replica answers clients. One that is about to be replaced serves until then. */
