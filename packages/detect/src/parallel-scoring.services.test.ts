@@ -150,6 +150,23 @@ test.concurrent('without the rules, transactions are scored and a model is train
   await eventually(async () => expect(await api.models()).toHaveLength(3))
 })
 
+test('a consumer that was killed scores with the model that was activated meanwhile', async () => {
+  await using system = await startSystem(services, 1)
+  const { topic, api, copyOfModel } = system
+  const [before, after] = [blocks.slice(0, 2).flat(), blocks.slice(2, 4).flat()]
+  await topic.send(textsOf(before))
+  const consumer = await system.spawn('consumer-0')
+  await system.finished()
+  await consumer.kill()
+  expect(await api.send('POST', `/api/v1/models/${copyOfModel}/activate`, {})).toMatchObject({ status: 200 })
+  await topic.send(textsOf(after))
+  await consumer.start()
+  await system.finished()
+  const later = new Set(hashesOf(after))
+  const scores = (await loggedScores(topic)).filter(({ hash, detector }) => later.has(hash) && detector === undefined)
+  expect(new Set(scores.map(({ model }) => model))).toEqual(new Set([copyOfModel]))
+})
+
 /** Returns the messages of a block with separate logs. Every eighth is padded, so that its partition is slow to read. */
 function exported(block: readonly MainnetMessage[]): string[] {
   const messages = block.flatMap(({ logs = [], ...transaction }) => {

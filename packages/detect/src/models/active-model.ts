@@ -102,8 +102,7 @@ export class ActiveModel {
     readonly sources: readonly BlockSource[]
     readonly signal: AbortSignal
   }): Promise<TrainedOn | undefined> {
-    await this.follow()
-    if (this.current !== undefined) return undefined
+    // Another process may have replaced the local model while this one was down.
     await this.registry.settled()
     await this.follow()
     return this.current === undefined

@@ -105,6 +105,7 @@ export class ModelTopic implements SharedFiles {
     } catch (error) {
       if (!signal.aborted) throw error
     } finally {
+      this.#settled.resolve()
       await this.#producer?.close(true).catch(() => {})
     }
   }
@@ -113,7 +114,8 @@ export class ModelTopic implements SharedFiles {
     const { source, clientName } = this.#options
     const options = await clientOptions(source, clientName)
     await createCompacted(new Admin(options), this.#topic)
-    const consumer = new Consumer({ ...options, groupId: `${this.#topic}-${clientName}` })
+    // As a static member, a process that was killed takes its place back at once, and not after the session timeout.
+    const consumer = new Consumer({ ...options, groupId: `${this.#topic}-${clientName}`, groupInstanceId: clientName })
     const failed = new AbortController()
     consumer.on('error', (error: Error) => failed.abort(error))
     const ended = AbortSignal.any([signal, failed.signal])
