@@ -21,6 +21,7 @@ const facts: Readonly<Record<string, Facts>> = {
   b642c439: { releases: 3, actions: 1 },
   '0a25073f': { releases: 3, actions: 2, isWebStopped: true },
   '51450a3d': { releases: 3, actions: 2, isWebStopped: true },
+  a0c2db26: { releases: 3, actions: 2, isWebStopped: true },
 }
 
 interface StoredObject {

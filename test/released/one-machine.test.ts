@@ -52,7 +52,15 @@ async function expectSnapshotRestores(project: ReleasedProject, height: number):
 }
 
 test('every stored release has a test here', () => {
-  expect(storedReleases().toSorted()).toEqual(['0a25073f', '43bd81d0', '452eac24', '51450a3d', 'b642c439', 'ffe54f8'])
+  expect(storedReleases().toSorted()).toEqual([
+    '0a25073f',
+    '43bd81d0',
+    '452eac24',
+    '51450a3d',
+    'a0c2db26',
+    'b642c439',
+    'ffe54f8',
+  ])
 })
 
 test('ffe54f8: the chain, the model and the releases go on', async () => {
@@ -180,4 +188,34 @@ test('51450a3d: verdicts, stops, waiting alerts, a gap and an undo survive a pow
   expect(await ask(8090)).toBe('hello 2')
   await project.done('rollback', '1', '--yes')
   expect(await ask(8090)).toBe('hello 1')
+})
+
+test('a0c2db26: builds, secrets, a lost setup, waiting matches and a dump survive a power cut and a move', async () => {
+  using webhook = await messageReceiver('127.0.0.1', webhookPort)
+  await using project = unpack('a0c2db26')
+  const file = project.path('local.yaml')
+  writeFileSync(file, readFileSync(file, 'utf8').replace(/(?<=to: )\S+copies/, project.path('copies')))
+  const { releases } = await project.expectHistory({ releases: 11, actions: 3 })
+  expect(JSON.stringify(releases[0])).toContain('cannot be read before it starts')
+
+  await upWithStoredModel(project)
+  for (const port of [8090, 8100])
+    expect(await ask(port)).toMatch(/^hello 7, build \d+, ticket 642482387, second-word, photo$/)
+  expect((await project.run('verify')).stdout).toContain('restart ticket')
+  expect((await project.run('status')).stdout).toContain('kept/site-2cbe241960f7f36f-')
+  const match = /"matches":.*Paused\(address\)/
+  expect(await ask(8000, '/api/v1/anomalies')).toMatch(match)
+  await expect.poll(() => JSON.stringify(webhook.messages)).toMatch(match)
+
+  expect(await project.done('backup', 'list')).toMatch(/aa2c591a.*changed files/)
+  expect(await ask(8091)).toBe('words: one two three')
+  await project.done('restore', 'store', '--machine', 'released', '--yes')
+  expect(await ask(8091)).toBe('words: one two loaded')
+
+  writeFileSync(project.path('.env'), 'WORD=third-word\n')
+  await project.done('deploy', 'local.yaml', '--yes')
+  expect(await ask(8090)).toContain('third-word')
+  expect(await project.run('rollback', '2', '--yes')).toMatchObject({ exitCode: 1 })
+  await project.done('rollback', '7', '--yes')
+  expect(await ask(8090)).toBe('hello 6, build 185035649, ticket 642482387, first-word, photo')
 })
